@@ -125,8 +125,8 @@ export class DivergenceChecker implements CheckCounters {
   }
 
   /**
-   * Retries for a limited time, since peers may still be connecting. After a mismatch, retries until there is a
-   * verdict.
+   * Compares the replicas at startup, before the member serves clients. Retries for a limited time, since peers may
+   * still be connecting. After a mismatch, retries until the result is conclusive.
    */
   async #checkBeforeServing(): Promise<void> {
     const deadlineMs = this.#nowMs + limits.requestTimeoutMs;

@@ -10,7 +10,10 @@ import { sleep } from '../runtime/sleep.js';
 import { HASH_FORMAT, hashReplica, NO_HASHES } from './state-hash.js';
 
 const APPLY_POLL_MS = 50;
-/** Pauses are skipped until they add up to this, so that a small state is hashed without delay. */
+/**
+ * Hashing pauses between slices of work to limit its load. Pauses are skipped until they add up to this, so that a
+ * small state is hashed without delay.
+ */
 const BURST_MS = 5_000;
 
 type HashedGroup = Pick<GroupHandle, 'id' | 'store'>;
@@ -21,14 +24,14 @@ export class Hasher {
   /** Hashes in progress, by group and request. Members that start together request the same hash. */
   readonly #pending = new Map<string, Promise<StateHashResponse>>();
   /**
-   * Invariant: one slice runs at a time, followed by its pause. Hashes interleave, so a large one cannot block the
-   * others.
+   * The last queued slice of hashing work. Invariant: one slice runs at a time, followed by its pause. Slices of
+   * different hashes interleave, so a large hash cannot block the others.
    */
   #lastSlice: Promise<unknown> = Promise.resolve();
   /** Monotonic time at which all slices so far would have ended if no pause had been skipped. */
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
-  /** Time spent in slices, without the pauses. */
+  /** Total time spent hashing, without the pauses between slices of work. */
   busyMs = 0;
 
   constructor(self: NodeId, runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>) {

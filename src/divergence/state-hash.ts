@@ -79,7 +79,8 @@ async function keysSlice(
   digest: Digest,
 ): Promise<Next<Buffer>> {
   const { revision, compactRevision } = getCounters(view);
-  // With a sequencer, an idle partition may be compacted beyond its own newest revision.
+  // Revisions are cluster-wide, so an idle partition may be compacted beyond its own newest revision. Its current keys
+  // are then still the keys at `at.revision`.
   const isCurrent = revision <= at.revision;
   if (!isCurrent && compactRevision > at.revision) return UNAVAILABLE;
   for await (const kvs of isCurrent ? scanCurrent(view, from, TO_LAST) : scanAt(view, from, TO_LAST, at.revision)) {
@@ -157,8 +158,8 @@ export async function hashReplica(
       from = next;
     }
   };
-  // Hash first what becomes unavailable first: tables with the next entry, history with the next compaction, keys with
-  // a compaction beyond the revision.
+  // Hash first what becomes unavailable first: the lease and user tables with the next log entry, past events with the
+  // next compaction, and keys with a compaction beyond the revision.
   const tables = await inView((view) => hashTables(view, at));
   const history = await inSlices(at.compactRevision + 1, historySlice);
   const keys = await inSlices<Buffer>(Buffer.alloc(0), keysSlice);

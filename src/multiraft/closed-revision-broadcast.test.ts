@@ -201,7 +201,7 @@ describe('closed-revision broadcast', () => {
     expect(world.nodes.map(({ resolved }) => resolved)).toEqual(Array(3).fill([100, 100, 100]));
   });
 
-  it('B4.3: closes nothing without responses from a quorum', () => {
+  it('B4.3: declares no revision complete without responses from a quorum', () => {
     world.cut.add(1n);
     world.node(1n).seen.learn(100);
     world.beats();
@@ -211,7 +211,7 @@ describe('closed-revision broadcast', () => {
     expect(world.node(1n).resolved).toEqual([100, 100, 100]);
   });
 
-  it('B4.3: closes nothing in a term that the other voters have left', () => {
+  it('B4.3: declares no revision complete in a term that the other voters have left', () => {
     world.lead(1, 2n, 2, [2n, 3n]);
     world.cut.add(2n);
     world.node(1n).seen.learn(100);
@@ -228,7 +228,7 @@ describe('closed-revision broadcast', () => {
     old.group(1).raft.term = 3; // Deposed, and elected again.
     old.notices.beat(); // Abandons the attempt of term 1.
     old.seen.learn(200);
-    old.notices.beat(); // Starts closing revision 200 in term 3.
+    old.notices.beat(); // Starts confirming, in term 3, that no more writes come at or below revision 200.
     world.deliver();
     expect(old.resolved[0]).toBe(1);
     next.group(1).raft.term = 3;
@@ -268,7 +268,7 @@ describe('closed-revision broadcast', () => {
     world.beats();
     expect(world.node(3n).resolved[0]).toBe(1);
     world.lead(1, 2n, 2);
-    world.node(2n).group(1).settleListeners = []; // Node 2 closes nothing during its term.
+    world.node(2n).group(1).settleListeners = []; // Node 2 declares no revision complete during its term.
     world.beats(1);
     world.lead(1, 1n, 3);
     world.node(1n).group(1).raft.lastIndex = 0;

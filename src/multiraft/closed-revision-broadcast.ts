@@ -1,8 +1,10 @@
-// Each group's leader broadcasts its closed revision to all nodes (D4 of docs/design/rules.md), so that every node can
-// read several partitions at one revision without a round trip.
+// A revision is closed in a group when the group will apply no more writes at or below it. Each group's leader
+// broadcasts its closed revision to all nodes (D4 of docs/design/rules.md), so that every node can read several
+// partitions at one revision without a round trip.
 //
-// Each peer gets one message per heartbeat interval for all groups together, and none if there is nothing new. The
-// broadcast wakes no quiescent group: the leader confirms its leadership by asking peers for their term outside Raft.
+// Each peer gets at most one message per heartbeat interval for all groups together, and none if there is nothing new.
+// The broadcast wakes no quiescent group: the leader confirms its leadership by asking peers for their term outside
+// Raft.
 
 import { Notice, NoticeAnswer } from '../../proto/gen/peer.js';
 import { errors } from '../errors.js';
@@ -30,7 +32,10 @@ export interface BroadcastHost {
 
 type NoticePeer = BroadcastHost['peers'] extends Iterable<infer P> ? P : never;
 
-/** An attempt to close a revision, from choosing the revision until it is closed. */
+/**
+ * A leader's attempt, still in progress, to close a revision: to guarantee that its group gets no more writes at or
+ * below it.
+ */
 interface Closing {
   readonly group: BroadcastGroup;
   readonly term: number;
@@ -95,7 +100,10 @@ export class ClosedRevisionBroadcast {
     });
   }
 
-  /** Closes the highest seen revision, unless it is already closed or an attempt is in progress. */
+  /**
+   * Closes the highest revision that this node has seen (rules out further writes at or below it), unless it is already
+   * closed or an attempt is in progress.
+   */
   #renew(group: BroadcastGroup): void {
     const { id, leadership, store } = group;
     const { ready, term } = leadership;
@@ -104,7 +112,8 @@ export class ClosedRevisionBroadcast {
       if (!ready || closing.term !== term) closing.round?.dropped();
       return;
     }
-    // Each leader term closes revisions again, because the entries that an earlier term waits for may never commit.
+    // Forget the closed revision of an earlier term, because it depends on log entries that may never commit. A new
+    // term closes revisions again.
     if (!ready) return void this.#closed.delete(id);
     const held = Math.max(store.revision, this.#closed.get(id)?.revision ?? 0);
     if (held < this.#host.seen.revision) this.#close(group, term);

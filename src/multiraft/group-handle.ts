@@ -28,23 +28,28 @@ export const PeerMethod = {
   replicas: 11,
   /** To a node rather than a group: a closed-revision Notice (proto/peer.proto). */
   notice: 12,
-  /** To a partition: attach keys to leases whose home is elsewhere; detach leases; stop attaching keys to them. */
+  /**
+   * To a partition: attach keys to leases that another partition stores; detach leases; stop attaching keys to them.
+   */
   leaseAttach: 20,
   leaseCut: 21,
   leaseSettle: 24,
-  /** To a lease's home partition: the lease's holder has disconnected. */
+  /** To the partition that stores a lease: the client that holds the lease has disconnected. */
   leaseAbandon: 25,
-  /** To a lease's home partition: register a partition; get the lease's incarnation. */
+  /**
+   * To the partition that stores a lease: register another partition that holds its keys; get the lease's incarnation,
+   * which identifies the current grant of its ID.
+   */
   leaseRegister: 22,
   leaseIncarnation: 23,
-  /** To a lease's home partition: another partition wants to reopen its stub. */
+  /** To the partition that stores a lease: another partition wants to accept keys for the lease again. */
   leaseReopen: 26,
   /** Change the routing rules (to the system group); apply such a change (to a partition). See proto/routing.proto. */
   routingChange: 30,
   routingFollow: 31,
   /**
-   * To the system group: request an authorization lease; check that every member has seen a change of users. See
-   * auth/permits.ts.
+   * To the system group: request time for which a member may serve from its copy of users and permissions; check that
+   * every member has seen a change of users. See auth/permits.ts.
    */
   usersPermit: 32,
   usersSettled: 33,
@@ -56,7 +61,10 @@ export const PeerMethod = {
   txnPrepare: 41,
   txnOutcome: 42,
   txnQuery: 43,
-  /** To a prepared participant: read its keys; get the next keys that a routing change moves away from it. */
+  /**
+   * To a partition that is locked for a transaction: read its keys; get the next keys that a routing change moves away
+   * from it.
+   */
   txnRead: 44,
   txnMove: 45,
   /** For nodes that hold no replica of the partition; see proto/remote.proto. */
@@ -90,7 +98,10 @@ export interface Leadership {
   readonly ready: boolean;
 }
 
-/** Work that closing a revision must wait for, in addition to the group's log and its revision requests (B4.2c). */
+/**
+ * Work in progress, such as cross-partition transactions, that may still write. The leader waits for it before closing
+ * a revision, that is, declaring that no more writes come at or below it (B4.2c).
+ */
 export interface OpenWork {
   /**
    * Calls `fn` when all currently open work has ended, with the index of the last entry that ended it (0 for none), or
@@ -102,7 +113,10 @@ export interface OpenWork {
 export interface EntryOptions {
   /** The entry's revision, if the caller has already obtained one. The command then does not queue for a revision. */
   readonly revision?: number;
-  /** U6: the fence of the user table under which the request was authorized; see requester.ts. */
+  /**
+   * The fence of the user table that authorized the request: the revision at which a permission was last revoked. A
+   * group with a newer fence rejects the command (U6; see requester.ts).
+   */
   readonly fence?: number;
   /** With `onlyInTerm`: called when the entry is in this leader's log, before any later entry is appended. */
   readonly onAppended?: () => void;
@@ -136,11 +150,14 @@ export interface GroupHandle {
   ): Promise<ApplyResult>;
   /**
    * Resolves when the local state includes every write acknowledged before this call (ReadIndex). Rejects with
-   * replicaGone if there is no local replica; `reader` then reads from the leader. With a sequencer, the result is a
-   * closed revision at least as high as any that the node had seen at the time of the call. Otherwise it is 0.
+   * replicaGone if there is no local replica; `reader` then reads from the leader. With a sequencer, resolves to a
+   * closed revision (no more writes come at or below it) at least as high as any that the node had seen at the time of
+   * the call. Otherwise resolves to 0.
    */
   readIndex(timeoutMs?: number): Promise<number>;
-  /** The local replica's closed revision, known without contacting the leader. */
+  /**
+   * The revision at or below which the local replica will apply no more writes, known without contacting the leader.
+   */
   readonly closed: ClosedRevision;
   /**
    * True if this node's leader lease (A3) guarantees that no other node leads. Calling it renews the lease in time. On
@@ -151,7 +168,7 @@ export interface GroupHandle {
   confirmLeadership(): Promise<void>;
   /**
    * Like confirmLeadership, and also waits until all writes acknowledged before this call are applied. Unlike
-   * readIndex, it closes no revision.
+   * readIndex, it does not determine a revision up to which the group's writes are complete.
    */
   confirmState(): Promise<void>;
   /**

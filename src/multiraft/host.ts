@@ -237,7 +237,8 @@ export class MultiRaft implements GroupHost<Group> {
   }
 
   /**
-   * Schedules a pass at the end of this event-loop tick, which runs `group` (if given) and flushes messages to peers.
+   * Schedules a processing pass at the end of this event-loop tick, which does the pending work of `group` (if given)
+   * and flushes messages to peers.
    */
   schedule(group?: Group): void {
     if (group !== undefined) this.#due.add(group);
@@ -315,8 +316,8 @@ export class MultiRaft implements GroupHost<Group> {
     try {
       for (const peer of this.peers) peer.tick();
       const interval = this.#ticks % TICKS_PER_HEARTBEAT === 0;
-      // A node with one group sends no node heartbeats: between all nodes they would cost more than the group's own
-      // heartbeats.
+      // Node heartbeats replace those of idle groups. A node with one group sends none: between all nodes they would
+      // cost more than the group's own heartbeats.
       const beats = interval && this.hostsMany;
       if (beats) for (const group of awake) group.beat();
       for (const group of awake) group.tick();

@@ -10,7 +10,10 @@ export const LogVersion = {
   movingKeys: 2,
   limits: 3,
   holders: 4,
-  /** Cluster incarnations, routing steps that name their plan, and partitions that are created on demand. */
+  /**
+   * Cluster incarnations (a random ID per bootstrap), routing steps that name their plan, and partitions that are
+   * created on demand.
+   */
   incarnations: 5,
 } as const;
 

@@ -1,5 +1,5 @@
-// Proposals on behalf of a client. Each attempt is authorized by the current user table and carries that table's fence (rule U6 of
-// docs/design/rules.md).
+// Proposals on behalf of a client. Each attempt is authorized by the current user table and carries that table's fence:
+// the revision at which a permission was last revoked (rule U6 of docs/design/rules.md).
 
 import type { User } from '../../proto/gen/users.js';
 import { errors, type RpcError } from '../errors.js';
@@ -24,8 +24,9 @@ export type Requester = () => Permissions | undefined;
 export const SERVER: Requester = () => undefined;
 
 /**
- * Runs `attempt`, and retries it whenever the fence rejects it (a rejected attempt has no effect). Rejects if the
- * request is no longer permitted.
+ * Runs `attempt`. If it is rejected because a permission was revoked since it was authorized, it has no effect, and is
+ * authorized and run again provided that this node now has the newer user table. Rejects if the request is no longer
+ * permitted.
  */
 export async function authorized<T extends { readonly error: RpcError | undefined }>(
   system: Pick<GroupHandle, 'store' | 'readIndex'>,

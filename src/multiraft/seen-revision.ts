@@ -15,7 +15,10 @@ export class SeenRevision {
 
   #rulesRank = 0;
 
-  /** The rank of the newest routing rules that another node has used in a response to this one (H5). */
+  /**
+   * The position in version order (see `rankOf`) of the newest routing table that another node has used in a response
+   * to this one (H5).
+   */
   get rulesRank(): number {
     return this.#rulesRank;
   }

@@ -7,7 +7,8 @@ import { limits } from '../limits.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 
 /**
- * Utilization thresholds. Below BUSY_MIN writes do not wait, and from BUSY_FULL on rounds have their maximum length.
+ * Utilization thresholds. Below BUSY_MIN writes are not delayed for batching, and from BUSY_FULL on the batching
+ * interval (round) has its maximum length.
  */
 const [BUSY_MIN, BUSY_FULL] = [0.5, 0.8];
 /**
@@ -16,8 +17,8 @@ const [BUSY_MIN, BUSY_FULL] = [0.5, 0.8];
  */
 const BUSIER = { by: 0.25, forMs: 10_000 };
 /**
- * The longest round as a fraction of write latency. The next round starts before the last one's writes finish, so no
- * node runs out of work.
+ * The longest batching interval (round) as a fraction of write latency. The next round starts before the last one's
+ * writes finish, so no node runs out of work.
  */
 const ROUND_OF_WRITE = 0.75;
 /** The resolution of timers. */
@@ -38,7 +39,9 @@ export class WriteRounds {
   #beganMs = Number.NEGATIVE_INFINITY;
   /** When utilization last reached BUSY_FULL. */
   #fullMs = Number.NEGATIVE_INFINITY;
-  /** Whether a round has begun in this event-loop tick. */
+  /**
+   * Whether a batch of writes has been released in this event-loop tick. Further writes then join it without waiting.
+   */
   #isOpen = false;
   /**
    * Callbacks that wait for the next round. Invariant: while there are any, the timer is set for at most
@@ -87,7 +90,7 @@ export class WriteRounds {
     return false;
   }
 
-  /** The fraction of the maximum round length to use: at most 1, and 0 or less for no rounds. */
+  /** The fraction of the maximum batching interval to use: at most 1, and 0 or less for no batching. */
   #pressureAt(nowMs: number, busy: number): number {
     if (busy >= BUSY_FULL) this.#fullMs = nowMs;
     const counted = nowMs - this.#fullMs < BUSIER.forMs ? busy + BUSIER.by : busy;

@@ -34,7 +34,7 @@ function setup({ isKeptBy = () => true }: { isKeptBy?: () => boolean } = {}) {
   return { raft, time, pump, step, types };
 }
 
-describe('a voter that has acknowledged a round (A3)', () => {
+describe('a voter that has promised not to vote by acknowledging a ReadIndex round (A3)', () => {
   it('responds to a vote request only after its promise has expired', () => {
     const { raft, time, pump, step, types } = setup();
     time.nowMs = 1_000;
@@ -168,12 +168,12 @@ describe('a leader (A3)', () => {
     time.nowMs += 30;
     for (let i = 0; i < 4; i++) raft.tick();
     expect(pump()).toContainEqual(expect.objectContaining({ type: MessageType.heartbeat, context }));
-    // The response may be to the first heartbeat, so the promise may count from then.
+    // The response may be to the first heartbeat, so the voter's promise not to vote may count from then.
     step(MessageType.heartbeatResponse, 3n, 1, { context });
     expect(raft.leaseLeftMs).toBe(HELD_MS - 30);
   });
 
-  it('gets no lease from members that do not keep promises', () => {
+  it('gets no lease from members that do not promise to withhold their votes', () => {
     const { raft, step, begin } = leading({ isKeptBy: () => false });
     step(MessageType.heartbeatResponse, 3n, 1, { context: begin() });
     expect(raft.leaseLeftMs).toBe(0);

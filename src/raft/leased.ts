@@ -23,15 +23,17 @@ export interface LeaseConfig {
   readonly nowMs: () => number;
   /** Lease duration from the start of its round, on the leader's clock. */
   readonly heldMs: number;
-  /** Promise duration from the arrival of the heartbeat, on the voter's clock. */
+  /** How long a voter refuses to elect another leader after a ReadIndex heartbeat arrives, on the voter's clock. */
   readonly promisedMs: number;
   /** Maximum clock drift, as a fraction of the true rate. */
   readonly rateErrorMax: number;
-  /** Whether `node` keeps promises. Older releases do not. */
+  /**
+   * Whether `node` refuses to elect another leader for `promisedMs` after a ReadIndex heartbeat. Older releases do not.
+   */
   readonly isKeptBy: (node: NodeId) => boolean;
 }
 
-/** While rounds continue, each voter gets a round's heartbeat within this many promise durations. */
+/** While ReadIndex rounds continue, each voter gets a round's heartbeat within this multiple of `promisedMs`. */
 const RECENT_PROMISES = 3;
 
 const isVoteRequest = ({ type, force }: Message): boolean =>
@@ -47,7 +49,7 @@ export class LeasedRaft extends Raft {
   readonly #lease: LeaseConfig;
   /** As a voter: until this time the node neither votes nor campaigns, except in a leadership transfer. */
   #promisedUntilMs = Number.NEGATIVE_INFINITY;
-  /** Vote requests deferred during the promise: the newest from each candidate. */
+  /** Vote requests deferred until `#promisedUntilMs`: the newest from each candidate. */
   readonly #deferredVotes = new Map<NodeId, Message>();
   #isCampaignDeferred = false;
   /** As leader: start times of this term's rounds, by round number. */
@@ -69,7 +71,7 @@ export class LeasedRaft extends Raft {
       'a leader lease must not outlast the promises of its voters',
     );
     this.#lease = lease;
-    // Promises are not persisted, so after a restart assume that one was just made.
+    // A promise not to elect another leader is not persisted, so after a restart assume that one was just made.
     if (!isSoleVoter(config)) this.#promise();
   }
 
@@ -95,8 +97,8 @@ export class LeasedRaft extends Raft {
   }
 
   /**
-   * Renews the promise. Rounds reach only some voters, so promises would otherwise expire unevenly and change the
-   * campaign order.
+   * When the leader is lost, renews a recent promise not to vote. ReadIndex rounds reach only some voters, so promises
+   * would otherwise expire unevenly and change the campaign order.
    */
   override peerLost(node: NodeId, delayTicks?: number): void {
     const promisedRecently = this.#lease.nowMs() < this.#promisedUntilMs + RECENT_PROMISES * this.#lease.promisedMs;
@@ -105,7 +107,8 @@ export class LeasedRaft extends Raft {
   }
 
   /**
-   * A voter's election timer is paused during a promise, so the usual timeouts decide who campaigns first afterwards.
+   * A voter's election timer is paused while it has promised not to elect another leader, so the usual timeouts decide
+   * who campaigns first afterwards.
    */
   override tick(): void {
     if (this.role !== 'leader' && this.#isBound) return;

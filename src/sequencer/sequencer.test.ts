@@ -83,7 +83,7 @@ describe('the sequencer', () => {
     expect(group.confirmations).toBe(2);
   });
 
-  it('A1: starts at the logged bound, and only once its own entry is applied', async () => {
+  it('A1: starts above the revisions reserved in the log, and only once its own reservation is applied', async () => {
     const { group, lead, request } = setup();
     group.store.revisionBound = 500;
     let commit = (): void => {};
@@ -107,7 +107,7 @@ describe('the sequencer', () => {
     expect(await request(1)).toBe(1 + limits.revisionStride + 1);
   });
 
-  it('raises the bound for a request that exceeds it', async () => {
+  it('reserves more revisions for a request that exceeds the logged bound', async () => {
     const { group, lead, request } = setup();
     lead(3);
     const first = await request(3 * limits.revisionStride);
@@ -121,7 +121,7 @@ describe('the sequencer', () => {
     await settled();
     await expect(request(1)).rejects.toThrow('no leader');
     expect(group.store.revisionBound).toBe(1);
-    // The bound is logged before the table.
+    // The upper bound of assigned revisions is logged before the routing table that enables the sequencer.
     group.store.revisionBound = 7_000;
     group.store.routing.table.numbering = Numbering.settled;
     expect(await request(2, 7_000)).toBe(7_001);

@@ -76,7 +76,7 @@ interface Counter {
   readonly term: LeaderTerm;
   /** The last revision assigned, in this term or an earlier one. */
   last: number;
-  /** A1: the highest revision that an applied entry of this term allows. */
+  /** A1: the highest revision that may be assigned, as reserved by an applied log entry of this term. */
   bound: number;
   raising: Promise<void> | undefined;
 }
@@ -96,7 +96,10 @@ export class Sequencer {
     this.#leading = new WhileLeading(options.system, (term) => this.#begin(term));
   }
 
-  /** A1: the counter starts at the highest bound in the log. The whole log is applied once the term's no-op is. */
+  /**
+   * A1: the counter starts at the highest revision that the log has reserved. The whole log is applied once the term's
+   * no-op is.
+   */
   #begin(term: LeaderTerm): Counter {
     const counter: Counter = { isOpen: false, term, last: 0, bound: 0, raising: undefined };
     if (this.#isInCharge) this.#open(counter);
@@ -104,7 +107,8 @@ export class Sequencer {
   }
 
   /**
-   * I11: until this is true, the first partition assigns its own revisions, and the logged bound does not cover them.
+   * I11: whether the sequencer assigns revisions. Until then the first partition assigns its own, which the sequencer's
+   * log does not account for.
    */
   get #isInCharge(): boolean {
     return this.#options.system.store.routing.table.numbering === Numbering.settled;
@@ -152,7 +156,7 @@ export class Sequencer {
       counter.last += request.count;
     }
     this.#options.seen.learn(counter.last);
-    // Raise the bound early, so that no request has to wait for it.
+    // Reserve more revisions in the log early, so that no request has to wait for that.
     if (counter.bound - counter.last < limits.revisionStride / 2) this.#raise(counter, 0).catch(() => {});
   }
 
@@ -276,7 +280,7 @@ export class Revisions {
         const first = this.#soleNumberer;
         if (first === undefined) return await this.#request(0);
         const revision = await first.reader.closedRevision();
-        // C3: from now on, partitions close revisions at or above this one.
+        // C3: record the revision, so that later reads of any partition through this node include all writes up to it.
         this.#seen.learn(revision);
         // I11: retry if the sequencer has taken over meanwhile, since other partitions may have higher revisions.
         if (this.#soleNumberer === first) return revision;

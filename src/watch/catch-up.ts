@@ -83,7 +83,7 @@ export class CatchUp {
     else this.#tail.push(batch);
   }
 
-  /** Invalidates any read in progress, because the store was replaced. */
+  /** Invalidates any read of past events in progress, because the store was replaced. */
   restart(): void {
     this.#epoch++;
   }

@@ -60,7 +60,7 @@ it.each([
   expect(await taken()).toEqual(['1@5 created', '1@5 +a=4 +a=5']);
 });
 
-it('are immediately requested to close their last revision, since they may be unavailable later', async () => {
+it('are asked at once to confirm that their events are complete, since they may be unavailable later', async () => {
   own(past(90, 3));
   watchAll();
   await taken();

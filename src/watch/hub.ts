@@ -109,7 +109,10 @@ export class Hub implements StreamHost, ReroutingHost {
     return count;
   }
 
-  /** Counts the client watches whose range includes keys with this prefix, which is given as a name (see bytes.ts). */
+  /**
+   * Counts the client watches whose range includes keys with this prefix, which is given as a latin1 string of its
+   * bytes.
+   */
   countBelow(prefix: string): number {
     let count = 0;
     for (const stream of this.#streams) {
@@ -159,7 +162,7 @@ export class Hub implements StreamHost, ReroutingHost {
 
   // ---- called by streams and by rerouting ----
 
-  /** The feed of the groups that hold the range or have held it since `startRevision` (0 means now). */
+  /** The event feed of the groups that own the key range or have owned it since `startRevision` (0 means now). */
   feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): GroupFeed {
     const groups = this.#router.routes.forRange(key, rangeEnd, startRevision);
     const [group] = groups;

@@ -106,7 +106,7 @@ describe('order', () => {
     expect(seen).toEqual(['a@2', 'b@3']);
   });
 
-  it('resumes when a partition can close revisions again', async () => {
+  it('resumes when a partition can again confirm that its events are complete', async () => {
     watchAll();
     await taken();
     c.failure = new Error('no leader');
@@ -321,7 +321,7 @@ describe('progress', () => {
   });
 });
 
-describe('requests to close a revision', () => {
+describe('requests that a partition confirm its events up to a revision', () => {
   it('are sent only for watches over several partitions', async () => {
     client.create('a');
     for (const partition of cluster.partitions) partition.put('a');
@@ -366,7 +366,7 @@ describe('requests to close a revision', () => {
   });
 });
 
-/** A fake partition whose closed revision the test sets. */
+/** A fake partition. The test sets the revision up to which its events are complete. */
 class Part implements FeedSource {
   readonly id: number;
   revision = 1;

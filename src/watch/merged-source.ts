@@ -1,7 +1,7 @@
 // Merges the events of all partitions into one sequence of revisions.
 //
-// Revision x is released once every partition has closed a revision at or above x, because it is then complete (D2 of
-// docs/design/rules.md). Until then its events are buffered here.
+// Revision x is released to watchers once every partition has closed it, that is, guaranteed that it has no more writes
+// at or below x (D2 of docs/design/rules.md). Until then its events are buffered here.
 //
 // The merge waits only for partitions that may produce events. A partition that is about to get keys is included as
 // soon as this node learns of the change, before it has any (H8). A partition that has lost all its keys is excluded
@@ -20,7 +20,10 @@ import { mvccEventBytes } from './response.js';
 
 interface Part {
   readonly source: FeedSource;
-  /** Whether the merge waits for this partition. If not, all its events are already announced or in a gap. */
+  /**
+   * Whether the merge waits for this partition. If not, all its events are already delivered or will be read from
+   * history.
+   */
   isIn: boolean;
   /** The last revision at which the partition may have events. */
   until: number;
@@ -42,11 +45,14 @@ export class MergedSource implements FeedSource {
   readonly #timers: Timers;
   readonly #known: () => number;
   readonly #heldUntil: HeldUntil;
-  /** When `#revision` or a gap reaches this revision, some partition has no more events and can be excluded. */
+  /**
+   * When `#revision` or `#gapEnd` reaches this revision, some partition has no more events and can be excluded from the
+   * merge.
+   */
   #leaveAt = Number.POSITIVE_INFINITY;
   /** Whether there are watchers. Without any, nothing is buffered or requested. */
   #open = false;
-  /** The last released revision. Invariant: at most the revision of every included partition. */
+  /** The last revision delivered to the listener. Invariant: at most the revision of every included partition. */
   #revision: number;
   /**
    * Events above `#revision` and at or below this revision are only in history. Invariant: while open, every applied
@@ -54,7 +60,7 @@ export class MergedSource implements FeedSource {
    */
   #gapEnd: number;
   #waitingBytes = 0;
-  /** The highest revision that needs to be closed. */
+  /** The highest revision up to which all partitions must confirm that their events are complete. */
   #wanted = 0;
   #scheduled = false;
   #listener: SourceListener | undefined;
@@ -147,7 +153,8 @@ export class MergedSource implements FeedSource {
         continue;
       }
       source.begin();
-      // This node may have learned of the change from a snapshot, which also skipped the events after it.
+      // This node may have learned of the routing change from a snapshot, which also skipped the events after it.
+      // Watchers read those from history.
       this.#openGap(source.revision);
     }
     this.#schedule();
@@ -190,7 +197,8 @@ export class MergedSource implements FeedSource {
     if (batch.revision > this.#gapEnd) {
       part.waiting.push(batch);
       for (const event of batch.events) this.#waitingBytes += mvccEventBytes(event);
-      // Some partition has closed nothing for too long. Drop the buffer and let the watchers read from history.
+      // The buffer is full because some partition has not advanced for too long. Drop it and let the watchers read from
+      // history.
       if (this.#waitingBytes > limits.watchMergeBufferBytesMax) this.#openGap(this.#newest);
     }
     this.demand(batch.revision);
@@ -215,8 +223,8 @@ export class MergedSource implements FeedSource {
   }
 
   /**
-   * Releases once per event-loop tick. By then this node knows every revision applied in that tick, so one closed
-   * revision covers them all.
+   * Delivers buffered events once per event-loop tick. By then this node knows every revision applied in that tick, so
+   * one progress request per partition covers them all.
    */
   #schedule(): void {
     if (this.#scheduled || !this.#open) return;
@@ -234,8 +242,8 @@ export class MergedSource implements FeedSource {
       this.#revision = this.#gapEnd;
       this.#listener?.reset();
     }
-    // Nothing after a gap can be released before the gap. The reset above may also have cancelled the last watcher as
-    // compacted.
+    // Events after a gap (revisions to be read from history) cannot be delivered before the gap is. The reset above may
+    // also have cancelled the last watcher as compacted.
     if (this.#open && closed > this.#revision && this.#gapEnd <= this.#revision) this.#releaseTo(closed);
     this.#excludeFinished();
     for (const { source } of this.#included) if (this.#wanted > source.revision) source.demand(this.#wanted);

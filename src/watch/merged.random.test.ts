@@ -129,7 +129,7 @@ class Run {
     for (const { store } of this.cluster.partitions) store.compact(to);
   }
 
-  /** Applies and closes all revisions, and lets every client read. */
+  /** Applies all writes, lets every partition confirm that its events are complete, and lets every client read. */
   async finish(): Promise<void> {
     for (const partition of this.cluster.partitions) {
       partition.failure = undefined;

@@ -16,7 +16,7 @@ export interface RemoteSourceOptions {
   readonly random: Random;
   /** Returns the newest revision that this node knows to be assigned. */
   readonly known: () => number;
-  /** Returns the rank of the newest routing rules that this node knows. */
+  /** Returns the position in version order (see `rankOf`) of the newest routing table that this node knows. */
   readonly rulesRank: () => number;
 }
 
@@ -35,7 +35,10 @@ export class RemoteSource implements FeedSource {
   #poll = 0;
   #polls = 0;
   #wanted = 0;
-  /** The revision that the current poll asks the leader to close; 0 if none. */
+  /**
+   * The revision up to which the current poll asks the leader to confirm all events; 0 if none, and the maximum integer
+   * for the first poll.
+   */
   #requested = 0;
   #listener: SourceListener | undefined;
 
@@ -97,8 +100,8 @@ export class RemoteSource implements FeedSource {
         const response = Followed.decode(await group.callLeader(PeerMethod.follow, body, POLL_TIMEOUT_MS));
         if (this.#poll !== poll) return;
         if (response.rulesRank > this.#options.rulesRank()) {
-          // H4: the leader has newer routing rules. Wait for them, so that watches of moved keys leave this partition
-          // before passing the change.
+          // H4: the leader has newer routing rules. Retry once this node has them too, so that watches of moved keys
+          // switch feeds before they advance past the move.
           await sleep(timers, RETRY_MS);
           continue;
         }

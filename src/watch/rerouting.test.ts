@@ -54,7 +54,7 @@ class Moving {
   }
 
   /**
-   * Runs a whole routing change, first pending and then decided. This node learns of the decision after `late` has run.
+   * Runs a whole routing change, first pending and then final. This node learns that it is final after `late` has run.
    */
   async move(to: number, late: () => void = () => {}): Promise<void> {
     const from = this.#now[0] as number;
@@ -87,7 +87,7 @@ describe('a watch whose keys move', () => {
     moving.client.create('a', { end: 'b' });
     await moving.events();
     moving.lie([1, 2]);
-    // The change is decided, but this node does not know yet.
+    // The routing change has taken effect, but this node does not know yet.
     moving.partition(2).put('a2');
     moving.partition(1).put('x');
     expect(await moving.events()).toEqual(['a2@2']);

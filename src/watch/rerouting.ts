@@ -41,7 +41,10 @@ export class WatchRerouting {
     this.#reroute(this.#host.allWatchers());
   }
 
-  /** Tracks a new watch that starts in the past, under former rules, and must switch feeds later. */
+  /**
+   * Tracks a new watch that starts at a past revision, when its keys were in other partitions, and so must switch feeds
+   * later.
+   */
   added(watcher: Watcher): void {
     if (this.#isAway(watcher)) this.#note(watcher);
   }

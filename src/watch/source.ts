@@ -67,7 +67,10 @@ export class GroupSource implements FeedSource {
     this.#retry = undefined;
   }
 
-  /** Sends a request only if `at` is not already known to be closed, so an idle watch costs no messages. */
+  /**
+   * Sends a ReadIndex request only if the replica is not yet known to have all events up to `at`, so an idle watch
+   * costs no messages.
+   */
   demand(at: number): void {
     if (at > this.#wanted) this.#wanted = at;
     if (this.#retry === undefined) this.#requestReadIndex();
@@ -135,8 +138,8 @@ export class PlacedSource implements FeedSource {
   }
 
   history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
-    // Once the merge no longer waits for this partition, the local replica may be behind `to`. Read from the leader
-    // then.
+    // Once the merged feed of all partitions no longer waits for this one, the local replica may be behind `to`. Read
+    // from the leader then.
     const source = this.#active.revision < to ? this.#remote : this.#active;
     return source.history(from, to, eventsMax, prevKv);
   }

@@ -20,7 +20,7 @@ export interface WatchSink {
   send(response: WatchResponse): boolean;
   /** Ends the stream with this error. Called when the client keeps sending requests without reading the responses. */
   fail?(error: RpcError): void;
-  /** The memory hold to which the stream's watches are charged. */
+  /** The stream's reservation in the member's memory budget, to which its watches are charged. */
   readonly memory?: MemoryHold | undefined;
 }
 
@@ -43,7 +43,7 @@ interface Watch {
   readonly watcher: Watcher;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
-  /** Bytes charged to the sink's memory hold. */
+  /** Bytes charged to the memory budget for this watch. */
   readonly heldBytes: number;
   /** Monotonic time of this watch's last response. */
   lastSentMs: number;
@@ -205,7 +205,7 @@ export class Stream implements Receiver {
   #waitsFor({ feed, nextRevision }: Watcher, at: number): boolean {
     const begin = nextRevision - 1;
     if (feed.lastRevision >= Math.max(at, begin)) return false;
-    // A revision that is not yet assigned cannot be closed, so demand at most the newest known one.
+    // A feed cannot advance to a revision that is not yet assigned, so request at most the newest known one.
     feed.whenAt(Math.max(at, Math.min(begin, this.#host.known())), this);
     return true;
   }

@@ -396,7 +396,7 @@ describe('leadership transfer before a stop', () => {
     expect(given.filter(([, to]) => to === 2n).length).toBe(7);
   });
 
-  it('S6: keeps groups with the same voters together when gathering is enabled', async () => {
+  it('S6: keeps groups with the same voters on one node when load-based balancing is enabled', async () => {
     const nodes = new Nodes(4);
     nodes.busy = () => 0.9;
     const [some, others] = [[1n, 2n, 3n] as const, [1n, 3n, 4n] as const];

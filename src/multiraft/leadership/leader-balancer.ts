@@ -44,8 +44,8 @@ export interface LeaderBalancerHost {
  */
 export const LEADS_MORE = 2;
 /**
- * Utilization threshold. S6: two nodes gather their leaders if their sum is below it. S7: a node above it may be
- * overloaded.
+ * Utilization threshold. S6: two nodes concentrate their leaderships on one node if their combined utilization is below
+ * it. S7: a node above it may be overloaded.
  */
 const BUSY_MIN = 0.4;
 /** S7: a node sheds a group only to a node whose utilization is lower by this factor. */
@@ -208,8 +208,8 @@ export class LeaderBalancer {
   }
 
   /**
-   * S6: picks a transfer that gathers leaders. Quiescent groups are not gathered, since they cost nothing where they
-   * are.
+   * S6: picks a transfer that concentrates the leaders of groups with the same voters on one node. Quiescent (idle)
+   * groups are not concentrated, since they cost nothing where they are.
    */
   #gather(): Move | undefined {
     if (!this.#leadsAwake && !this.#isUneven(this.#led.size)) return undefined;

@@ -32,7 +32,7 @@ function agreed(leader: Liveness, follower: Liveness, term = 3, id = 1) {
   return { leading, following };
 }
 
-describe('a ledger', () => {
+describe('a ledger of quiescent groups', () => {
   it('has a digest that depends on groups and terms, and not on their order', () => {
     const [one, two] = [group(1), group(2)];
     const [a, b] = [new Ledger(), new Ledger()];
@@ -86,7 +86,7 @@ describe('peer liveness', () => {
     expect([a.liveTicks, b.liveTicks]).toEqual([0, 0]);
   });
 
-  it('wakes the side that receives nothing, then the other side, whose ledger no longer matches', () => {
+  it('wakes the side that receives nothing, then the other side, whose set of quiescent groups no longer matches', () => {
     const { a, b, tick } = pair();
     const { leading, following } = agreed(a, b);
     tick(TICKS_MAX, { aToB: true });
@@ -107,7 +107,7 @@ describe('peer liveness', () => {
     expect(following.woken.length).toBe(1);
   });
 
-  it('wakes all groups of a ledger that does not match', () => {
+  it('wakes all quiescent groups if the two sides disagree about one of them', () => {
     const { a, b, tick } = pair();
     const first = agreed(a, b, 3, 1);
     const second = agreed(a, b, 3, 2);

@@ -72,13 +72,14 @@ export class Liveness {
     this.#ticksMax = ticksMax;
   }
 
-  /** Ticks since the peer last confirmed the `follows` ledger. */
+  /** Ticks since a heartbeat of the peer last confirmed `follows`, the set of quiescent groups that the peer leads. */
   get silentTicks(): number {
     return this.#followsSilent;
   }
 
   /**
-   * Whether the peer has confirmed both ledgers within an election timeout. Only then may more groups become quiescent.
+   * Whether the peer has confirmed both sets of quiescent groups (`leads` and `follows`) within an election timeout.
+   * Only then may more groups become quiescent.
    */
   get isConfirmed(): boolean {
     return Math.max(this.#followsSilent, this.#leadsSilent) < this.#ticksMax;
@@ -94,7 +95,8 @@ export class Liveness {
     this.#followsSilent++;
     this.#silentTicks++;
     this.#liveTicks = this.#silentTicks < this.#ticksMax ? this.#liveTicks + 1 : 0;
-    // Q4: missing heartbeats, or heartbeats whose ledgers do not match, are treated like a silent leader.
+    // Q4: missing heartbeats, or heartbeats that report a different set of quiescent groups, are treated like a silent
+    // leader: the groups wake.
     if (this.#followsSilent >= this.#ticksMax) this.follows.end(this.#followsSilent);
     if (this.#leadsSilent >= this.#ticksMax) this.leads.end(this.#leadsSilent);
   }
@@ -113,15 +115,16 @@ export class Liveness {
   }
 
   /**
-   * Handles the peer's heartbeat. Call it after the rest of its frame, because only then can the ledgers of both sides
-   * match.
+   * Handles the peer's heartbeat. Call it after the rest of its frame, because only then can both sides have the same
+   * sets of quiescent groups.
    */
   heard(beat: Beat): void {
     this.#silentTicks = 0;
     this.leading = beat.leading;
     this.leaving = beat.leaving;
     this.busy = beat.busy === 0 ? undefined : (beat.busy - 1) / 100;
-    // Q3: a heartbeat confirms a ledger only if both sides have the same one. This detects lost messages.
+    // Q3: a heartbeat confirms a set of quiescent groups only if both sides have the same set. This detects lost
+    // messages.
     if (this.follows.equals(beat.leadsCount, beat.leadsDigest)) this.#followsSilent = 0;
     if (this.leads.equals(beat.followsCount, beat.followsDigest)) this.#leadsSilent = 0;
   }
@@ -136,7 +139,10 @@ export class Liveness {
     this.leaving = false;
   }
 
-  /** Q5: agreements end with the stream on which they were made, because the peer's process may be gone. */
+  /**
+   * Q5: wakes all groups that were quiescent with this peer when its stream is lost, because the peer's process may be
+   * gone.
+   */
   lost(): void {
     this.follows.end(this.#followsSilent);
     this.leads.end(this.#leadsSilent);

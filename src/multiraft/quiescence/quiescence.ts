@@ -40,18 +40,20 @@ export class Quiescence implements Relying {
   #idleBeats = 0;
   #worked = false;
   /**
-   * Leader: the number of the offer that heartbeats carry, or 0 for none. Responses to other offers are ignored (Q2).
+   * Leader: the number of the offer to become quiescent that heartbeats carry, or 0 for none. Responses to other offers
+   * are ignored (Q2).
    */
   #offer = 0;
   #offerTerm = 0;
   #offers = 0;
   /**
-   * Leader: followers that accepted the offer. Invariant: the group is in the `leads` ledger of exactly these peers.
+   * Leader: followers that agreed to become quiescent. Invariant: the group is in `Liveness.leads` of exactly these
+   * peers.
    */
   readonly #agreed = new Set<NodeId>();
   /**
-   * Follower: the accepted offer. Invariant: it is set exactly when the group is in the `follows` ledger for the
-   * leader's node.
+   * Follower: the leader's offer to become quiescent, once accepted. Invariant: it is set exactly when the group is in
+   * `Liveness.follows` of the leader's node.
    */
   #agreement: Agreement | undefined;
   #asleep = false;
@@ -67,8 +69,8 @@ export class Quiescence implements Relying {
   }
 
   /**
-   * Call before the core handles a peer's message; wakes the replica if needed (Q6). `number` is the offer number that
-   * a heartbeat or its response carries in addition to Raft's fields.
+   * Call before the core handles a peer's message; wakes the replica if needed (Q6). `number` identifies the leader's
+   * offer to become quiescent, which a heartbeat or its response may carry; 0 for none.
    */
   stepping(m: Message, number: number): void {
     if (m.type === MessageType.heartbeat && this.#isRepeated(m, number)) return;
@@ -82,7 +84,7 @@ export class Quiescence implements Relying {
     else if (m.type === MessageType.heartbeatResponse) this.#onHeartbeatResponse(m.from, m.term, number);
   }
 
-  /** The offer number to send with an outgoing message; 0 for none. */
+  /** The number of the offer to become quiescent, to send with an outgoing heartbeat or its response; 0 for none. */
   numberFor(message: Message): number {
     if (message.type === MessageType.heartbeat) return message.context === 0 ? this.#offer : 0;
     if (message.type !== MessageType.heartbeatResponse) return 0;
@@ -106,10 +108,14 @@ export class Quiescence implements Relying {
     this.#sleepIfAllAgree();
   }
 
-  /** Handles a follower's heartbeat response. `offer` is the offer that it accepted, or 0 if it is awake. */
+  /**
+   * Handles a follower's heartbeat response. `offer` is the number of the quiescence offer that it accepted, or 0 if it
+   * is awake.
+   */
   #onHeartbeatResponse(from: NodeId, term: number, offer: number): void {
     const { raft } = this.#host;
-    // Q2: only the current offer counts. The follower may have woken since it accepted an older one.
+    // Q2: only the current offer to become quiescent counts. The follower may have woken since it accepted an older
+    // one.
     const agrees = offer !== 0 && offer === this.#offer && term === this.#offerTerm && raft.role === 'leader';
     if (agrees) {
       const liveness = this.#host.liveness(from);
@@ -175,7 +181,7 @@ export class Quiescence implements Relying {
     const same = isAll && !this.#host.isInstalling();
     const liveness = this.#host.liveness(from);
     if (!follows || !same || liveness?.isConfirmed !== true) return this.wake(from);
-    // Withdraw any offer that this node made when it was the leader.
+    // Withdraw any offer to become quiescent that this node made when it was the leader.
     this.#withdraw();
     this.#agreement = { leader: from, term, offer, sinceTick: this.#host.ticks() };
     liveness.follows.add(this, term);
@@ -220,8 +226,8 @@ export class Quiescence implements Relying {
   #leave(agreed: Agreement, silentTicks: number): void {
     this.#agreement = undefined;
     this.#host.liveness(agreed.leader)?.follows.remove(this);
-    // An offer is a heartbeat too, and the leader repeats it until all have accepted. So the silence began no earlier
-    // than the agreement.
+    // The leader repeats its quiescence offer in heartbeats until all followers accept. So the leader has been silent
+    // at most since this replica accepted.
     this.#wakeUp(Math.min(silentTicks, this.#host.ticks() - agreed.sinceTick));
   }
 

@@ -13,7 +13,7 @@ import { atLeader } from './replica-view.js';
 export interface FollowServerOptions {
   readonly group: GroupHandle;
   readonly timers: Timers;
-  /** Resolves to a closed revision of this partition that is at least `revision`. */
+  /** Resolves to a revision, at least `revision`, at or below which this partition will apply no more writes. */
   readonly closedRevision: (revision: number) => Promise<number>;
 }
 

@@ -10,26 +10,31 @@ export interface ReadAnswer {
   readonly revision: number;
 }
 
-/** A lease, or its stub, and the keys attached to it in one partition. */
+/** What one partition knows of a lease: its record and the keys attached to it there. */
 export interface LeaseAttachments {
-  /** The incarnation of the lease or its stub; undefined if the partition has neither. */
+  /**
+   * The log index that identifies this grant of the lease ID; undefined if the partition has no record of the lease.
+   */
   readonly incarnation: number | undefined;
-  /** In the home partition: the other partitions that may hold keys attached to the lease. */
+  /** Only in the partition that stores the lease: the other partitions that may hold keys attached to it. */
   readonly partitions: readonly number[];
   readonly keys: readonly Uint8Array[];
-  /** In the home partition: the lease's version (see versionOf). */
+  /** Only in the partition that stores the lease: the lease's version (see versionOf). Otherwise 0. */
   readonly version: number;
   readonly owner: LeaseOwner | undefined;
 }
 
 export interface GroupReader {
-  /** Resolves to a closed revision that is at least the highest revision this node had seen at the time of the call. */
+  /**
+   * Resolves to a closed revision: one at or below which the group will apply no more writes. It is at least the
+   * highest revision that this node had seen at the time of the call.
+   */
   closedRevision(): Promise<number>;
   /** A linearizable range read. Throws RpcError. */
   range(request: RangeRequest): Promise<ReadAnswer>;
-  /** Like MvccStore.rangeAt. `revision` must be closed. */
+  /** Like MvccStore.rangeAt. The group must have applied all its writes at or below `revision`. */
   rangeAt(request: RangeRequest, revision: number): Promise<RangeResponse>;
-  /** Like MvccStore.hashKv. `revision` must be closed. */
+  /** Like MvccStore.hashKv. The group must have applied all its writes at or below `revision`. */
   hashKv(revision: number): Promise<HashResult>;
   /**
    * A linearizable read of a lease and its keys. With `permitted`, `keys` holds only one key outside those intervals,
@@ -37,8 +42,8 @@ export interface GroupReader {
    */
   lease(id: bigint, permitted?: readonly Interval[]): Promise<LeaseAttachments>;
   /**
-   * The IDs of all leases whose home is this partition, or only those of `owner`. Leaders of earlier releases ignore
-   * `owner`.
+   * The IDs of all leases that this partition stores and expires, or only those of `owner`. Leaders of earlier releases
+   * ignore `owner`.
    */
   leaseIds(owner?: string): Promise<bigint[]>;
 }

@@ -89,7 +89,10 @@ export class ReadServer {
     });
   }
 
-  /** Resolves to a closed revision. `revision` is the highest that the requesting node knows to be assigned. */
+  /**
+   * Resolves to a revision at or below which this partition will apply no more writes. `revision` is the highest that
+   * the requesting node knows to be assigned.
+   */
   async #closedRevision(revision: number): Promise<number> {
     this.#seen.learn(revision);
     const closed = await this.#group.readIndex();
@@ -97,7 +100,8 @@ export class ReadServer {
   }
 
   /**
-   * Waits until `revision` is closed in this partition. The log is in revision order, so an applied revision is closed.
+   * Waits until this partition has applied all its writes at or below `revision`. The log is in revision order, so
+   * there is no wait if the store has reached that revision.
    */
   async #reach(revision: number): Promise<void> {
     if (this.#group.store.revision < revision) await this.#closedRevision(revision);
@@ -142,7 +146,7 @@ export interface PartServerOptions {
   readonly group: GroupHandle;
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'timers' | 'random'>;
-  /** Resolves when `revision` is closed in this partition. */
+  /** Resolves when this partition has applied all its writes at or below `revision`. */
   readonly reach: (revision: number) => Promise<void>;
 }
 
@@ -151,12 +155,12 @@ type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
 /** Serves a partition's part of a cluster snapshot, block by block. */
 export class PartServer {
   readonly #options: PartServerOptions;
-  /** Parts that are partly read. Each holds a database snapshot open. */
+  /** Transfers of this partition's snapshot data that are in progress. Each holds a database snapshot open. */
   readonly #open: Cursors<Blocks>;
 
   constructor(options: PartServerOptions) {
     this.#options = options;
-    // An expired part closes its database snapshot in the background.
+    // A transfer whose next block is not fetched in time closes its database snapshot in the background.
     this.#open = new Cursors(options.runtime, (blocks) => void blocks.return().catch(() => {}));
     options.group.setLeaderHandler(
       PeerMethod.readPart,
@@ -186,7 +190,8 @@ export class PartServer {
 
   #resume(cursor: number): Blocks {
     const blocks = this.#open.take(cursor);
-    // The requester then fetches the whole part again.
+    // The cursor has expired or is unknown. On this error the requester fetches the partition's data again from the
+    // start.
     if (blocks === undefined) throw errors.leaderChanged();
     return blocks;
   }

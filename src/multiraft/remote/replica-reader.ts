@@ -44,7 +44,8 @@ export class ReplicaReader implements GroupReader {
     return this.#either(
       (closed) => Math.max(closed, this.#group.store.revision),
       async () => {
-        // C1: the leader closes a revision at or above the highest that this node has seen.
+        // C1: send the highest revision that this node has seen. The leader returns one at least as high, up to which
+        // its writes are complete.
         const body = await this.#group.callLeader(PeerMethod.closedRevision, packNumbers(this.#seen.revision));
         const [revision = 0, rulesRank = 0] = unpackNumbers(body, 2);
         this.#seen.learn(revision);
@@ -69,8 +70,8 @@ export class ReplicaReader implements GroupReader {
   }
 
   /**
-   * The local replica, if it has reached `revision`. A replica that arrived after the leader closed that revision may
-   * still be behind.
+   * The local replica, if it has applied all writes up to `revision`. A replica that was recently moved to this node
+   * may still be behind.
    */
   #replicaAt(revision: number): ReplicaView | undefined {
     const group = this.#group;
@@ -90,8 +91,8 @@ export class ReplicaReader implements GroupReader {
       try {
         return await this.#fetchRange(request, at);
       } catch (error) {
-        // The node with the remainder restarted or is unreachable. Start over, because parts of different responses
-        // cannot be combined.
+        // The node that held the rest of the response restarted or is unreachable. Start over, because parts of
+        // different responses cannot be combined.
         if (!errors.rangeCursorGone.is(error) || attempt === ATTEMPTS_MAX) throw error;
       }
     }
@@ -155,7 +156,10 @@ export class ReplicaReader implements GroupReader {
   }
 }
 
-/** Reads the current state of the local replica. `closed` is a closed revision of this partition. */
+/**
+ * Reads the current state of the local replica. `closed` is a revision up to which all of this partition's writes are
+ * applied.
+ */
 export async function readNow(group: GroupHandle, request: RangeRequest, closed: number): Promise<ReadAnswer> {
   const { store } = group;
   // Take the revision before reading, so that the response reflects everything at or below it.

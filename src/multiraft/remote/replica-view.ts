@@ -12,8 +12,8 @@ import type { GroupHandle, LeaderHandler } from '../group-handle.js';
 type Replica = Pick<GroupHandle, 'store' | 'isHere' | 'leadership'>;
 
 /**
- * What a replica must have applied. A replica that arrived after a response from the leader can be behind that
- * response.
+ * What a replica must have applied. A replica that moved to this node after a response from the leader can be behind
+ * that response.
  */
 export interface Applied {
   readonly index?: number;

@@ -6,7 +6,7 @@ const opened = (revision: number, appliedIndex: number) => {
   return { store, resolved: new ClosedRevisionTracker(store) };
 };
 
-describe('the closed revision of a replica', () => {
+describe('the revision up to which a replica has applied all writes', () => {
   it('starts at the applied revision', () => {
     const { store, resolved } = opened(7, 3);
     expect([resolved.revision, resolved.asOfMs]).toEqual([7, Number.NEGATIVE_INFINITY]);
@@ -14,7 +14,7 @@ describe('the closed revision of a replica', () => {
     expect(resolved.revision).toBe(9);
   });
 
-  it('D1: accepts a claim of the leader once its index is applied', () => {
+  it('D1: advances to a revision announced by the leader once the announced index is applied', () => {
     const { store, resolved } = opened(7, 3);
     resolved.told(5, 20);
     resolved.told(3, 12);
@@ -35,7 +35,7 @@ describe('the closed revision of a replica', () => {
     expect([resolved.revision, resolved.asOfMs]).toEqual([30, 500]);
   });
 
-  it('advances even if claims arrive faster than entries are applied', () => {
+  it('advances even if the leader announces revisions faster than entries are applied', () => {
     const { store, resolved } = opened(0, 0);
     for (let index = 1; index <= 100; index++) {
       resolved.told(index, index * 10);

@@ -1,5 +1,5 @@
-// Tracks what a replica knows without contacting the leader: its closed revision, and the time up to which it has
-// applied all acknowledged writes.
+// Tracks what a replica knows without contacting the leader: its closed revision, at or below which it will apply no
+// more writes, and the time up to which it has applied all acknowledged writes.
 
 import type { MvccStore } from '../../mvcc/state-machine.js';
 
@@ -15,7 +15,7 @@ interface Closing {
 /** Maximum claims per group that wait for their index. Beyond that, a new claim replaces the newest one. */
 const WAITING_MAX = 4;
 
-/** The current closed revision of one group on this node. */
+/** Tracks the revision at or below which one group's replica on this node will apply no more writes. */
 export type ClosedRevision = Pick<ClosedRevisionTracker, 'revision' | 'asOfMs' | 'reached' | 'onAdvance'>;
 
 /** Neither `revision` nor `asOfMs` decreases while the node runs. */
@@ -31,8 +31,8 @@ export class ClosedRevisionTracker {
   }
 
   /**
-   * All of the group's writes at or below this revision are applied locally. The log is in revision order (B3), so an
-   * applied revision is closed.
+   * All of the group's writes at or below this revision are applied locally. The log is in revision order (B3), so this
+   * is true of the last applied revision too.
    */
   get revision(): number {
     return Math.max(this.#closed, this.#store.revision);
@@ -55,8 +55,8 @@ export class ClosedRevisionTracker {
   }
 
   /**
-   * Records that a ReadIndex round begun at `beganMs` is complete and applied. `revision` is the revision it closed, or
-   * 0 for none.
+   * Records that a ReadIndex round begun at `beganMs` is complete and applied. `revision` is the revision up to which
+   * the round showed all writes to be applied, or 0 for none.
    */
   reached(revision: number, beganMs: number): void {
     // Use the round's start time, because writes acknowledged during the round may be missing.
@@ -64,7 +64,7 @@ export class ClosedRevisionTracker {
     this.#close(revision);
   }
 
-  /** Records a revision that the group's leader has closed. */
+  /** Records the leader's guarantee that no entry after `index` has a revision at or below `revision`. */
   told(index: number, revision: number): void {
     if (revision <= this.#closed) return;
     if (this.#waiting.length === WAITING_MAX) this.#waiting.pop();

@@ -194,7 +194,7 @@ export class Group implements GroupHandle {
     this.#visibleListeners.push(fn);
   }
 
-  /** Makes closing a revision also wait for `work`. */
+  /** Makes the leader wait for `work` before it declares that no more writes come at or below a revision. */
   closingWaitsFor(work: OpenWork): void {
     this.#openWork = work;
   }
@@ -237,7 +237,10 @@ export class Group implements GroupHandle {
     this.#movedListeners.push(fn);
   }
 
-  /** Sets the members known to hold the group. Pass undefined once the local replica is active and has caught up. */
+  /**
+   * Sets the members known to have a replica of the group. Pass undefined once the local replica is active and has
+   * caught up.
+   */
   setElsewhere(members: readonly NodeId[] | undefined): void {
     this.#leader.elsewhere = members;
     if (this.#here === (members === undefined)) return;
@@ -254,8 +257,8 @@ export class Group implements GroupHandle {
   }
 
   /**
-   * A dormant replica ignores all messages, so the group cannot count it towards new commits or votes. Resolves when
-   * the writes and responses for earlier messages are done.
+   * A dormant replica ignores all messages, so the group cannot count it towards new commits or votes. With `dormant`
+   * true, resolves when the writes and responses for earlier messages are done.
    */
   async setDormant(dormant: boolean): Promise<void> {
     this.#dormant = dormant;
@@ -478,7 +481,7 @@ export class Group implements GroupHandle {
     }
     this.#leadership = { term: raft.term, leader: raft.leader, isLeader, ready };
     this.assigner?.lead(isLeader ? raft.term : 0);
-    // E7: a transaction that is prepared in the log stays prepared under the next leader.
+    // E7: a partition that the log shows as locked for a two-phase commit stays locked under the new leader.
     if (ready) this.assigner?.open(raft.term, this.store.revision, this.store.txns.prepared !== undefined);
     for (const listener of this.#leadershipListeners) listener(this.#leadership);
     if (this.#isGone) this.reads.fail(errors.replicaGone);

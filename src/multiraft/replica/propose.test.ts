@@ -33,7 +33,7 @@ describe('proposals', () => {
     expect(proposals.size).toBe(0);
   });
 
-  it('places a command again once a later term is applied, and only then', () => {
+  it('resends a command once a later term is applied, and only then', () => {
     const { proposals, add } = setup();
     add();
     const first = proposals.takeUnplaced(0);
@@ -71,7 +71,7 @@ describe('proposals', () => {
     },
   );
 
-  it('limits the writes in flight, but places lease commands at once', () => {
+  it('limits the writes in flight, but sends lease commands at once', () => {
     const { proposals, add } = setup();
     const max = limits.proposalWindowMin;
     const kinds = [CommandKind.put, CommandKind.deleteRange, CommandKind.txn, CommandKind.once];
@@ -89,12 +89,12 @@ describe('proposals', () => {
     const next = proposals.takeUnplaced(0);
     expect(next.map((p) => p.request - batch[0]!.request)).toEqual([max, max + 1]);
     proposals.placed(next, 2);
-    // The placed writes are void and are placed again; the held writes keep waiting.
+    // The writes sent in term 2 can no longer be applied and are resent; those beyond the in-flight limit keep waiting.
     proposals.termApplied(3);
     expect(proposals.takeUnplaced(0)).toHaveLength(max - 1 + 1);
   });
 
-  it('places more writes when the round-trip time is long', () => {
+  it('allows more writes in flight when the round-trip time is long', () => {
     let nowMs = 0;
     const { proposals, add } = setup(0.5, () => nowMs);
     const sizes = [];
@@ -114,7 +114,7 @@ describe('proposals', () => {
     expect(sizes[3]).toBeGreaterThan(3 * limits.proposalWindowMin);
   });
 
-  it('ignores a late refusal of a command that has been placed again', async () => {
+  it('ignores a late refusal of a command that has been resent', async () => {
     const { proposals, add } = setup();
     const outcome = add();
     const batch = proposals.takeUnplaced(0);
@@ -142,7 +142,7 @@ describe('proposals', () => {
     expect(proposals.takeUnplaced(0)).toEqual([two]);
   });
 
-  it('fails placed commands with an unknown outcome when a snapshot replaces the log', async () => {
+  it('fails commands in flight with an unknown outcome when a snapshot replaces the log', async () => {
     const { proposals, add } = setup();
     const placed = add();
     proposals.placed(proposals.takeUnplaced(0), 2);
@@ -184,7 +184,7 @@ describe('proposals', () => {
     expect(new Set(numbers).size).toBe(200);
   });
 
-  it('places a command that is bound to a term only in that term', async () => {
+  it('appends a command that is restricted to a term only in that term', async () => {
     const { proposals, add } = setup();
     const bound = add(1_000, 4);
     const free = add();
@@ -218,7 +218,7 @@ describe('proposals', () => {
     expect(proposals.failures).toBe(1);
   });
 
-  it('does not place a held write whose deadline has passed', () => {
+  it('does not send a queued write whose deadline has passed', () => {
     const { proposals, add } = setup();
     for (let i = 0; i < limits.proposalWindowMin; i++) add();
     const batch = proposals.takeUnplaced(0);
@@ -242,7 +242,7 @@ describe('proposals', () => {
 it.each([
   ['a local replica', true],
   ['none', false],
-])('held writes proceed when earlier ones fail at the leader: with %s', (_, isHere) => {
+])('queued writes proceed when earlier ones fail at the leader: with %s', (_, isHere) => {
   const { proposals, add } = setup();
   for (let i = 0; i < limits.proposalWindowMin + 5; i++) add();
   const calls: ((error: Error) => void)[] = [];

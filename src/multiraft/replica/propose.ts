@@ -33,9 +33,9 @@ export interface Pending {
   readonly request: number;
   readonly data: Uint8Array;
   readonly deadlineMs: number;
-  /** The term in which the command was placed; 0 while it waits for a leader. */
+  /** The term in which the command was appended or sent to the leader; 0 while it waits for a leader. */
   term: number;
-  /** If not 0, the command may be placed only in this term, and only by this node as leader. */
+  /** If not 0, the command may be appended only in this term, and only by this node as leader. */
   readonly onlyInTerm: number;
   readonly onAppended: (() => void) | undefined;
   readonly resolve: (result: ApplyResult) => void;
@@ -43,8 +43,8 @@ export interface Pending {
 }
 
 /**
- * The placeholder term of commands that the leader proposes for a node without a replica. The void rule depends on the
- * local log, so it does not apply to them.
+ * The placeholder term of commands that the leader proposes for a node without a replica. They are never resent after a
+ * term change, because only a local log can show that they were not applied.
  */
 const ELSEWHERE = Number.MAX_SAFE_INTEGER;
 
@@ -110,24 +110,24 @@ export class Proposals {
     });
   }
 
-  /** Whether any command can be placed now. */
+  /** Whether any command is ready to be appended or sent to the leader. */
   get hasUnplaced(): boolean {
     return this.#unplaced.length > 0 || (this.#held.length > 0 && this.#freeSlots > 0);
   }
 
-  /** Whether all unplaced commands are client writes, which may wait for a write round. */
+  /** Whether all commands that are ready to be sent are client writes, which may be delayed for batching. */
   get mayWait(): boolean {
     return this.#unplaced.every(({ data }) => isBulk(data));
   }
 
-  /** How many more client writes may be placed. */
+  /** How many more client writes may be in flight. */
   get #freeSlots(): number {
     return Math.floor(this.#window.size(this.#pace.perMs)) - (this.size - this.#held.length);
   }
 
   /**
-   * Takes the commands that are ready to be placed; the caller must place or return them. `leadsTerm` is the term in
-   * which this node leads, or 0. Commands that are bound to another term fail.
+   * Takes the commands that are ready to be appended or sent to the leader; the caller must do that or requeue them.
+   * `leadsTerm` is the term in which this node leads, or 0. Commands restricted to another term fail.
    */
   takeUnplaced(leadsTerm: number): Pending[] {
     const taken = this.#unplaced;
@@ -139,7 +139,7 @@ export class Proposals {
     return taken.filter((p) => !late(p));
   }
 
-  /** Marks `batch` as placed in `term`. */
+  /** Marks `batch` as handed to the leader of `term`, which may be this node. */
   placed(batch: readonly Pending[], term: number): void {
     for (const pending of batch) pending.term = term;
     const [first] = batch;
@@ -153,8 +153,8 @@ export class Proposals {
   }
 
   /**
-   * Requeues `batch` after the attempt to place it in `term` (0 if it was never placed) was definitely refused. A
-   * refusal can arrive late: commands that have been placed again since are left alone, or they would be applied twice.
+   * Requeues `batch` after the leader of `term` (0 if it was never sent) definitely refused it. A refusal can arrive
+   * late: commands that have been resent since are left alone, or they would be applied twice.
    */
   refused(batch: readonly Pending[], term: number): void {
     this.#pace.restart();
@@ -166,8 +166,8 @@ export class Proposals {
   }
 
   /**
-   * Fails `batch` after a refusal in `term` that a retry would not fix. Like `refused`, it skips commands that were
-   * placed again.
+   * Fails `batch` after a refusal in `term` that a retry would not fix. Like `refused`, it skips commands that have
+   * been resent in another term since.
    */
   failed(batch: readonly Pending[], term: number, error: () => RpcError): void {
     this.#fail(
@@ -198,7 +198,10 @@ export class Proposals {
     pending.resolve(result);
   }
 
-  /** Applies the void rule, after this node has applied the first entries of `term`. */
+  /**
+   * Requeues the commands sent in earlier terms, once this node has applied an entry of `term`. If they are not applied
+   * by now, they never will be.
+   */
   termApplied(term: number): void {
     this.#pace.restart();
     this.#window.restart();
@@ -210,8 +213,8 @@ export class Proposals {
   }
 
   /**
-   * Fails all placed commands after a snapshot replaced the state. Their outcome is unknown: this node has not seen the
-   * entries, so the void rule does not apply.
+   * Fails the commands that may be in the log, after a snapshot replaced the state. Their outcome is unknown, because
+   * this node has not seen the entries that the snapshot covers.
    */
   superseded(error: () => RpcError): void {
     this.#fail(
@@ -261,7 +264,9 @@ export interface ProposerHost {
   retryLater(): void;
 }
 
-/** Places pending commands: appends them if this node is the leader, and otherwise sends them to the leader. */
+/**
+ * Gets pending commands into the log: appends them if this node is the leader, and otherwise sends them to the leader.
+ */
 export class Proposer {
   readonly #host: ProposerHost;
 
@@ -279,7 +284,7 @@ export class Proposer {
       return this.#submitAll(batch);
     }
     const { followed: peer } = leader;
-    if (peer === undefined) return; // The commands are placed once a leader is known.
+    if (peer === undefined) return; // The commands are sent once a leader is known.
     // Send writes and other commands separately, because the leader accepts or refuses a request as a whole.
     for (const part of this.#splitByKind(proposals.takeUnplaced(0))) {
       for (const batch of splitBySize(part)) this.#forward(peer, batch);
@@ -287,8 +292,8 @@ export class Proposer {
   }
 
   /**
-   * Whether writes must wait for the next write round. A single partition that assigns its own revisions batches well
-   * without rounds.
+   * Whether writes must wait for the node's next batch across partitions (see WriteRounds). A single partition that
+   * assigns its own revisions batches well without that.
    */
   #waitsForRound(): boolean {
     const { proposals, rounds, leader, schedule } = this.#host;
@@ -320,7 +325,10 @@ export class Proposer {
     return [batch.filter((p) => takesRevision(p.data)), batch.filter((p) => !takesRevision(p.data))];
   }
 
-  /** Queues writes for revisions. They can only be appended in this term, so they count as placed from now on. */
+  /**
+   * Queues writes to get revisions. They can only be appended in this term, so they count as in flight in it from now
+   * on.
+   */
   #assign(batch: Pending[], term: number): void {
     const { proposals } = this.#host;
     const assigner = this.#assigner;
@@ -338,7 +346,8 @@ export class Proposer {
     const { term } = raft;
     proposals.placed(batch, term);
     peer.call(group, PeerMethod.propose, term, packMany(batch.map((p) => p.data)), (error) => {
-      // After a lost connection the outcome is unknown until the void rule decides it.
+      // After a lost connection the commands stay pending. They are either applied, or resent once an entry of a later
+      // term is applied.
       if (error === undefined || errors.connectionLost.is(error)) return;
       if (error.code === Code.resourceExhausted) proposals.failed(batch, term, errors.tooManyRequests);
       else this.#requeue(batch, term);
@@ -346,7 +355,9 @@ export class Proposer {
     });
   }
 
-  /** Runs the group if writes wait to enter the log. Needed when earlier writes ended without being applied here. */
+  /**
+   * Schedules the group if writes wait to enter the log. Needed when earlier writes ended without being applied here.
+   */
   #scheduleHeld(): void {
     if (this.#host.proposals.hasUnplaced) this.#host.schedule();
   }

@@ -1,8 +1,8 @@
 // Linearizable reads of one group on this node, using ReadIndex rounds at the local or remote leader (Raft thesis,
 // section 6.4).
 //
-// With a sequencer, a round also closes a revision (B4 of docs/design/rules.md). The steps are marked below; omitting
-// any of them loses an acknowledged write.
+// With a sequencer, a round also closes a revision: it guarantees that the group gets no more writes at or below it (B4
+// of docs/design/rules.md). The steps are marked below; omitting any of them lets a read miss an acknowledged write.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { errors, type RpcError } from '../../errors.js';
@@ -32,7 +32,7 @@ export interface ReadPoint {
    * commit.
    */
   readonly term: number;
-  /** The revision that the round closed; 0 without a sequencer. */
+  /** Once `index` is applied, the group gets no more writes at or below this revision. 0 without a sequencer. */
   readonly revision: number;
 }
 
@@ -150,7 +150,7 @@ const isReached = (point: ReadPoint, applied: number, appliedTerm: number): bool
 export interface GroupReadsHost {
   readonly group: number;
   readonly raft: RaftCore;
-  /** Undefined if the group assigns its own revisions. It then closes none. */
+  /** Gets the revisions of writes from the sequencer; undefined if the group assigns its own. */
   readonly assigner: RevisionAssigner | undefined;
   readonly seen: SeenRevision;
   openWork(): OpenWork | undefined;
@@ -200,7 +200,10 @@ export class GroupReads extends Reads {
     this.closed.reached(revision, beganMs);
   }
 
-  /** True for a partition that uses the sequencer and is not in reserve. */
+  /**
+   * Whether the group must announce the revision up to which its writes are complete: true for a partition that uses
+   * the sequencer, unless it is queried only for past revisions.
+   */
   get closesRevisions(): boolean {
     return this.#host.assigner !== undefined && !this.#host.store.routing.isInReserve;
   }
@@ -298,7 +301,8 @@ export class GroupReads extends Reads {
   }
 
   /**
-   * Closes a revision (B4). `confirm` starts the quorum round. Returns false if this node cannot close a revision now.
+   * Closes a revision: finds a log index after which no write has a revision at or below it (B4). `confirm` starts the
+   * leadership confirmation. Returns false if this node cannot do that now.
    */
   closeRevision(
     { made, failed }: CloseRevisionCallbacks,
@@ -309,7 +313,7 @@ export class GroupReads extends Reads {
     if (assigner === undefined) {
       return confirm({ confirmed: (index) => made({ index, term, revision: 0 }), dropped: failed });
     }
-    // B4.1: the state shows which transactions are open only after the term's barrier is applied.
+    // B4.1: the state shows which transactions are open only after this term's no-op entry is applied.
     if (!raft.leaderReady) return false;
     // B4.2: atomically capture an assigned revision, the end of the log, the pending revision request and the open
     // transactions.

@@ -202,7 +202,7 @@ describe('after a crash', () => {
     expect((await installed.openAfter(4)).log.lastIndex).toBe(70);
   });
 
-  it('a log without the marker (older release or restore) is checked against its state from the first start on', async () => {
+  it('a log that records no state generation (older release or restore) is checked from the first start on', async () => {
     const machine = new Machine();
     const parts = await voter(machine);
     const confState = { ...NO_CONF, voters: [1n] };

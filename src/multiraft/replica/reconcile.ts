@@ -34,8 +34,8 @@ export async function finishDiscard(log: GroupLog, state: GroupState): Promise<v
   // A snapshot was installed after the discard, and takes precedence.
   if (generation !== undefined && state.generation > generation) return;
   if (state.generation === generation && state.appliedIndex === 0) return;
-  // Logs of releases without the generation marker are ambiguous. Discarding is safe, because a snapshot can be sent
-  // again.
+  // Logs of releases that record no state generation do not show whether the state is newer than the discard.
+  // Discarding again is safe, because a snapshot can be resent.
   await giveUp(log, state, undefined);
 }
 
@@ -60,7 +60,8 @@ export async function reconcile({ log, state, confState, mayLoseEnd }: Reconcile
   const logTerm = log.term(index);
   const known = log.snapshot().generation;
   if (logTerm === term) {
-    // Record the generation, so that a truncated log can later be distinguished from one that a snapshot has overtaken.
+    // Record which generation of the state the log continues (each snapshot starts a new one), so that a truncated log
+    // can later be distinguished from one that a snapshot has overtaken.
     if (known === undefined) await log.continueFromGeneration(generation);
     return;
   }

@@ -33,8 +33,8 @@ function setup(highest = 10) {
   return { scheduler, assigner, requests, log, write };
 }
 
-describe('writes of a held partition', () => {
-  it('request no revisions during the hold, and request them together afterwards (E4)', async () => {
+describe('writes of a partition that is paused for a transaction', () => {
+  it('request no revisions during the pause, and request them together afterwards (E4)', async () => {
     const { scheduler, assigner, requests, log, write } = setup();
     let quiet = false;
     assigner.hold(3, () => {
@@ -51,7 +51,7 @@ describe('writes of a held partition', () => {
     expect(log).toEqual([51, 52]);
   });
 
-  it('are appended before the hold takes effect if their request was already in flight', async () => {
+  it('are appended before the pause takes effect if their request was already in flight', async () => {
     const { scheduler, assigner, requests, log, write } = setup();
     write();
     const events: string[] = [];
@@ -83,7 +83,7 @@ describe('writes of a held partition', () => {
     expect(log).toEqual([13]);
   });
 
-  it('never get a revision below that of the entry appended during the hold (B3)', async () => {
+  it('never get a revision below that of the entry appended during the pause (B3)', async () => {
     const { scheduler, assigner, requests, log, write } = setup();
     assigner.hold(3, () => {});
     write();
@@ -96,7 +96,7 @@ describe('writes of a held partition', () => {
     expect(log).toEqual([51]);
   });
 
-  it('stay held in the next term while a transaction is prepared (E7), but not for the hold of an earlier term', () => {
+  it('stay paused in the next term if a transaction is prepared (E7), but not for a pause of an earlier term', () => {
     const { assigner, requests, write } = setup();
     assigner.hold(3, () => {});
     assigner.lead(4);

@@ -10,7 +10,10 @@ import type { WriteRounds } from '../write-rounds.js';
 /** Reserves `count` consecutive revisions and resolves to the first. May reject, or never settle. */
 export type RequestRevisions = (count: number) => Promise<number>;
 
-/** `refused`: the commands are definitely in no log. `full`: the same, and an immediate retry would not help. */
+/**
+ * `placed`: the commands are in the leader's log. `refused`: they are definitely in no log. `full`: the same, and an
+ * immediate retry would not help.
+ */
 export type Placement = 'placed' | 'refused' | 'full';
 
 export interface RevisionAssignerHost {
@@ -20,7 +23,7 @@ export interface RevisionAssignerHost {
   after(ms: number, fn: () => void): Timer;
   /** The newest revision applied locally. It matters if the group assigned its own revisions until recently. */
   applied?(): number;
-  /** If undefined, revisions are requested without waiting for a write round. */
+  /** Delays client writes to batch them across partitions. If undefined, revisions are requested without delay. */
   readonly rounds?: Pick<WriteRounds, 'admits'>;
 }
 
@@ -50,12 +53,15 @@ export class RevisionAssigner {
   #queue: Item[] = [];
   #queuedBytes = 0;
   /**
-   * Whether the queue skips the write round, because it holds commands other than client writes or writes that have
+   * Whether the queue skips the batching delay, because it holds commands other than client writes or writes that have
    * already waited.
    */
   #isUrgent = false;
   #inFlight: RevisionRequest | undefined;
-  /** While true, no revisions are requested and new writes are queued (E2, E4). */
+  /**
+   * True while a cross-partition transaction locks the partition: no revisions are requested and new writes are queued
+   * (E2, E4).
+   */
   #held = false;
   /** The callback of `hold`, while it waits for a request that is still in flight. */
   #onHeld: (() => void) | undefined;
@@ -88,8 +94,8 @@ export class RevisionAssigner {
   }
 
   /**
-   * Starts assigning once the term's barrier is applied. `highest` is the highest revision in the log. With `held`,
-   * starts as after `hold`, because the log contains a prepared transaction.
+   * Starts assigning once the term's no-op entry is applied. `highest` is the highest revision in the log. With `held`,
+   * writes start paused, because the log contains a prepared, unfinished transaction.
    */
   open(term: number, highest: number, held = false): void {
     if (this.#open || term !== this.#term) return;
@@ -110,7 +116,10 @@ export class RevisionAssigner {
     else this.#onHeld = fn;
   }
 
-  /** Ends `hold`. `revision` is that of the entry appended during the hold, or 0 if there was none. */
+  /**
+   * Resumes the writes that `hold` paused. `revision` is that of the entry appended during the pause, or 0 if there was
+   * none.
+   */
   release(term: number, revision: number): void {
     if (term !== this.#term) return;
     this.#held = false;
@@ -151,8 +160,8 @@ export class RevisionAssigner {
   }
 
   /**
-   * Requests revisions in the next write round. Not used after a transaction, or later transactions could keep taking
-   * the partition first.
+   * Requests revisions with the node's next batch of writes, or at once if urgent. After a transaction `#pump` is used
+   * instead, or later transactions could keep locking the partition first.
    */
   readonly #pumpInRound = (): void => {
     if (this.#canRequest && (this.#isUrgent || this.#host.rounds?.admits(this.#pumpInRound) !== false)) this.#pump();

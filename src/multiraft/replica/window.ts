@@ -6,7 +6,7 @@ import { limits } from '../../limits.js';
 export class PlacementWindow {
   readonly #now: () => number;
   /**
-   * The lowest measured latency from placing a write to its result. On a slow network this approximates the round-trip
+   * The lowest measured latency from sending a write to its result. On a slow network this approximates the round-trip
    * time.
    */
   #leastMs = 0;
@@ -39,8 +39,8 @@ export class PlacementWindow {
   }
 
   /**
-   * The window size for a throughput of `perMs` writes per ms: twice the bandwidth-delay product, so that throughput
-   * can still grow.
+   * The number of writes allowed in flight at `perMs` writes per ms: twice the bandwidth-delay product, so that
+   * throughput can still grow, and at least limits.proposalWindowMin.
    */
   size(perMs: number): number {
     return Math.max(limits.proposalWindowMin, 2 * perMs * this.#leastMs);

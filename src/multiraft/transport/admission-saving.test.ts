@@ -7,7 +7,7 @@ import type { Lineage } from './lineage.js';
 const peer = (memberId: bigint, directoryId: bigint): PeerLineage =>
   PeerLineage.decode(PeerLineage.encode({ memberId, directories: [{ memberId, directoryId }] }));
 
-it('a peer that is admitted during a write of the lineage waits for a write that includes it', async () => {
+it('a peer that is admitted while data directory IDs are being saved waits for a write that includes its own', async () => {
   const finishWrite: (() => void)[] = [];
   let onDisk: Lineage = { incarnation: 0n, formerIncarnation: 0n, legacy: false, directories: new Map([[1n, 10n]]) };
   const admission = new Admission({

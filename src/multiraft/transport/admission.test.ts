@@ -28,7 +28,7 @@ class TestMember {
   readonly admission: Admission | undefined;
   received = 0;
   stopped: string | undefined;
-  /** Writes of the lineage wait for this promise. */
+  /** Saving the bootstrap and data directory IDs waits for this promise. */
   disk: Promise<void> = Promise.resolve();
   readonly #peer: NodeId;
 
@@ -171,7 +171,7 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     expect(a.stopped).toContain('has already been bootstrapped');
   });
 
-  it('process no message before the directory of the other is on disk', async () => {
+  it('process no message before the data directory ID of the other is on disk', async () => {
     const { world, a } = pair(EMPTY, FOUNDED, id);
     let written = (): void => {};
     a.disk = new Promise((resolve) => {
@@ -184,7 +184,7 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     expect(a.received).toBe(1);
   });
 
-  it('close an open stream when they learn different incarnations', async () => {
+  it('close an open stream when they learn that they come from different cluster bootstraps', async () => {
     const { world, a, b } = pair(FROM_EARLIER_RELEASE, FROM_EARLIER_RELEASE, id);
     await world.advance(1_000);
     a.admission?.applied(8n);

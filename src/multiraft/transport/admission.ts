@@ -1,5 +1,6 @@
-// Decides whether a peer's data belongs to the same history as this member's, and keeps this member's lineage on disk.
-// The rules and their reasons are in docs/design/incarnations.md.
+// Decides whether a peer's data comes from the same bootstrap of the cluster (the same "history") as this member's.
+// Keeps this member's lineage on disk: the ID of that bootstrap and of each member's data directory. The rules and
+// their reasons are in docs/design/incarnations.md.
 
 import type { PeerLineage, PeerLineageInit } from '../../../proto/gen/peer.js';
 import { ConfigError, invariant, RemovedError } from '../../errors.js';
@@ -30,7 +31,7 @@ export interface Replicas {
 export interface AdmissionOptions {
   readonly self: NodeId;
   readonly dataDir: string;
-  /** The lineage on disk; undefined if none was recorded yet. */
+  /** The stored record of which bootstrap of the cluster the data comes from; undefined if none was recorded yet. */
   readonly recorded: Lineage | undefined;
   readonly replicas: Replicas;
   readonly runtime: Pick<Runtime, 'clock' | 'logger' | 'random'>;
@@ -61,8 +62,8 @@ const incarnationMismatch = (a: NodeId, ofA: Lineage, b: NodeId, ofB: Lineage): 
 
 /** Whether the sender has seen `member` run with a data directory other than `directoryId`. */
 function hasSeenOtherDirectory(sender: PeerLineage, member: NodeId, directoryId: bigint): boolean {
-  // A sender with neither entries nor an incarnation has only connected to the member before, which commits neither of
-  // them to a history.
+  // A sender with no log entries and no incarnation (bootstrap ID) has at most connected to the member before, which
+  // does not show that the member ever had data.
   if (sender.blank && sender.incarnationId === 0n) return false;
   const known = lineageOf(sender).directories.get(member);
   return known === undefined ? sender.published && sender.toMemberId === member : known !== directoryId;
@@ -104,7 +105,8 @@ export class Admission {
 
   #firstLineage(): Lineage {
     const { self, replicas, runtime } = this.#options;
-    // This release records a lineage before it writes any entry.
+    // This release writes its lineage record before any log entry, so entries without that record come from an earlier
+    // release.
     const legacy = !replicas.isBlank();
     const directory = legacy ? LEGACY_DIRECTORY : runtime.random.uint64() | 2n;
     return { incarnation: 0n, formerIncarnation: 0n, legacy, directories: new Map([[self, directory]]) };
@@ -165,7 +167,8 @@ export class Admission {
 
   /**
    * Returns the reason to refuse a peer, or undefined if Raft messages may be exchanged after `merge`. On a conflict, a
-   * member without a history adopts the peer's lineage if it can, and a member that has lost its data stops.
+   * member without data adopts the peer's lineage (the identity of its bootstrap) if it can, and a member that has lost
+   * its data stops.
    */
   examine(peer: PeerLineage | undefined): string | undefined {
     if (this.fits(peer)) return undefined;
@@ -179,11 +182,11 @@ export class Admission {
 
   /** Merges an admitted peer's lineage into this member's. The peer's messages must wait for `saving`. */
   merge(peer: PeerLineage | undefined): void {
-    invariant(this.fits(peer), 'cannot merge the lineage of a different cluster history');
+    invariant(this.fits(peer), 'cannot merge the lineage of a different cluster bootstrap');
     if (peer !== undefined) this.#change(merged(this.#lineage, lineageOf(peer)));
   }
 
-  /** Records the incarnation that the system group has applied. */
+  /** Records the incarnation, the random ID of this bootstrap of the cluster, once the system group has applied it. */
   applied(incarnation: bigint): void {
     const known = this.#lineage.incarnation;
     if (known === incarnation) return;
@@ -213,14 +216,17 @@ export class Admission {
     return knowsOtherDirectory(theirs, self, this.#directoryId) ? alreadyBootstrapped(self) : undefined;
   }
 
-  /** Whether the member belongs to no history yet. */
+  /**
+   * Whether the member is not tied to any bootstrap of the cluster yet: it knows no incarnation ID and has no log
+   * entries.
+   */
   get #isUndecided(): boolean {
     return this.#lineage.incarnation === 0n && this.#options.replicas.isBlank();
   }
 
   /**
-   * Whether the member may adopt a peer's lineage. A candidate may not, since it must remember the data directories of
-   * its voters.
+   * Whether the member may take over a peer's record of the cluster's bootstrap and data directories. A candidate that
+   * already knows other members' directories may not, since it must remember those of its voters.
    */
   get #mayAdoptLineage(): boolean {
     return this.#isUndecided && (this.#lineage.directories.size === 1 || !this.#options.replicas.isCandidate());
@@ -309,6 +315,6 @@ export class Admission {
     const { clock, logger } = this.#options.runtime;
     if (clock.monotonicMs() - this.#loggedMs < REPEATED_ERROR_MS) return;
     this.#loggedMs = clock.monotonicMs();
-    logger.error({ reason }, 'the data of a peer belongs to another history of this cluster');
+    logger.error({ reason }, 'the data of a peer comes from another bootstrap of this cluster');
   }
 }

@@ -1,4 +1,5 @@
-// Delivers the frames of one stream in order, and buffers them while the sender's lineage is being written to disk.
+// Delivers the frames of one stream in order. It buffers them while the sender's lineage (the IDs of its cluster
+// bootstrap and data directories) is being written to disk.
 
 import type { Frame } from '../../../proto/gen/peer.js';
 import { limits } from '../../limits.js';

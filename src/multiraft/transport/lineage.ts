@@ -1,16 +1,20 @@
-// A lineage identifies the cluster history that a member's data belongs to. See docs/design/incarnations.md.
+// A lineage identifies the history that a member's data belongs to: one bootstrap of the cluster and all that followed
+// it. See docs/design/incarnations.md.
 
 import type { PeerLineage } from '../../../proto/gen/peer.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 export interface Lineage {
-  /** 0 if not known yet. Invariant: any other value was committed by the system group. */
+  /**
+   * The random ID of the cluster's bootstrap; 0 if not known yet. Invariant: any other value was committed by the
+   * system group.
+   */
   readonly incarnation: bigint;
-  /** The incarnation that the data had before a downgrade to an earlier release; 0 if none. */
+  /** The bootstrap ID that the data had before a downgrade to an earlier release; 0 if none. */
   readonly formerIncarnation: bigint;
-  /** Whether the history began under a release without incarnations. */
+  /** Whether the cluster was bootstrapped by a release without incarnations (bootstrap IDs). */
   readonly legacy: boolean;
-  /** The known data directory ID of each member in this history, including this member. */
+  /** The known data directory ID of each member of this cluster, including this member. */
   readonly directories: ReadonlyMap<NodeId, bigint>;
 }
 
@@ -55,12 +59,15 @@ export function areDifferentHistories(a: Lineage, b: Lineage): boolean {
   const known = a.incarnation || b.incarnation;
   if (known !== 0n && (a.formerIncarnation === known || b.formerIncarnation === known)) return false;
   if (a.legacy || b.legacy) return a.legacy !== b.legacy;
-  // Each history was started by a quorum of the initial members. Two quorums share a member, which had a different
-  // directory in each.
+  // Each bootstrap needs a quorum of the initial members. Two quorums share a member, so after two bootstraps that
+  // member has had a different data directory in each.
   return [...a.directories].some(([member, directory]) => knowsOtherDirectory(b, member, directory));
 }
 
-/** Merges the lineage of another member of the same history into `own`. Returns `own` itself if that adds nothing. */
+/**
+ * Merges the lineage of another member from the same cluster bootstrap into `own`. Returns `own` itself if that adds
+ * nothing.
+ */
 export function merged(own: Lineage, other: Lineage): Lineage {
   const directories = new Map([...other.directories, ...own.directories]);
   const learns = own.incarnation === 0n && other.incarnation !== 0n;

@@ -73,7 +73,9 @@ export class Peer {
   startedMs = 0;
   /** The peer's LogVersion when it last connected. */
   logVersion = 0;
-  /** The lineage that the peer last reported; undefined if it runs an earlier release. */
+  /**
+   * The cluster bootstrap and data directory IDs that the peer last reported; undefined if it runs an earlier release.
+   */
   lineage: PeerLineage | undefined;
   /** The peer's PeerFeature bits. */
   features = 0;

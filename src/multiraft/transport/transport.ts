@@ -1,6 +1,6 @@
 // Maintains one stream per pair of nodes. The node with the smaller ID dials, and both sides send a Hello. If the
-// cluster, incarnation, member or protocol version does not match, the stream is refused with the reason before any
-// other traffic.
+// cluster ID, bootstrap ID (incarnation), member ID or protocol version does not match, the stream is refused with the
+// reason before any other traffic.
 
 import {
   Frame,
@@ -132,16 +132,18 @@ export class Transport {
     return this.#admission;
   }
 
-  /** Call before `listen`. Without an Admission, the lineage of peers is not checked. */
+  /**
+   * Call before `listen`. Without an Admission, peers are not checked for data from another bootstrap of the cluster.
+   */
   admitBy(admission: Admission): void {
     this.#admission = admission;
     admission.onChange(() => {
-      // Recheck open streams, which were admitted under the old lineage. Their peers must get the new one before any
-      // log entry.
+      // This member's lineage (bootstrap and data directory IDs) has changed, so recheck the open streams. Their peers
+      // must get the new lineage before any log entry.
       for (const peer of [...this.peers.values()]) {
         const link = this.#links.get(peer.id);
         if (link === undefined) continue;
-        if (!admission.fits(peer.lineage)) this.#disconnect(peer, 'its data belongs to another history');
+        if (!admission.fits(peer.lineage)) this.#disconnect(peer, 'its data comes from another cluster bootstrap');
         else if (peer.lineage !== undefined) link.send(Frame.encode({ lineage: admission.describe(peer.id) }));
       }
     });
@@ -239,7 +241,7 @@ export class Transport {
     const link = this.#runtime.network.dial(address);
     const greeting = this.#greet(link, target.id, (peer) => {
       dialer.attempt = 0;
-      // The lineage may have changed since the Hello was sent.
+      // This member's lineage (bootstrap and data directory IDs) may have changed since the Hello was sent.
       const lineage = this.#admission?.describe(peer);
       if (this.peers.get(peer)?.lineage !== undefined) link.send(Frame.encode({ lineage }));
       return peer === target.id;
@@ -317,7 +319,8 @@ export class Transport {
     this.#warn(refused, 'a peer refused this node');
     link.close();
     if (lineage !== undefined) this.#admission?.examine(lineage);
-    // Ignore a removal notice from another history, which may have removed a different member with this ID.
+    // Ignore a removal notice from another bootstrap of the cluster, which may have removed a different member with
+    // this ID.
     if (refused === REMOVED && this.#admission?.fits(lineage) !== false) this.#events.removed();
   }
 
@@ -333,7 +336,8 @@ export class Transport {
     if (hello === undefined) return this.#refuse(link, 'the first frame has no Hello');
     const mismatch = this.#checkCluster(hello, expected);
     if (mismatch !== undefined) return this.#refuse(link, mismatch);
-    // Check the lineage first, because membership is meaningless across different histories.
+    // Check first that the peer's data comes from the same bootstrap of the cluster. Otherwise its membership is
+    // meaningless.
     const refusal = this.#admission?.examine(lineage) ?? this.#checkMember(hello);
     if (refusal !== undefined) return this.#refuse(link, refusal, this.#admission?.describe(hello.memberId));
     const peer = this.peers.get(hello.memberId) as Peer;

@@ -25,7 +25,10 @@ import {
 export const PeerFeature = {
   /** The node supports PeerMethod.submitMany. */
   submitMany: 1,
-  /** As a voter, the node keeps the promises on which leader leases rely (A3). */
+  /**
+   * As a voter, the node elects no other leader for a fixed time after acknowledging a ReadIndex heartbeat. Leader
+   * leases rely on this (A3).
+   */
   keepsPromises: 2,
 } as const;
 export type PeerFeature = (typeof PeerFeature)[keyof typeof PeerFeature];
@@ -35,7 +38,10 @@ export const HEARTBEAT_NUMBERS = 5;
 /** Numbers per acknowledgement: group, term, ReadIndex context, quiescence offer. */
 export const HEARTBEAT_ACK_NUMBERS = 4;
 
-/** `quiet` is the offer number that multiraft/quiescence/quiescence.ts adds to a heartbeat or its acknowledgement. */
+/**
+ * A group's Raft message. On a heartbeat or its acknowledgement, `quiet` numbers the leader's offer to make the idle
+ * group quiescent; 0 for none.
+ */
 export interface GroupMessage {
   readonly group: number;
   readonly message: Message;
