@@ -64,8 +64,8 @@ export const limits = {
    */
   proposalWindowMin: 1_000,
   /**
-   * With several partitions and a busy leader, client writes are batched in rounds. This is the longest wait for a round, before
-   * each of a write's two steps.
+   * With several partitions and a busy leader, client writes are batched in rounds. A write waits for a round twice;
+   * this is the maximum for each wait.
    */
   writeRoundMsMax: 200,
   /** Proposals and reads of one node that wait for consensus; further ones are rejected with `too many requests`. */
@@ -78,23 +78,26 @@ export const limits = {
   clockRateErrorMax: 0.02,
 
   /**
-   * The duration of the sequencer's leader lease (A3), counted from when the quorum was contacted, and how long a member that
-   * acknowledged the lease refuses to vote for another. They are not configurable, because the lease is safe only if all members
-   * use the same values.
+   * The duration of the leader lease of the sequencer (the leader that assigns revisions), counted from when the quorum
+   * was contacted, and how long a member that acknowledged the lease refuses to vote for another (A3). They are not
+   * configurable, because the lease is safe only if all members use the same values.
    */
   leaseHeldMs: 100,
   leasePromisedMs: 110,
 
   /**
-   * A partition leader repeats its request for revisions after this long without a response. Reads of the partition may wait
-   * meanwhile.
+   * A partition leader repeats its request for revision numbers for new writes after this long without a response.
+   * Reads of the partition may wait meanwhile.
    */
   revisionRetryMs: 200,
-  /** The timeout of one request to the sequencer; the retry goes to the current leader. */
+  /**
+   * The timeout of one request to the sequencer, the leader that assigns revisions. The retry goes to the current
+   * leader.
+   */
   revisionCallTimeoutMs: 2_000,
   /**
-   * How long reads wait for a new sequencer after one is lost. After that, response headers carry the latest revision that the
-   * partition knows.
+   * How long reads wait for a new sequencer (the leader that assigns revisions) after one is lost. After that, response
+   * headers carry the latest revision that the partition knows.
    */
   sequencerWaitMs: 1_000,
   /** The interval between probes for an available sequencer. */
@@ -107,11 +110,11 @@ export const limits = {
   /** Count and request bytes of the cross-partition transactions queued at the coordinator; further ones are rejected. */
   txnsWaitingMax: 20_000,
   txnsWaitingBytesMax: 64 * MiB,
-  /** Cross-partition transactions that are decided in one batch. */
+  /** Cross-partition transactions that the coordinator commits or aborts together in one batch. */
   txnsPerBatchMax: 500,
   /**
-   * The initial prepare timeout. A partition that misses it is excluded until it responds, so that it does not delay other
-   * transactions.
+   * The initial timeout for the prepare phase of a cross-partition transaction. A partition that misses it is left out
+   * of further batches until it responds, so that it does not delay other transactions.
    */
   txnPrepareTimeoutMsMin: 500,
   /** The maximum prepare timeout. The timeout doubles each time an excluded partition turns out to be merely slow. */
@@ -123,14 +126,20 @@ export const limits = {
   txnReplicaWaitMs: 100,
   /** A transaction that gets no revision within this time is aborted, because its partitions serve no reads while it waits. */
   txnRevisionTimeoutMs: 1_000,
-  /** A partition that has been prepared for this long starts polling the coordinator for the outcome. */
+  /**
+   * A partition that has waited this long between the prepare and commit phases of a transaction starts polling the
+   * coordinator for the outcome.
+   */
   txnOutcomePollMs: 500,
   /** The timeout for sending a transaction's outcome to a partition, and the delay before the retry. */
   txnNotifyTimeoutMs: 2_000,
   txnNotifyRetryMs: 50,
   /** Bytes of keys and values that one batch of cross-partition transactions may write. The batch is a single log entry. */
   txnChangesBytesMax: 8 * MiB,
-  /** Bytes of the responses of such a batch, which must fit in a message between nodes. */
+  /**
+   * Total bytes of the responses to one batch of cross-partition transactions, which must fit in a message between
+   * nodes.
+   */
   txnResponseBytesMax: 32 * MiB,
 
   /** Bytes of idempotency records in one partition; beyond this, writes with idempotency keys are rejected. */
@@ -198,11 +207,14 @@ export const limits = {
 
   /** Named limits (rate limits and quotas) in a cluster. */
   callLimitsMax: 256,
-  /** A lock or election request reserves quota until its key is seen, and at most for this long. */
+  /**
+   * A lock or election request reserves quota until this member applies the write of its key, and at most for this
+   * long.
+   */
   quotaReservationMsMax: 1_000,
   /** A request that only exceeds a quota together with writes in flight is told to retry after this time. */
   quotaRetryMs: 50,
-  /** `Limits.List` and `Limits.Get` wait this long for counts that are still running. */
+  /** `Limits.List` and `Limits.Get` wait this long for scans of quota usage that are still running. */
   quotaUsageWaitMs: 1_000,
   /** Callers that one limit tracks separately; beyond this, the oldest is evicted. */
   callersCountedMax: 10_000,
@@ -219,12 +231,15 @@ export const limits = {
   auditRefusedListBytesMax: 1 * KiB,
   /** Encoded bytes of deleted keys in all records of one request or lease; further deletions are only counted. */
   auditDeletedBytesMax: 4 * MiB,
-  /** Completed revocations whose user is remembered for replicas that apply them late. */
+  /** Completed lease revocations whose user the audit log remembers, for replicas that apply them late. */
   auditRevocationsKeptMax: 1_024,
   /** Bytes of records of refused requests for each caller and window; further requests are counted in a summary. */
   auditRefusalBytesMax: 16 * KiB,
   auditRefusalWindowMs: 60_000,
-  /** Callers without a user that get their own share in one window; the others share one. */
+  /**
+   * Unauthenticated addresses that each get their own allowance of audit records in one window; all further addresses
+   * share one allowance.
+   */
   auditAnonymousCallersMax: 16,
   /** Combinations of method, code and login name that one summary lists. */
   auditSummaryKindsMax: 16,
@@ -238,9 +253,15 @@ export const limits = {
   routingChangesWaitingMax: 16,
   /** The time for all partitions to report keys that conflict with a rule change; after it the change is aborted. */
   routingCheckTimeoutMs: 3_000,
-  /** Each partition stops counting conflicting keys at this number: one key is enough to reject the change, and time is limited. */
+  /**
+   * When a routing rule is checked, each partition stops counting the keys that would have to move at this number: one
+   * key is enough to reject the change, and time is limited.
+   */
   routingKeysCountedMax: 10_000,
-  /** For a request that only counts conflicting keys: the approximate number of keys and bytes that a partition scans per page. */
+  /**
+   * For a request that only counts the keys that a routing rule would move: the approximate number of keys and bytes
+   * that a partition scans per batch.
+   */
   routingPageKeys: 5_000,
   routingPageBytes: 16 * MiB,
   /** The timeout for notifying a partition of a routing change, and the delay before the retry. */
@@ -249,40 +270,53 @@ export const limits = {
   /** Requests that may wait for a routing change, and the longest delay before they retry without having been notified. */
   reroutedWaitingMax: 20_000,
   reroutePauseMs: 100,
-  /** Keys in one page of a key move. Writes wait while a page moves. */
+  /** Keys in one page (batch) of a key migration between partitions. Writes wait while a page moves. */
   movePageKeys: 100,
   /**
-   * The minimum page size. Pages are smaller when the latency between members is low, because processing the keys then dominates
-   * the delay for writes.
+   * The minimum number of keys in a page (batch) of a key migration. Pages are smaller when the latency between members
+   * is low, because processing the keys then dominates the delay for writes.
    */
   movePageKeysMin: 32,
-  /** Bytes moved for one page, and keys scanned for one page. */
+  /** Bytes moved, and keys scanned, for one page (batch) of a key migration. */
   movePageBytes: 256 * 1024,
   movePageScanKeys: 1_000,
   /**
-   * The time allowed for registering a page's leases in the target partitions first; keys whose leases take longer are left for
-   * the next page.
+   * Before a batch of keys migrates, their leases are registered in the target partitions. Keys whose leases take
+   * longer than this are left for the next batch.
    */
   moveLeasesMs: 500,
-  /** Approximate bytes of idempotency records that move with one page. */
+  /** Approximate bytes of idempotency records that are copied with one batch of a key migration. */
   movePageIdempotencyBytes: 1024 * 1024,
   /**
-   * The pause between two pages is `movePauseFactor` times the duration of the page, capped at `movePauseMsMax`, which is enough
-   * for the delayed writes to finish. While pages are slower than usual, the pause is multiplied by up to `movePauseStretchMax`.
+   * The pause between two pages (batches) of a key migration is `movePauseFactor` times the duration of the page,
+   * capped at `movePauseMsMax`, which is enough for the delayed writes to finish. While pages are slower than usual,
+   * the pause is multiplied by up to `movePauseStretchMax`.
    */
   movePauseFactor: 6,
   movePauseMsMax: 80,
   movePauseStretchMax: 8,
-  /** The delay before retrying a page that failed to move. */
+  /** The delay before retrying a failed batch of a key migration. */
   moveRetryMs: 100,
-  /** A move that is this far behind the writers throttles writes to the keys that still have to move. */
+  /**
+   * A key migration that falls this many bytes behind clients' writes throttles writes to the keys that still have to
+   * move.
+   */
   moveDebtBytesMax: 4 * MiB,
-  /** It also throttles them after this many pages without progress, and again after every `moveStallsRepeat` pages. */
+  /**
+   * A key migration also throttles writes after this many batches without progress, and again after every
+   * `moveStallsRepeat` batches.
+   */
   moveStallsMax: 2,
   moveStallsRepeat: 32,
-  /** A throttle ends after this time unless another page renews it, so a move that is stuck does not block writes. */
+  /**
+   * A key migration's write throttle ends after this time unless its next batch renews it, so a stuck migration does
+   * not block writes.
+   */
   moveThrottleMs: 2_000,
-  /** Keys that a page scans in addition to `movePageScanKeys`, to pass those that were created since the previous page. */
+  /**
+   * Keys that one batch of a key migration may scan in addition to `movePageScanKeys`, to get past the keys created
+   * since the previous batch.
+   */
   movePageScanExtraKeysMax: 64_000,
   /** The maximum number of partitions in a cluster that splits partitions automatically. */
   partitionsGrownMax: 24,
@@ -365,9 +399,15 @@ export const limits = {
    * stream's free buffer. Events that do not fit must be read again.
    */
   watchCatchUpEventBytes: 2 * KiB,
-  /** Bytes of events buffered until every partition has resolved their revision; beyond this, watches catch up from history instead. */
+  /**
+   * Bytes of watch events buffered until every partition has confirmed that it has no earlier events; beyond this,
+   * watches catch up from stored history instead.
+   */
   watchMergeBufferBytesMax: 64 * MiB,
-  /** The retry delay after a partition failed to resolve a revision that watches are waiting for. */
+  /**
+   * The retry delay after a partition failed to confirm that it has no more events up to a revision that watches are
+   * waiting for.
+   */
   watchClaimRetryMs: 30,
   watchProgressIntervalMs: 600_000,
   /** How often to check whether the watches that replay history from earlier routing rules have caught up. */
@@ -377,8 +417,8 @@ export const limits = {
   /** The minimum TTL of a lease that is granted in milliseconds (hexkeep.v1.Sessions). */
   leaseTtlMsMin: 100,
   /**
-   * The timeout for telling a lease's home partition that the holder has disconnected. If that fails, the lease lasts for its
-   * full TTL.
+   * The timeout for telling the partition that stores a lease that the lease's client has disconnected. If that fails,
+   * the lease lasts for its full TTL.
    */
   leaseAbandonTimeoutMs: 1_000,
   /** Lease revocations that the leader proposes per second (etcd's figure). */
@@ -388,16 +428,21 @@ export const limits = {
   leaseCallsPendingMax: 100_000,
   /** Requests on one node that wait for a lock. Election campaigns have a separate limit of the same size. */
   lockWaitersMax: 100_000,
-  /** The Lock and Election services each log at most one key that blocks a queue in this time. */
+  /**
+   * The Lock and Election services each log at most one warning in this time about an unrelated key that blocks a queue
+   * of waiters.
+   */
   foreignKeyLogIntervalMs: 60_000,
   /** Leader values queued for one election observer; beyond this, the oldest is dropped. */
   observedEventsMax: 256,
   /** Lease IDs batched into one message to the leader, and such messages in flight. */
   leaseCallsPerMessageMax: 4_096,
   leaseMessagesInFlightMax: 16,
-  /** Lease stubs in one partition: records of leases that have keys in it but another home partition. */
+  /** Lease stubs in one partition. A stub records a lease that has keys in this partition but is stored in another. */
   leaseStubsMax: 2_000_000,
-  /** How often a partition's leader checks whether the leases of its stubs still exist. */
+  /**
+   * How often a partition's leader checks whether the leases that it uses but that other partitions store still exist.
+   */
   leaseStubCheckIntervalMs: 10_000,
   /** A lease revocation waits this long for an unreachable partition, and then proceeds in the other partitions. */
   leaseSettleTimeoutMs: 1_000,
@@ -420,10 +465,10 @@ export const limits = {
   compactHashCheckMsDefault: 60_000,
   /** How often a member looks for groups whose state hashes are due to be compared. */
   hashCheckPollMs: 1_000,
-  /** Pause after an inconclusive comparison; it doubles up to the maximum. */
+  /** Pause after an inconclusive comparison of replicas' state hashes; it doubles up to the maximum. */
   hashCheckRetryMsMin: 2_000,
   hashCheckRetryMsMax: 600_000,
-  /** Comparisons with a mismatch and no majority, while some voter is missing, before the alarm is raised for the cluster. */
+  /** Hash mismatches without a majority, while a voter is missing, before the cluster-wide CORRUPT alarm is raised. */
   hashCheckUndecidedMax: 4,
   /** How long a replica may take to apply the index of a hash request, and to respond to it. */
   hashApplyTimeoutMs: 5_000,
@@ -440,7 +485,7 @@ export const limits = {
   /** The interval between scrub rounds. A round verifies whole table files until it has read `scrubRoundBytes`. */
   scrubRoundMs: 2_000,
   scrubRoundBytes: 8 * MiB,
-  /** Rounds before a table that is in use is verified again. */
+  /** Scrub rounds (background verification of table files) before a file that is still in use is verified again. */
   scrubRestRounds: 30,
 
   /** Encrypted store: the size of a tree page. Larger pages mean more decryption per key; smaller pages mean more pages. */

@@ -49,7 +49,10 @@ export interface AuthOptions {
 export interface OpenCalls {
   /** Called when permissions have changed. Resolves when every RPC that would now be denied has ended. */
   recheck(): Promise<void>;
-  /** Called when this member's authorization lease has expired, so it must stop serving. */
+  /**
+   * Called when this member's authorization lease (the time for which it may trust its copy of the user table) has
+   * expired, so it must stop serving.
+   */
   lapsed(): void;
 }
 
@@ -116,7 +119,7 @@ export class Auth {
   }
 
   /**
-   * U3: reports a revision of the user table to the leader once all RPCs in flight have been rechecked against it. The
+   * Reports a revision of the user table to the leader once all RPCs in flight have been rechecked against it (U3). The
    * recheck starts immediately, even if an earlier one is still pending, so that the next request on a stream is
    * checked against the caller's current permissions.
    */
@@ -128,7 +131,10 @@ export class Auth {
 
   // ---- authentication ----
 
-  /** U1: throws noLeader if this member's authorization lease has expired, so that the client tries another member. */
+  /**
+   * Throws noLeader if this member's authorization lease, the time for which it may trust its copy of the user table,
+   * has expired. The client then tries another member (U1).
+   */
   checkPermit(): void {
     if (!this.#permits.isValid) throw errors.noLeader();
   }
@@ -248,7 +254,8 @@ export class Auth {
     if (error !== undefined) throw error;
     applied?.();
     if (wasEnabled || this.enabled) await this.#permits.settle(this.#table.revision);
-    // A retried AuthEnable changes nothing, but the first attempt may have timed out before it raised the fences.
+    // Make every partition reject writes that were authorized before this change. A retried AuthEnable changes nothing,
+    // but its first attempt may have timed out before this step.
     if (this.#table.fence > fenceBefore || action === UserAction.enable) await this.#fences.raise();
   }
 

@@ -33,7 +33,10 @@ export class Fences {
     });
   }
 
-  /** Resolves when every partition has applied the system group's current fence. Rejects with RpcError. */
+  /**
+   * Resolves when every partition has applied the system group's current authorization fence, and so rejects writes
+   * that were authorized before it. Rejects with RpcError.
+   */
   async raise(): Promise<void> {
     const { groups, exists } = this.#partitions;
     if (groups.length === 0) return;
@@ -45,8 +48,9 @@ export class Fences {
   }
 
   /**
-   * Each partition leader also raises its own fence, because the partition may be new or may have been unavailable
-   * during the change. Returns a function that checks the fence again.
+   * Each partition leader also brings its partition's authorization fence up to the system group's, because the
+   * partition may be new or may have been unavailable during the permission change. Returns a function that checks the
+   * fence again.
    */
   #lead(group: GroupHandle, term: LeaderTerm): () => void {
     const { users } = this.#system.store;

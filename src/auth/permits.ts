@@ -18,7 +18,10 @@ export interface PermitsOptions {
   readonly electionMs: number;
 }
 
-/** Duration of a permit, in election timeouts. It is long enough to outlast an election. */
+/**
+ * Duration of a permit (a member's lease to serve from its copy of the user table), in election timeouts. It is long
+ * enough to outlast an election.
+ */
 const PERMIT_TIMEOUTS = 4;
 const RENEWALS_PER_PERMIT = 4;
 
@@ -46,7 +49,7 @@ export class Permits {
   readonly #durationMs: number;
   readonly #time: SharedTime;
   readonly #granter: WhileLeading<PermitGranter>;
-  /** When this member first noticed each removal. */
+  /** When this member first noticed the removal of each former member, on the monotonic clock. */
   readonly #removedAtMs = new Map<NodeId, number>();
   /** When this member's permit expires, on the monotonic clock. */
   #untilMs = Number.NEGATIVE_INFINITY;
@@ -137,7 +140,8 @@ export class Permits {
     this.#isRenewing = true;
     this.#renewsAgain = false;
     const { system, self, runtime } = this.#options;
-    // U1: the permit's duration counts from before the request is sent.
+    // The permit's duration counts from before the request is sent, so it expires here no later than the leader assumes
+    // (U1).
     const requestedMs = runtime.clock.monotonicMs();
     const body = PermitRequest.encode({ memberId: self, revision: this.#checkedRevision, nowMs: this.#time.nowMs });
     try {
@@ -197,7 +201,8 @@ class PermitGranter {
     const { system, term, runtime, durationMs, time } = options;
     this.#options = options;
     time.learn(runtime.clock.wallMs());
-    // U4: an earlier leader may have granted permits until this leader was confirmed.
+    // An earlier leader may have granted permits right up to the start of this term, so assume that they last one full
+    // duration from now (U4).
     this.#inheritedUntilMs = this.#nowMs + durationMs;
     this.#unknownUntilMs = this.#inheritedUntilMs;
     this.#wasEnabled = system.store.users.enabled;
@@ -221,8 +226,8 @@ class PermitGranter {
 
   async grant({ memberId, revision, nowMs }: PermitRequest): Promise<Uint8Array> {
     const { term, system, time, durationMs } = this.#options;
-    // U2: the permit counts from before the request was sent, so the leader must confirm that it had no successor by
-    // then.
+    // The member counts its permit from before it sent the request, so confirm that no newer leader existed at that
+    // time (U2).
     await system.confirmLeadership();
     term.check();
     time.learn(nowMs);
@@ -236,7 +241,10 @@ class PermitGranter {
     return Permit.encode({ granted, nowMs: time.nowMs });
   }
 
-  /** U4: resolves when every member has reported `revision` or can no longer hold a valid permit. */
+  /**
+   * Resolves when every member has either reported this `revision` of the user table or can no longer hold a valid
+   * permit (U4).
+   */
   async settled(revision: number): Promise<void> {
     const { term, runtime } = this.#options;
     for (;;) {
@@ -270,8 +278,9 @@ class PermitGranter {
   }
 
   /**
-   * A removed member gets no new permit, so only one from an earlier leader can be left. The second period covers a leader that applied
-   * the removal later than this member did.
+   * Returns the time until which a removed member may still serve. It gets no new permit, so only one from an earlier
+   * leader can be left. Two permit durations are allowed after the removal, because that leader may have applied it
+   * later than this member did.
    */
   #removedUntilMs(id: NodeId): number {
     const { removedAtMs, durationMs } = this.#options;

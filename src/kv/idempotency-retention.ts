@@ -21,9 +21,15 @@ export function startIdempotencyExpiry(
   { system, groups }: Pick<Router, 'system' | 'groups'>,
   { clock, timers }: Pick<Runtime, 'clock' | 'timers'>,
 ): { close(): void } {
-  /** The system group stores the records of cross-partition writes, and may not be one of the partitions. */
+  /**
+   * The system group is included because it stores the idempotency records of cross-partition writes, even when it is
+   * not one of the partitions.
+   */
   const all = new Set([system, ...groups]);
-  /** Followers record marks too, so that a new leader does not have to restart the retention period. */
+  /**
+   * Each group's applied index at the start of the current retention period. Followers record it too, so that a new
+   * leader does not have to restart the period.
+   */
   const marks = new Map<GroupHandle, Mark>();
   const check = (group: GroupHandle): void => {
     const { leadership, store } = group;
@@ -33,7 +39,7 @@ export function startIdempotencyExpiry(
     if (mark !== undefined && nowMs - mark.atMs < limits.idempotencyRetentionMs) return;
     marks.set(group, { index: store.appliedIndex, atMs: nowMs });
     if (mark === undefined || !leadership.ready || !store.answers.hasIdleSince(mark.index)) return;
-    // A failure is ignored, because the proposal for the next mark covers these records too.
+    // A failure is ignored, because the proposal after the next retention period covers these records too.
     const index = packNumbers(mark.index);
     group
       .propose(CommandKind.expireIdempotencyRecords, index, limits.requestTimeoutMs, leadership.term)

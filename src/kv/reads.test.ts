@@ -15,7 +15,10 @@ const NEWEST = 300;
 /** The partitions that a read of each key is routed to. */
 type KeyRoutes = Readonly<Record<string, readonly number[]>>;
 
-/** Creates one partition per element of `revisions`, which is that partition's closed revision on this node. */
+/**
+ * Creates one partition per element of `revisions`, which is the revision up to which this node's replica of it is
+ * known to be complete.
+ */
 function setup(revisions: readonly number[], atFirst: KeyRoutes) {
   const reported = { revision: NEWEST };
   const newest = async () => reported.revision;
@@ -163,7 +166,7 @@ it('H5: a bounded-staleness read that is served locally is not retried with outd
   await expect(read('k', limited)).rejects.toThrow(errors.misrouted().message);
 });
 
-it('a serializable read needs no leader where it asks the same partitions as before, or was not answered before', async () => {
+it('a serializable read needs no leader after a routing change if it involves the same partitions as before, or was not served before', async () => {
   const { read, reroute } = setup([200, 190, 250], { one: [1], all: [1, 2, 3], other: [3] });
   await read('one');
   reroute({ one: [1], all: [1, 2, 3], other: [2, 3] });

@@ -70,7 +70,8 @@ export class Reads {
           ? this.#forwardToLeader(group, request, routes, ageMsMax, context)
           : this.#readLinearizable(group, replica, request, routes, ageMsMax, context);
       }
-      // H6: below `pastUntil`, the keys may have been in other partitions, so this shortcut does not apply.
+      // Before revision `pastUntil`, the keys may have been in other partitions, so an older local state cannot be read
+      // from this partition alone (H6).
       const { revision } = group.closed;
       if (revision >= routes.view.pastUntil) {
         this.#shown.note(routes, groups, revision);
@@ -105,8 +106,8 @@ export class Reads {
   }
 
   /**
-   * Encodes a range response. Several keys are charged to the memory budget during encoding; a single large key is
-   * charged here.
+   * Encodes a range response. A single large key-value is charged to the memory budget here; a large response with
+   * several is charged piece by piece during encoding.
    */
   #encodeRange(response: RangeResponse, group: GroupHandle, revision: number, context: CallContext): Encoded {
     const respond = (): Encoded => this.#responses.range(response, group, revision, context);
@@ -184,7 +185,8 @@ export class Reads {
     const { routes } = router;
     const replica = ReplicaView.of(group);
     await new Promise<void>((resolve) => runtime.timers.defer(resolve));
-    // A read that is already confirmed skips a second ReadIndex, which would move it to the end of the queue.
+    // A linearizable read has already done its ReadIndex round. If its replica still exists, it skips a second one,
+    // which would move it to the end of the queue.
     const isConfirmed = ageMsMaxOf(request.serializable, context) === LINEARIZABLE && replica?.isGone === false;
     if (!isConfirmed) return this.range(request, context);
     this.#checkRoutes(routes);
@@ -248,7 +250,8 @@ export class Reads {
     named: number,
     groupsBy: GroupsBy,
   ): ReadSnapshot | Promise<ReadSnapshot> {
-    // H5: on a retry, this node may have applied a routing change since the first attempt.
+    // When a read is retried, this node may have applied a routing change since the first attempt, so the read must be
+    // routed again (H5).
     if (routes !== this.#services.router.routes) throw errors.misrouted();
     const mayReadLocally = ageMsMax !== LINEARIZABLE && areClosedRevisionsUsable(routes, groups);
     let snapshot = this.#snapshots.of(groups, mayReadLocally ? ageMsMax : LINEARIZABLE, named);

@@ -163,7 +163,7 @@ export class RangeEncoder {
   #end = 0;
   #pieceBytes = PIECE_BYTES_MIN;
   #heldBytes = 0;
-  /** Pending while the memory budget has not granted the last piece. */
+  /** Pending while the memory budget has not yet granted the memory for the newest output buffer. */
   #granted: Promise<void> | undefined;
   /** Bytes that may still be encoded in the current event-loop tick. */
   #leftBytes = SLICE_BYTES;

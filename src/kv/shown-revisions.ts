@@ -1,6 +1,6 @@
 // Keeps stale reads monotonic across routing changes (rule H8 of docs/design/rules.md). After a change, a read may
-// involve an additional partition whose closed revision on this node is lower. To detect that, this file remembers the
-// highest revision returned for each partition.
+// involve an additional partition whose local replica is only known to be complete up to a lower revision. To detect
+// that, this file remembers the highest revision returned for each partition.
 
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { Routes } from '../placement/routing/router-types.js';
@@ -16,8 +16,8 @@ interface Shown {
 }
 
 /**
- * How many versions of the routes are remembered. Few are needed: closed revisions catch up within two heartbeat
- * intervals, and a change has two steps.
+ * How many versions of the routes are remembered. Few are needed: lagging partitions catch up with the cluster's
+ * revision within two heartbeat intervals, and a routing change has two steps.
  */
 const ROUTES_MAX = 8;
 

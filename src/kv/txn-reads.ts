@@ -14,8 +14,9 @@ import type { MemoryHold } from '../rpc/memory-budget.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 
 /**
- * Up to this many ranges and keys are accepted without measuring their size. Typical transactions have fewer, and
- * measuring takes time.
+ * Thresholds for skipping the slow measurement of what a write transaction reads. More than UNMEASURED_KEYS_MAX reads
+ * are always measured. Otherwise measuring is skipped if the ranges cannot exceed the size limit even when each covers
+ * all stored data, or if there are at most UNMEASURED_RANGES_MAX ranges and the request has no idempotency key.
  */
 const UNMEASURED_RANGES_MAX = 8;
 const UNMEASURED_KEYS_MAX = 400;
@@ -41,9 +42,9 @@ const storedBytes = ({ groups }: Pick<Router, 'groups'>): number =>
   groups.reduce((sum, { isHere, store }) => sum + (isHere ? store.sizeBytes : 0), 0);
 
 /**
- * Checks the reads of a write transaction, which may read all stored data once. Returns undefined if they are clearly
- * small enough; otherwise a promise that measures them and rejects with readsTooMuch. `isKept`: whether the response is
- * stored as an idempotency record.
+ * Limits how much a write transaction reads: to the size of this member's data (capped at `txnReadBytesMax` if
+ * `isKept`), but at least `txnResponseBytesMax`. Returns undefined if no measurement is needed; otherwise a promise
+ * that rejects with readsTooMuch above the limit. `isKept`: the response will be stored as an idempotency record.
  */
 export function checkReads(router: Router, request: TxnRequest, isKept: boolean): Promise<void> | undefined {
   const reads = spansOf(request).filter(({ isPut }) => !isPut);

@@ -105,8 +105,9 @@ export class Writes {
   }
 
   /**
-   * U6: returns the authorization fence for a write. The request may have waited since its admission, so it is checked
-   * again against the user table that the fence comes from.
+   * Returns the authorization fence to log with a write; a partition rejects the write if it has since applied a newer
+   * permission change (U6). The request may have waited since its admission, so its permissions are first checked
+   * again.
    */
   #fenceFor(context: CallContext): number {
     const { auth, router } = this.#services;
@@ -198,8 +199,9 @@ export class Writes {
       this.#execute(groups, context.raw, context, timeoutMs, routes.view.rank).then(
         (answer) => ({ answer, error: undefined }),
         (error) => {
-          // H9, for coordinators of earlier releases: `wanted` is valid only for the routing table that it was computed
-          // from.
+          // `wanted` (the leases that each partition needs) is valid only for the routing table that it was computed
+          // from. If that table has changed, a coordinator of an earlier release can report leaseNotFound, so route the
+          // request again (H9).
           const isStale = errors.leaseNotFound.is(error) && !router.isCurrent(routes);
           return { answer: undefined, error: isStale ? errors.misrouted() : error };
         },
@@ -217,7 +219,10 @@ export class Writes {
     return transactions.execute(groups, request, timeoutMs, id, rank, this.#fenceFor(context));
   }
 
-  /** Whether all members keep idempotency records per user. */
+  /**
+   * Whether all members keep idempotency records per user. A nonzero incarnation (a random ID that earlier
+   * releases lack) shows that every member is upgraded.
+   */
   get #isolatesUsers(): boolean {
     return this.#services.router.system.store.memberTable.incarnation !== 0n;
   }
@@ -303,7 +308,8 @@ export function rerouted<Req>(
     const giveUpMs = runtime.clock.monotonicMs() + timeLeft(context);
     const leftMs = (): number => giveUpMs - runtime.clock.monotonicMs();
     for (let last = error; ; ) {
-      // U6: this member may not have applied the permission change yet.
+      // The write was authorized against an outdated user table. Catch up with the permission change before retrying
+      // (U6).
       if (errors.authRevisionOld.is(last)) await router.system.readIndex(leftMs());
       try {
         return await rerouting.run(async (ms) => handle(request, context, ms), Math.max(1, leftMs()));
@@ -327,7 +333,7 @@ export function rerouted<Req>(
   };
 }
 
-/** Whether a group owns the key now, or will after any later page of a pending move. */
+/** Whether a group owns the key now, or will own it once the key migration in progress has moved it. */
 const mayOwn = (routes: Routes, group: GroupHandle, key: Uint8Array): boolean =>
   routes.forKey(key) === group || (routes.view.table.moving && routes.view.next.partitionOf(key) === group.id);
 

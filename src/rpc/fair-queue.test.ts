@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { FairQueue } from './fair-queue.js';
 
-it('a queue bounds running work, serves the caller with least first, and skips cancelled work', async () => {
+it('a queue bounds running work, first serves the caller with the least running work, and skips cancelled work', async () => {
   const queue = new FairQueue(2, 3);
   const callers = { a: {}, b: {} };
   const begun: string[] = [];

@@ -14,8 +14,8 @@ interface Lane {
 }
 
 /**
- * Invariant: the running weights exceed the capacity only by one piece of work per caller. A caller with nothing running never
- * waits for others.
+ * Invariant: the total weight of running work exceeds the capacity by at most one task per caller. A caller with no
+ * running task never waits for other callers.
  */
 export class FairQueue {
   readonly #capacity: number;
@@ -23,18 +23,19 @@ export class FairQueue {
   readonly #lanes = new Map<object, Lane>();
   readonly #blocked = new Set<Lane>();
   #running = 0;
-  /** For work that can not make progress at present. */
+  /** A second queue for tasks that cannot make progress at present, so that they do not block the others. */
   #stalled: FairQueue | undefined;
 
-  /** `waitingMax`: per caller. */
+  /** `capacity` limits the total weight of running tasks; `waitingMax` limits each caller's queued tasks. */
   constructor(capacity: number, waitingMax = Number.POSITIVE_INFINITY) {
     this.#capacity = capacity;
     this.#waitingMax = waitingMax;
   }
 
   /**
-   * Runs `work` in the caller's turn, which lasts until it has settled or has called `leave`. `weight`: a positive integer. Rejects
-   * without running it if the call is cancelled first, or with tooManyRequests.
+   * Runs `work` when there is capacity. Its `weight`, a positive integer, counts against the capacity until it settles
+   * or calls `leave`. Rejects without running it if the call is cancelled first, or with tooManyRequests if the
+   * caller's queue is full.
    */
   run<T>(
     caller: object,
@@ -77,8 +78,8 @@ export class FairQueue {
   }
 
   /**
-   * As `run`. If `isStalled` when its turn comes, the work moves to a second queue of the same capacity, where it does not
-   * block work that can make progress.
+   * Like `run`. But if `isStalled` returns true when the task is about to start, the task moves to a second queue of
+   * the same capacity, where it does not block tasks that can make progress.
    */
   runOrDivert<T>(
     caller: object,
@@ -104,7 +105,7 @@ export class FairQueue {
     this.#running += weight;
   }
 
-  /** The caller with the least running work goes next. */
+  /** Starts queued tasks while there is capacity, beginning with the caller that has the least running work. */
   #advance(): void {
     for (;;) {
       let next: Lane | undefined;

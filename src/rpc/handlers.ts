@@ -85,8 +85,8 @@ export type CallOrigin = Pick<CallContext, 'peer' | 'commonName' | 'metadata'>;
 /** Admission checks that a transport runs before it spends memory on a call. */
 export interface RequestGate {
   /**
-   * Opens an empty memory hold on the account of the client's user, or of its address if there is no user. The
-   * transport must close it.
+   * Starts tracking the call's memory, initially 0 bytes. It is charged to the client's user, or to its address if
+   * there is no user. The transport must close the result.
    */
   open(origin: CallOrigin): MemoryHold;
   /**

@@ -10,14 +10,14 @@ function setUp() {
     due.add(fn);
     return { cancel: () => void due.delete(fn) };
   };
-  /** One stall period passes. */
+  /** Fires the pending stall timers, as if `memoryStallMs` had passed. */
   const tick = (): void => {
     for (const fn of [...due]) if (due.delete(fn)) fn();
   };
   return { budget: new MemoryBudget(256 * MiB, { after, defer: setImmediate }), tick, due };
 }
 
-/** Takes as much as it gets, in MiB. */
+/** Takes memory until the budget refuses, and returns the total in MiB. */
 function fill(hold: MemoryHold): number {
   while (hold.take(MiB));
   return hold.bytes / MiB;
@@ -30,7 +30,7 @@ describe('the memory budget', () => {
     expect([of(1_024, 4_096), of(65_536, 256), of(65_536, 4_096)]).toEqual([256, 128, 768]);
   });
 
-  it('gives a lone caller most of it, and keeps memory for a light one however many are greedy', () => {
+  it('gives a lone caller most of the memory, and reserves some for a light caller however many others are greedy', () => {
     const { budget } = setUp();
     expect(fill(budget.forUser('a'))).toBeGreaterThan(210);
     expect(fill(budget.forUser('b'))).toBeGreaterThan(20);
@@ -39,7 +39,7 @@ describe('the memory budget', () => {
     expect(budget.bytes).toBeLessThanOrEqual(budget.bytesMax);
   });
 
-  it('has one account per host, and a small one for callers who ought to log in', async () => {
+  it('has one account per host, with a small share for unauthenticated callers', async () => {
     const { budget } = setUp();
     const anonymous = budget.forAddress('[::1]:1', true);
     expect(fill(anonymous)).toBeLessThanOrEqual(32);
@@ -48,7 +48,7 @@ describe('the memory budget', () => {
     await expect(anonymous.reserve(MiB)).rejects.toMatchObject({ code: Code.resourceExhausted, retryAfterMs: 500 });
   });
 
-  it('does not let memory that could not be refused take the shares of others', () => {
+  it("does not let one caller's already allocated excess use up the shares of others", () => {
     const { budget } = setUp();
     budget.forUser('a').add(400 * MiB);
     expect(fill(budget.forUser('b'))).toBeGreaterThan(10);

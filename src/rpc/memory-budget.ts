@@ -5,23 +5,33 @@ import { limits } from '../limits.js';
 import type { ProcessMemory, Timer, Timers } from '../runtime/ports.js';
 
 /**
- * A caller may hold this many times what remains free (the "dynamic threshold" of shared packet buffers). A lone caller
- * therefore gets 1/2 of the budget for new large requests, 2/3 for responses, 5/6 for the first bytes of large requests that
- * wait, and 7/8 for everything small.
+ * A caller may use this many times the memory that remains free (the "dynamic threshold" of shared packet buffers). A
+ * lone caller therefore gets 1/2 of the budget for new large requests, 2/3 for responses, 5/6 for the first bytes of
+ * large requests that are waiting for memory, and 7/8 for all small allocations.
  */
 const Share = { arrival: 1, growth: 2, waiting: 5, small: 7 } as const;
-/** This part of the budget is only for callers that hold less than `LIGHT_PART` of it. */
+/** This fraction of the budget is reserved for callers that use at most `LIGHT_PART` of the budget. */
 const RESERVED_PART = 1 / 32;
 const LIGHT_PART = 1 / 256;
-/** The most that a caller without a login may hold when authentication is enabled. */
+/** The largest fraction of the budget that an unauthenticated caller may use when authentication is enabled. */
 const RESTRICTED_PART = 1 / 8;
-/** An account can pass its share by memory that exists already. The excess does not reduce the shares of others. */
+/**
+ * The largest fraction of the budget that one account counts for when free memory is computed. An account can exceed
+ * its share when it is charged for memory that is already allocated, and that excess must not reduce the shares of
+ * others.
+ */
 const COUNTED_PART = Share.small / (Share.small + 1);
-/** Granted memory is filled at once, which takes time. An account that has grown by this much waits for the next tick. */
+/**
+ * Bytes granted to one account's running calls per event-loop tick; further requests wait for the next tick. Granted
+ * memory is filled at once, which blocks the event loop.
+ */
 const TICK_BYTES = 8 * 1024 * 1024;
 const ACCOUNTS_SWEPT_MIN = 1_024;
 
-/** A quarter of the process's memory: caches, the Raft log and uncollected garbage need the rest. */
+/**
+ * A quarter of the process's memory, but at most half of its heap and `memoryBudgetBytesDefaultMax`. Caches, the Raft
+ * log and uncollected garbage need the rest.
+ */
 export const defaultBudgetBytes = (memory: ProcessMemory | undefined): number =>
   Math.floor(
     Math.min(limits.memoryBudgetBytesDefaultMax, ...(memory ? [memory.totalBytes / 4, memory.heapBytes / 2] : [])),
@@ -34,23 +44,31 @@ interface Waiter {
   readonly reject: (error: RpcError) => void;
 }
 
-/** What one user or one address holds. */
+/** The memory usage of one user or one client address. */
 export class Account {
   bytes = 0;
-  /** Open holds. The account is kept while there are any. */
+  /** Number of unreleased MemoryHolds (one per call). The account is kept while there are any. */
   holds = 0;
-  /** Calls in progress go before those that have not begun: they free memory when they finish. */
+  /**
+   * Requests for memory from running calls (`growing`) and from calls not yet received (`arriving`). Running calls are
+   * served first, because they free memory when they finish.
+   */
   readonly growing = new Set<Waiter>();
   readonly arriving = new Set<Waiter>();
-  /** Whether a waiter was served, or a large message was moving, since the stall timer was set. */
+  /**
+   * Whether the account has made progress since the stall timer was set: a waiting request got its memory, or a large
+   * message was being transferred or was freed.
+   */
   hasProgressed = false;
-  /** Large requests that have their memory and are being received. */
+  /** Number of large requests that have been granted memory and are being received. */
   receiving = 0;
-  /** Large writes that are being committed. However slow the disk is, they end and free their memory. */
+  /**
+   * Number of large writes that are being committed. However slow the disk is, they will finish and free their memory.
+   */
   writing = 0;
-  /** Granted to its calls in progress in this tick of the event loop. */
+  /** Bytes granted to this account's running calls in the current event-loop tick. */
   tickBytes = 0;
-  /** Large values that were read for it in this tick, before memory was granted for them. */
+  /** Bytes of large values read for this account in the current event-loop tick, before memory was granted for them. */
   tickReadBytes = 0;
   stallTimer: Timer | undefined;
   readonly isRestricted: boolean;
@@ -61,8 +79,9 @@ export class Account {
 }
 
 /**
- * Invariant: `bytes` is the sum of all open holds. Memory is only granted within `bytesMax`, except to one call at a time, which
- * may overdraw it by `bytesMax` more: calls that each hold a part of what they need would otherwise wait for each other.
+ * Invariant: `bytes` is the sum of the memory charged to all calls. Grants stay within `bytesMax`, except that one call
+ * at a time may overdraw the budget by up to another `bytesMax`. Otherwise calls that each have part of the memory they
+ * need could deadlock.
  */
 export class MemoryBudget {
   readonly bytesMax: number;
@@ -76,10 +95,13 @@ export class MemoryBudget {
   readonly #restricted = new Map<string, Account>();
   readonly #waiting = new Set<Account>();
   #sweepAt = ACCOUNTS_SWEPT_MIN;
-  /** The sum of the accounts, each up to COUNTED_PART of the budget. */
+  /** The sum of all accounts' bytes, with each account capped at COUNTED_PART of the budget. */
   #countedBytes = 0;
   #overdrawn: MemoryHold | undefined;
-  /** The part of that hold which is in no account. Invariant: zero exactly when there is none, once a grant is complete. */
+  /**
+   * Bytes that the `#overdrawn` call holds beyond its share; they are charged to no account. Invariant: between grants,
+   * this is zero exactly when no call is overdrawn.
+   */
   #overdraftBytes = 0;
   #lastPeer = '';
   #lastHost = '';
@@ -93,7 +115,10 @@ export class MemoryBudget {
     return this.#open(this.#users, name, false);
   }
 
-  /** `peer`: `host:port`. All connections of a host share an account. `isRestricted`: the caller ought to have logged in. */
+  /**
+   * Starts tracking a call's memory on the account of its host, which all connections from that host share. `peer` is
+   * `host:port`. `isRestricted`: authentication is enabled and the caller is not logged in, so it gets a smaller share.
+   */
   forAddress(peer: string, isRestricted = false): MemoryHold {
     if (peer !== this.#lastPeer) {
       this.#lastPeer = peer;
@@ -132,7 +157,7 @@ export class MemoryBudget {
     return held <= share * free;
   }
 
-  /** `bytes` may be negative. */
+  /** Adds `bytes`, which may be negative, to a call's charge without checking any limit. */
   change(hold: MemoryHold, bytes: number): void {
     const { account } = hold;
     hold.bytes += bytes;
@@ -152,7 +177,10 @@ export class MemoryBudget {
     if (bytes < 0 && this.#waiting.size > 0) this.#wake();
   }
 
-  /** Undefined: granted at once. */
+  /**
+   * Requests `bytes` for a call. Returns undefined if they are granted at once; otherwise a promise that resolves on
+   * the grant or rejects with RpcError.
+   */
   request(hold: MemoryHold, bytes: number, isArrival: boolean): Promise<void> | undefined {
     const { account } = hold;
     const isOverdrawn = hold === this.#overdrawn;
@@ -207,14 +235,14 @@ export class MemoryBudget {
     account.tickBytes += bytes;
   }
 
-  /** The caller that holds least is served first. */
+  /** Grants memory to waiting requests, beginning with the account that uses the least. */
   #wake(): void {
     for (const account of [...this.#waiting].sort((a, b) => a.bytes - b.bytes)) {
       if (this.#serve(account.growing, false)) this.#serve(account.arriving, true);
     }
   }
 
-  /** Whether the queue is empty afterwards. */
+  /** Grants the queued requests in order until one does not fit. Returns true if the queue is then empty. */
   #serve(queue: Set<Waiter>, isArrival: boolean): boolean {
     for (const waiter of queue) {
       if (!this.#grant(waiter.hold, waiter.bytes, isArrival)) return false;
@@ -236,11 +264,15 @@ export class MemoryBudget {
     account.stallTimer = undefined;
   }
 
-  /** Requests wait as long as their queue moves. When it does not, the memory is held by something that lasts. */
+  /**
+   * Starts the stall timer, which rejects the account's waiting requests if it makes no progress for `memoryStallMs`.
+   * The memory is then in long-term use, so waiting would not help.
+   */
   #watch(account: Account): void {
     account.hasProgressed = false;
     account.stallTimer = this.#timers.after(limits.memoryStallMs, () => {
-      // A write that itself waits for memory is no reason to wait.
+      // A large write in flight will free memory, so keep waiting, unless a running call (possibly that write) is
+      // itself waiting for memory.
       if (account.hasProgressed || (account.writing > 0 && account.growing.size === 0)) return this.#watch(account);
       for (const waiter of [...account.growing, ...account.arriving]) {
         this.#remove(waiter);
@@ -263,11 +295,14 @@ const REFUSAL = errors.memoryExhausted(limits.memoryRetryMs).message;
 /** Whether `error` came from `MemoryBudget.refusal`. */
 export const isMemoryRefusal = (error: unknown): boolean => error instanceof RpcError && error.message === REFUSAL;
 
-/** What one call holds. Everything is returned when the transport has closed it and every `retain` is matched by a `release`. */
+/**
+ * The memory charged to one call. All of it is freed once the transport has called `close` and every `retain` is
+ * matched by a `release`.
+ */
 export class MemoryHold {
   readonly budget: MemoryBudget;
   readonly account: Account;
-  /** Changed only by the budget, as `waiters` is. */
+  /** Bytes charged to this call. Only MemoryBudget may change `bytes` and `waiters`. */
   bytes = 0;
   waiters: Set<Waiter> | undefined;
   #references = 1;
@@ -278,14 +313,21 @@ export class MemoryHold {
     this.account = account;
   }
 
-  /** For what is small or can not wait. False: nothing was taken, and the caller is to get `budget.refusal()`. */
+  /**
+   * Charges `bytes` without waiting, for allocations that are small or cannot wait. Returns false, charging nothing, if
+   * they do not fit; the request should then fail with `budget.refusal()`.
+   */
   take(bytes: number): boolean {
     return this.#take(bytes, Share.small);
   }
 
-  /** As `take`, for what arrives of a request while it waits for memory. It leaves room for the caller's keep-alives. */
+  /**
+   * Like `take`, for request data that arrives while the request waits for memory. Its lower limit leaves memory for
+   * the caller's keep-alives.
+   */
   takeWhileWaiting(bytes: number): boolean {
-    // These bytes share the link with the requests that have their memory, and delay them.
+    // This data competes for bandwidth with the caller's large requests that are being received, so count it as
+    // progress to avoid a false stall.
     if (this.account.receiving > 0) this.account.hasProgressed = true;
     return this.#take(bytes, Share.waiting);
   }
@@ -296,12 +338,15 @@ export class MemoryHold {
     return true;
   }
 
-  /** For a request that has not been received yet. Undefined: granted; else wait. Rejects with RpcError. */
+  /**
+   * Requests memory for a request that has not been received yet. Returns undefined if it is granted at once; otherwise
+   * a promise that resolves on the grant or rejects with RpcError.
+   */
   reserve(bytes: number): Promise<void> | undefined {
     return this.#request(bytes, true);
   }
 
-  /** As `reserve`, for a call in progress: its decoded request or its response. */
+  /** Like `reserve`, but for a running call: memory for its decoded request or its response. */
   grow(bytes: number): Promise<void> | undefined {
     return this.#request(bytes, false);
   }
@@ -313,14 +358,17 @@ export class MemoryHold {
     return this.budget.request(this, bytes, isArrival);
   }
 
-  /** Accounts for memory that exists already. `bytes` may be negative. */
+  /** Charges memory that is already allocated, without checking any limit. `bytes` may be negative. */
   add(bytes: number): void {
     if (this.#references === 0 || bytes === 0) return;
     invariant(this.bytes + bytes >= 0, 'a call returned more memory than it held');
     this.budget.change(this, bytes);
   }
 
-  /** A part of its request or response has been transferred: the caller's other requests have reason to keep waiting. */
+  /**
+   * Reports that part of this call's request or response was transferred. For a large call this counts as progress, so
+   * the caller's requests that wait for memory are not rejected as stalled.
+   */
   progressed(): void {
     if (this.bytes > limits.smallCallBytes) this.account.hasProgressed = true;
   }
@@ -330,12 +378,15 @@ export class MemoryHold {
     this.budget.countRead(this.account, bytes);
   }
 
-  /** Whether as many large values were read for the caller as one tick of the event loop allows. */
+  /** Whether the caller has used up its allowance for reading large values in the current event-loop tick. */
   get isTickSpent(): boolean {
     return this.account.tickReadBytes >= TICK_BYTES;
   }
 
-  /** A handler may keep its request after the caller has gone. */
+  /**
+   * Keeps the memory charged until `release`, because a handler may still use its request after the client has
+   * disconnected.
+   */
   retain(): void {
     if (this.#references > 0) this.#references++;
   }
@@ -346,7 +397,10 @@ export class MemoryHold {
     this.account.holds--;
   }
 
-  /** The transport is done with the call: nothing waits for memory any more. Idempotent. */
+  /**
+   * Called when the transport has finished with the call. Rejects its pending requests for memory and drops the
+   * transport's reference. Idempotent.
+   */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -80,14 +80,15 @@ export class Access implements OpenCalls {
   // ---- leases: renewing a lease, revoking it or attaching a key requires permission for all its keys ----
 
   /**
-   * Checks a message on a stream. Another user's lease is checked every time, because its owner may attach keys after the first
-   * renewal. Other leases are checked once: the stream ends when its caller loses a permission.
+   * Checks that the caller may use the leases in a stream's message. Another user's lease is checked every time,
+   * because its owner may attach keys after the first renewal. Other leases are checked once, because the stream ends
+   * when its caller loses a permission.
    */
   checkLeases<Req>(method: MethodInfo<Req>, request: Req, stream: AuthorizedStream): Promise<void> | undefined {
     const who = stream.caller;
     if (who === undefined || who.isRoot) return undefined;
     const isForeign = (owner: LeaseOwner | undefined): boolean => owner !== undefined && owner.name !== who.user.name;
-    // The ID of a remembered lease may have been granted again, to another user.
+    // A lease that passed the check earlier may have expired since, and its ID may have been granted to another user.
     const unknown = method
       .leases(request)
       .filter(({ lease }) => !stream.leases.has(lease) || isForeign(this.#lessor.ownerHere(lease)));
@@ -171,8 +172,9 @@ export class Access implements OpenCalls {
     this.#calls.add(call);
     const pending = result
       .catch((error: unknown) => {
-        // A write with an unknown outcome may have taken effect while it was still permitted, so it keeps its
-        // UNAVAILABLE error.
+        // If the call lost its permission meanwhile, report permissionDenied instead of its error. The exception is
+        // UNAVAILABLE from any call that is not long-running (`waits`): that error is kept, because the call may be a
+        // write that took effect while it was still permitted.
         if (method.waits || statusOfError(error).code !== Code.unavailable) call.check();
         throw error;
       })
@@ -181,7 +183,8 @@ export class Access implements OpenCalls {
           this.checkMayRespond();
         } catch (error) {
           if (response instanceof LongMessage) response.release();
-          // A write has already taken effect, so report an unknown outcome instead of an error that implies it failed.
+          // This member's authorization lease expired, so the response is withheld. A write has already taken effect,
+          // so it reports a timeout (unknown outcome) instead of an error that implies failure.
           throw method.isWrite(request) ? errors.timeout() : error;
         }
         return response;
@@ -209,7 +212,8 @@ export class Access implements OpenCalls {
     this.#endAnonymousCall();
     if (!this.#auth.enabled) return response;
     if (response instanceof LongMessage) response.release();
-    // A write has already taken effect, so report an unknown outcome.
+    // Authentication was enabled meanwhile, so the response is withheld. The call may be a write that took effect, so
+    // report a timeout (unknown outcome).
     throw errors.timeout();
   };
 

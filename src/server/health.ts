@@ -120,8 +120,8 @@ export class Health {
   }
 
   /**
-   * Waits briefly for the member to join. A script may check health only once, as soon as the port is open, and etcd
-   * would hold that request.
+   * Waits briefly for the member to join its cluster. A script may check health only once, as soon as the port is open,
+   * and etcd would delay that request until it is ready.
    */
   waitBrieflyForJoin(): Promise<void> {
     if (this.#hasJoined) return Promise.resolve();

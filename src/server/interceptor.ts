@@ -102,14 +102,14 @@ export class Interceptor {
   }
 
   #checkServes(method: MethodInfo<never>): void {
-    // The listeners hold RPCs until the member has joined. This check covers an RPC on a connection that began with
-    // plain HTTP.
+    // The listeners delay gRPC connections and gateway requests until the member has joined its cluster. This check
+    // covers an RPC on a connection that began with plain HTTP.
     if (!this.#health.hasJoined && !method.isPlainHttp) throw errors.noLeader();
     if (this.#health.isQuarantined && !isServedInQuarantine(method)) throw errors.memberCorrupt();
   }
 
   /**
-   * Withholds the response of a long-running request, such as a lock, if the member was quarantined meanwhile. The
+   * Withholds the response of a long-running request, such as a lock, if this member got a CORRUPT alarm meanwhile. The
    * request may have taken effect, so the error reports an unknown outcome.
    */
   readonly #unlessQuarantined = <Res>(response: Res): Res => {

@@ -59,7 +59,9 @@ export interface MethodInfo<Req> {
   readonly isStream: boolean;
   /** A health endpoint, the metrics or a static page rather than an RPC. */
   readonly isPlainHttp?: boolean;
-  /** Who may make every request of this method, with any settings. */
+  /**
+   * Who may call this method in general. `callersOf` can allow more callers for a particular request or configuration.
+   */
   readonly callers: Callers;
   /** Who may make this request. `protectsStatus`: see NodeConfig.authProtectStatus. */
   callersOf(request: Req, protectsStatus: boolean): Callers;
@@ -123,7 +125,7 @@ const addKeysOfOp = (
   else if (write !== undefined) into.push(...writeOf(write));
 };
 
-/** The candidate keys of a lock or election lie below its name. */
+/** The key range of a lock or election: the keys of its holder and waiters lie below its name. */
 const candidates =
   (access: Access) =>
   ({ name }: { readonly name: Uint8Array }): readonly KeyRange[] =>
@@ -270,7 +272,10 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(reflectionAlpha, 'everybody', 'read'),
 ]);
 
-/** What an operator needs to diagnose and replace a member with a CORRUPT alarm. None of it reads keys or leases. */
+/**
+ * The RPCs that a member with a CORRUPT alarm still serves, so that an operator can diagnose and replace it. None of
+ * them returns keys or leases.
+ */
 const SERVED_IN_QUARANTINE: ReadonlySet<string> = new Set(
   [
     ...Object.values(ClusterService),

@@ -30,7 +30,7 @@ export interface ListenerDeps {
 export interface Server {
   /** The listener that gRPC clients connect to. */
   readonly clients: RpcListener;
-  /** Closes all listeners, as Front.close does for one. */
+  /** Closes all listeners, giving calls in flight `graceMs` to finish. */
   close(graceMs: number): Promise<void>;
 }
 

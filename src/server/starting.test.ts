@@ -62,7 +62,7 @@ describe('a member that has not joined', () => {
     expect((await call.unary('/etcdserverpb.KV/Range', read)).count).toBe(0);
   });
 
-  it('holds gateway requests until it joins, and health checks briefly', async () => {
+  it('delays gateway requests until it joins, and health checks only briefly', async () => {
     const waiting = [request(0, '/v3/kv/put', '{"key":"YQ=="}'), request(0, '/health')];
     await turn();
     expect(node.proposed).toEqual([]);

@@ -6,7 +6,7 @@ export interface Outcome {
   /** A gRPC status; -1: the stream ended without one. */
   readonly code: number;
   readonly message: string;
-  /** For how long the flood had made no progress. */
+  /** How long the flood had made no progress when this outcome arrived. */
   readonly afterSilenceMs: number;
 }
 
@@ -17,11 +17,14 @@ export interface FloodOptions {
   readonly count: number;
   /** The call stays open, and its first response is its outcome. */
   readonly isStream: boolean;
-  /** False: the caller takes no responses. */
+  /** Whether the client reads its responses. If false, they pile up at the server. */
   readonly reads: boolean;
 }
 
-/** More than the statuses of all calls take. */
+/**
+ * Transferred bytes that count as progress. It exceeds the total size of all calls' status trailers, so rejections
+ * alone do not count.
+ */
 const PROGRESS_BYTES = 1024 * 1024;
 
 export class Flood {

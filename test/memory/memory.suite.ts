@@ -1,4 +1,5 @@
-// The whole table, which takes minutes: npm run test:memory. memory.test.ts runs its worst rows.
+// Floods a member with every request in ROWS, which takes minutes: npm run test:memory. memory.test.ts runs only the
+// most expensive ones.
 
 import { it } from 'vitest';
 import { ROWS } from './rows.js';

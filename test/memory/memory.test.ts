@@ -19,5 +19,6 @@ it.runIf(process.platform === 'linux').each(['Auth/Authenticate', 'KV/Txn, readi
   },
 );
 
-// The whole burst writes gigabytes and is part of the suite. The pressure is the same from its start.
+// Waits for only 100 responses: the load is the same from the start, and the full burst in memory.suite.ts writes
+// gigabytes.
 it('a burst of 1,000 large puts does not cost the leader its leadership', { timeout: 120_000 }, () => runBurst(100));

@@ -35,7 +35,7 @@ export interface Row {
   readonly isStream: boolean;
   /** User `a` may read and write `a/`. */
   readonly caller: 'a' | 'root' | 'nobody';
-  /** The member holds DATA_KEYS values of VALUE_BYTES below `a/data/`. */
+  /** Whether the test must first store DATA_KEYS values of VALUE_BYTES below `a/data/`. */
   readonly needsData: boolean;
   readonly reads: boolean;
   request(token: string): Uint8Array;
@@ -44,7 +44,7 @@ export interface Row {
 /** Leaves space for the other fields of a request. */
 export const VALUE_BYTES = limits.requestBytesMax - 1_024;
 export const DATA_KEYS = 20;
-/** User `a` has granted it. */
+/** The ID of a lease that user `a` grants before each test. */
 export const LEASE = 7n;
 
 const b = (text: string): Buffer => Buffer.from(text);
@@ -55,7 +55,7 @@ const data = { key: b('a/data/'), rangeEnd: b('a/data0') };
 const leader = { name: b('a/e'), key, rev: 1, lease: LEASE };
 const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 
-/** A field that the server does not know makes any request as long as it may be. */
+/** Pads a request to nearly the maximum request size, with a field that the server does not know. */
 function padded(request: Uint8Array): Uint8Array {
   const missing = VALUE_BYTES - request.length;
   if (missing <= 0) return request;
@@ -64,7 +64,10 @@ function padded(request: Uint8Array): Uint8Array {
 }
 
 interface More {
-  /** Tells rows of one RPC apart. Such a request is not padded: its cost lies elsewhere. */
+  /**
+   * A label that distinguishes test cases of the same RPC. A request with a label is not padded, because its cost does
+   * not come from its size.
+   */
   readonly variant?: string;
   readonly needsData?: boolean;
   readonly reads?: boolean;
@@ -173,7 +176,8 @@ export const ROWS: readonly Row[] = [
   row(AuthService.authenticate, 'nobody', { name: 'a', password: text }),
   row(AuthService.authStatus, 'root', {}),
   row(AuthService.authEnable, 'root', {}),
-  // As root it would leave no other user to observe.
+  // Sent as user `a`, so it is denied. As root it would disable authentication, and there would be no second user to
+  // observe.
   row(AuthService.authDisable, 'a', {}),
   row(AuthService.userAdd, 'root', { name: 'u', password: text }),
   row(AuthService.userGet, 'root', { name: text }),

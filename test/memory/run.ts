@@ -1,4 +1,4 @@
-// One row against a member with 1 GiB, while another user works.
+// Floods a member that has 1 GiB of memory with one kind of request, and checks that another user is still served.
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,9 +16,15 @@ import { DATA_KEYS, LEASE, type Row, VALUE_BYTES } from './rows.js';
 
 const CALLS = 1_000;
 const MEMORY_BYTES = 2 ** 30;
-/** A test can not count on the right to create a cgroup. This heap gives the same default budget; the peak size is checked afterwards. */
+/**
+ * A test may not be allowed to create a cgroup. This heap limit gives the same default memory budget as a 1 GiB cgroup;
+ * the peak resident size is checked afterwards.
+ */
 const NODE_OPTIONS = ['--max-old-space-size=464'];
-/** A queue that has stopped is noticed within two periods. */
+/**
+ * The longest acceptable wait for a rejection: the server detects a stalled memory queue within two `memoryStallMs`
+ * periods.
+ */
 const REFUSAL_MS_MAX = 2 * limits.memoryStallMs + 1_000;
 
 const b = (text: string): Buffer => Buffer.from(text);
@@ -56,7 +62,10 @@ async function work(caller: Caller): Promise<void> {
   expect((await caller.unary(KVService.range, { key: b('b/'), rangeEnd: b('b0') })).count).toBe(2);
 }
 
-/** Calls that are still open after `floodMs`, or after the member has been silent for longer than a refusal takes, are cancelled. */
+/**
+ * Runs one flood and returns a summary. Calls that are still open after `floodMs` (three times that if none has
+ * finished), or after no progress for REFUSAL_MS_MAX, are cancelled.
+ */
 export async function runRow(row: Row, floodMs: number): Promise<string> {
   const flags = ['--quota-backend-bytes=-1'];
   await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags, nodeOptions: NODE_OPTIONS });
@@ -73,7 +82,8 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
   const flood = new Flood(member.endpoint, { ...row, request: row.request(token ?? ''), token, count: CALLS });
   const { outcomes } = flood;
   const startMs = performance.now();
-  // Large messages share the connection and finish together. A slow machine needs longer to get to the first of them.
+  // Large messages share the connection and finish together, so allow a slow machine three times as long for the first
+  // outcome.
   const isTimeUp = (): boolean => performance.now() - startMs > floodMs * (outcomes.length === 0 ? 3 : 1);
   let slowestMs = 0;
   try {
@@ -113,7 +123,7 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
   return `${served} served, ${failed} failed${reason}, ${refusals.length} refused, peak ${peak >> 20} MiB, other user ${Math.round(slowestMs)} ms`;
 }
 
-/** Sends 1,000 large puts to the leader of three members, and cancels the rest when `awaited` have their response. */
+/** Sends 1,000 large puts to the leader of three members, and cancels the rest once `awaited` of them have finished. */
 export async function runBurst(awaited: number): Promise<void> {
   await using cluster = await Cluster.start({ kind: 'hexkeep' });
   const leader = await cluster.leader();

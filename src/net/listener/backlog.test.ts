@@ -182,7 +182,7 @@ describe('Backlog', () => {
     expect(refusedMs()).toBe(1_100);
   });
 
-  it('rejects all bulk calls after a late one, until the backlog is almost empty', () => {
+  it('rejects all key-value calls after one has waited too long, until the backlog is almost empty', () => {
     const backlog = waitedFor(700);
     expect(backlog.refuses(put, 1_000)).toBe(true);
     backlog.pinged();
@@ -213,7 +213,7 @@ describe('Backlog', () => {
     expect([backlog.waitedMs, backlog.refuses(put, undefined)]).toEqual([60_000, false]);
   });
 
-  it('does not resume a held socket on the next tick', () => {
+  it('does not resume a socket on the next tick if its connection paused it for backpressure', () => {
     const { socket, backlog } = connect();
     backlog.read(READ_BYTES);
     nowMs = 2 * limits.readBudgetMs;

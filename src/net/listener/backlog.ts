@@ -19,7 +19,7 @@ const READING_SHARE = 0.3;
 const TICK_MS_MAX = 200;
 /** The backlog counts as drained once requests wait less than this fraction of their timeout. */
 const DRAINED_SHARE = 0.1;
-/** The overload state ends this long after the last late call. */
+/** The overload state ends this long after the last call that was rejected for waiting too long or for overload. */
 const COOLDOWN_MS = 1_000;
 /** If overload returns soon after it ended, the cooldown is quadrupled, up to this limit. */
 const COOLDOWN_MS_MAX = 30_000;
@@ -78,14 +78,16 @@ export class Backlog {
   readonly #pings: number[] = [];
   /** Time since which every read has been full-size; undefined if the socket was drained. */
   #sinceMs: number | undefined;
-  /** Time of the last late call; undefined if the connection is not overloaded. */
+  /**
+   * When a call was last rejected for waiting too long or for overload; undefined if the connection is not overloaded.
+   */
   #lateMs: number | undefined;
   #cooldownMs = COOLDOWN_MS;
   /** When the last overload ended. */
   #overloadEndedMs = Number.NEGATIVE_INFINITY;
-  /** True while bulk calls are rejected until the backlog is almost empty. */
+  /** True while key-value (bulk) calls are rejected until the backlog is almost empty. */
   #isDraining = false;
-  /** Number of bulk calls in flight. Only bulk calls can be rejected. */
+  /** Number of key-value reads and writes ("bulk" calls) in flight. Only these are rejected under overload. */
   #bulkInFlight = 0;
 
   constructor(socket: Socket, shared: { readonly reading: ReadScheduler; now(): number }, ping: () => void) {
@@ -152,8 +154,9 @@ export class Backlog {
   }
 
   /**
-   * Whether to reject a call that is being read now. A bulk call is rejected if its response would be too late, or if
-   * the connection was recently overloaded and enough bulk calls are in flight to keep this member busy.
+   * Whether to reject a call that is being read now. Only key-value ("bulk") calls are rejected: if they have already
+   * waited too much of their timeout, or if the connection was recently overloaded and enough of them are in flight to
+   * keep this member busy.
    *
    * After one late call, rejection continues until the backlog is almost empty. Otherwise every later call would wait
    * just as long and finish at its deadline or miss it. A call without a deadline is never late.
@@ -178,7 +181,7 @@ export class Backlog {
 }
 
 /**
- * Bulk calls can be rejected without harming other calls. Streams are excluded: they stay open as long as their clients
- * like, so their number does not indicate load.
+ * Whether the method is a unary key-value read or write, which can be rejected without harming other calls. Streams are
+ * excluded: they stay open as long as their clients like, so their number does not indicate load.
  */
 const isBulk = (method: RpcMethod): boolean => method.kind === 'unary' && method.isBulk === true;

@@ -112,7 +112,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     if (!this.memory.take(overhead + this.head.heldBytes)) this.refused(this.memory.budget.refusal());
     else if (this.method.kind === 'bidi') {
       const { handler, drains } = this.method;
-      // A pipeline carries many requests, so it needs a larger window.
+      // A pipeline stream batches many requests, so it needs a larger flow-control window.
       if (drains === true) this.enlargeWindow(this.connection.receiveBytesMax);
       this.#guard(() => handler(this, this, this));
     }

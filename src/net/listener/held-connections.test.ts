@@ -50,7 +50,7 @@ describe('a listener whose member has not joined', () => {
     expect(String((await response).key)).toBe('a');
   });
 
-  it('holds a request that was sent without waiting for SETTINGS, and drops it if its client has gone', async () => {
+  it('delays a gRPC request that was sent without waiting for SETTINGS, and drops it if its client has disconnected', async () => {
     const { address, handled, join } = await startingListener();
     const send = (name: string) => {
       const session = connect(`http://${address}`).on('error', () => {});
@@ -71,7 +71,7 @@ describe('a listener whose member has not joined', () => {
     expect(handled).toEqual(['waiting']);
   });
 
-  it('closes held connections at once when it stops', async () => {
+  it('closes the connections that wait for the join at once when it stops', async () => {
     const { address } = await startingListener();
     const session = connect(`http://${address}`).on('error', () => {});
     const closed = new Promise((resolve) => session.once('close', resolve));

@@ -43,7 +43,10 @@ class FirstRequest {
 /** Passes connections on to another acceptor, but gRPC connections only after `until` has resolved. */
 export class HeldConnections implements Acceptor {
   readonly #next: Acceptor;
-  /** Each held socket, with the function that passes it on. */
+  /**
+   * Each socket that is waiting for the member to join its cluster, with the function that passes it to the next
+   * acceptor.
+   */
   readonly #held = new Map<Socket, () => void>();
   #isHolding = true;
 

@@ -324,7 +324,8 @@ it('the window for a large request opens only when the budget has memory for it,
       .filter(({ type, stream }) => type === FrameType.windowUpdate && stream > 0)
       .map(({ stream }) => stream);
   };
-  // The first request fits in the client's share, and the second uses the overdraft.
+  // The first request fits in the client's share of the memory budget. The second is the one call that may exceed the
+  // budget.
   for (const stream of [1, 3, 5]) caller.send(begin(stream), say(stream, header, 0));
   caller.send(begin(7), say(7));
   expect(await widened()).toEqual([1, 3]);

@@ -114,8 +114,8 @@ export abstract class Stream {
   }
 
   /**
-   * Records that `bytes` of the receive window were consumed. The window is replenished once half of it is used, but
-   * not while `isHeld`.
+   * Records that `bytes` of the receive window were consumed. The window is replenished once half of it is used, unless
+   * `isHeld` is set to apply backpressure or the client has finished sending.
    */
   returnWindow(bytes: number, isHeld = false): void {
     this.#unreturned += bytes;

@@ -68,7 +68,7 @@ export abstract class PeerLink implements Link, FrameHandler {
   #initialWindow = WINDOW_DEFAULT;
   #streamWindow = WINDOW_DEFAULT;
   #connectionWindow = WINDOW_DEFAULT;
-  /** Whether `send` has returned false, so that the drain callback is due. */
+  /** Whether `send` has returned false, so that the drain callback must be called once the queue is empty. */
   #owesDrain = false;
 
   // Receiving.

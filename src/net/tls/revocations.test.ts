@@ -5,7 +5,7 @@ import { TrustStore } from '../../x509/trust-store.js';
 import { revoke } from './issue.js';
 import { Revocations, revocablesOf } from './revocations.js';
 
-// Every CA counts its serial numbers from 0x1000.
+// Serial numbers default to 0x1000, so certificates from different CAs can have the same one.
 const ca = (name: string, by?: Made, serial = 0x1000): Made => make({ name, by, serial, extensions: [basic(true)] });
 const root = ca('root', undefined, 0x7000);
 const service = ca('service', root);

@@ -29,8 +29,8 @@ export interface Tracked {
 }
 
 /**
- * A lease's deletions, held while LeaseRevoke requests are in flight. Invariant: they are recorded exactly once, with
- * the first request that succeeds, or without a user if all requests fail.
+ * A lease's deletions, whose audit record is deferred while LeaseRevoke requests are in flight. Invariant: they are
+ * recorded exactly once, with the first request that succeeds, or without a user if all requests fail.
  */
 interface HeldEnd extends LeaseEnd {
   /** Number of LeaseRevoke requests that were in flight when the deletions were applied, and still are. */
@@ -47,7 +47,10 @@ interface Revocation {
 /** A deletion of a key for which an unlock, release or resignation is in flight. */
 interface SeenDeletion {
   readonly revision: number;
-  /** Undefined if several releases were in flight: those that delete nothing may respond with the same revision. */
+  /**
+   * The number of keys to record as deleted. Undefined (unknown) if several releases of the key were in flight, because
+   * one that deleted nothing may respond with the same revision.
+   */
   readonly count: 1 | undefined;
 }
 

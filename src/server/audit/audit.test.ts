@@ -268,7 +268,7 @@ describe('a flood of refused requests', () => {
   const parsed = () => lines.map((line) => JSON.parse(line));
   const total = (): number => parsed().reduce((sum, { folded = 1 }) => sum + folded, 0);
 
-  it('by one user is folded and counted, and hides neither other users nor changes', async () => {
+  it('by one user is counted in summary records, and hides neither other users nor changes', async () => {
     await addUser('root', 'r');
     const [anna, bob] = [await addUser('anna', 'a'), await addUser('bob', 'b')];
     const call = audited();

@@ -93,7 +93,8 @@ export class Audit {
       tracked?.failed();
       if (!isChosen && !isAccessError(error)) return;
       const record = audited(statusOfError(error).code, isChosen ? user : nameOf());
-      // Invariant: a request that may have changed something is never folded into a summary, or a flood could hide it.
+      // Invariant: a request that may have changed something always gets its own record and is never just counted in a
+      // summary. Otherwise a flood of requests could hide it.
       if (wasAdmitted && method.isWrite(request) && !isRefusal(path, record.code)) this.#record(record);
       else this.#recordRefusal(record);
     };

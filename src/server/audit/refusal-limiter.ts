@@ -5,7 +5,10 @@ import { limits } from '../../limits.js';
 import type { RecordFile, Timer, Timers } from '../../runtime/ports.js';
 import { codeName, jsonOf, shortName } from './record.js';
 
-/** The first summary is written this long after folding starts, and another at the end of the window. */
+/**
+ * A caller's first summary record is written this long after it exceeds its limit, and another at the end of the
+ * window.
+ */
 const FIRST_SUMMARY_MS = 1_000;
 
 export interface Refusal {
@@ -37,15 +40,15 @@ interface Share {
   firstSummary?: Timer;
 }
 
-/** The name of the share for all addresses beyond the limit on tracked addresses. */
+/** The address recorded for the one allowance that all hosts beyond `auditAnonymousCallersMax` share. */
 const OTHERS = '*';
 
 export class Refusals {
   readonly #file: Pick<RecordFile, 'write'>;
   readonly #timers: Pick<Timers, 'after'>;
-  /** Shares by user name. The user table bounds their number. */
+  /** Each user's usage in the current window, by name. The user table bounds the number of entries. */
   readonly #users = new Map<string, Share>();
-  /** Shares of unauthenticated callers, by host. */
+  /** Each unauthenticated host's usage in the current window. */
   readonly #anonymous = new Map<string, Share>();
   #window: Timer | undefined;
   #isClosed = false;

@@ -1,4 +1,4 @@
-// Holds gateway requests until the member has joined its cluster. In etcd, such requests wait in the listen backlog.
+// Delays gateway requests until the member has joined its cluster. In etcd, such requests wait in the listen backlog.
 
 import { errors } from '../../errors.js';
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../../rpc/handlers.js';

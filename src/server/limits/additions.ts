@@ -1,4 +1,5 @@
-// What a request may add below a prefix: keys, bytes, history and leases.
+// Computes how much a request may add to the quota usage of a key prefix: keys, bytes, bytes of MVCC history, and
+// leases.
 
 import { type LockAcquireRequest, LockKind, LocksService } from '../../../proto/gen/hexkeep.js';
 import { KeyValue } from '../../../proto/gen/kv.js';
@@ -16,7 +17,7 @@ interface Put extends Pick<PutRequest, 'key' | 'value' | 'lease'> {
   readonly ignoreValue?: boolean;
   /** The server will grant a new lease for this put. */
   readonly grantsLease?: boolean;
-  /** `key` is a placeholder: the real key ends with the ID of that lease. */
+  /** `key` is a placeholder: the real key ends with the ID of a lease that the server has yet to grant. */
   readonly isUnnamed?: boolean;
 }
 
@@ -44,13 +45,13 @@ const CANDIDATES: ReadonlySet<string> = new Set([
   LocksService.acquire.path,
   ElectionService.campaign.path,
 ]);
-/** The lease ID that gives the longest candidate key. */
+/** The lease ID that gives the longest key for a lock or election waiter; such a key ends with its lease ID. */
 const LONGEST_LEASE = 2n ** 63n - 1n;
 const RECORD_BYTES = changeBytes({ type: 'put', kv: KeyValue.empty() });
 
 /**
- * For a lock or campaign request, returns the prefix of the candidate key that it creates. Undefined for other
- * requests.
+ * For a lock or campaign request, returns the prefix of the key that it creates to join the queue of waiters. Undefined
+ * for other requests.
  */
 export const candidatePrefixOf = (path: string, request: unknown): Buffer | undefined =>
   CANDIDATES.has(path) ? candidatePrefix((request as CampaignRequest).name) : undefined;

@@ -63,7 +63,10 @@ export class CallLimits {
   readonly #services: Services;
   readonly #quotas: Quotas;
   #rules: readonly Rule[] = [];
-  /** The reservations of the request that `reserving` is serving. Defined only until its handler returns. */
+  /**
+   * Functions that release the quota reservations of the request that `reserving` is serving. Defined only until its
+   * handler returns.
+   */
   #held: Release[] | undefined;
 
   constructor(services: Services) {
@@ -95,7 +98,10 @@ export class CallLimits {
     return Promise.all(this.#rules.filter(({ name }) => (only ?? name) === name).map(describe));
   }
 
-  /** Wraps a handler that calls `take` before it returns. What the request may add counts against quotas until it has ended. */
+  /**
+   * Wraps a handler that calls `take` synchronously. The keys, bytes and leases that the request may add are reserved
+   * against quotas until the request ends.
+   */
   reserving<Req, Res>(serve: UnaryHandler<Req, Res>): UnaryHandler<Req, Res> {
     return (request, context) => {
       if (!this.isActive) return serve(request, context);

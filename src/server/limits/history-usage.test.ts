@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Ledger } from './history-usage.js';
 
-it('a ledger overestimates by less than a hundredth of its former total after a compaction', () => {
+it('after a compaction, the count of history bytes is too high by less than a hundredth of its former total', () => {
   for (const compacted of [1, 777, 50_000, 99_999, 100_000]) {
     const ledger = new Ledger();
     for (let revision = 1; revision <= 100_000; revision++) ledger.add(revision, 10);

@@ -8,7 +8,10 @@ import type { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { changeBytes } from '../../mvcc/format/state-records.js';
 import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 
-/** A bucket is closed when it holds this fraction of the total, so the number of buckets grows with the logarithm of the total. */
+/**
+ * A new bucket is started when the last one holds this fraction of the total, so the number of buckets grows with the
+ * logarithm of the total.
+ */
 const BUCKET_FRACTION = 1 / 256;
 
 /** Bytes by revision. Invariant: `bytes` is never below the exact sum, and exceeds it by less than one bucket. */
@@ -84,7 +87,7 @@ export class HistoryUsage {
         }
         next = (page.at(-1)?.revision ?? last) + 1;
       } catch (error) {
-        // After a compaction, the next page starts after the new compaction revision.
+        // If a compaction removed these revisions, the next iteration continues after the new compaction revision.
         if (!errors.compacted.is(error)) throw error;
       }
     }

@@ -18,8 +18,8 @@ import { Usage } from './usage.js';
 /** How long a count of watches is cached. */
 const WATCHES_FRESH_MS = 1_000;
 /**
- * Without `historyBytes`, a prefix's history may grow to this multiple of the member's free space. A single prefix can
- * thus use three quarters of the total.
+ * Without an explicit `historyBytes` quota, a prefix's MVCC history may grow to this multiple of the member's remaining
+ * free space. It can thus use three quarters of the space available to it.
  */
 const HISTORY_PER_FREE_BYTE = 3;
 
@@ -65,7 +65,10 @@ export class Quotas {
     return [limit, additions];
   }
 
-  /** Counts the claims of one request as used until the returned function is called. */
+  /**
+   * Reserves what one request may add against each of its quotas, until the returned function is called. A lock or
+   * campaign request's reservation ends earlier, when its key is written or after a timeout.
+   */
   reserve(claims: readonly Claim[], path: string, request: unknown): Release {
     const releases = claims.map(([limit, additions]) => this.#reservedOf(limit).add(additions));
     const release = (): void => {
@@ -80,7 +83,7 @@ export class Quotas {
     const { runtime, watch } = this.#services;
     const watches = limit.watches > 0 ? watch.countBelow(toName(prefix)) : 0;
     if (!limitsWrites(limit)) return { watches };
-    // A count that takes longer is reported as incomplete.
+    // A usage scan that takes longer than this wait is reported as incomplete.
     await within(this.#usage.refresh(prefix), limits.quotaUsageWaitMs, runtime.timers).catch(() => {});
     const { keys, bytes, leases, historyBytes } = this.#usage.of(prefix);
     return {

@@ -1,5 +1,5 @@
-// What requests in flight at this member may still add below a prefix. Without it, all requests of a burst would be checked
-// against the same usage.
+// Tracks the keys, bytes and leases that requests in flight at this member may still add below a prefix. Otherwise all
+// requests of a burst would be checked against the same quota usage.
 
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
@@ -71,7 +71,7 @@ export class Reserved {
  */
 export class CandidateReservations {
   readonly #timers: Pick<Timers, 'after'>;
-  /** Pending reservations by candidate prefix, oldest first. */
+  /** Pending reservations, oldest first, by the key prefix of their lock or election. */
   readonly #waiting = new Map<string, Set<Release>>();
 
   constructor(timers: Pick<Timers, 'after'>) {
@@ -79,8 +79,8 @@ export class CandidateReservations {
   }
 
   /**
-   * Calls `release` when a candidate's key is written below `prefix`, or after a timeout, because the partition may
-   * have no local replica.
+   * Calls `release` when a lock or election key is written below `prefix`, or after a timeout, because the write is not
+   * seen if the partition has no local replica.
    */
   add(prefix: Uint8Array, release: Release): Release {
     const name = toName(prefix);

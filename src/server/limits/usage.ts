@@ -111,14 +111,17 @@ class Counted {
     }
   }
 
-  /** Resolves when `told` is fresh, or the leader has failed to respond. */
+  /**
+   * Queries the partition's leader for its usage and stores it in `told`, unless a recent query can be reused. Resolves
+   * even if the query fails.
+   */
   ask(group: GroupHandle, nowMs: number): Promise<void> {
     if (nowMs - this.#queriedMs < FRESH_MS) return this.#query;
     this.#queriedMs = nowMs;
     this.#query = group
       .callLeader(PeerMethod.usage, this.prefix)
       .then((response) => {
-        // Earlier releases send three numbers.
+        // Earlier releases send only three numbers, without `historyBytes`.
         const [keys = 0, bytes = 0, leases = 0, historyBytes = 0] = unpackNumbers(
           response,
           response.length > 24 ? 4 : 3,
@@ -158,7 +161,8 @@ export class Usage {
     for (const group of groups) {
       group.setLeaderHandler(PeerMethod.usage, (prefix) => {
         const { keys, bytes, leases, historyBytes } = this.#counted.get(group)?.get(toName(prefix))?.local ?? NOTHING;
-        // Earlier releases reject a fourth number.
+        // Earlier releases reject a fourth number. A nonzero incarnation (a random ID that they lack) shows
+        // that every member is upgraded.
         const isUpgraded = system.store.memberTable.incarnation !== 0n;
         return isUpgraded ? packNumbers(keys, bytes, leases, historyBytes) : packNumbers(keys, bytes, leases);
       });
@@ -207,8 +211,8 @@ export class Usage {
         }
         this.#onEvents(events);
       });
-      // Invariant: a tally matches what its replica holds now, so tallies that began at different pages of a key move
-      // still add up.
+      // Invariant: a tally matches what its replica stores now, so tallies that began at different stages of a key
+      // migration between partitions still add up.
       group.store.onKeysMoved((events) => {
         for (const one of counted.values()) one.follow(events);
       });

@@ -24,7 +24,10 @@ function principalOf({ router }: Services, { user = '' }: Viewer): Principal | u
   return found && new Principal(found, roles);
 }
 
-/** The rules that apply to a key for which the caller has a permission. They suffice to route all of its requests. */
+/**
+ * Returns the routing rules that the caller may see: if tenant names are hidden and it is not root, only those that
+ * cover a key for which it has a permission. They suffice to route all of its requests.
+ */
 export function visibleRules(
   services: Services,
   viewer: Viewer,
@@ -38,7 +41,10 @@ export function visibleRules(
   return rules.filter(({ prefix }) => permissions.some(({ key, rangeEnd }) => overlaps(prefix, key, rangeEnd)));
 }
 
-/** A key's slot shows which rule applies to it, so a caller could otherwise probe for other teams' rules. */
+/**
+ * Whether the caller may look up a key's hash slot. The slot reveals which routing rule applies, so without a
+ * permission for the key a caller could probe for other teams' rules.
+ */
 export function mayLocate(services: Services, viewer: Viewer, key: Uint8Array): boolean {
   if (!hidesTenantNames(services)) return true;
   const who = principalOf(services, viewer);

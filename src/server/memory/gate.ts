@@ -38,7 +38,7 @@ export function createGate(api: Api, budget: MemoryBudget, method: RpcMethod): R
 
   const announce = (origin: CallOrigin, bytes: number): void => {
     if (bytes > limits.largeMessageBytes && auth.enabled && userOf(api, origin) === undefined) {
-      // A stream outlives the token that opened it.
+      // A stream that was opened with a valid token stays authenticated after that token expires.
       const wasUser = kind === 'bidi' && users.has(origin);
       if (!wasUser) interceptor.authorizeUnread(info, codec.empty(), origin);
     }
@@ -62,7 +62,8 @@ export function createGate(api: Api, budget: MemoryBudget, method: RpcMethod): R
       if (isLarge) announce(origin, raw.length);
       if (isFlat || raw.length < SURVEYED_BYTES_MIN) return 0;
       const { decodedBytes, txnOps, hasWrite } = survey(codec, raw);
-      // Short requests get their errors in etcd's order, from the handler.
+      // Only large requests are rejected here. Smaller ones are left to the handler, which reports errors in the same
+      // order as etcd.
       if (isLarge && txnOps > config.maxTxnOps) refuse(origin, errors.tooManyOps());
       if (isLarge && hasWrite && raw.length > config.maxRequestBytes) refuse(origin, errors.requestTooLarge());
       return decodedBytes + copies * raw.length;
@@ -70,7 +71,10 @@ export function createGate(api: Api, budget: MemoryBudget, method: RpcMethod): R
   };
 }
 
-/** The calls of a pipeline carry their own tokens and pass their own gates. Its messages are charged to the address. */
+/**
+ * The gate for a pipeline stream, which batches many calls. Its messages are charged to the client's address, because
+ * each call carries its own token and passes its own method's gate.
+ */
 export const createPipelineGate = (budget: MemoryBudget, { request }: RpcMethod): RequestGate => ({
   open: ({ peer }) => budget.forAddress(peer),
   announce() {},

@@ -1,5 +1,5 @@
-// Applies the memory budget to the method table. Each method gets a gate, large responses wait for memory, and requests
-// whose cost is not evident from their size run with limited concurrency.
+// Applies the memory budget to the method table. Each method gets early admission checks (a gate), large responses wait
+// for memory, and requests whose cost is not evident from their size run with limited concurrency.
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { KVService, type PutRequest, type TxnRequest } from '../../../proto/gen/rpc.js';
@@ -109,13 +109,14 @@ export class Metering {
     };
     return (request, context) => {
       const { memory } = context;
-      // A transaction that only reads is bounded where it is evaluated.
+      // Read-only transactions are not limited here, but by the read path that evaluates them.
       const found = { writes: !isTxn };
       const bytes = isTxn ? ofTxn(request, found) : ofPrevious(request);
       if (bytes <= limits.largeMessageBytes || !found.writes || memory === undefined) return handler(request, context);
       const write = (): unknown => {
-        // Waits while the caller's unsent responses fill its share. A large put must not wait here, because the puts behind
-        // it fill the share and hold the overdraft. The share for new requests bounds the number of their responses.
+        // Requesting one byte makes the write wait while the caller's unsent responses fill its share of the memory
+        // budget. A large put skips this, because the puts queued behind it already fill that share and the one allowed
+        // overdraft, so it would never proceed. The share for new requests already limits how many large puts run.
         const isCovered = context.raw.length > limits.smallCallBytes && path === KVService.put.path;
         const granted = isCovered ? undefined : memory.grow(1);
         return granted === undefined ? handler(request, context) : granted.then(() => handler(request, context));

@@ -15,7 +15,8 @@ export function createDescribeMethods({ interceptor, services }: Api): RpcMethod
   const routes = (_request: unknown, context: CallContext): RoutesResponseInit => {
     const { slots, rules: all } = router.routes.view.table;
     const rules = visibleRules(services, context, all);
-    // Use the rank, because a change keeps the same table version when it goes from pending to in force.
+    // Use `rank`, which increases with every step of a routing change. The table's version stays the same when a
+    // pending change takes effect.
     const rulesVersion = router.routes.view.rank;
     const leads = router.groups.flatMap(({ leadership }, i) => (leadership.isLeader ? [i + FIRST_PARTITION] : []));
     return { partitions: router.groups.length, rules, rulesVersion, leads, slots };

@@ -80,7 +80,8 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
     interceptor.unary(LimitsService.set, ({ limit = Limit.empty() }, context) => {
       const problem = problemOf(limit);
       if (problem !== undefined) throw errors.invalidLimit(problem);
-      // Members of earlier releases would ignore the history quota.
+      // Members of earlier releases would ignore the history quota. The incarnation (a random ID) stays 0 until
+      // every member is upgraded.
       if (limit.historyBytes > 0 && system.store.memberTable.incarnation === 0n) throw errors.historyQuotaUnsupported();
       const address = addressOf(limit.address) ?? '';
       return change({ name: limit.name, limit: encodeLimit({ ...limit, address }) }, context);

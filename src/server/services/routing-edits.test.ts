@@ -44,7 +44,7 @@ it.each([
   context.cancel();
   await scheduler.advance(100);
   expect(await refused).toEqual(errors.keysMoving());
-  // Clients would otherwise retry automatically.
+  // The error must not be retryable, or clients would retry it automatically.
   expect(errors.keysMoving().retryable).toBe(false);
 });
 
@@ -146,13 +146,16 @@ describe('the client learns the outcome of', () => {
     expect(asked.value).toMatchObject({ rules: [], pending: true });
   });
 
-  it.each([true, false])('a change that is not decided in time, as unknown: noWait %s', async (noWait) => {
-    await start();
-    cluster.partition(1).lost.add(PeerMethod.txnMove);
-    const asked = ask(SPLIT, noWait, 2_000);
-    await cluster.scheduler.advance(2_000);
-    expect(asked).toEqual({ error: errors.routingOutcomeUnknown().message });
-  });
+  it.each([true, false])(
+    'a change that neither starts moving keys nor aborts in time, as unknown: noWait %s',
+    async (noWait) => {
+      await start();
+      cluster.partition(1).lost.add(PeerMethod.txnMove);
+      const asked = ask(SPLIT, noWait, 2_000);
+      await cluster.scheduler.advance(2_000);
+      expect(asked).toEqual({ error: errors.routingOutcomeUnknown().message });
+    },
+  );
 
   it('a completed change, even if the next one has begun', async () => {
     await start();

@@ -46,7 +46,7 @@ export class RoutingEdits {
     // Removals and slot moves are not idempotent: a retry after an unknown outcome could be rejected, or move more
     // slots.
     const once = request.remove !== undefined || request.slots !== undefined;
-    // Counting changes nothing and does not require root, so no caller is attached.
+    // A request that only counts keys changes nothing and does not require root, so no caller is attached.
     const caller = request.countsOnly === true ? undefined : this.#services.auth.callerOf(context);
     const body = withCaller(RoutingEdit.encode(request), caller);
     const { system } = this.#services.router;

@@ -10,7 +10,7 @@ import type { Api } from '../api.js';
 import { InterceptedStream } from '../interceptor.js';
 import { PendingResponses } from '../streams.js';
 
-/** A lease that is bound to a stream. */
+/** A lease that is bound to a keep-alive stream, and so expires early if that stream's client disconnects. */
 interface Held {
   readonly id: bigint;
   readonly renewal: number;
@@ -31,7 +31,8 @@ export function createSessionMethods(api: Api): RpcMethod[] {
     const abandoned = Array.from(leases, toAbandoned);
     const who = context instanceof InterceptedStream ? context.caller : undefined;
     if (who === undefined || who.isRoot) return lessor.abandon(abandoned);
-    // Cutting a lease short deletes its keys, including those attached after this stream was checked.
+    // Expiring a lease early deletes its keys, including those attached after this stream's permission check, so check
+    // again.
     const mayShorten = ({ owner, isPermitted }: Inspection): boolean =>
       owner === undefined ? isPermitted : owner.name === who.user.name;
     const writable = who.intervals('write');
