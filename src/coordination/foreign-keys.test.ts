@@ -3,7 +3,7 @@ import { Coordinated, track } from '../../test/fakes/coordination.js';
 
 const never = new AbortController().signal;
 
-it('treats a foreign key as etcd does, and logs it once per interval', async () => {
+it('lets a non-candidate key under the prefix block the queue as etcd does, and logs it once per interval', async () => {
   const node = new Coordinated([1n, 2n, 3n]);
   const warn = vi.spyOn(node.cluster.leader.host.runtime.logger, 'warn');
   onTestFinished(() => warn.mockRestore());

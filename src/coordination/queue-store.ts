@@ -25,8 +25,8 @@ export function groupsUnder(routes: Pick<Routes, 'forRange'>, prefix: Uint8Array
 }
 
 /**
- * The local replica, if it has all candidates as of `revision`. A replica may lack keys that have just moved to its
- * group, if this node learned of the move from another group.
+ * The group's local replica, if it has applied `revision` and this routing table; otherwise undefined. A replica may
+ * lack keys that have just moved to its group, if this node learned of the move from another group.
  */
 const upToDateReplica = (group: GroupHandle, { view }: Routes, revision = 0): ReplicaView | undefined =>
   ReplicaView.of(group, { routingRank: view.rank, revision });
@@ -90,7 +90,8 @@ export function onlyCandidate(
   const { routes } = router;
   const { key, rangeEnd } = candidatesUnder(prefix);
   const [group, ...others] = routes.forRange(key, rangeEnd);
-  // H5: the group may have applied a routing change together with the candidate's own entry.
+  // The routing may be outdated: the group may have applied a routing change together with the entry that created the
+  // candidate's key (H5).
   if (group === undefined || others.length > 0 || !router.isCurrent(routes)) return undefined;
   return upToDateReplica(group, routes)?.store.only(key, rangeEnd);
 }

@@ -88,8 +88,8 @@ export class Place implements QueueStore {
   /** Whether this request has written the key. */
   #isOwn: boolean;
   /**
-   * The key already existed and has not been seen waiting, so another request may hold the lock or leadership through
-   * it.
+   * True if the key existed before this request and has not been seen waiting in the queue. An earlier request for the
+   * same lease may then hold the lock or leadership through it.
    */
   #mayBeHeld: boolean;
   /** The key's mod revision as last known to this request. Undefined while the outcome of a rewrite is unknown. */
@@ -205,9 +205,11 @@ export class Place implements QueueStore {
 
   async change(change: Change, seen: View): Promise<void> {
     this.#mayBeHeld = false;
-    // Only the oldest key is inspected, because a foreign key ends up there and a queue can be long.
+    // Warn if the oldest key ahead is not a real candidate (a foreign key). Only the oldest is checked, because such a
+    // key never leaves and so reaches the front, and a queue can be long.
     this.#queue.foreignKeys.inspect(this.#prefix, seen.ahead.slice(-1));
-    // Rewriting the key makes this request its owner.
+    // Rewrite a key that another request for the same lease created. Only the request that last wrote the key may
+    // delete it.
     if (!this.#isOwn) await this.#write();
     if (this.#queue.waiting >= limits.lockWaitersMax) throw errors.tooManyRequests();
     this.#queue.waiting++;

@@ -1,6 +1,6 @@
-// Runs writes that attach keys to leases, on the node that serves the request. The target partition is first made to
-// accept each lease, whatever its home partition (rule F1). This costs nothing if the target is the home, or the local
-// replica already has the stub.
+// Runs writes that attach keys to leases, on the node that serves the request. A lease is stored in one partition, its
+// home. Any other partition needs a stub (a local record of the lease) before it accepts such keys, so that is created
+// first (rule F1). This costs nothing if the target partition is the home, or its local replica already has the stub.
 
 import { errors, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
@@ -84,8 +84,8 @@ export class Attacher {
 
   async #attachOne(group: GroupHandle, id: bigint, deadlineMs: number): Promise<boolean> {
     const home = this.#router.forLease(id);
-    // The stub may be removed right after this check. That is safe, because the write is checked again when it is
-    // applied.
+    // Loop until the partition has a stub (its record of a lease that is stored elsewhere). The stub may be removed
+    // right after this check. That is safe, because the write is checked again when it is applied.
     while (home !== group && (!group.isHere || !group.store.acceptsLease(id))) {
       const status = await this.#callsOf(group).ask(home, id);
       if (status === ATTACHED) return true;

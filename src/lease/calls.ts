@@ -93,8 +93,8 @@ export class LeaderCalls {
 }
 
 /**
- * One LeaderCalls per home partition, so that a home without a leader delays only the requests for its own leases. The
- * response has one number per lease.
+ * One LeaderCalls per home partition (the partition that stores a lease), so that a partition without a leader delays
+ * only the requests for its own leases. The response has one number per lease.
  */
 export class HomeCalls {
   readonly #callsOf: (home: GroupHandle) => LeaderCalls;
@@ -115,7 +115,7 @@ export class HomeCalls {
   }
 }
 
-/** Groups leases by home partition. */
+/** Groups leases by the partition that stores them (their home). */
 export function byHome<T extends { readonly id: bigint }>(
   router: Pick<Router, 'forLease'>,
   leases: Iterable<T>,

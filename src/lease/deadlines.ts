@@ -109,8 +109,8 @@ export class Deadlines {
   readonly #byId = new Map<bigint, LeaseDeadline>();
   readonly #heap = new DeadlineHeap<LeaseDeadline>();
   /**
-   * Initial sequence number for new leases. It exceeds that of every renewal of a deleted lease, whose ID may be
-   * granted again (F6).
+   * Initial renewal sequence number for new leases. It exceeds that of every renewal of a deleted lease, so that the
+   * numbers are not confused if the same ID is granted again (F6).
    */
   #firstNumber: number;
 

@@ -110,8 +110,8 @@ export class Expiry {
 
   #expire(ending: readonly LeaseDeadline[]): void {
     this.#parts.rate.take(ending.length);
-    // F3: a lease with keys in other partitions is revoked in several steps. A registration still in flight is handled
-    // when the entry is applied.
+    // A lease with keys in other partitions is revoked in several steps (F3). If another partition registers for a
+    // lease after this check, the state machine switches to those steps when it applies the expiry.
     const isSpread = ({ id }: LeaseDeadline): boolean =>
       (this.#parts.group.store.lease(id)?.partitions.length ?? 0) > 0;
     this.#propose(ending.filter(isSpread), CommandKind.leaseRevoking);
@@ -124,7 +124,8 @@ export class Expiry {
   #propose(ending: readonly LeaseDeadline[], kind: CommandKind): void {
     if (ending.length === 0) return;
     const { group, term } = this.#parts;
-    // F6: name each lease by its incarnation, because its ID may be granted again before the command is applied.
+    // Identify each lease by its ID and the log index of its grant (its incarnation), because the ID may be granted
+    // again before the command is applied (F6).
     const incarnations = ending.map(({ id }) => group.store.lease(id)).filter((lease) => lease !== undefined);
     // The command is bound to this term. If a later leader appended it, it could expire leases that this later leader
     // has renewed.

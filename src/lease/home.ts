@@ -126,8 +126,8 @@ export class LeaseHome {
 
   #renew(deadlines: Deadlines, lease: LeaseDeadline | undefined, arrivedMs: number, nowMs: number): number[] {
     if (lease === undefined) return [GONE, 0];
-    // F7: do not renew once the revocation is proposed, even if it is not applied yet. F5: do not report the lease as
-    // gone until it is.
+    // Once the lease's revocation is proposed, the lease must not be renewed (F7), but must not be reported as gone
+    // until it is deleted (F5). UNDECIDED makes the caller retry.
     if (lease.ending) return [UNDECIDED, 0];
     // The confirmation only proves leadership at the time it started. If this node was paused since then, another
     // leader may have expired the lease, though no sooner than a full TTL after that time.
@@ -175,11 +175,11 @@ export class LeaseHome {
     return packNumbers(...numbers);
   }
 
-  // ---- requests from other partitions that hold keys attached to this home's leases (F1 and F9) ----
+  // ---- requests from other partitions that hold keys attached to this partition's leases (F1, F9) ----
 
   /**
-   * Registers a partition. Returns per lease the registered incarnation, GONE, or UNDECIDED while the lease is being
-   * revoked.
+   * Records that the sending partition will hold keys attached to these leases. Returns per lease its incarnation (the
+   * log index of its grant), GONE, or UNDECIDED while the lease is being revoked.
    */
   async #register(body: Uint8Array): Promise<Uint8Array> {
     const { term, deadlines } = this.#leading.get();
@@ -205,8 +205,9 @@ export class LeaseHome {
   }
 
   /**
-   * U7: raises the lease's version above that of every revocation so far. Returns the new version, GONE, or UNDECIDED
-   * while the lease is being revoked.
+   * Lets another partition accept keys for a lease again after a revocation attempt blocked that. Raises the lease's
+   * version, so that revocations that checked permissions earlier must check again (U7). Returns the new version, GONE,
+   * or UNDECIDED while the lease is being revoked.
    */
   async #reopen(body: Uint8Array): Promise<Uint8Array> {
     const { term } = this.#leading.get();
@@ -217,7 +218,7 @@ export class LeaseHome {
     return packNumbers(lease.revoking ? UNDECIDED : versionOf(lease));
   }
 
-  /** Returns per lease its incarnation or GONE. The read is linearizable. */
+  /** Returns per lease ID its incarnation (the log index of its grant), or GONE. The read is linearizable. */
   async #incarnations(body: Uint8Array): Promise<Uint8Array> {
     const { term } = this.#leading.get();
     const ids = decodeLeaseIds(body);

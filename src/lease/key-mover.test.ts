@@ -6,7 +6,7 @@ import { createKeyMover } from './key-mover.js';
 it.each([
   ['when attaching succeeds', true],
   ['even if attaching fails', false],
-])('attaches leases to the destination partition before moving a page, %s', async (_, isKnown) => {
+])('attaches leases to the destination partition before moving a batch of keys, %s', async (_, isKnown) => {
   const done: string[] = [];
   const ahead = [{ group: { id: 3 } as GroupHandle, leases: [9n] }];
   const mover = createKeyMover({

@@ -1,5 +1,6 @@
-// Moves keys after a routing change. Before each page it attaches the keys' leases to their destination partitions,
-// because a partition accepts a key only if it knows the key's lease (F1).
+// Moves keys between partitions after a routing change, one page (batch of keys) at a time. Before each page it makes
+// the keys' leases known to the destination partitions, because a partition accepts a key only if it knows the key's
+// lease (F1).
 
 import { limits } from '../limits.js';
 import type { KeyMover } from '../placement/migration/rule-changes.js';
@@ -18,8 +19,8 @@ export const createKeyMover = ({ transactions, lessor, isPossible, supportsHolde
   supportsHolders,
   movePage: async (plan) => {
     const ahead = await transactions.leasesToMove(plan);
-    // Attaching fails for a lease that is being revoked. That is ignored: the page stops before that lease's keys,
-    // which will soon be deleted.
+    // Attaching fails for a lease that is being revoked. That is ignored: this batch of moved keys then ends before
+    // that lease's keys, which will soon be deleted.
     if (ahead.length > 0) await lessor.attempt(ahead, limits.moveLeasesMs, done).catch(() => {});
     return transactions.movePage(plan);
   },

@@ -56,8 +56,8 @@ export class LeasePermissions {
   }
 
   /**
-   * Reads the lease and its keys from the home partition (first in the result), then from the other partitions. For
-   * `permitted`, see ReplicaReader.lease.
+   * Reads the lease and its keys from the partition that stores the lease (first in the result), then from the other
+   * partitions that hold its keys. For `permitted`, see ReplicaReader.lease.
    */
   async read(id: bigint, permitted?: readonly Interval[]): Promise<readonly LeaseAttachments[]> {
     const first = await this.#readOnce(id, permitted);
@@ -116,8 +116,9 @@ export class LeasePermissions {
   }
 
   /**
-   * F1: a registered partition may not have its stub yet, and only an existing stub can be closed. In that case the
-   * stub is created for the next attempt.
+   * Has another partition check the permissions for its keys of the lease and stop accepting new ones, by closing its
+   * stub (its record of the lease). A partition may have registered but have no stub yet (F1). The stub is then
+   * created, so that the next attempt can close it.
    */
   async #closeStub(group: GroupHandle, id: bigint, check: Uint8Array, fence: number): Promise<ApplyResult> {
     const result = await group.propose(CommandKind.leaseCloseStub, check, undefined, 0, { fence });

@@ -77,7 +77,7 @@ class NodeLessor {
   readonly minTtlSeconds: number;
   readonly #router: Router;
   readonly #runtime: LessorOptions['runtime'];
-  /** By group ID. Every group is the home of some leases. */
+  /** Per-group lease state, by group ID. Each lease is stored in one group, its home. */
   readonly #homes: ReadonlyMap<number, Home>;
   readonly #revisions: CurrentRevision | undefined;
   readonly #ends: LeaseEndWaiters;
@@ -111,7 +111,7 @@ class NodeLessor {
     });
     this.#homes = new Map(router.groups.map((group) => [group.id, homeIn(group)]));
     for (const group of router.groups) this.#ends.listenTo(group);
-    // With a single partition, no lease needs a stub.
+    // With a single partition, no lease has keys outside the partition that stores it, so no LeasePartition is needed.
     const others = router.groups.length > 1 ? router.groups : [];
     this.#partitions = others.map((group) => new LeasePartition(group, router, runtime));
   }
@@ -171,7 +171,10 @@ class NodeLessor {
     return this.#router.forLease(id).store.lease(id)?.owner;
   }
 
-  /** Whether all members understand owners and checked revocations. */
+  /**
+   * Whether all members support lease owners and permission-checked revocations. The cluster's incarnation ID is set
+   * only once no member runs an earlier release.
+   */
   get #knowsOwners(): boolean {
     return this.#router.system.store.memberTable.incarnation !== 0n;
   }

@@ -1,6 +1,6 @@
-// How a partition's leader handles leases whose home is another partition. Before keys can be attached to such a lease,
-// the partition registers with the home and then logs a stub (rule F1). A "cut" entry deletes the stub and its keys,
-// and cancels any registration in progress (F2, F3).
+// How a partition's leader handles leases that are stored in another partition, their home. Before keys can be attached
+// to such a lease, the partition registers with the home and then logs a stub, its own record of the lease (rule F1). A
+// "cut" entry deletes the stub and its keys, and cancels any registration in progress (F2, F3).
 
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
@@ -34,7 +34,9 @@ interface Attempt {
   readonly outcome: Promise<number>;
 }
 
-/** F2: the registrations of one leader term. They do not outlive it. */
+/**
+ * The registrations with leases' home partitions that are in progress in one leader term. They end with the term (F2).
+ */
 interface Attempts {
   readonly term: LeaderTerm;
   readonly byLease: Map<bigint, Attempt>;
@@ -80,7 +82,10 @@ export class LeasePartition {
 
   // ---- attaching ----
 
-  /** Returns per lease ATTACHED once its stub is applied here, GONE, or UNDECIDED if the caller should retry. */
+  /**
+   * Makes this partition accept keys for leases that are stored elsewhere. Returns per lease ATTACHED once its stub
+   * (the local record of the lease) is applied, GONE, or UNDECIDED if the caller should retry.
+   */
   async #attach(body: Uint8Array): Promise<Uint8Array> {
     const attempts = this.#leading.get();
     return packNumbers(...(await Promise.all(decodeLeaseIds(body).map((id) => this.#attachOne(attempts, id)))));
@@ -102,20 +107,22 @@ export class LeasePartition {
   }
 
   async #register(term: LeaderTerm, id: bigint, state: Registering): Promise<number> {
-    // F1: register with the home first. It responds once it has committed and applied the registration.
+    // First register with the partition that stores the lease, so that a revocation will find this partition (F1). It
+    // responds once it has committed and applied the registration.
     const incarnation = await this.#homes.ask(this.#router.forLease(id), id);
     if (incarnation === GONE || incarnation === UNDECIDED) return incarnation;
-    // F2: a cut arrived meanwhile and may already be in the log. The stub must not be appended after it.
+    // A request to remove the lease from this partition (a cut) may have arrived meanwhile and be in the log already.
+    // Appending the stub after it would revive a revoked lease (F2).
     if (state.cancelled || term.isOver) return UNDECIDED;
     state.stub = term.log(CommandKind.leaseStub, encodeLeaseIncarnations([{ id, incarnation }]));
     await state.stub;
-    // A cut may already have removed the stub.
+    // The lease's revocation may already have removed the stub again. The caller then retries.
     return this.#group.store.leaseStub(id) === incarnation ? ATTACHED : UNDECIDED;
   }
 
   /**
-   * U7: reopens a closed stub, since the revocation that closed it may have failed. A revocation still in progress must
-   * then check this partition again.
+   * Makes a stub accept new keys again. A revocation closed it to new keys for its permission check, but may have
+   * failed since. A revocation that is still in progress must then check this partition again (U7).
    */
   async #reopen(term: LeaderTerm, life: LeaseLife): Promise<number> {
     const { store } = this.#group;
@@ -126,7 +133,8 @@ export class LeasePartition {
     const response = await this.#router.forLease(life.id).callLeader(PeerMethod.leaseReopen, body);
     const [version = UNDECIDED] = unpackNumbers(response, 1);
     if (version === UNDECIDED || term.isOver) return UNDECIDED;
-    // F9: the home has deleted this incarnation. The next attempt finds out whether the ID was granted again.
+    // GONE: the lease no longer exists in its home partition, so delete its stub and keys here (F9). The next attempt
+    // finds out whether the ID was granted again.
     if (version === GONE) await term.log(CommandKind.leaseCut, encodeLeaseIncarnations([life]));
     else await term.log(CommandKind.leaseReopenStub, encodeCheck({ ...life, version, permitted: [] }));
     return store.acceptsLease(life.id) ? ATTACHED : UNDECIDED;
@@ -146,16 +154,19 @@ export class LeasePartition {
       state.cancelled = true;
       if (state.stub !== undefined) stubs.push(state.stub);
     }
-    // A proposed stub may be delayed and land after the cut, so wait until each proposal is in the log or has failed
-    // for good.
+    // A proposed stub entry may be delayed and land after the entry that deletes the stub (the cut), so wait until each
+    // proposal is in the log or has failed for good.
     await Promise.allSettled(stubs);
     term.check();
   }
 
-  /** Logs the cut and resolves once it is applied in this term. No pending stub can follow it. */
+  /**
+   * Logs a leaseCut entry, which deletes the leases' stubs and keys in this partition, and resolves once it is applied
+   * in this term. No pending stub entry can follow it.
+   */
   async #cut(attempts: Attempts, lives: readonly LeaseLife[]): Promise<void> {
     await this.#settle(attempts, lives);
-    // F3: log the cut even if there is no stub, because one may be in the log but not yet applied.
+    // Log the deletion even if there is no stub, because one may be in the log but not yet applied (F3).
     await attempts.term.log(CommandKind.leaseCut, encodeLeaseIncarnations(lives));
   }
 
@@ -197,7 +208,7 @@ export class LeasePartition {
     const now = unpackNumbers(body, lives.length);
     const gone = lives.filter(({ incarnation }, i) => now[i] !== incarnation);
     if (gone.length > 0 && !attempts.term.isOver) await this.#cut(attempts, gone);
-    // U7: a revocation that was denied or abandoned leaves closed stubs behind.
+    // A revocation that was denied or abandoned leaves stubs that refuse new keys, so reopen them (U7).
     const { store } = this.#group;
     const closed = lives.filter(({ id }) => store.leaseStub(id) !== undefined && !store.acceptsLease(id));
     await Promise.all(closed.map(({ id }) => this.#attachOne(attempts, id)));

@@ -15,7 +15,7 @@ import type { Transactions } from '../txn/coordinator.js';
 import { KEEP_ALIVE_FIGURES, UNDECIDED } from './lease-messages.js';
 import { createLessor, type Lessor } from './lessor.js';
 
-/** A lease ID whose home is the first of the three partitions. */
+/** A lease ID that is stored in the first of the three partitions (its home). */
 const LEASE = 3n;
 const HOME = 1;
 
@@ -86,7 +86,10 @@ function holdCalls(partition: number, method: PeerMethod, when: 'before' | 'afte
   return open;
 }
 
-/** Queues the cut requests to a partition's leader. `next` lets the oldest one through. */
+/**
+ * Queues the requests that tell a partition's leader to delete a lease's keys (cuts). `next` lets the oldest one
+ * through.
+ */
 function queueCuts(partition: number): { readonly cuts: readonly unknown[]; next(): void } {
   const cuts: unknown[] = [];
   const waiting: (() => void)[] = [];
@@ -120,7 +123,7 @@ function holdProposals(partition: number, kind: CommandKind): () => void {
 }
 
 describe('attaching', () => {
-  it('F1: logs the registration in the home, then the stub in the partition, then the put', async () => {
+  it('F1: logs the registration where the lease is stored, then a lease stub in the partition of the key, then the put', async () => {
     await now(lessors[0]!.grant(LEASE, 5));
     const release = holdProposals(HOME, CommandKind.leaseRegister);
     const answer = track(put('2/a'));
@@ -136,7 +139,7 @@ describe('attaching', () => {
     expect(leader(2).store.leaseStub(LEASE)).toBe(incarnation);
   });
 
-  it('registers once for concurrent puts, and not at all for later puts or puts in the home', async () => {
+  it('registers once for concurrent puts, and not at all for later puts or puts in the partition that stores the lease', async () => {
     await now(lessors[0]!.grant(LEASE, 5));
     expect(await now(Promise.all([put('2/a'), put('2/b', LEASE, 0), put('1/a')]))).toEqual({
       value: ['ok', 'ok', 'ok'],
@@ -220,7 +223,7 @@ describe('revocation and expiry', () => {
     expect(known([1, 2, 1])).toBeUndefined();
   });
 
-  it('F3, F5: does not report the lease as gone until the last partition has logged the cut', async () => {
+  it('F3, F5: does not report the lease as gone until the last partition has deleted its keys', async () => {
     const release = holdCalls(3, PeerMethod.leaseCut);
     const revoked = track(lessors[1]!.revoke(LEASE));
     await world.scheduler.advance(200);
@@ -258,7 +261,7 @@ describe('revocation and expiry', () => {
     expect(evaluated.value?.error.message).toBe(NOT_FOUND);
   });
 
-  it('is retried after a failure, and resumed by a new leader of the home', async () => {
+  it('is retried after a failure, and resumed by a new leader of the partition that stores the lease', async () => {
     const second = world.cluster(HOME).members[1]!;
     const release = holdCalls(2, PeerMethod.leaseCut);
     const revoked = track(lessors[1]!.revoke(LEASE));
@@ -273,7 +276,7 @@ describe('revocation and expiry', () => {
     expect(['1/a', '2/a', '3/a'].filter(has)).toEqual([]);
   });
 
-  it('F6: ignores messages for an earlier incarnation after the ID is granted again', async () => {
+  it('F6: ignores messages for an earlier grant after the ID is granted again', async () => {
     const old = { id: LEASE, incarnation: leader(2).store.leaseStub(LEASE)! };
     await now(lessors[0]!.revoke(LEASE));
     await now(lessors[0]!.grant(LEASE, 60));
@@ -323,7 +326,7 @@ describe('a lease with keys in several partitions', () => {
     expect(['2/a', '3/a'].filter(has)).toEqual([]);
   });
 
-  it('includes its home in the transaction if the home has keys', async () => {
+  it('includes the partition that stores it in the transaction if that partition has keys', async () => {
     await now(Promise.all([put('1/a'), put('2/a')]));
     await world.scheduler.advance(6_000);
     expect(asked).toEqual([[1, 2]]);
@@ -365,7 +368,7 @@ describe('a lease that is being revoked', () => {
     await now(lessors[0]!.grant(LEASE, 60));
   });
 
-  it('F4: waits in its home for a prepared transaction that may attach keys to it', async () => {
+  it('F4: waits for a transaction that is prepared in its own partition and may attach keys to it', async () => {
     await now(put('2/a'));
     // The transaction's revision is below the revocation's, so the leader of a prepared group holds the revocation
     // back.
@@ -380,7 +383,7 @@ describe('a lease that is being revoked', () => {
     expect([revoked.value !== undefined, has('1/a')]).toEqual([true, false]);
   });
 
-  it('F6: is not deleted because a partition acknowledges the cut of an earlier incarnation', async () => {
+  it('F6: is not deleted because a partition acknowledges the revocation of an earlier grant of the ID', async () => {
     await now(Promise.all([put('2/a'), put('3/a')]));
     const [second, third] = [queueCuts(2), queueCuts(3)];
     const life = leader(HOME).store.lease(LEASE)!;
@@ -410,7 +413,7 @@ describe('a revocation that races with a registration', () => {
     await now(lessors[0]!.grant(LEASE, 60));
   });
 
-  it('F2, F3: logs the cut without a stub, and a late registration response logs no stub', async () => {
+  it('F2, F3: logs the removal of a stub that does not exist yet, and a late registration response logs no stub', async () => {
     const answerComes = holdCalls(HOME, PeerMethod.leaseRegister, 'after');
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);
@@ -425,7 +428,7 @@ describe('a revocation that races with a registration', () => {
     expect(kinds(2)).not.toContain(CommandKind.leaseStub);
   });
 
-  it('F2: appends an already proposed stub before the cut', async () => {
+  it('F2: appends an already proposed stub before the entry that removes it', async () => {
     const release = holdProposals(2, CommandKind.leaseStub);
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);
@@ -452,7 +455,7 @@ describe('a revocation that races with a registration', () => {
     expect(kinds(2)).not.toContain(CommandKind.leaseStub);
   });
 
-  it('F2: retries a registration that was canceled by the cut of an earlier incarnation', async () => {
+  it('F2: retries a registration that was canceled by the revocation of an earlier grant of the ID', async () => {
     const release = holdCalls(HOME, PeerMethod.leaseRegister, 'after');
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);

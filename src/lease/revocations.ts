@@ -26,9 +26,9 @@ export interface RevocationsOptions {
 
 /** A revocation in progress. */
 interface Ending {
-  /** F6: responses about another incarnation of the same ID are ignored. */
+  /** The log index of the lease's grant. Responses about another grant of the same ID are ignored (F6). */
   readonly incarnation: number;
-  /** Registered partitions that have not yet acknowledged the cut. */
+  /** The other partitions that have not yet confirmed deleting their keys and their record of the lease. */
   readonly left: Set<number>;
   /** If false, no key in the home partition is attached to the lease, and none ever will be. */
   readonly mayHaveKeys: boolean;
@@ -41,7 +41,10 @@ export class Revocations {
   readonly #options: RevocationsOptions;
   readonly #term: LeaderTerm;
   readonly #ending = new Map<bigint, Ending>();
-  /** Pending cuts, batched per partition so that a partition without a leader delays only its own leases. */
+  /**
+   * Pending requests to delete a lease's keys and stub in another partition (cuts). They are batched per partition, so
+   * that a partition without a leader delays only its own leases.
+   */
   readonly #cuts = new Map<number, Batches<LeaseLife>>();
   /**
    * Deletions of leases that may have keys in the home partition. Unlike `#drops`, they wait for a revision and for any
@@ -80,8 +83,9 @@ export class Revocations {
   }
 
   /**
-   * F4: no new keys are attached to a lease that is being revoked, except by a transaction that the home is already
-   * prepared for, which may have been evaluated earlier.
+   * Whether this partition has keys of the lease, or may still get some. No new keys are attached to a lease that is
+   * being revoked, except by a cross-partition transaction that is already prepared here and may have been evaluated
+   * earlier (F4).
    */
   #mayHaveKeys(id: bigint): boolean {
     const { store } = this.#options.home;
@@ -108,8 +112,8 @@ export class Revocations {
     const { home, partition, transactions } = this.#options;
     const others = [...new Set(leases.flatMap(({ partitions }) => partitions))].map(partition);
     const lives = encodeLeaseIncarnations(leases);
-    // F2: cancel pending registrations first. This also avoids locking partitions for a transaction while one of them
-    // has no leader.
+    // First have the other partitions cancel their pending registrations for these leases, so that none adds a stub
+    // afterwards (F2). This also avoids locking partitions for a transaction while one of them has no leader.
     const settled = others.map((group) => group.callLeader(PeerMethod.leaseSettle, lives, limits.leaseSettleTimeoutMs));
     await Promise.all(settled);
     await transactions.endLeases(

@@ -1,4 +1,5 @@
-// Tests that every kind of client command is rejected if its fence is too low (U6).
+// Tests that every kind of client command is rejected if it was authorized before the last loss of permissions, that
+// is, if its fence is too low (U6).
 
 import { expect, it } from 'vitest';
 import {

@@ -17,7 +17,7 @@ const GRANT = LeaseGrantRequest.encode({ ID: LEASE, TTL: 60 });
 const NAME = { term: 1, number: 1 };
 
 /**
- * Applies a log in which the home deletes a lease while it is prepared for a transaction that attaches a key to that
+ * Applies a log in which a partition deletes a lease while it is prepared for a transaction that attaches a key to that
  * lease.
  */
 async function runEarlierLog(replica: Replica): Promise<void> {

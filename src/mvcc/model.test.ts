@@ -95,7 +95,7 @@ class Driver {
   index = 0;
   #results = new Map<number, ApplyResult>();
 
-  /** Applies the same commands, but is the origin of none. */
+  /** Applies the same commands, but has proposed none of them. */
   readonly follower: MvccStore;
 
   constructor(state: MemoryState, store: MvccStore, follower: MvccStore) {

@@ -40,20 +40,22 @@ export const CommandKind = {
   /** Drops the idempotency records of callers that have written nothing after this log index (f64 LE). */
   expireIdempotencyRecords: 15,
   /**
-   * Cross-partition leases, at the home partition; the encodings are in format/command.ts. leaseRegister records that a
-   * partition will hold keys of the leases. leaseRevoking starts their revocation. leaseForget deletes them once all
-   * their stubs are cut.
+   * For leases with keys in several partitions, at the partition that stores the lease (its home); the encodings are in
+   * format/command.ts. leaseRegister records that another partition will hold keys of the leases. leaseRevoking starts
+   * their revocation. leaseForget deletes them once all other partitions have deleted their keys.
    */
   leaseRegister: 20,
   leaseRevoking: 21,
   leaseForget: 22,
   /**
-   * At other partitions: leaseStub allows keys to be attached to the leases. leaseCut removes the stubs and deletes the
-   * attached keys.
+   * At partitions that do not store the leases: leaseStub adds a local record of each lease (a stub), so that keys can
+   * be attached to it. leaseCut removes the stubs and deletes the attached keys.
    */
   leaseStub: 23,
   leaseCut: 24,
-  /** At the home partition: expires these lease incarnations. */
+  /**
+   * At the partition that stores the leases: expires them. Each is identified by its ID and the log index of its grant.
+   */
   leaseExpireIncarnations: 25,
   /**
    * Like leaseForget, for leases without keys in the home partition. It takes no revision, which saves a request to the
@@ -64,7 +66,10 @@ export const CommandKind = {
   leaseGrantExact: 27,
   /** Like leaseGrantExact, with an owner. See `encodeOwnedGrant`. */
   leaseGrantOwned: 28,
-  /** U7, at the home partition: like leaseRevoke, but only if the LeaseCheck (proto/users.proto) passes. */
+  /**
+   * At the partition that stores the lease: like leaseRevoke, but only if the permission and version checks in the
+   * LeaseCheck (proto/users.proto) pass (U7).
+   */
   leaseRevokeChecked: 29,
   /**
    * System group. Payload: UserChange (proto/users.proto). Releases without authentication stop at this entry; see
@@ -73,23 +78,30 @@ export const CommandKind = {
   changeUsers: 30,
   /** System group. Payload: LimitChange (proto/limits.proto). Releases without limits stop at this entry. */
   changeLimits: 31,
-  /** U6, at a partition: raises its fence to that of this command. No payload. */
+  /**
+   * At a partition: raises its fence, the auth revision below which it rejects commands, to that of this command (U6).
+   * No payload.
+   */
   raiseFence: 32,
   /**
-   * U7, each with a LeaseCheck. leaseCloseStub checks a partition's keys and closes its stub. leaseRaiseVersion raises
-   * the lease's version at the home. leaseReopenStub reopens a partition's stub.
+   * Steps of a permission-checked lease revocation (U7), each with a LeaseCheck. leaseCloseStub checks the caller's
+   * permission on a partition's keys of the lease, and stops the partition from accepting new ones. leaseRaiseVersion
+   * raises the lease's version, which invalidates earlier checks. leaseReopenStub lets the partition accept keys again.
    */
   leaseCloseStub: 33,
   leaseRaiseVersion: 34,
   leaseReopenStub: 35,
   /** Prepares a partition for a cross-partition transaction (proto/txn.proto). Payload: TxnName. */
   txnPrepare: 40,
-  /** At the coordinator. Payload: TxnDecision. Like txnCommit, it already carries its revision when it is proposed. */
+  /**
+   * At the coordinator: records that a transaction commits. Payload: TxnDecision. Like txnCommit, it already carries
+   * its revision when it is proposed.
+   */
   txnDecide: 41,
   /** At a participant. Payloads: TxnOutcome with the participant's changes for txnCommit, and TxnName for txnAbort. */
   txnCommit: 42,
   txnAbort: 43,
-  /** At the coordinator: drops the decision when all participants are done. Payload: TxnName. */
+  /** At the coordinator: drops the commit record when all participants have applied it. Payload: TxnName. */
   txnForget: 44,
 } as const;
 export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
@@ -101,7 +113,10 @@ export interface Command {
   readonly request: number;
   /** The revision from the sequencer; 0 if the state machine assigns consecutive revisions itself. */
   readonly revision: number;
-  /** U6: the system group's fence when the request was authorized. Defaults to 0. */
+  /**
+   * The auth revision of the last permission loss that was known when the request was authorized. The command is
+   * rejected if the group knows of a later one (U6). Defaults to 0.
+   */
   readonly fence?: number;
   readonly payload: Uint8Array;
 }
@@ -194,7 +209,7 @@ export interface RevisionEvents {
 /** Identifies one lease incarnation, from grant to revocation. The same ID may be granted again (rule F6). */
 export interface LeaseLife {
   readonly id: bigint;
-  /** Log index of the grant, in the home group. */
+  /** Log index of the grant, in the group that stores the lease. */
   readonly incarnation: number;
 }
 
@@ -213,8 +228,8 @@ export const ownerOf = (name: string, revision: number): LeaseOwner | undefined 
 export interface LeaseRecord extends LeaseLife {
   readonly ttlSeconds: number;
   /**
-   * The lease is being revoked. No more keys are attached to it, and it is deleted once every registered partition has
-   * cut its stub.
+   * The lease is being revoked. No more keys are attached to it, and it is deleted once all `partitions` have deleted
+   * their keys of it.
    */
   readonly revoking: boolean;
   /**
@@ -223,7 +238,10 @@ export interface LeaseRecord extends LeaseLife {
   readonly partitions: readonly number[];
   /** Absent if the lease was granted without authentication, or by an earlier release. */
   readonly owner?: LeaseOwner | undefined;
-  /** U7: how many times a partition was allowed to reopen its stub. Defaults to 0. */
+  /**
+   * How many times another partition was allowed to accept keys for the lease again, after a revocation attempt had
+   * blocked that (U7). Defaults to 0.
+   */
   readonly reopened?: number;
 }
 

@@ -130,8 +130,8 @@ export class MvccStore extends MvccReads {
   }
 
   /**
-   * Number of writes rejected since this replica started because a leader should not have logged them (B3, E4). Should
-   * be 0.
+   * Number of writes rejected since this replica started because they were logged out of revision order (B3), or while
+   * the partition was locked for a transaction (E4). Nonzero only if a leader has a bug.
    */
   get revisionsRefused(): number {
     return this.#executor.revisionsRefused;
@@ -250,8 +250,8 @@ export class MvccStore extends MvccReads {
     invariant(this.writes.isSuspended, 'the state was replaced without suspending the store');
     const tables = await loadTables(this.state);
     if (this.state.appliedIndex < this.appliedIndex) this.#generation++;
-    // D1: switch and notify listeners in the same tick. They must know of the reset before any later closed revision of
-    // this group takes effect.
+    // Switch and notify listeners in the same tick. They must know of the reset before this group reports any later
+    // revision as complete, or watchers would miss events (D1).
     this.memory.switchToLoaded(tables);
     this.#buildKeyIndex();
     const resumed = this.writes.resume();

@@ -211,7 +211,8 @@ export class HistoryWriter {
     if (came > 0) this.#movedIn.add(name);
     // A key's first version has no predecessor, so skip the lookup.
     const old = !deleted && came === 0 && kv.version === 1 ? null : this.#versions.current(name);
-    // The source partition's history still had the original put, so this version is already written.
+    // Skip a moved key whose version is already written, because the snapshot also contained the original put from the
+    // source partition.
     if (came > 0 && old?.kv.modRevision === kv.modRevision) return undefined;
     const move = came > 0 ? { moved: true, came } : {};
     const change = { type: deleted ? ('delete' as const) : ('put' as const), name, sub: place, kv, old, ...move };
@@ -259,7 +260,10 @@ export class HistoryWriter {
     return this.#added(0);
   }
 
-  /** Adds a stub for a lease that has another home and keys in this group. The result is as for `add`. */
+  /**
+   * Adds the stub (local record) of a lease that is stored in another group and has keys in this one. The result is as
+   * for `add`.
+   */
   addStub({ id, incarnation }: LeaseLife): Promise<void> | undefined {
     this.#batch.put(stubKey(id), encodeStub(incarnation));
     return this.#added(0);

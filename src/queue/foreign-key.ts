@@ -3,7 +3,10 @@
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 
-/** A candidate keeps its key when it proclaims under a new lease, so any suffix as long as a generated lease ID counts as one. */
+/**
+ * A key suffix that looks like a generated lease ID. It need not match the key's current lease, because a candidate
+ * keeps its key when it proclaims under a new lease.
+ */
 const LEASE_ID = /^[0-9a-f]{12,}$/;
 
 const QUOTED_BYTES_MAX = 200;

@@ -1,4 +1,5 @@
-// What goes into a batch of cross-partition transactions, and the decision that comes out of it.
+// Types for a batch of cross-partition transactions, and for the commit record (the decision) that the coordinator logs
+// for it.
 
 import type { DecidedAnswer, WriteId } from '../../proto/gen/answers.js';
 import type { RoutingStamp, RoutingTable } from '../../proto/gen/routing.js';
@@ -14,12 +15,12 @@ export interface OnceId {
 }
 
 /**
- * A job that runs on prepared partitions. `revision` resolves to the revision for its changes. The job resolves to the
- * decision to log, or to undefined to abort.
+ * A job that runs while its partitions are locked for a two-phase commit. `revision` resolves to the revision for its
+ * changes. The job resolves to the commit decision to log, or to undefined to abort.
  */
 export type Work = (name: TxnName, revision: Promise<number>) => Promise<Decided | undefined>;
 
-/** The contents of a batch's decision entry. */
+/** The contents of the log entry that commits a batch of transactions. */
 export interface Decided {
   /** Changes, by partition. */
   readonly parts: ReadonlyMap<number, readonly TxnChange[]>;
@@ -29,9 +30,14 @@ export interface Decided {
   readonly answers?: readonly DecidedAnswer[];
   /** The routing table that applies from `revision` on. */
   readonly route?: RoutingTable;
-  /** H9: the table that `route` replaces. */
+  /**
+   * The routing table and leader term that `route` was planned on. The entry is rejected if either has changed (H9).
+   */
   readonly plannedOn?: RoutingStamp | undefined;
-  /** U6: the decision is rejected unless the system group's fence is below this. */
+  /**
+   * The entry is rejected unless the system group's fence (the auth revision of the last permission loss) is below this
+   * (U6).
+   */
   readonly fenceBelow?: number;
   /** Idempotency records to copy, for writes whose keys may move to other partitions. */
   readonly copied?: readonly DecidedAnswer[];
@@ -47,9 +53,9 @@ export interface WaitingTxn {
   readonly work?: Work;
   /** All partitions that the transaction touches. */
   readonly groups: readonly number[];
-  /** Rank of the routing table that the sender used to attach the request's leases. 0 if unknown. */
+  /** The ordinal (`rankOf`) of the routing table that the sender used to attach the request's leases. 0 if unknown. */
   readonly routingRank?: number;
-  /** U6: the fence of the user table that authorized the request. */
+  /** The auth revision of the last permission loss that was known when the request was authorized (U6). */
   readonly fence?: number;
   /** Only the first call to `answer` or `fail` has an effect. */
   answer(answer: TxnAnswer): void;

@@ -80,7 +80,10 @@ export class Transactions {
     this.#leading = leading;
   }
 
-  /** Moves one page of keys for a pending routing change. Runs on the system group's leader. See KeyMover.movePage. */
+  /**
+   * Moves the next batch (page) of keys between partitions for a pending routing change. Runs on the system group's
+   * leader. See KeyMover.movePage.
+   */
   movePage(plan: PagePlan): Promise<PageOutcome> {
     return this.#leading.get().moves.page(plan);
   }
@@ -94,7 +97,7 @@ export class Transactions {
    * Executes an encoded TxnRequest that spans several `groups`, atomically and in one revision. With the idempotency
    * key `once`, a retry gets the original response. Rejects with RpcError; after `timeout` or a similar error the
    * transaction may have committed. `routingRank` identifies the routing table that the caller used to attach the
-   * request's leases. For `fence`, see rule U6.
+   * request's leases. The request is rejected if a permission was revoked after the auth revision `fence` (U6).
    */
   async execute(
     groups: readonly GroupHandle[],
@@ -145,11 +148,14 @@ interface CoordinatorParts extends TransactionsOptions {
 interface Batch {
   readonly name: TxnName;
   readonly groups: readonly TxnGroup[];
-  /** E6: the decision may be in the log, so the batch must no longer be aborted. */
+  /** The commit decision may be in the log, so the batch must no longer be aborted (E6). */
   mayBeDecided: boolean;
 }
 
-/** G1: the idempotency records to store in the decision entry. */
+/**
+ * The idempotency records to store in the batch's commit entry, so that they take effect atomically with the writes
+ * (G1).
+ */
 function idempotencyRecordsOf(outcomes: BatchResult['outcomes'], { view }: Routes): DecidedAnswer[] {
   return outcomes.flatMap(({ txn: { once, request }, outcome }) => {
     if (once === undefined || outcome instanceof Error) return [];
@@ -213,7 +219,8 @@ class Coordinator {
         decision.parts.find(({ group }) => group === query.group),
       );
     }
-    // A decision that is in the log but not yet applied belongs to this term, so its batch is still in `#active`.
+    // No commit record is applied. One that is in the log but not yet applied belongs to this term, so its batch is
+    // still in `#active`. Any other transaction is aborted.
     return TxnOutcome.encode({ name, state: this.#active.has(txnId(name)) ? TxnState.ACTIVE : TxnState.ABORTED });
   }
 
@@ -301,8 +308,8 @@ class Coordinator {
       fence,
     );
     const answers = idempotencyRecordsOf(outcomes, routes);
-    // G1: a transaction that changed nothing may be retried too, so its response is logged. A decision without changes
-    // still gets a revision above everything that was read.
+    // A transaction that changed nothing may be retried too, so its response is logged if it has an idempotency key
+    // (G1). A commit without changes still gets a revision above everything that was read.
     if (changes.size > 0 || answers.length > 0) {
       await this.#decide(batch, {
         parts: changes,
@@ -334,8 +341,8 @@ class Coordinator {
   }
 
   /**
-   * The decision names only the leases. Each partition knows which keys are attached to them, and all its replicas
-   * agree.
+   * Commits the revocation of leases. The commit entry names only the leases: each partition knows which keys are
+   * attached to them, and all its replicas agree.
    */
   async #endLeases(batch: Batch, txns: readonly WaitingTxn[], revision: number): Promise<void> {
     await this.#decide(batch, { parts: new Map(), revision, leases: leasesToRevoke(txns) });
@@ -407,11 +414,12 @@ class Coordinator {
     // Include partitions without changes, because they are prepared and must be unlocked.
     const parts = groups.map(({ id }) => ({ group: id, changes: changes.get(id) ?? [] }));
     const payload = TxnDecision.encode({ name, parts, ...decided });
-    // E1: only this term may propose the decision. E6: from here on, the batch must not be aborted.
+    // The commit decision may be proposed only in this leader term (E1). From here on it may be in the log, so the
+    // batch must not be aborted (E6).
     batch.mayBeDecided = true;
     await this.#term.log(CommandKind.txnDecide, payload, UNTIL_LEADERSHIP_ENDS).catch((error: Error) => {
-      // While this node is still the leader, an error means that the decision did not take effect. That includes a
-      // stale page rejected on apply (H9).
+      // While this node is still the leader, an error means that the commit did not take effect. That includes a key
+      // move step that was rejected on apply because its routing table was outdated (H9).
       batch.mayBeDecided = this.#term.isOver;
       throw error;
     });

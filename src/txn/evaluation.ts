@@ -165,8 +165,8 @@ function mayRunInOnePartition({ view }: Routes, request: TxnRequest): boolean {
 }
 
 /**
- * `states` covers all participants, `first` is the revision for the first change, and `fence` is the system group's
- * current fence (U6).
+ * Evaluates `txns` in order. `states` covers all participants, and `first` is the revision for the first change.
+ * Transactions that were authorized before the auth revision `fence` are rejected (U6).
  */
 export async function evaluateBatch(
   txns: readonly WaitingTxn[],

@@ -61,7 +61,7 @@ describe('a split', () => {
     expect(cluster.partition(3).store.current(moved[0] as string)?.kv).toMatchObject({ version: 2 });
   });
 
-  it('uses small pages when the latency between members is low', async () => {
+  it('moves keys in small batches when the latency between members is low', async () => {
     await start(1_200);
     const moved: number[] = [];
     const { routing } = cluster.system.store;
@@ -87,7 +87,7 @@ describe('a split', () => {
     expect(cluster.partition(1).store.keyCount).toBe(0);
   });
 
-  it('I5: can be dropped only before the first key has moved', async () => {
+  it('I5: can be canceled only before the first key has moved', async () => {
     const keys = await start(10);
     cluster.partition(2).cutOff = true;
     const split = cluster.edit({ slots: { from: 1, to: 3, all: true } });
@@ -100,7 +100,7 @@ describe('a split', () => {
     expect(await cluster.put(1, keys[0] as string)).toBeUndefined();
   });
 
-  it('I5: is dropped if a partition does not log it, even right after another split', async () => {
+  it('I5: is canceled if a partition does not log it, even right after another split', async () => {
     const keys = await start(10);
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.settle();
@@ -151,7 +151,7 @@ describe('a split', () => {
     expect(split.error).toBe(errors.keyMovesUnsupported().message);
   });
 
-  it('does not start during an alarm, and is dropped if an alarm is raised before the first page', async () => {
+  it('does not start during an alarm, and is canceled if an alarm is raised before the first keys move', async () => {
     const keys = await start(10);
     const alarm = (action: AlarmAction) =>
       cluster.system.propose(
@@ -175,7 +175,7 @@ describe('a split', () => {
     expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [1]));
   });
 
-  it('waits for an alarm to clear if it is raised after the first page', async () => {
+  it('waits for an alarm to clear if it is raised after the first keys have moved', async () => {
     const keys = await start(300);
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.settle();
@@ -221,7 +221,7 @@ describe('a rule', () => {
   });
 });
 
-it('limits a page to the page size plus one value, however many source partitions there are', async () => {
+it('limits a batch of moved keys to the size limit plus one value, however many source partitions there are', async () => {
   await start(0);
   const size = 200 * 1024;
   const rule = parseRule('cells/ +1');
@@ -244,7 +244,7 @@ it('limits a page to the page size plus one value, however many source partition
 });
 
 describe('leases', () => {
-  it('I3: a page stops before the first of several keys whose lease the destination does not know', async () => {
+  it('I3: a batch of moved keys stops before the first of several keys whose lease the destination does not know', async () => {
     const keys = await start(3);
     await cluster.partition(1).propose(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 9n, TTL: 60 }));
     for (const key of keys.slice(1)) await cluster.put(1, key, 'leased', 9n);
@@ -292,7 +292,7 @@ it('I3: a key whose lease is gone is not attached to a later lease with that ID,
 });
 
 describe('reading keys ahead, before writers are blocked', () => {
-  /** Runs `work` once, between the read-ahead and its page. */
+  /** Runs `work` once, after the next keys to move were read ahead and before they are moved. */
   function afterLook(work: () => Promise<unknown>): void {
     const { transactions } = cluster;
     const look = transactions.leasesToMove.bind(transactions);
@@ -309,7 +309,7 @@ describe('reading keys ahead, before writers are blocked', () => {
     const keys = await start(600);
     const [home, next] = [cluster.partition(1), cluster.partition(3)];
     const [changed, gone] = [keys[3], keys[5]] as [string, string];
-    // The first page ends before the last key.
+    // The first batch of moved keys ends before the last key.
     const last = keys.at(-1) as string;
     const come = Array.from({ length: 40 }, (_, i) => `k1${i}/new`).filter((key) => even.partitionOf(bytes(key)) === 1);
     let whilePrepared = 0;
@@ -353,7 +353,7 @@ describe('reading keys ahead, before writers are blocked', () => {
     expect(`${cluster.partition(3).store.current(key)?.kv.value}`).toBe('new');
   });
 
-  it('is not repeated after many changes to keys outside the page', async () => {
+  it('is not repeated after many changes to keys outside the batch that moves next', async () => {
     const keys = await start(600);
     const { store } = cluster.partition(1);
     const others = keys.slice(-20);
@@ -408,7 +408,7 @@ describe('reading keys ahead, before writers are blocked', () => {
   });
 });
 
-it('B3: a page whose revision is not above all revisions in its partitions has no effect and is retried', async () => {
+it('B3: a move step whose revision is not above all revisions in its partitions has no effect and is retried', async () => {
   const keys = await start(10);
   const take = cluster.take.bind(cluster);
   cluster.take = async (count) => {
@@ -423,7 +423,7 @@ it('B3: a page whose revision is not above all revisions in its partitions has n
   expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [3]));
 });
 
-it('a page that fails before its decision has no effect and is retried', async () => {
+it('a move step that fails before it commits has no effect and is retried', async () => {
   const keys = await start(10);
   cluster.partition(3).lost.add(PeerMethod.txnMove);
   cluster.edit({ slots: { from: 1, to: 3, all: true } });

@@ -1,6 +1,7 @@
-// The coordinator's side of a key move (section I of docs/design/rules.md). Keys move page by page, and each page is a
-// transaction over the source and destination partitions. Below the page's revision a key is in its old partition; from
-// that revision on it is in the new one, with its revisions, version and lease unchanged.
+// The coordinator's side of moving keys between partitions (section I of docs/design/rules.md). Keys move in batches
+// called pages, and each page is a transaction over the source and destination partitions. Below the page's revision a
+// key is in its old partition; from that revision on it is in the new one, with its revisions, version and lease
+// unchanged.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import {
@@ -43,7 +44,7 @@ interface KeyMovesParts {
   groupOf(id: number): GroupHandle;
 }
 
-/** The keys that move in one page, from all source partitions. */
+/** One batch of keys that move in a single transaction, from all source partitions. */
 interface Page {
   readonly keys: readonly Leaving[];
   /** The next cursor: every key before it has moved, is in `keys`, or stays. Undefined on the last page. */
@@ -52,12 +53,15 @@ interface Page {
   readonly endsAtLease?: boolean;
 }
 
-/** What a group reported for the previous page. Valid only while the group's leader term is `term`. */
+/** What a group reported for the previous batch of moved keys. Valid only while the group's leader term is `term`. */
 interface Position {
   readonly term: number;
   /** The group's idempotency records have been copied up to this log index. */
   readonly answersIndex: number;
-  /** See TxnMoving.addedBytes. If undefined, growth until the next page is not counted. */
+  /**
+   * Running total of the bytes that writers have added to the keys still to move (TxnMoving.addedBytes). If undefined,
+   * growth until the next report is not counted.
+   */
   readonly addedBytes?: number;
 }
 
@@ -69,7 +73,7 @@ interface Progress {
   positions: ReadonlyMap<number, Position>;
 }
 
-/** The result of a page, valid once its decision is applied. */
+/** The result of moving one batch (page) of keys, valid once its commit entry is applied. */
 interface Planned {
   /** Undefined if the page makes no progress, so there is nothing to log. */
   readonly decided: Decided | undefined;
@@ -83,8 +87,8 @@ interface Leaving extends TxnLeaving {
 }
 
 /**
- * Size limit of a term's first page, and the increment for each later page. Pages start small because members are slow
- * until the code is warm.
+ * Size limit of the first batch (page) of keys moved in a term, and the increment for each later one. Batches start
+ * small because members are slow until the JIT has warmed up.
  */
 const RAMP_UP_BYTES = 512;
 
@@ -121,7 +125,7 @@ export class KeyMoves {
     return this.#progressOf(plan).backlog.isBehind ? limits.movePageKeys : plan.keysMax;
   }
 
-  /** Moves one page. See KeyMover.movePage. */
+  /** Moves the next batch of keys between partitions, in one transaction. See KeyMover.movePage. */
   async page(plan: PagePlan): Promise<PageOutcome> {
     const { table, slots, next } = this.#viewOf(plan);
     const progress = this.#progressOf(plan);
@@ -202,7 +206,8 @@ export class KeyMoves {
     }
     const plannedOn = stampForLog(plan.stamp, store.memberTable);
     const decided = { plannedOn, parts: changesOf(page.keys), revision, route, copied };
-    // Writers are blocked as soon as throttling starts, so request the next page immediately.
+    // Throttling starts with this step and blocks writers, so report 'behind' to have the next batch of keys moved
+    // immediately.
     if (throttled && !table.throttled) return { decided, positions, outcome: 'behind' };
     return {
       decided,
@@ -229,7 +234,8 @@ export class KeyMoves {
     // The next key to move exceeds its partition's share. Request it again without a share limit, along with whatever
     // else fits in the page.
     if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, 0);
-    // H9: all partitions must have used the planned table. Leaders of earlier releases send no stamp.
+    // All partitions must have chosen their keys by the routing table that this step was planned on (H9). Leaders of
+    // earlier releases do not report their table.
     if (answers.some((response) => !isSameTable(response.stamp ?? stamp, stamp))) throw errors.stalePlan();
     return answers;
   }
@@ -276,7 +282,10 @@ function addedBetween(before: ReadonlyMap<number, Position>, now: ReadonlyMap<nu
   return bytes;
 }
 
-/** The total weight of the page's keys. A page that hit the limit for scanning keys that stay counts as a full page. */
+/**
+ * The progress that a batch of moved keys represents, in bytes including per-key overhead. A batch that ended at the
+ * scan limit, because most keys stay, counts as a full one.
+ */
 function passedBy({ keys, end }: Page, answers: readonly TxnMoving[]): number {
   const bytes = keys.reduce((sum, { kv }) => sum + weightOf(kv), 0);
   const isScanLimit = end !== undefined && answers.some((one) => one.isScanLimit && Buffer.compare(one.end, end) === 0);

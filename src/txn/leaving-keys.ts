@@ -60,12 +60,15 @@ export class LeavingKeys {
   /** Callbacks for the next change of the routing table. */
   readonly #waiting = new Set<() => void>();
   /**
-   * I6: net weight that writes have added to the leaving keys since the last response. `#addedBytes` is the total
-   * growth before that.
+   * `#grownBytes` is the net size, with per-key overhead, that writes have added to the keys still to move since the
+   * last response to the coordinator. `#addedBytes` is the total growth before that. Used to throttle writers (I6).
    */
   #grownBytes = 0;
   #addedBytes = 0;
-  /** I6: scan cost of the staying keys that were written ahead of the cursor since the last response. */
+  /**
+   * Extra scan cost of keys that stay in this partition and were written ahead of the move's cursor since the last
+   * response to the coordinator (I6).
+   */
   #scanExtra = 0;
 
   /** `partitions` is the number of partitions in the cluster. */
@@ -137,8 +140,8 @@ export class LeavingKeys {
   }
 
   /**
-   * Waits briefly for this replica to apply `step`. With back-to-back pages the previous one may not be applied yet,
-   * and its keys would be read again.
+   * Waits briefly for this replica to apply `step` of the key move. When steps follow each other closely, the previous
+   * one may not be applied yet, and its keys would be read again.
    */
   async #waitForStep(step: number): Promise<void> {
     if ((this.#move?.view.table.step ?? step) >= step) return;
@@ -192,8 +195,9 @@ export class LeavingKeys {
   }
 
   /**
-   * Uses the read-ahead if possible. I6: if writers create staying keys about as fast as pages scan them, rescans past
-   * twice that many while the writers are blocked.
+   * Finds the next keys to move, from the read-ahead if possible. If writers add keys that stay here about as fast as
+   * the move scans past them, it scans again with a higher limit while the writers are blocked, so that the move still
+   * advances (I6).
    */
   async #find(move: Move, query: TxnMove): Promise<Found> {
     const [ahead, extra] = [this.#ahead, Math.min(2 * this.#scanExtra, limits.movePageScanExtraKeysMax)];
@@ -277,7 +281,10 @@ const sizeOf = ({ key, value }: KeyValue): number => key.length + value.length;
 const isAmong = (ranges: readonly KeyRange[], key: Uint8Array): boolean =>
   ranges.some((range) => rangeContains(range.key, range.end, key));
 
-/** A large value counts as several keys: a scan of a thousand of them would outlast the request. */
+/**
+ * The cost of scanning a key, counted in keys. A large value counts as several, because a scan of a thousand of them
+ * would make the request time out.
+ */
 const scanCostOf = (kv: KeyValue): number => 1 + Math.floor(sizeOf(kv) / SCAN_BYTES_PER_KEY);
 
 function touchedBy(kind: CommandKind, request: Uint8Array): readonly Touched[] {
@@ -285,7 +292,7 @@ function touchedBy(kind: CommandKind, request: Uint8Array): readonly Touched[] {
   return kind === CommandKind.txn ? spansOf(TxnRequest.decode(request)) : [DeleteRangeRequest.decode(request)];
 }
 
-/** The page's key limit. Coordinators of earlier releases do not send one. */
+/** The maximum number of keys to move in one step. Coordinators of earlier releases do not send one. */
 const keysMaxOf = ({ keysMax }: TxnMove): number => Math.min(keysMax || limits.movePageKeys, limits.movePageKeys);
 
 const isFull = (query: TxnMove, keys: number, bytes: number): boolean =>

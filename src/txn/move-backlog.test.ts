@@ -9,7 +9,7 @@ import { throttleWrite } from './move-throttle.js';
 const PAGE = limits.movePageBytes;
 const IDLE: PageReport = { addedBytes: 0, passedBytes: 0, recordsLeftBytes: 0, waitsForLease: false };
 
-/** The state after each page: `.` is paced, `b` is behind, `T` is throttled. */
+/** The key move's state after each step: `.` keeps up, `b` is behind, `T` throttles writers. */
 function states(reports: readonly Partial<PageReport>[]): string {
   const backlog = new MoveBacklog();
   const after = (report: Partial<PageReport>): string => {
@@ -19,11 +19,11 @@ function states(reports: readonly Partial<PageReport>[]): string {
   return reports.map(after).join('');
 }
 
-it('keeps pausing between pages while it moves twice as much as writers add', () => {
+it('keeps pausing between steps while it moves twice as much as writers add', () => {
   expect(states([PAGE / 2, PAGE, 0].map((addedBytes) => ({ addedBytes, passedBytes: PAGE })))).toBe('.b.');
 });
 
-it('throttles once its debt exceeds the limit, until the debt is fully repaid', () => {
+it('throttles writers once its backlog exceeds the limit, until the backlog is cleared', () => {
   const passedBytes = limits.moveDebtBytesMax / 2;
   expect(states([{ addedBytes: limits.moveDebtBytesMax }, ...Array(4).fill({ passedBytes })])).toBe('TTTT.');
 });
@@ -39,7 +39,7 @@ it('lets writes through most of the time while a lease cannot be attached', () =
   expect(states(Array(65).fill({ waitsForLease: true }))).toBe(`.${cycle}${cycle}`);
 });
 
-it('a throttle delays only keys that still have to move, and ends unless a page renews it', () => {
+it('a throttle delays only writes of keys that still have to move, and ends unless the next move step renews it', () => {
   const [slots, nextSlots] = [1, 2].map((partition) => [{ first: 0, partition }]);
   const moving = {
     version: 1,

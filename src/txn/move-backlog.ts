@@ -1,5 +1,6 @@
-// Tracks whether a key move keeps up with the writers. If it does not, the move first stops pausing between pages, then
-// throttles the writes that add to its work. docs/design/moving-keys.md explains why every move finishes.
+// Tracks whether a key move keeps up with the writers. If it does not, the move first stops pausing between pages
+// (batches of keys), then throttles the writes that add to its work. docs/design/moving-keys.md explains why every move
+// finishes.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { limits } from '../limits.js';
@@ -15,9 +16,9 @@ export const weightOf = ({ key, value }: KeyValue): number =>
   key.length + value.length + limits.movePageBytes / limits.movePageKeysMin;
 
 export interface PageReport {
-  /** Weight that writers have added ahead of the cursor since the previous page. */
+  /** Bytes (by `weightOf`) that writers have added to the keys still to move, since the previous batch. */
   readonly addedBytes: number;
-  /** Weight that the cursor has passed with this page. */
+  /** Bytes (by `weightOf`) by which this batch advanced the move. */
   readonly passedBytes: number;
   /** Bytes of idempotency records that must still be copied before a key can move. */
   readonly recordsLeftBytes: number;
@@ -28,18 +29,21 @@ export interface PageReport {
 /** The backlog of one key move, during one term of its coordinator. */
 export class MoveBacklog {
   #debtBytes = 0;
-  /** True from the time the debt exceeds its limit until it is fully repaid. */
+  /**
+   * True from the time the backlog (`#debtBytes`) exceeds its limit until it is back to zero. Writers are throttled
+   * meanwhile.
+   */
   #isRepaying = false;
   #recordsLeftBytes = 0;
   /**
-   * Pages since the cursor last advanced that barely reduced the records left to copy. `#leaseStalls` counts those that
-   * waited for a lease.
+   * Number of move steps, since keys last moved, that barely reduced the idempotency records left to copy.
+   * `#leaseStalls` counts the steps that waited for a destination to accept a lease.
    */
   #recordStalls = 0;
   #leaseStalls = 0;
 
   record({ addedBytes, passedBytes, recordsLeftBytes, waitsForLease }: PageReport): void {
-    // Writes made during a long wait for a lease's home partition do not count as debt.
+    // Writes made while the move has long been stalled on a lease do not add to the backlog.
     const added = this.#leaseStalls > limits.moveStallsRepeat / 4 ? 0 : addedBytes;
     this.#debtBytes = Math.max(0, this.#debtBytes + REPAID_TIMES * added - passedBytes);
     this.#isRepaying = this.#debtBytes > (this.#isRepaying ? 0 : limits.moveDebtBytesMax);
@@ -50,14 +54,15 @@ export class MoveBacklog {
     this.#recordsLeftBytes = recordsLeftBytes;
   }
 
-  /** If true, the next page should start immediately and be of maximum size. */
+  /** Whether the move has a backlog. If so, the next batch of keys should start immediately and be of maximum size. */
   get isBehind(): boolean {
     return this.#debtBytes > 0 || this.#recordsLeftBytes > 0;
   }
 
   get needsThrottle(): boolean {
     const { moveStallsMax, moveStallsRepeat } = limits;
-    // A lease's home partition may lack a quorum for a long time, so throttle during only a quarter of the pages.
+    // The move is stalled on a lease, whose partition may lack a quorum for a long time. So throttle writers during
+    // only a quarter of the attempts.
     if (this.#recordsLeftBytes === 0 && this.#leaseStalls >= moveStallsMax) {
       return (this.#leaseStalls - moveStallsMax) % moveStallsRepeat < moveStallsRepeat / 4;
     }

@@ -18,7 +18,7 @@ export type Touched = Pick<Span, 'key'> & Partial<Pick<Span, 'rangeEnd' | 'revis
 
 const SINGLE = Buffer.alloc(0);
 
-/** Whether a later page of the pending move can change which partitions a write of these spans is sent to. */
+/** Whether a later step of the pending key move can change which partitions a write of these spans is sent to. */
 export function dependsOnMove(view: Routes['view'], spans: readonly Touched[]): boolean {
   return spans.some(({ key, rangeEnd = SINGLE, revision = 0 }) => {
     const isMoved = rangeEnd.length === 0 && revision === 0 && Buffer.compare(key, view.table.moved) < 0;
@@ -31,7 +31,10 @@ export function dependsOnMove(view: Routes['view'], spans: readonly Touched[]): 
 /** When each throttled routing table first delayed a write, by the clock of the member that decoded the table. */
 const throttledSinceMs = new WeakMap<RoutingTable, number>();
 
-/** Throws misrouted if the write must wait. The write is then routed again after the next page. */
+/**
+ * Throws misrouted if the write must wait for a key move that has fallen behind. The write is then routed again after
+ * the move's next step.
+ */
 export function throttleWrite(
   view: Routes['view'],
   spans: readonly Touched[],

@@ -85,7 +85,7 @@ it('copied idempotency records do not replace those of another user with the sam
   expect(cluster.partition(3).store.current(key)?.kv).toMatchObject({ version: 3, modRevision: second.revision });
 });
 
-it('a late duplicate of a write that was settled by a write to a staying key is rejected at the new partition', async () => {
+it('the new partition rejects a late duplicate of a write that a later write to a staying key reported as finished', async () => {
   const keys = await start(400);
   cluster.edit({ slots: { from: 1, to: 3 } });
   await cluster.scheduler.settle();

@@ -148,8 +148,9 @@ class Participant {
 
   async #prepare(name: TxnName, ticket: Ticket): Promise<number> {
     await ticket.granted;
-    // E4: the partition requests no more revisions, and writes queue. B4.2c: the transaction counts as open from the
-    // moment its entry is appended.
+    // The lock is held, so the partition's own writes queue and request no revisions (E4). From the moment the prepare
+    // entry is appended, the partition must not report a revision as complete without waiting for this transaction
+    // (B4.2c).
     const term = this.#term;
     const id = txnId(name);
     this.#open.begins(term.number, id);
@@ -192,7 +193,8 @@ class Participant {
     // applied.
     const copied = group.store.answers.withoutUserConflicts(commit?.copied ?? []);
     const payload = commit === undefined ? TxnName.encode(name) : TxnOutcome.encode({ name, state, ...commit, copied });
-    // E7: writes resume once the outcome is appended; reads and closed revisions wait until it is applied.
+    // Writes resume once the outcome is appended. Reads, and reports that a revision is complete, wait until it is
+    // applied (E7).
     const onAppended = (): void => this.#lock.release(revision);
     const { index, error } = await group.propose(kind, payload, UNTIL_LEADERSHIP_ENDS, term, { revision, onAppended });
     if (error !== undefined)
@@ -226,7 +228,10 @@ class Participant {
   }
 }
 
-/** A caller that waits for open transactions to finish before it closes a revision. */
+/**
+ * A caller that waits for open transactions to finish before it closes a revision, that is, promises that no more
+ * writes at or below it will be applied.
+ */
 interface CloseWaiter {
   readonly ids: Set<string>;
   index: number;
@@ -234,8 +239,8 @@ interface CloseWaiter {
 }
 
 /**
- * The transactions that a partition must wait for before it closes a revision (B4.2c): those whose prepare entry is
- * appended and whose outcome is not yet applied.
+ * The transactions whose prepare entry is appended and whose outcome is not yet applied. A partition must wait for them
+ * before it closes a revision, that is, promises to apply no more writes at or below it (B4.2c).
  */
 export class OpenTxns implements OpenWork {
   /**

@@ -41,7 +41,8 @@ export async function newestSnapshot(
   const newest = await newestOf(groups, revisions);
   const { revision } = newest;
   if (groups.length === 1) return { ...snapshotAt(groups, revision), ...newest };
-  // C3: every partition must confirm that it has closed the revision, after the revision was obtained.
+  // Every partition must confirm, after the revision was obtained, that it has applied all its writes up to that
+  // revision (C3).
   const closed = await Promise.all(groups.map((group) => group.reader.closedRevision()));
   invariant(Math.min(...closed) >= revision, `snapshot revision ${revision} is above a closed revision: ${closed}`);
   return { ...snapshotAt(groups, revision), ...newest };
@@ -64,7 +65,7 @@ async function newestOf(groups: readonly GroupHandle[], revisions: CurrentRevisi
     return { revision: await atNewest(revisions, () => only.reader.closedRevision()), coversAllPartitions: false };
   }
   invariant(revisions !== undefined, 'several partitions without a sequencer');
-  // C3: the sequencer is queried after the request arrived.
+  // Query the sequencer after the request arrived, so that the revision covers every write acknowledged before it (C3).
   const sequenced = await askSequencer(revisions);
   return {
     revision: sequenced ?? (await highestHeader(groups, revisions)),
@@ -73,9 +74,10 @@ async function newestOf(groups: readonly GroupHandle[], revisions: CurrentRevisi
 }
 
 /**
- * C1: a linearizable read of one partition. `read` must read at a closed revision no lower than the highest that this
- * node knows when `read` is called. The result's revision is then at least that of every write acknowledged before this
- * call, in any partition. With a single partition (`revisions` is undefined), every read has that property.
+ * A linearizable read of one partition (C1). `read` must read at a closed revision (one up to which the partition has
+ * applied all its writes), no lower than the highest revision that this node knows when `read` is called. The result's
+ * revision is then at least that of every write acknowledged before this call, in any partition. With a single
+ * partition (`revisions` is undefined), every read has that property.
  *
  * While the cluster is idle, the read and the sequencer query run concurrently. A result at or above the sequencer's
  * revision is valid whichever finished first; a result below it is read again.
@@ -115,13 +117,13 @@ async function askSequencer(revisions: CurrentRevision): Promise<number | undefi
 }
 
 /**
- * C3 without a sequencer: the highest closed revision of all partitions being read. No single partition knows what the
- * others have acknowledged.
+ * The snapshot revision when the sequencer is unavailable (C3): the highest revision that any of `groups` reports as
+ * fully applied. All are asked, because no single partition knows what the others have acknowledged.
  */
 async function highestHeader(groups: readonly GroupHandle[], revisions: CurrentRevision): Promise<number> {
   const headers = await Promise.all(groups.map(({ reader }) => reader.closedRevision()));
   const revision = Math.max(...headers);
-  // This makes later reads close at least this revision.
+  // Remember the revision, so that later reads wait until their partitions have applied all writes up to it.
   revisions.learn(revision);
   return revision;
 }
@@ -191,14 +193,19 @@ interface Proof {
   readonly asOfMs: number;
 }
 
-/** Older proofs are kept because the newest one is usable only once all partitions have closed its revision. */
+/**
+ * Several freshness proofs are kept, because the newest one is usable only once all local replicas have applied every
+ * write up to its revision.
+ */
 const PROOFS_MAX = 8;
 const PROOFS_APART_MS = 50;
 
 export class ReadSnapshots {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #revisions: CurrentRevision | undefined;
-  /** Proofs from multi-partition reads, newest first. */
+  /**
+   * Freshness proofs from multi-partition reads, newest first. Each names a revision that was current at a known time.
+   */
   #proofs: readonly Proof[] = [];
   /** Background refreshes in flight: one per partition, and one for all multi-partition reads. */
   readonly #refreshing = new Set<GroupHandle | 'several'>();
@@ -288,8 +295,8 @@ const covers = (proof: Proof, groups: readonly GroupHandle[]): boolean =>
   proof.groups === undefined || groups.every((group) => proof.groups?.includes(group));
 
 /**
- * The highest revision that is closed in all `groups`. A read at it never sees part of a transaction, because a
- * partition does not close the revision of an open transaction.
+ * The highest revision up to which all `groups` have applied every write (have closed it). A read at it never sees part
+ * of a transaction, because a partition does not close the revision of an unfinished transaction.
  */
 export const closedIn = (groups: readonly GroupHandle[]): number =>
   Math.min(...groups.map(({ closed }) => closed.revision));

@@ -32,7 +32,7 @@ it.each<[string, Partial<RoutingStamp>]>([
   ['step', { step: 0 }],
   ['version', { version: 0 }],
   ['term', { term: 0 }],
-])('a drop that was planned on an earlier %s is rejected, and the move completes', async (_, earlier) => {
+])('a cancellation that was planned on an earlier %s is rejected, and the move completes', async (_, earlier) => {
   const keys = await start();
   cluster.edit(MOVE);
   await cluster.scheduler.settle();
@@ -42,7 +42,7 @@ it.each<[string, Partial<RoutingStamp>]>([
   expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [3]));
 });
 
-it('a page that reaches the log after the drop of its move is aborted', async () => {
+it('a key move step that reaches the log after the cancellation of its move is aborted', async () => {
   const keys = await start();
   const { system } = cluster;
   const propose = system.propose.bind(system);
@@ -57,7 +57,7 @@ it('a page that reaches the log after the drop of its move is aborted', async ()
   expect(await cluster.put(1, keys[0] as string)).toBeUndefined();
 });
 
-it('a page that was planned in an earlier term is not started', async () => {
+it('a key move step that was planned in an earlier term is not started', async () => {
   await start(false);
   cluster.partition(3).lost.add(PeerMethod.txnMove);
   cluster.edit(MOVE);
@@ -70,15 +70,20 @@ it('a page that was planned in an earlier term is not started', async () => {
   expect(page.error).toBe(STALE);
 });
 
-it.each([true, false])('entries carry a stamp only if all members understand it: %s', async (allAreUpgraded) => {
-  await start(allAreUpgraded);
-  const propose = vi.spyOn(cluster.system, 'propose');
-  cluster.edit(MOVE);
-  await cluster.scheduler.advance(LONG_MS);
-  const stamped = (wanted: CommandKind, codec: typeof RoutingTable | typeof TxnDecision): Set<boolean> =>
-    new Set(
-      propose.mock.calls.flatMap(([kind, data]) => (kind === wanted ? codec.decode(data).plannedOn !== undefined : [])),
-    );
-  expect(stamped(CommandKind.route, RoutingTable)).toEqual(new Set([allAreUpgraded]));
-  expect(stamped(CommandKind.txnDecide, TxnDecision)).toEqual(new Set([allAreUpgraded]));
-});
+it.each([true, false])(
+  'entries name the table and term that they were planned on only if all members understand that: %s',
+  async (allAreUpgraded) => {
+    await start(allAreUpgraded);
+    const propose = vi.spyOn(cluster.system, 'propose');
+    cluster.edit(MOVE);
+    await cluster.scheduler.advance(LONG_MS);
+    const stamped = (wanted: CommandKind, codec: typeof RoutingTable | typeof TxnDecision): Set<boolean> =>
+      new Set(
+        propose.mock.calls.flatMap(([kind, data]) =>
+          kind === wanted ? codec.decode(data).plannedOn !== undefined : [],
+        ),
+      );
+    expect(stamped(CommandKind.route, RoutingTable)).toEqual(new Set([allAreUpgraded]));
+    expect(stamped(CommandKind.txnDecide, TxnDecision)).toEqual(new Set([allAreUpgraded]));
+  },
+);

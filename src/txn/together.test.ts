@@ -42,7 +42,7 @@ describe('a cross-partition transaction', () => {
     expect(cluster.kinds('system').filter((kind) => kind === CommandKind.txnDecide)).toHaveLength(2);
   });
 
-  it('runs alone if it reads at an explicit revision, because its batch is not in the history yet', async () => {
+  it('runs alone if it reads at an explicit revision, because changes in its own batch cannot be read by revision yet', async () => {
     const { scheduler } = await start();
     const past = cluster.execute(['a', 'b'], {
       success: [
@@ -98,7 +98,7 @@ describe('a cross-partition transaction', () => {
     expect([lost.error, fine.value?.revision]).toEqual(['etcdserver: requested lease not found', 11]);
   });
 
-  it('is deferred to the next batch if the decision would be too large', async () => {
+  it('is deferred to the next batch if the commit entry would be too large', async () => {
     const { scheduler } = await start();
     const large = 'v'.repeat(limits.txnChangesBytesMax / 5);
     const txns = Array.from({ length: 5 }, () => cluster.put(['a', 'b'], large));

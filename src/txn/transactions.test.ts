@@ -27,7 +27,7 @@ afterEach(() => cluster.transactions.close());
 const { txnPrepare, txnDecide, txnCommit, txnAbort, txnForget } = CommandKind;
 
 describe('a cross-partition transaction', () => {
-  it('changes all partitions in one revision, and its decision is then deleted', async () => {
+  it('changes all partitions in one revision, and its commit record is then deleted', async () => {
     const { scheduler } = await start();
     const txn = cluster.put(['a', 'b', 'c'], 'x');
     await scheduler.settle();
@@ -105,7 +105,7 @@ describe('a cross-partition transaction', () => {
     expect(write.value?.revision).toBe(12);
   });
 
-  it('E6: is never aborted once its decision is in the log, however long the commit takes', async () => {
+  it('E6: is never aborted once its commit record is in the log, however long the commit takes', async () => {
     const { scheduler, system } = await start();
     system.cutOff = true;
     const txn = cluster.put(['a', 'b'], 'x');
@@ -155,7 +155,7 @@ describe('a cross-partition transaction', () => {
     expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort]);
   });
 
-  it('E8, E9: is completed by a new leader that finds the decision in its log', async () => {
+  it('E8, E9: is completed by a new leader that finds the commit record in its log', async () => {
     const { scheduler, system } = await start();
     system.cutOff = true;
     cluster.put(['a', 'b'], 'x');
@@ -169,7 +169,7 @@ describe('a cross-partition transaction', () => {
     expect(cluster.kinds('system')).toEqual([txnDecide, txnForget]);
   });
 
-  it('E9: keeps its decision stored while a participant has not received it', async () => {
+  it('E9: keeps its commit record stored while a participant has not received it', async () => {
     const { scheduler, system, groups } = await start();
     groups[1]!.lost.add(PeerMethod.txnOutcome);
     system.lost.add(PeerMethod.txnQuery);
@@ -206,7 +206,7 @@ describe('a cross-partition transaction', () => {
     expect(TxnOutcome.decode(query).state).toBe(TxnState.ABORTED);
   });
 
-  it('B4.2c: keeps a partition from closing revisions from the prepare until the outcome is applied', async () => {
+  it('B4.2c: keeps a partition from reporting revisions as complete, from the prepare until the outcome is applied', async () => {
     const { scheduler, groups } = await start();
     groups[2]!.cutOff = true;
     cluster.put(['a', 'b', 'c'], 'x');

@@ -103,8 +103,8 @@ export class WaitingTxns {
 }
 
 /**
- * Whether `item` can join the batch. Lease revocations are batched only with each other, because their decision has a
- * different form.
+ * Whether `item` can join the batch. Lease revocations are batched only with each other, because their commit entry has
+ * a different form.
  */
 function joins(taken: readonly Item[], item: Item): boolean {
   const [first] = taken;

@@ -1,4 +1,5 @@
-// Tests how apply checks the caller, the fence and the permitted keys in a log entry (U5 to U7).
+// Tests the authorization checks at apply time: the caller's role, whether permissions were revoked since the request
+// was authorized (the fence), and the keys that a lease revocation may delete (U5 to U7).
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Type as PermissionType } from '../../../proto/gen/permission.js';
@@ -94,15 +95,18 @@ describe('with authentication enabled', () => {
     ['a repeated permission', UserAction.grantPermission, permission(PermissionType.READWRITE), 'ok'],
     ['a new permission', UserAction.grantPermission, permission(PermissionType.READ, 'other'), 'ok'],
     ['a new user', UserAction.addUser, { user: 'new' }, 'ok'],
-  ])('U6: only a loss of permissions fences off an earlier write: %s', async (_, action, init, expected) => {
-    const { fence } = replica.store.users;
-    expect(await change(action, init)).toBe('ok');
-    await restart();
-    expect(await put('k', 0n, fence)).toBe(expected);
-    expect(await put('k', 0n, replica.store.users.fence)).toBe('ok');
-  });
+  ])(
+    'U6: a write that was authorized earlier is rejected only after a loss of permissions: %s',
+    async (_, action, init, expected) => {
+      const { fence } = replica.store.users;
+      expect(await change(action, init)).toBe('ok');
+      await restart();
+      expect(await put('k', 0n, fence)).toBe(expected);
+      expect(await put('k', 0n, replica.store.users.fence)).toBe('ok');
+    },
+  );
 
-  it('U6: anonymous requests and decisions from before authentication was enabled are rejected', async () => {
+  it('U6: anonymous requests and transaction commits from before authentication was enabled are rejected', async () => {
     expect(await put('k')).toBe(STALE);
     expect(await outcome(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: LEASE, TTL: 5 }))).toBe(STALE);
     const decide = (fenceBelow: number) =>
@@ -118,7 +122,7 @@ it("U6: a partition's fence never decreases", async () => {
   expect([await put('k', 0n, 8), await put('k', 0n, 9)]).toEqual([STALE, 'ok']);
 });
 
-describe('U7', () => {
+describe('U7: permission-checked lease revocation', () => {
   const OWNER = { name: 'älice', revision: 3 };
   const LIFE = { id: LEASE, incarnation: 1 };
   const check = (version: number) => encodeCheck({ ...LIFE, version, permitted: [{ start: 'a', end: 'b' }] });
@@ -144,7 +148,7 @@ describe('U7', () => {
     expect(await outcome(CommandKind.leaseRevokeChecked, check(2))).toBe('ok');
   });
 
-  it('a closed stub accepts no new key until the home has a higher lease version', async () => {
+  it('a lease stub that a revocation has closed accepts no new key until it is reopened at a higher lease version', async () => {
     await replica.run(CommandKind.leaseStub, encodeLeaseIncarnations([LIFE]));
     await put('b1', LEASE);
     expect(await outcome(CommandKind.leaseCloseStub, check(1))).toBe(DENIED);

@@ -57,7 +57,7 @@ export function checkAdministrator({ enabled, users }: UserTableView, caller: Ca
   if (!user.roles.includes(ROOT)) throw errors.permissionDenied();
 }
 
-// ---- U6: all other client commands carry a fence ----
+// ---- U6: other client commands carry a fence, the auth revision that they were authorized under ----
 
 const FENCED = kindSet([
   CommandKind.put,

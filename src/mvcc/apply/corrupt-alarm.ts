@@ -10,8 +10,9 @@ export const hasCorruptAlarm = (alarms: readonly AlarmMember[], member: NodeId):
   alarms.length > 0 && alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && memberID === member);
 
 /**
- * Whether every member refuses writes. An alarm for one member stops only that member. Until the cluster has an incarnation it may
- * have members of an earlier release, which refuse writes under any CORRUPT alarm, and all replicas must apply entries alike.
+ * Whether every member refuses writes. An alarm for one member stops only that member. While the cluster's
+ * `incarnation` ID is 0, it may have members of an earlier release, which refuse writes under any CORRUPT alarm. All
+ * replicas must apply entries alike, so any CORRUPT alarm then stops all writes.
  */
 export function corruptionStopsWrites(alarms: readonly AlarmMember[], incarnation: bigint): boolean {
   if (incarnation !== 0n) return hasCorruptAlarm(alarms, WHOLE_CLUSTER);

@@ -127,7 +127,8 @@ export class Executor {
       if ((command.fence ?? 0) < registry.users.fence && isFenced(command.kind)) throw errors.authRevisionOld();
       if (isAdministrative(command.kind)) registry.checkCaller(command);
       if (command.kind === CommandKind.once) {
-        // Every replica stores the response, so each must compute it in full, as the origin does.
+        // Every replica stores the response for retries, so each must compute it in full, as if it had proposed the
+        // command itself.
         return once(this.#memory, command, (inner) => this.execute({ ...inner, origin: this.#host.self }));
       }
       return { error: undefined, response: this.#run(command) };
@@ -363,8 +364,9 @@ export class Executor {
   }
 
   /**
-   * H9: checks the stamp, then stores the table without it, because the table is passed on to partitions whose own
-   * tables may be older.
+   * Applies a routing change. Rejects it if the table or the leader term differs from the one it was planned on
+   * (`plannedOn`, H9). The table is stored without `plannedOn`, because it is passed on to partitions whose own tables
+   * may be older.
    */
   #route(table: RoutingTable): Response {
     const { registry, batch } = this.#memory;
@@ -377,7 +379,8 @@ export class Executor {
 
   #decide(decision: TxnDecision): Response {
     const { answers, txns, registry, batch } = this.#memory;
-    // H9: a rejected page leaves no decision, so its participants abort.
+    // Reject a step of a key move that was planned on another routing table or in another term (H9). No commit decision
+    // is then stored, so the transaction's participants abort.
     checkStamp(decision.plannedOn, registry.routing.table, this.term);
     if (decision.fenceBelow > 0 && registry.users.fence >= decision.fenceBelow) throw errors.authRevisionOld();
     answers.storeDecided(decision.answers, this.#index);
@@ -415,8 +418,8 @@ export class Executor {
   }
 
   /**
-   * Applies the changes of transactions that were decided together, in revision order. `last` is the revision of the
-   * last transaction.
+   * Applies the changes of cross-partition transactions that committed in one batch, in revision order. `last` is the
+   * revision of the last transaction.
    */
   #applyChanges(changes: readonly TxnChange[], last: number): void {
     let txn: WriteTxn | undefined;

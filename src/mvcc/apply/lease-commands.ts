@@ -78,8 +78,8 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       for (const life of decodeLeaseIncarnations(payload)) state.table.addStub(state.batch(), life);
       return NONE;
     default:
-      // leaseCut. F3: it is logged even if there is no stub. F6: it does not affect the stub of another lease
-      // incarnation.
+      // leaseCut deletes the stubs of leases that are stored in another partition, and their keys here. There may be no
+      // stub (F3), and the stub of another grant of the same ID is left alone (F6).
       endHere(state, [], decodeLeaseIncarnations(payload), revision);
       return NONE;
   }
@@ -106,7 +106,8 @@ function checkKeys({ table }: LeaseState, { id, permitted }: Check): void {
 }
 
 /**
- * U7: the sender has already closed the stubs in all partitions that were registered at the lease version in `check`.
+ * Revokes a lease if its version is still `check.version` and the caller may write its keys here. The sender has
+ * already had the other partitions check their keys and stop accepting new ones, as of that version (U7).
  */
 function revokeChecked(state: LeaseState, check: Check, revision: number): Response {
   const lease = state.table.get(check.id);
@@ -125,7 +126,8 @@ function expire(state: LeaseState, ids: readonly bigint[], revision: number): vo
   for (const id of ids) {
     const lease = state.table.get(id);
     if (lease === undefined) continue;
-    // A partition may have registered after this expiry was proposed.
+    // Since this expiry was proposed, another partition may have registered to hold keys of the lease. Then only start
+    // the revocation.
     if (needsStagedRevocation(lease)) state.table.revoking(state.batch(), lease);
     else if (revision > 0) atOnce.push(id);
     else end(state, [id], 0);
@@ -139,8 +141,8 @@ function end(state: LeaseState, ids: readonly bigint[], revision: number): void 
 }
 
 /**
- * Ends leases as part of a transaction across all partitions that hold their keys. This group may be a lease's home,
- * have a stub, or no longer have either.
+ * Deletes leases and their keys as part of a transaction across all partitions that hold such keys. This group may
+ * store the lease itself, have a stub (a record of a lease stored elsewhere), or no longer have either.
  */
 export function endLeases(state: LeaseState, payload: Uint8Array, revision: number): void {
   const lives = decodeLeaseIncarnations(payload);

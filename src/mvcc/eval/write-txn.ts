@@ -182,7 +182,8 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   /** Applies a change that was already evaluated elsewhere against the same state, so it is not validated again. */
   apply(change: TxnChange): void {
     const name = toName(change.key);
-    // Skipped sub-revisions belong to other partitions. In decisions of earlier releases, `change.sub` is 0.
+    // Skipped sub-revisions belong to changes in other partitions. In transactions committed by earlier releases,
+    // `change.sub` is 0.
     this.#nextSub = Math.max(this.#nextSub, change.sub);
     if (change.came !== undefined) this.#moveIn(name, change, change.came);
     else if (change.went) this.deleteKey(name, true);

@@ -1,6 +1,7 @@
 // Encodes commands as log entries: [kind u8][origin u64 LE][request f64 LE][payload]. If a write's revision comes from
-// the sequencer, the top bit of the kind is set and [revision f64 LE] precedes the payload. If a command has a fence,
-// the next bit is set and [fence f64 LE] directly precedes the payload.
+// the sequencer, the top bit of the kind is set and [revision f64 LE] precedes the payload. If a command has a fence
+// (the auth revision that it was authorized under), the next bit is set and [fence f64 LE] directly precedes the
+// payload.
 
 import { LeaseGrantRequest } from '../../../proto/gen/rpc.js';
 import { asBuffer } from '../../bytes.js';
@@ -36,7 +37,8 @@ const WRITES: ReadonlySet<number> = new Set([
   CommandKind.once,
   CommandKind.leaseRevoke,
   CommandKind.leaseRevokeChecked,
-  // U7: a prepared transaction may attach a key, so the check waits for it.
+  // This command checks permissions on a lease's keys. It is ordered with the writes so that it waits for a prepared
+  // transaction, which may attach another key (U7).
   CommandKind.leaseCloseStub,
   CommandKind.leaseExpire,
   CommandKind.leaseExpireIncarnations,
@@ -46,7 +48,10 @@ const WRITES: ReadonlySet<number> = new Set([
   CommandKind.route,
 ]);
 
-/** Whether a command changes keys, and so must carry a revision when the sequencer assigns revisions. */
+/**
+ * Whether a command is ordered with the writes and must carry a revision when the sequencer assigns revisions. Routing
+ * changes are exempt.
+ */
 export const isNumbered = (kind: CommandKind): boolean => WRITES.has(kind) && kind !== CommandKind.route;
 
 /** Whether an encoded command is ordered with the writes, and so takes a revision. */

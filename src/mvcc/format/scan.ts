@@ -1,4 +1,4 @@
-// Reads versions from a frozen view of a group's state.
+// Reads key versions from a point-in-time view of a group's state on disk.
 
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';

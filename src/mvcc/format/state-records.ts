@@ -283,8 +283,8 @@ export function decodeChange(revision: number, record: Uint8Array): Change {
 // ---- leases ----
 
 /**
- * The incarnation assumed for a lease record that has none, as earlier releases wrote them in single-partition
- * clusters. It cannot collide with a real grant, because the first log entry is a no-op.
+ * The incarnation (log index of the grant) assumed for a lease record that has none, as earlier releases wrote them in
+ * single-partition clusters. It cannot collide with a real grant, because the first log entry is a no-op.
  */
 const FIRST_INCARNATION = 1;
 
@@ -355,7 +355,10 @@ export function decodeLease(id: bigint, record: Uint8Array): LeaseRecord {
   return { ...lease, owner, reopened: bytes.readDoubleLE(HEAD_BYTES) };
 }
 
-/** [incarnation f64], and while the stub is closed (U7) [version f64]. */
+/**
+ * Encodes the record of a lease that is stored in another partition: [incarnation f64], then [lease version f64] while
+ * a revocation has closed it to new keys (U7).
+ */
 export function encodeStub(incarnation: number, closedAt?: number): Buffer {
   const out = Buffer.allocUnsafe(closedAt === undefined ? 8 : 16);
   out.writeDoubleLE(incarnation, 0);

@@ -134,18 +134,21 @@ export async function* scanChanges(
   }
 }
 
-// ---- windows ----
+// ---- windows: the range of revisions that one flush covers ----
 
 const SUB_MAX = 2 ** 32 - 1;
 const endOf = (block: Uint8Array): number => asBuffer(block).readDoubleLE(0);
 
-/** The last revision of the newest window that has a block starting at or before `revision`; 0 if there is none. */
+/**
+ * The last revision of the newest flush window (the revisions of one flush) that has a block starting at or before
+ * `revision`; 0 if there is none.
+ */
 export async function endOfWindow(view: View, revision: number): Promise<number> {
   const block = await lastBlock(view, revision, SUB_MAX);
   return block === undefined ? 0 : endOf(block[1]);
 }
 
-/** The blocks of the window whose last revision is `end`. */
+/** The blocks written by the flush whose last revision is `end`. */
 export async function blocksOf(view: View, end: number): Promise<Entry[]> {
   const range = { gte: blockKey(0, 0), lt: blockKey(end + 1, 0), reverse: true };
   const blocks: Entry[] = [];
@@ -158,8 +161,8 @@ export async function blocksOf(view: View, end: number): Promise<Entry[]> {
 }
 
 /**
- * Returns a function that replaces `blocks`, all the blocks of one window, with single records. Its batch must be
- * written atomically.
+ * Returns a function that replaces `blocks`, all the blocks of one flush, with one record per version. Its batch must
+ * be written atomically.
  */
 export async function separate(view: View, blocks: readonly Entry[]): Promise<(batch: StateBatch) => void> {
   const changes = blocks.flatMap(([, block]) => changesIn(block));

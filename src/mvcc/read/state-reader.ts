@@ -126,7 +126,10 @@ export class MvccReads {
     return this.memory.registry.hasAlarm(type);
   }
 
-  /** Users and roles. Only the system group has them; a partition stores only its fence. */
+  /**
+   * Users and roles. Only the system group has them; a partition stores only the fence, the auth revision below which
+   * it rejects commands.
+   */
   get users(): UserTableView {
     return this.memory.registry.users;
   }
@@ -173,22 +176,25 @@ export class MvccReads {
   }
 
   /**
-   * Whether a key is attached to the lease. If not, a key that names this ID belongs to another incarnation of the
-   * lease.
+   * Whether a key is attached to the lease. If not, a key that carries this lease ID belongs to an earlier grant of the
+   * same ID.
    */
   hasLeaseKey(id: bigint, key: Uint8Array): boolean {
     return this.memory.leases.hasKey(id, toName(key));
   }
 
   /**
-   * Whether keys may be attached to a lease: either its home is this group and it is not being revoked, or it has an
-   * open stub here.
+   * Whether keys may be attached to a lease here: either this group stores the lease and it is not being revoked, or
+   * the lease is stored elsewhere and this group has a stub for it that accepts new keys.
    */
   acceptsLease(id: bigint): boolean {
     return this.memory.leases.accepts(id);
   }
 
-  /** The incarnation of this group's stub for a lease; undefined if there is no stub. */
+  /**
+   * For a lease that is stored in another group: the log index of its grant, as recorded in this group's stub.
+   * Undefined if there is no stub.
+   */
   leaseStub(id: bigint): number | undefined {
     return this.memory.leases.stub(id);
   }
@@ -263,9 +269,10 @@ export class MvccReads {
   }
 
   /**
-   * Like `range`, at exactly `revision`. With a sequencer, that must be a closed revision. A revision at or above the
-   * last applied one reads the current state, which compaction never removes. However, if the client requested the
-   * revision, a compacted one is rejected, whichever partition has the keys.
+   * Like `range`, at exactly `revision`. With a sequencer, that revision must be closed: no more writes at or below it
+   * will be applied here. A revision at or above the last applied one reads the current state, which compaction never
+   * removes. However, if the client requested the revision, a compacted one is rejected, whichever partition has the
+   * keys.
    */
   async rangeAt(request: RangeRequest, revision: number): Promise<RangeResponse> {
     if (request.revision > 0 && revision < this.compactRevision) throw errors.compacted();

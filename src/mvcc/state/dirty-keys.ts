@@ -19,7 +19,10 @@ import { putBlocks } from '../format/version-blocks.js';
 
 /** A version that was put since the last flush. */
 interface Version extends Current {
-  /** Set if the version was overwritten and goes into a block. */
+  /**
+   * Set if the version was overwritten before the flush. It is then packed into a shared block instead of its own
+   * record.
+   */
   isPast?: true | undefined;
 }
 

@@ -102,7 +102,8 @@ async function planStep(view: StateSnapshot, next: Uint8Array, from: number, to:
   const changes = await read(view, { gte: next, lt: changeRange(from, to).lt }, STEP_CHANGES);
   const last = changes.at(-1);
   if (last === undefined) return { gone: [], bytes: 0, done: to, next: undefined };
-  // If the step enters a window, it finishes that window and removes its blocks.
+  // Overwritten versions are stored in blocks per flush. If the step reaches a flush that has blocks, it continues to
+  // that flush's last revision and removes the blocks.
   const end = await endOfWindow(view, revisionOfChange(last[0]));
   const rest = await read(view, { gte: keyAfter(last), lt: changeRange(from, end).lt });
   const { keys: gone, bytes: blocked } = await blocksUpTo(view, end);

@@ -63,7 +63,8 @@ export class Memory implements BaseState {
   }
 
   acceptsLease(id: bigint, name: string): boolean {
-    // U7: the keys of a closed stub have been checked, so they may be written again.
+    // While a revocation has closed the lease to new keys here, keys that are already attached may still be written:
+    // the revocation's permission check has covered them (U7).
     return this.leases.accepts(id) || (this.leases.isClosed(id) && this.leases.hasKey(id, name));
   }
 

@@ -53,7 +53,7 @@ describe('idempotency keys of different users', () => {
     expect(await after.put(id('anna'), 'other')).toBe(REUSED);
   });
 
-  it('are settled separately', async () => {
+  it('are released separately: one user finishing a write does not drop the record of another', async () => {
     const replica = await Store.open();
     await replica.put(id('anna', { number: 1 }));
     await replica.put(id('carl', { number: 7, settled: 6, isolated: false }));
@@ -92,7 +92,7 @@ describe('a retry is not applied twice', () => {
 });
 
 describe('stored responses', () => {
-  it('are dropped if they exceed the share; the write still takes effect once', async () => {
+  it('are dropped if they exceed the share of space for their user; the write still takes effect once', async () => {
     Object.assign(limits, { idempotencyBytesMax: 10_000, idempotencyPerUserBytesMin: 1_000 });
     const replica = await Store.open();
     await replica.put(id('anna', { name: 'fill' }), 'k', 'x'.repeat(20_000));

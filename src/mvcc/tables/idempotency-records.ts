@@ -60,7 +60,10 @@ export interface Caller {
   settled: number;
   /** Log index of the caller's newest write. */
   index: number;
-  /** In memory only: the newest log entry whose `settled` a key move has to copy. */
+  /**
+   * In memory only: the index of the newest log entry whose `settled` (the highest write number that the caller will
+   * not retry) a key move has to copy.
+   */
   settledIndex: number;
   readonly answers: Map<number, Kept>;
   /** A lower bound for the write numbers in `answers`. */
@@ -68,8 +71,8 @@ export interface Caller {
 }
 
 /**
- * A placeholder record for all settled writes of a caller. It is never returned, because a retry of a settled write is
- * rejected first.
+ * A placeholder record that stands for all settled writes of a caller, those that it will not retry. It is never
+ * returned, because a late duplicate of a settled write is rejected first.
  */
 export const settledRecord = (number: number): Answer => ({
   number,
@@ -122,7 +125,10 @@ export const belongsToOther = ({ user }: Pick<WriteId, 'user'>, id: WriteId): bo
 
 export const fingerprintOf = (kind: number, request: Uint8Array): number => crc32(request, kind);
 
-/** Whether `settled` drops a record that the key move of this routing version may not have copied yet. */
+/**
+ * Whether dropping the caller's records up to write number `settled` removes one that the key move of this routing
+ * version has to copy, and may not have copied yet.
+ */
 export function settlesUnexempt({ answers, first }: Caller, settled: number, version: number): boolean {
   const isUnexempt = (number: number): boolean => (answers.get(number)?.exemptFrom ?? version) !== version;
   if (settled - first >= answers.size) return [...answers.keys()].some((n) => n <= settled && isUnexempt(n));

@@ -94,7 +94,7 @@ describe('a retried write', () => {
 });
 
 describe('idempotency records', () => {
-  it('are dropped when their caller settles them, and late duplicates are rejected', async () => {
+  it('are dropped when their caller reports that it will not retry, and late duplicates are rejected', async () => {
     const replica = await Keys.open();
     for (const number of [1, 2, 3]) await replica.put(id(number), `${number}`);
     await replica.put(id(4, 2), '4');
@@ -102,7 +102,7 @@ describe('idempotency records', () => {
     expect(await replica.put(id(2), '2')).toContain('declared this write settled');
   });
 
-  it('stay dropped after a restart if a record copied from another partition settled them', async () => {
+  it('stay dropped after a restart if a record copied from another partition marked their writes as finished', async () => {
     const before = new IdempotencyTable();
     const answer = {
       ...{ number: 1, fingerprint: 0, kind: CommandKind.put },
@@ -126,7 +126,7 @@ describe('idempotency records', () => {
     expect([before, after].map((answers) => answers.known(id(1)))).toEqual([undefined, undefined]);
   });
 
-  it('are dropped correctly whether few or many are settled at once, and in any arrival order', () => {
+  it('are dropped correctly whether few or many writes finish at once, and in any arrival order', () => {
     const answers = new IdempotencyTable();
     const kept = new Set<number>();
     const write = (number: number, settled = 0): void => {
@@ -146,7 +146,7 @@ describe('idempotency records', () => {
     const found = (): number[] =>
       [...kept, 1, 2, 3, 4, 5, 9].filter((number) => answers.known(id(number)) !== undefined);
     for (const number of [3, 1, 7, 2, 5, 4, 9, 8, 6]) write(number);
-    // Some writes arrive late, as a transaction's decision may.
+    // Some records are stored late, as that of a cross-partition transaction may be.
     for (const [number, settled] of [
       [10, 2],
       [11, 3],
@@ -180,7 +180,7 @@ describe('idempotency records', () => {
     await replica.put(id(1, 0, 'x', 'anna'), '1');
     const { answers } = replica.store;
     expect(await replica.put(id(1, 0, 'x', 'bob'), '1')).toContain('already used for a different write');
-    // Nor can another user drop the records by settling them.
+    // Nor can another user drop the records by reporting that those writes will not be retried.
     expect(() => answers.checkCapacityFor(id(2, 1, 'x', 'bob'))).toThrow('already used for a different write');
     expect(await replica.put(id(1, 0, 'x', 'anna'), '1')).toBe('-@2 1');
     // A retry is still the same write if authentication was disabled or enabled in between.
@@ -271,7 +271,7 @@ describe('idempotency records', () => {
     expect(told).toEqual(['abc', 'def']);
   });
 
-  it('of cross-partition transactions are stored with the decision', async () => {
+  it('of cross-partition transactions are stored with the commit decision', async () => {
     const { apply, store } = await Keys.open().then((replica) => ({
       apply: replica.run.bind(replica),
       store: replica.store,

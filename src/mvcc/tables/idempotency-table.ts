@@ -201,7 +201,8 @@ export class IdempotencyTable {
         found.push({ caller, answer, index });
         newest = Math.max(newest, index);
       }
-      // Every record carries `settled`. Without one, the new partition would apply a late duplicate of a settled write.
+      // Each copied record also carries `settled`, the highest write number that the caller will not retry. If no
+      // record carries the latest value, add a placeholder, or the new partition would apply a late duplicate.
       const index = byCaller ? caller.index : caller.settledIndex;
       if (caller.settled > 0 && index > newest) found.push({ caller, answer: settledRecord(caller.settled), index });
     }
@@ -251,7 +252,7 @@ export class IdempotencyTable {
    */
   checkCapacityFor(id: WriteId): void {
     const caller = this.#callerIn(ownerOf(id), id.name);
-    // Otherwise this user could drop the other user's records by settling them.
+    // Otherwise this user could drop the other user's records, by reporting that those writes will not be retried.
     if (caller !== undefined && belongsToOther(caller, id)) throw errors.idempotencyKeyReused();
     const isFull = id.isolated
       ? this.#heldBytes(id.user) > this.#shareBytes(SHARE_OF_FREE)
@@ -318,8 +319,8 @@ export class IdempotencyTable {
     caller.settled = settled;
     const { answers, first } = caller;
     caller.first = settled + 1;
-    // Most writes settle only the previous one. Iterate over the smaller set, so that a caller with thousands of writes
-    // in flight does not scan them all each time.
+    // Most writes release only the previous write's record. Iterate over the smaller set, so that a caller with
+    // thousands of writes in flight does not scan them all each time.
     if (settled - first < answers.size)
       for (let number = first; number <= settled; number++) this.#drop(caller, number);
     else for (const number of answers.keys()) if (number <= settled) this.#drop(caller, number);
@@ -346,7 +347,7 @@ export class IdempotencyTable {
       const caller = this.#callerIn(ownerOf(id), id.name);
       const isOld = id.number > 0 && id.number <= (caller?.settled ?? 0);
       if (!isOld && caller?.answers.has(id.number) !== true) this.keep(id, answer, index);
-      // A write that is settled in one partition is settled in all.
+      // If the caller told any partition that it will not retry a write, the record can be dropped here too.
       else if (caller !== undefined && id.settled > caller.settled) {
         this.#settle(caller, id.settled);
         this.#changed.set(recordNameOf(caller), caller);

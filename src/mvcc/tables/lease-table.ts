@@ -34,8 +34,8 @@ interface Holder {
 const UNSORTED_KEYS_MAX = 32;
 
 /**
- * U7: the lease's version, which increases whenever a partition is allowed to accept keys that it did not accept
- * before.
+ * The lease's version, which increases whenever another partition starts or resumes accepting keys for the lease. A
+ * revocation uses it to detect that its permission check is outdated (U7).
  */
 export const versionOf = ({ partitions, reopened = 0 }: LeaseRecord): number => partitions.length + reopened;
 
@@ -46,8 +46,8 @@ interface HomeLease extends Holder {
 interface Stub extends Holder {
   readonly incarnation: number;
   /**
-   * U7: the lease version at which the stub was closed. It accepts no new keys until the home has a higher version.
-   * Undefined if it is open.
+   * The lease version at which a revocation closed this stub to new keys (U7). It can be reopened only once the lease
+   * has a higher version. Undefined if it is open.
    */
   closedAt: number | undefined;
 }
@@ -61,9 +61,9 @@ interface Pending {
 }
 
 export class LeaseTable {
-  /** Leases whose home is this group. Invariant: no ID is in both `#leases` and `#stubs`. */
+  /** The leases that this group stores. Invariant: no ID is in both `#leases` and `#stubs`. */
   #leases = new Map<bigint, HomeLease>();
-  /** Stubs of leases whose home is another group. */
+  /** Local records of leases that another group stores, so that keys here can be attached to them. */
   #stubs = new Map<bigint, Stub>();
   /** Attachments that changed since the last flush. One that was added and removed again is never written. */
   #pending = new Map<string, Pending>();
@@ -96,7 +96,7 @@ export class LeaseTable {
     return this.#leases.size;
   }
 
-  /** The incarnation of the lease's stub; undefined if there is no stub. */
+  /** The log index of the lease's grant, as recorded in its stub; undefined if there is no stub. */
   stub(id: bigint): number | undefined {
     return this.#stubs.get(id)?.incarnation;
   }
@@ -158,7 +158,10 @@ export class LeaseTable {
     for (const observer of this.#observers) observer.revoked(id);
   }
 
-  /** Returns the lease if it exists with this incarnation. */
+  /**
+   * Returns the lease if it exists and comes from this grant of the ID (`incarnation`), not from an earlier or later
+   * one.
+   */
   #findIncarnation({ id, incarnation }: LeaseLife): HomeLease | undefined {
     const lease = this.#leases.get(id);
     return lease?.record.incarnation === incarnation ? lease : undefined;
@@ -178,7 +181,10 @@ export class LeaseTable {
     this.#change(batch, lease, { partitions: [...lease.record.partitions, partition] });
   }
 
-  /** U7: raises the lease's version, so that revocations that closed stubs earlier must check them again. */
+  /**
+   * Raises the lease's version, so that revocations in progress must repeat their permission checks in the other
+   * partitions (U7).
+   */
   raiseVersion(batch: StateBatch, life: LeaseLife): void {
     const lease = this.#findIncarnation(life);
     if (lease === undefined || lease.record.revoking) return;
@@ -204,8 +210,8 @@ export class LeaseTable {
   }
 
   /**
-   * Adds a stub. The stub of an older incarnation stays until it is cut, because its keys do not belong to the new
-   * incarnation.
+   * Adds a stub, the local record of a lease that is stored elsewhere. Does nothing if the ID already has one: the stub
+   * of an earlier grant stays until its keys are deleted, because they do not belong to the new lease.
    */
   addStub(batch: StateBatch, { id, incarnation }: LeaseLife): void {
     if (this.#stubs.has(id)) return;
@@ -213,12 +219,17 @@ export class LeaseTable {
     batch.put(stubKey(id), encodeStub(incarnation));
   }
 
-  /** F6: whether there is a stub for exactly this incarnation. Commands for another incarnation must not affect it. */
+  /**
+   * Whether there is a stub for exactly this grant of the lease ID. Commands for another grant must not affect it (F6).
+   */
   hasStub({ id, incarnation }: LeaseLife): boolean {
     return this.#stubs.get(id)?.incarnation === incarnation;
   }
 
-  /** Closes the stub to new keys. `version` is the lease version that the revocation read at the home. */
+  /**
+   * Stops new keys from being attached to the lease in this partition. `version` is the lease version that the
+   * revocation read.
+   */
   closeStub(batch: StateBatch, { id, incarnation }: LeaseLife, version: number): void {
     const stub = this.#stubs.get(id);
     if (stub?.incarnation !== incarnation) return;
@@ -227,7 +238,8 @@ export class LeaseTable {
   }
 
   /**
-   * Reopens the stub, unless a revocation has closed it at `version` or later, since that revocation may still succeed.
+   * Lets keys be attached to the lease again, unless a revocation blocked that at `version` or later, since that
+   * revocation may still succeed.
    */
   reopenStub(batch: StateBatch, { id, incarnation }: LeaseLife, version: number): void {
     const stub = this.#stubs.get(id);

@@ -40,8 +40,8 @@ export interface MemberTableView {
   readonly removed: ReadonlySet<NodeId>;
   readonly zones: ReadonlyMap<NodeId, string>;
   /**
-   * The random ID of the bootstrap that this history began with; 0: none was committed yet. Once it is set, every member
-   * understands LogVersion.incarnations, and members that do not are refused.
+   * A random ID that distinguishes this cluster from others bootstrapped with the same cluster ID; 0 until one is
+   * committed. Once it is set, every member understands LogVersion.incarnations, and members that do not are refused.
    */
   readonly incarnation: bigint;
   /** Increases whenever the table may have changed. Restarts from 0 with the process. */
@@ -127,7 +127,7 @@ export class MemberTable implements MemberTableView {
     this.#write(batch);
   }
 
-  /** The first committed proposal wins. */
+  /** Sets the cluster's random incarnation ID, unless it already has one: the first committed proposal wins. */
   #setIncarnation(batch: StateBatch, incarnation: bigint): void {
     if (this.incarnation !== 0n) return;
     this.incarnation = incarnation;
@@ -184,7 +184,10 @@ export const encodeMemberChange = (
   more: { readonly zone?: string; readonly learnersMax?: number } = {},
 ): Uint8Array => MemberChange.encode({ action, member, ...more });
 
-/** Earlier releases read this entry as a zone change of member 0, which does not exist, so they change nothing. */
+/**
+ * Encodes the entry that sets the cluster's incarnation ID. Earlier releases read it as a zone change of member 0,
+ * which does not exist, so they change nothing.
+ */
 export const encodeIncarnation = (incarnation: bigint): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, incarnationId: incarnation });
 

@@ -76,7 +76,9 @@ export class PlacementTable implements PlacementView {
     batch.put(PLACEMENT, Placement.encode({ replicationFactor, factorSource, partitions, created }));
   }
 
-  /** M13: the first creation of a group wins. */
+  /**
+   * Records a new partition's initial voters. If its creation was proposed more than once, the first entry wins (M13).
+   */
   #create({ partition, founders }: GroupCreation): void {
     if (this.founders.has(partition)) return;
     this.founders.set(partition, founders);
@@ -138,7 +140,10 @@ export class Registry {
     checkAdministrator(this.users, this.#callerIn(payload));
   }
 
-  /** Members of earlier releases ignore the caller, so it is honoured only once the cluster has none of them. */
+  /**
+   * The caller named in a command. Members of earlier releases ignore it, so it is used only once the cluster has none
+   * of them, which a nonzero incarnation ID shows.
+   */
   #callerIn(payload: Uint8Array): Caller | undefined {
     return this.members.incarnation === 0n ? undefined : callerIn(payload);
   }
@@ -155,7 +160,10 @@ export class Registry {
     else this.limits.change(batch, LimitChange.decode(payload));
   }
 
-  /** M13: the removal of a member waits only for groups that existed when it began, so a later group must not count on that member. */
+  /**
+   * Applies a placement change. Rejects a new group if one of its initial voters is leaving or gone, because a member's
+   * removal waits only for groups that existed when it began (M13).
+   */
   #place(batch: StateBatch, change: Placement): void {
     const { members, leaving } = this.members;
     const stays = (id: NodeId): boolean => members.has(id) && !leaving.has(id);

@@ -17,8 +17,8 @@ export interface KeyOwnership {
   /** The group may own keys, under the current rules or a pending change. */
   readonly isOwner: boolean;
   /**
-   * The group is queried for current data, not only for history. Under a table of an earlier release every group is,
-   * whatever it owns.
+   * Whether reads of current data go to this group. If false, only reads of past revisions do. Under a table of an
+   * earlier release it is true for every group, whatever it owns.
    */
   readonly isAsked: boolean;
   /** Whether the key may be put into the group. */
@@ -61,8 +61,8 @@ export const isLaterStepOf = (table: RoutingTable, before: RoutingTable): boolea
 const ROUTING = metaKey('routing');
 
 /**
- * The initial routing table of a cluster; undefined if it needs none. If the cluster `grows`, the first partition holds
- * all keys and assigns revisions, and remains the home of all leases permanently.
+ * The initial routing table of a cluster; undefined if it needs none. If the cluster adds partitions automatically
+ * (`grows`), the first partition starts with all keys and assigns revisions, and stores all leases permanently.
  */
 export function firstTable(rules: readonly RoutingRule[], grows: boolean): RoutingTable | undefined {
   if (rules.length === 0 && !grows) return undefined;
@@ -115,7 +115,7 @@ export class RoutingRecord extends Followed {
     return this.table.numbering === Numbering.first;
   }
 
-  /** H8: whether the group is queried only for history. */
+  /** Whether the group is out of use: it is queried only for past revisions, not for current data (H8). */
   get isInReserve(): boolean {
     return this.#belonging?.isAsked === false;
   }

@@ -16,12 +16,18 @@ export const stampOf = ({ version, pending, step }: Position, term: number): Rou
 export const isSameTable = (a: Position, b: Position): boolean =>
   a.version === b.version && a.pending === b.pending && a.step === b.step;
 
-/** Throws stalePlan. Entries and messages of earlier releases have no stamp, and pass. */
+/**
+ * Throws stalePlan if the routing table or leader term differs from the one that a step was planned on (`stamp`).
+ * Entries and messages of earlier releases have no stamp, and pass.
+ */
 export function checkStamp(stamp: RoutingStamp | undefined, table: Position, term: number): void {
   if (stamp !== undefined && (stamp.term !== term || !isSameTable(stamp, table))) throw errors.stalePlan();
 }
 
-/** The stamp to write into a log entry. Members of earlier releases would ignore it, and apply what the others reject. */
+/**
+ * The stamp (the planned-on table and term) to write into a log entry. Undefined while `incarnation` is 0: the cluster
+ * may then have members of earlier releases, which would ignore the stamp and apply what the others reject.
+ */
 export const stampForLog = (
   stamp: RoutingStamp,
   { incarnation }: { readonly incarnation: bigint },

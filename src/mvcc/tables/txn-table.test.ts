@@ -81,7 +81,7 @@ describe('a partition’s state', () => {
     expect([replica.value, replica.store.revisionsRefused]).toEqual(['d@8', 1]);
   });
 
-  it('applies transactions that were decided together in order, each atomically', async () => {
+  it('applies transactions that committed in one batch in order, each atomically', async () => {
     const replica = await Partition.open();
     const seen: string[] = [];
     replica.store.onEvents(({ revision, events }) => {
@@ -91,13 +91,13 @@ describe('a partition’s state', () => {
     await replica.commit(name(1), 7, 'x', 'y', 'z');
     expect(seen).toEqual(['- x@5', 'x y@6', 'y z@7']);
     expect(replica.store.current('k')?.kv).toMatchObject({ createRevision: 5, modRevision: 7, version: 3 });
-    // B3 applies to the revision of the first transaction.
+    // The batch is rejected because its first transaction would get revision 7, which is already applied (B3).
     await replica.prepare(name(2));
     expect(await replica.commit(name(2), 8, 'v', 'w')).toBe('hexkeep: the revision of a write was out of order');
     expect([replica.value, replica.store.txns.prepared]).toEqual(['z@7', undefined]);
   });
 
-  it('keeps a decision until txnForget', async () => {
+  it('keeps a commit decision until txnForget', async () => {
     const replica = await Partition.open();
     const decision: TxnDecision = {
       name: name(1),
@@ -119,7 +119,7 @@ describe('a partition’s state', () => {
     expect([...replica.store.txns.decisions()]).toEqual([]);
   });
 
-  it('does not write a decision that was dropped before the flush', () => {
+  it('does not write a commit decision that was dropped before the flush', () => {
     const written: string[] = [];
     const batch = { length: 0, put: (key: Uint8Array) => written.push(`${key}`), del: () => {} };
     const table = new TxnTable();

@@ -35,15 +35,15 @@ export type TxnTableView = Readonly<Pick<TxnTable, 'prepared' | 'isPrepared' | '
 
 export class TxnTable {
   /**
-   * Invariant (E4): while this is set, the transaction's outcome is the only later log entry of the group that carries
-   * a revision.
+   * The transaction that this partition is locked for, between the two phases of its commit. Invariant (E4): while this
+   * is set, the transaction's outcome is the only later log entry of the group that carries a revision.
    */
   prepared: Prepared | undefined;
   /**
    * The newest transaction ever prepared here. Transactions are prepared one at a time, in the order of their names.
    */
   #newest: TxnName | undefined;
-  /** Decisions by transaction ID. Each is kept while some participant may not have applied its part (E9). */
+  /** Commit decisions by transaction ID. Each is kept while some participant may not have applied its part (E9). */
   #decisions = new Map<string, TxnDecision>();
   /** IDs of the decisions that were added or removed since the last flush. */
   readonly #changed = new Set<string>();
@@ -65,7 +65,10 @@ export class TxnTable {
     return this.prepared !== undefined && sameName(this.prepared.name, name);
   }
 
-  /** E4: whether a write conflicts with a prepared transaction, which was evaluated without it and has not finished. */
+  /**
+   * Whether a write must be rejected because the partition is locked for a prepared transaction, which was evaluated
+   * without that write. Only a transaction commit may pass (E4).
+   */
   holds({ kind }: Pick<Command, 'kind'>): boolean {
     return this.prepared !== undefined && kind !== CommandKind.txnCommit;
   }

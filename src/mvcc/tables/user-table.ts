@@ -93,8 +93,9 @@ export class UserTable extends Followed implements UserTableView {
   }
 
   /**
-   * Applies a change to users or roles. If it is rejected, throws RpcError and changes nothing. `raisesFence` is false
-   * for entries that members of an earlier release may also apply.
+   * Applies a change to users or roles. If it is rejected, throws RpcError and changes nothing. With `raisesFence`, a
+   * loss of permissions also invalidates commands that were authorized earlier. It is false for entries that members of
+   * an earlier release may also apply.
    */
   change(batch: StateBatch, change: UserChange, raisesFence = false): void {
     const restricted = raisesFence ? this.#restrictedBy(change) : [];
@@ -133,7 +134,10 @@ export class UserTable extends Followed implements UserTableView {
     }
   }
 
-  /** Raises a partition's fence. A lower value is ignored. */
+  /**
+   * Raises a partition's fence, so that it rejects commands that were authorized before that auth revision. A lower
+   * value is ignored.
+   */
   raiseFence(batch: StateBatch, fence: number): void {
     if (fence <= this.fence) return;
     this.fence = fence;
