@@ -51,7 +51,7 @@ describe('Lock', () => {
     const third = track(locks.lock(NAME, 3n, never));
     const now = track(locks.lock(NAME, 2n, never));
     await settle();
-    // Delay the first request's cleanup.
+    // Delay the cleanup of the request that is about to be cancelled.
     const group = cluster.leader.group as { propose: (typeof cluster.leader.group)['propose'] };
     const real = group.propose;
     let arrive = (): void => {};

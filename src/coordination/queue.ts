@@ -85,7 +85,7 @@ export class Place implements QueueStore {
   readonly #prefix: Buffer;
   /** The key's previous value, if the lease was already a candidate (possibly through another request). */
   readonly #valueBefore: Uint8Array | undefined;
-  /** Whether this request has written the key. */
+  /** Whether this request has created the key, or rewritten an existing one. */
   #isOwn: boolean;
   /**
    * True if the key existed before this request and has not been seen waiting in the queue. An earlier request for the

@@ -115,7 +115,7 @@ export class LeaseHome {
       renewing.push(lease);
     }
     try {
-      await this.#group.confirmState(); // F7: confirmed after arrival, one round for all that came
+      await this.#group.confirmState(); // F7: one quorum round, begun after all these keep-alives arrived
     } finally {
       for (const lease of renewing) lease.renewals--;
     }

@@ -58,8 +58,8 @@ export const CommandKind = {
    */
   leaseExpireIncarnations: 25,
   /**
-   * Like leaseForget, for leases without keys in the home partition. It takes no revision, which saves a request to the
-   * sequencer.
+   * Deletes revoked leases that have no keys in the partition that stores them. Unlike leaseForget, it takes no
+   * revision, which saves a request to the sequencer.
    */
   leaseDrop: 26,
   /** Like leaseGrant, with a TTL that may be fractional. See `encodeGrant`. */

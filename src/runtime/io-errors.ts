@@ -111,7 +111,7 @@ function explainCode(path: string, code: string | undefined, text: string): Conf
     case 'EROFS':
       return new ConfigError(`${path} is on a read-only file system: choose another --data-dir`);
     case 'ENOTDIR':
-      return new ConfigError(`${path}: a part of this path is a file and no folder: choose another --data-dir`);
+      return new ConfigError(`${path}: a part of this path is a file, not a folder: choose another --data-dir`);
     default:
       return new ConfigError(`${path}: ${text}`);
   }

@@ -122,7 +122,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     // On a busy machine, startup alone can use up the timeout for the rejection, so wait for it separately.
     await until('the old release to start', () => last.log.length > before, 30_000);
     await until('the old release to be rejected', () =>
-      /the cluster has users, limits or keys that have moved, which the release/.test(last.log),
+      /is too old: .* features that this release lacks \(users/.test(last.log),
     );
     expect(await client.users.list()).toEqual(['root']);
   }, 120_000);

@@ -119,7 +119,7 @@ describe('data directories', () => {
     const { cluster, member } = await single(false);
     const file = join(cluster.folder, 'file');
     writeFileSync(file, '');
-    expect(await refusal(member, { dataDir: file })).toMatch(/is a file and no folder: choose another --data-dir/);
+    expect(await refusal(member, { dataDir: file })).toMatch(/is a file, not a folder: choose another --data-dir/);
   });
 
   it('with a damaged identity file are refused', async () => {

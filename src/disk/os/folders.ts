@@ -26,7 +26,7 @@ export async function makeFolders(path: string): Promise<void> {
     throw new ConfigError(
       (await lstat(path)).isSymbolicLink()
         ? `${path} is a symbolic link that does not point to a directory: mount or create its target`
-        : `${path} is a file and no folder: choose another --data-dir, or move the file away`,
+        : `${path} is a file, not a folder: choose another --data-dir, or move the file away`,
     );
   }
 }
