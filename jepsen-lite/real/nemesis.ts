@@ -299,8 +299,10 @@ export class Nemesis {
     const end = async (): Promise<string> => {
       // A node syncs nothing while there is no leader. Wait for a failed sync, or the fault would have no effect.
       if (kind === 'failSync') await becomes(() => disk.failedSyncs > failedBefore, GRACE_MS);
-      set(false);
+      // Syncs keep failing while the node is given time to exit. The first failure may be that of a background sync,
+      // which the node reports only when it comes to depend on that file.
       const what = kind === 'failSync' ? await this.#afterFailedSyncs(name, disk.failedSyncs - failedBefore) : '';
+      set(false);
       this.#recoveringUntilMs.set(name, nowMs() + GRACE_MS);
       this.#failingDisks.delete(name);
       const ended = !this.#target.isRunning(name);
