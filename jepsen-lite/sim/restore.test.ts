@@ -316,7 +316,9 @@ describe('a cluster restored from a snapshot', () => {
     const damaged = Buffer.from(file);
     damaged[file.length - 1] = (damaged[file.length - 1] as number) ^ 1;
     for (const bad of [damaged, file.subarray(0, 700)]) {
-      await expect(scene.restore(bad)).rejects.toThrow(/^file at offset \d+: it/);
+      await expect(scene.restore(bad)).rejects.toThrow(
+        /^file at offset \d+: (the SHA-256 checksum does not match|the file is truncated)/,
+      );
       expect(await disk.exists('/n1')).toBe(false);
     }
     await scene.restore(file);

@@ -229,7 +229,7 @@ const DIFFERENCES: readonly (readonly [why: string, concerns: (c: Case, etcd: un
   [
     'an unparsable message later in a stream is not silently ignored',
     ({ call, name }, _, ours) =>
-      isStream(call) && /cut short|behind it|order mark/.test(name) && ours === '400, code 3',
+      isStream(call) && /cut short|trailing text|order mark/.test(name) && ours === '400, code 3',
   ],
   ['etcd drops the connection, or treats a missing message as a request', ({ name }) => name.endsWith('[null]')],
   ['etcd 3.4 does not know the field', ({ name }) => name.startsWith('cluster/member/list: linearizable')],

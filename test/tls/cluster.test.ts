@@ -134,5 +134,5 @@ it('members reject a peer without a trusted certificate, and log it', async () =
   await expect(fetch(`http://127.0.0.1:${peerPort}/`)).rejects.toThrow();
   await expect
     .poll(() => member.log)
-    .toMatch(/"reason":"it does not (speak TLS|encrypt)[^"]*","msg":"a peer could not connect over TLS"/);
+    .toMatch(/"reason":"it (does not speak TLS|sent plain HTTP)[^"]*","msg":"a peer could not connect over TLS"/);
 });
