@@ -197,6 +197,8 @@ export const limits = {
 
   /** Total bytes of a cluster's users, roles and permissions. They form one record, which every auth change rewrites. */
   usersBytesMax: 8 * MiB,
+  /** Hash and HashKV requests that a node serves concurrently. */
+  stateHashRequestsMax: 4,
   /** Password hashes that a node computes concurrently (each takes a thread and 16 MiB), and hashes that may be queued. */
   passwordHashesMax: 2,
   passwordHashesWaitingMax: 1_000,

@@ -52,7 +52,9 @@ const value = Buffer.alloc(VALUE_BYTES, 'v');
 const key = Buffer.concat([b('a/'), value]);
 const text = value.toString();
 const data = { key: b('a/data/'), rangeEnd: b('a/data0') };
-const leader = { name: b('a/e'), key, rev: 1, lease: LEASE };
+/** The transactions behind locks and elections repeat the name, so a longer one exceeds the request limit. */
+const lockName = key.subarray(0, 150_000);
+const leader = { name: b('a/e'), key: lockName, rev: 1, lease: LEASE };
 const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 
 /** Pads a request to nearly the maximum request size, with a field that the server does not know. */
@@ -133,10 +135,10 @@ export const ROWS: readonly Row[] = [
   row(LeaseService.leaseLeases, 'root', {}),
   row(SessionsService.grant, 'a', { ttlMs: 600_000 }),
   row(SessionsService.keep, 'a', { lease: LEASE }),
-  row(LockService.lock, 'a', { name: key }),
+  row(LockService.lock, 'a', { name: lockName }),
   row(LockService.unlock, 'a', { key }),
   row(LocksService.acquire, 'a', { name: b('a/l') }),
-  row(LocksService.release, 'a', { key, token: 1 }),
+  row(LocksService.release, 'a', { key: lockName, token: 1 }),
   row(ElectionService.campaign, 'a', { name: b('a/e'), value }),
   row(ElectionService.proclaim, 'a', { leader: { ...leader, key: b('a/e/7') }, value }),
   row(ElectionService.leader, 'a', { name: key }),

@@ -2,7 +2,7 @@
 // for memory, and requests whose cost is not evident from their size run with limited concurrency.
 
 import { AuthService } from '../../../proto/gen/auth.js';
-import { KVService, type PutRequest, type TxnRequest } from '../../../proto/gen/rpc.js';
+import { KVService, MaintenanceService, type PutRequest, type TxnRequest } from '../../../proto/gen/rpc.js';
 import { groupsOfTxn } from '../../kv/request-helpers.js';
 import { lacksLeader, rangeBytesMax, UnsizedReadLimiter } from '../../kv/response-bounds.js';
 import { limits } from '../../limits.js';
@@ -24,6 +24,8 @@ export class Metering {
   readonly #largeWrites = new FairQueue(limits.largeWritesBytesMax);
   /** Limits concurrent logins, so that one caller cannot fill the password hashing queue. */
   readonly #logins = new FairQueue(2 * limits.passwordHashesMax, limits.passwordHashesWaitingMax);
+  /** Each hash request scans the whole state and holds a batch of values meanwhile. */
+  readonly #stateHashes = new FairQueue(limits.stateHashRequestsMax);
   readonly #readingWrites: UnsizedReadLimiter;
 
   constructor(api: Api, budget: MemoryBudget) {
@@ -53,12 +55,9 @@ export class Metering {
   #unary(method: Extract<RpcMethod, { kind: 'unary' }>): Handler {
     const { path, handler } = method;
     if (path === KVService.range.path) return handler;
-    if (path === AuthService.authenticate.path) {
-      return (request, context) =>
-        context.memory === undefined
-          ? handler(request, context)
-          : this.#logins.run(context.memory.account, 1, context, () => handler(request, context));
-    }
+    if (path === AuthService.authenticate.path) return queued(this.#logins, handler);
+    if (path === MaintenanceService.hash.path || path === MaintenanceService.hashKV.path)
+      return queued(this.#stateHashes, handler);
     const info: MethodInfo<never> = methodInfo({ ...method, requestStream: false, responseStream: false });
     return this.#paced(path, info, info.isBulk ? this.#bounded(path, handler) : chargingResponse(info, handler));
   }
@@ -139,6 +138,14 @@ export class Metering {
       return false;
     }
   }
+}
+
+/** Runs each call of `handler` when `queue` admits its caller. */
+function queued(queue: FairQueue, handler: Handler): Handler {
+  return (request, context) =>
+    context.memory === undefined
+      ? handler(request, context)
+      : queue.run(context.memory.account, 1, context, () => handler(request, context));
 }
 
 /**
