@@ -203,7 +203,7 @@ export class Executor {
       case CommandKind.place:
       case CommandKind.changeUsers:
       case CommandKind.changeLimits:
-        registry.run(batch, command);
+        this.#memory.changeRegistry(command);
         return NONE;
       default:
         throw new InvariantViolation(`the log contains a command of unknown kind ${command.kind}`);

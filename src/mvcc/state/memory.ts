@@ -17,6 +17,7 @@ import {
   stubRange,
   txnRange,
 } from '../format/state-records.js';
+import type { Command } from '../state-machine-types.js';
 import { IdempotencyTable } from '../tables/idempotency-table.js';
 import { LeaseTable } from '../tables/lease-table.js';
 import { Registry } from '../tables/registry.js';
@@ -41,6 +42,8 @@ export class Memory implements BaseState {
   midway = false;
   /** Records for the next flush, except those that the tables buffer themselves. */
   batch: StateBatch;
+  /** Bytes that `changeRegistry` has added to `batch`. */
+  #registryBytes = 0;
 
   constructor(state: GroupState, keyOwnershipOf: KeyOwnershipOf | undefined) {
     this.#state = state;
@@ -75,6 +78,7 @@ export class Memory implements BaseState {
     this.versions.readFrom(state);
     this.counters = getCounters(state);
     this.batch = state.batch();
+    this.#registryBytes = 0;
     this.leases.become(leases);
     this.txns.become(txns);
     this.answers.become(answers);
@@ -96,7 +100,20 @@ export class Memory implements BaseState {
 
   /** Approximate bytes of keys and values in the next flush. */
   get unwrittenBytes(): number {
-    return this.versions.unwrittenBytes;
+    return this.versions.unwrittenBytes + this.#registryBytes;
+  }
+
+  /**
+   * Applies a change to members, placement, users or limits. Each change rewrites its whole table, so the bytes count
+   * towards the next flush.
+   */
+  changeRegistry(command: Command): void {
+    const { batch } = this;
+    const put = (key: Uint8Array, value: Uint8Array): void => {
+      this.#registryBytes += value.length;
+      batch.put(key, value);
+    };
+    this.registry.run({ put, del: (key) => batch.del(key), length: batch.length }, command);
   }
 
   /** Number of log entries that would be replayed after a crash. */
@@ -108,6 +125,7 @@ export class Memory implements BaseState {
   async write(): Promise<void> {
     const { batch } = this;
     this.batch = this.#state.batch();
+    this.#registryBytes = 0;
     this.versions.writeUnwritten(batch);
     this.leases.writeAttachments(batch);
     this.answers.write(batch);

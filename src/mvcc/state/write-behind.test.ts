@@ -8,6 +8,7 @@ import type { GroupState } from '../../storage/storage-types.js';
 import { encodeCommand } from '../format/command.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
+import { encodeUserChange, UserAction } from '../tables/user-table.js';
 import type { Memory } from './memory.js';
 import { WriteBehind } from './write-behind.js';
 
@@ -91,6 +92,20 @@ async function held() {
   const state = new HeldState();
   return { state, store: await openMvcc({ self: 1n, state, quotaBytes: 0, timers: NEVER }) };
 }
+
+it('small changes of a large user table are flushed once their rewrites add up to 32 MiB', async () => {
+  const { state, store } = await held();
+  const addRole = async (role: string): Promise<void> => {
+    const index = store.appliedIndex + 1;
+    const data = encodeCommand(CommandKind.changeUsers, 9n, index, encodeUserChange(UserAction.addRole, { role }));
+    await store.apply([{ term: 1, index, type: EntryType.normal, data }]);
+  };
+  await addRole('r'.repeat(1024 * 1024));
+  for (let i = 0; i < 30; i++) await addRole(`r${i}`);
+  expect(state.held).toHaveLength(0);
+  await addRole('last');
+  expect(state.held).toHaveLength(1);
+});
 
 describe('while a flush is stalled', () => {
   it('commands take effect, and a view has everything that was visible when it was requested', async () => {
