@@ -1,6 +1,7 @@
 // Reads files written by `snapshot save`.
 
 import { createReadStream } from 'node:fs';
+import { access } from 'node:fs/promises';
 import { SnapshotReader } from '../../src/backup/snapshot-file.js';
 import { openFile } from '../../src/disk/encryption/sealed-file.js';
 import { ConfigError, CorruptionError } from '../../src/errors.js';
@@ -24,6 +25,8 @@ export async function keysOf({ encryptionKeyFile }: KeyFlag): Promise<readonly U
 /** Opens the file that an argument names. */
 export async function openSnapshot(argument: string, flag: KeyFlag): Promise<SnapshotReader> {
   const path = toUtf8(argument);
+  // The file is read later. A wrong name must fail now, before a restore creates the data directory.
+  await access(path);
   const keys = await keysOf(flag);
   const onPlain = (): void => {
     if (keys !== undefined) writeError(`${argument} is not encrypted: --encryption-key-file has no effect\n`);
@@ -39,7 +42,7 @@ async function* piecesOf(path: string): AsyncGenerator<Uint8Array> {
 /** Converts a file, configuration or corruption error to an ExitError. Other errors are returned unchanged. */
 export function asExit(error: unknown): unknown {
   const { code, path, syscall } = error as NodeJS.ErrnoException;
-  if (code === 'ENOENT' && syscall === 'open' && path !== undefined) {
+  if (code === 'ENOENT' && (syscall === 'open' || syscall === 'access') && path !== undefined) {
     return new ExitError(Exit.error, fromUtf8(`open ${path}: no such file or directory`));
   }
   if (!(error instanceof ConfigError || error instanceof CorruptionError || syscall !== undefined)) return error;

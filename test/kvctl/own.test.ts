@@ -1,7 +1,7 @@
 // Tests the features of kvctl that etcdctl lacks.
 
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -143,6 +143,9 @@ describe('snapshots', () => {
     expect(await damage('short', bytes.subarray(0, 200))).toMatch(/short at offset \d+: the file is truncated/);
     expect(await damage('none', Buffer.from('something else'))).toBe('Error: /none is not a snapshot\n');
     expect((await kvctl(`snapshot status ${folder}/missing`)).stderr).toContain('no such file or directory');
+    const restore = await kvctl(`snapshot restore ${folder}/missing --data-dir=${folder}/parent/data`);
+    expect(restore.stderr).toBe(`Error: open ${folder}/missing: no such file or directory\n`);
+    expect(existsSync(join(folder, 'parent'))).toBe(false);
   });
 });
 
