@@ -5,7 +5,8 @@
 // the last line ends with `, N skipped`. With CI set, skipping is a failure if apt-get was available to install the
 // program.
 //
-// With --procedures as the first argument, it builds and runs the procedure suite (test/procedures) instead.
+// With --procedures or --recovery as the first argument, it builds and runs that slow suite (test/procedures or
+// test/recovery) instead.
 //
 // HEXKEEP_ALSO_NODE=24 also runs the demo under that version of Node.
 import { spawn, spawnSync } from 'node:child_process';
@@ -15,9 +16,10 @@ import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { filesThatNeed, packagesOf, preparePrograms } from './test-programs.mjs';
 
-const isProcedures = process.argv[2] === '--procedures';
-const vitestArgs = isProcedures
-  ? ['--config', join('test', 'procedures', 'vitest.config.ts'), ...process.argv.slice(3)]
+const suite = ['procedures', 'recovery'].find((name) => process.argv[2] === `--${name}`);
+const isSuite = suite !== undefined;
+const vitestArgs = isSuite
+  ? ['--config', join('test', suite, 'vitest.config.ts'), ...process.argv.slice(3)]
   : process.argv.slice(2);
 
 const bin = (name) => join('node_modules', '.bin', name);
@@ -109,7 +111,7 @@ function runTests(without) {
     for (const file of testResults)
       if (file.status === 'failed' && !file.assertionResults.some((t) => t.status === 'failed'))
         record(file.name, file.message || 'failed outside of its tests');
-    if ((isProcedures ? numPassedTests + numFailedTests : numTotalTests) === 0 && skipped === 0)
+    if ((isSuite ? numPassedTests + numFailedTests : numTotalTests) === 0 && skipped === 0)
       record('tests', 'there were none');
     // If vitest fails although no test did (for example on an unhandled rejection), count that as a failure.
     else if (status !== 0 && failed === 0) record('tests', `exit code ${status}`);
@@ -147,8 +149,8 @@ function checkLeftovers() {
   for (const { pid } of processes) process.kill(pid, 'SIGKILL');
 }
 
-const programs = preparePrograms(PATH, isProcedures ? ['etcd'] : undefined);
-if (!isProcedures) {
+const programs = preparePrograms(PATH, isSuite ? ['etcd'] : undefined);
+if (!isSuite) {
   check('generated code is up to date', process.execPath, ['scripts/generate-codec.mjs', '--check']);
   check('format and lint', bin('biome'), ['check', '--error-on-warnings', '.']);
   check('types', bin('tsc'), ['-p', 'tsconfig.json', '--noEmit']);
@@ -158,7 +160,7 @@ const built =
   check('build of the dashboard', bin('tsc'), ['-p', 'ui']) &&
   check("build of the demo's map", bin('tsc'), ['-p', 'examples/dispatch/page']) &&
   check('final build steps', process.execPath, ['scripts/finish-build.mjs']);
-if (built && isProcedures) {
+if (built && isSuite) {
   runTests([]);
   checkLeftovers();
 } else if (built) {
