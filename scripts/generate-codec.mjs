@@ -28,6 +28,7 @@ const FILES = [
   'users',
   'limits',
   'divergence',
+  'changes',
 ];
 const ID_FIELDS = new Set([
   'cluster_id',
@@ -42,6 +43,7 @@ const ID_FIELDS = new Set([
   'ID',
   'lease',
   'leases',
+  'ended_leases',
   'voters',
   'learners',
   'voters_outgoing',

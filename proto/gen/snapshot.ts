@@ -132,6 +132,8 @@ export interface SnapshotHead {
   users: UserTable | undefined;
   grows: boolean;
   limits: LimitTable | undefined;
+  routing: SnapshotRouting | undefined;
+  timeMs: number;
 }
 
 /** SnapshotHead as input to the encoder: omitted fields have their zero value. */
@@ -147,13 +149,15 @@ export interface SnapshotHeadInit {
   users?: UserTableInit | undefined;
   grows?: boolean | undefined;
   limits?: LimitTableInit | undefined;
+  routing?: SnapshotRoutingInit | undefined;
+  timeMs?: number | undefined;
 }
 
 export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotHead',
-  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable },
+  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number' },
   empty(): SnapshotHead {
-    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined };
+    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0 };
   },
   encodeTo(m: SnapshotHeadInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -167,6 +171,8 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
     if (m.users !== undefined) UserTable.encodeTo(m.users, w.uint32(74).fork()).ldelim();
     if (m.grows === true) w.uint32(80).bool(m.grows);
     if (m.limits !== undefined) LimitTable.encodeTo(m.limits, w.uint32(90).fork()).ldelim();
+    if (m.routing !== undefined) SnapshotRouting.encodeTo(m.routing, w.uint32(98).fork()).ldelim();
+    if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(104), m.timeMs);
     return w;
   },
   encode(m: SnapshotHeadInit): Uint8Array {
@@ -214,11 +220,60 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
         case 90:
           m.limits = LimitTable.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 98:
+          m.routing = SnapshotRouting.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 104:
+          m.timeMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotHead');
+    return m;
+  },
+};
+
+export interface SnapshotRouting {
+  rules: string[];
+}
+
+/** SnapshotRouting as input to the encoder: omitted fields have their zero value. */
+export interface SnapshotRoutingInit {
+  rules?: readonly string[] | undefined;
+}
+
+export const SnapshotRouting: Codec<SnapshotRouting, SnapshotRoutingInit> = {
+  name: 'hexkeep.snapshot.v1.SnapshotRouting',
+  fields: { rules: ['string'] },
+  empty(): SnapshotRouting {
+    return { rules: [] };
+  },
+  encodeTo(m: SnapshotRoutingInit, w: Writer): Writer {
+    if (m.rules !== undefined) for (const v of m.rules) w.uint32(10).string(v);
+    return w;
+  },
+  encode(m: SnapshotRoutingInit): Uint8Array {
+    return encodeMessage(m, SnapshotRouting.encodeTo);
+  },
+  decode(bytes: Uint8Array): SnapshotRouting {
+    return SnapshotRouting.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SnapshotRouting {
+    if (end > r.len) throw new RangeError('truncated hexkeep.snapshot.v1.SnapshotRouting');
+    const m = SnapshotRouting.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.rules.push(r.string());
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotRouting');
     return m;
   },
 };

@@ -31,7 +31,7 @@ import type { LogStore } from '../storage/shared-log.js';
 import type { StateStore } from '../storage/shared-state.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
-import type { SnapshotReader } from './snapshot-file.js';
+import type { SnapshotSource } from './snapshot-source.js';
 
 export interface RestoreOptions extends Founding {
   /** Directory for the write-ahead log. Default: inside the data directory. */
@@ -84,7 +84,7 @@ const notEmpty = (flag: string, path: string): ConfigError =>
  * Restores the snapshot into `dataDir` and `walDir`, which must not contain a member's data. On failure, removes
  * everything that it wrote. Other programs' files are left alone. Rejects with ConfigError or CorruptionError.
  */
-export async function restore(file: SnapshotReader, given: RestoreOptions, on: Runtime): Promise<Restored> {
+export async function restore(file: SnapshotSource, given: RestoreOptions, on: Runtime): Promise<Restored> {
   const { disk } = on;
   const { dataDir, walDir } = given;
   const hasMember = async (): Promise<boolean> =>
@@ -132,7 +132,7 @@ async function removeMember(directory: LockedDirectory): Promise<void> {
 }
 
 async function fill(
-  file: SnapshotReader,
+  file: SnapshotSource,
   given: RestoreOptions,
   on: Runtime,
   directory: LockedDirectory,
@@ -187,7 +187,7 @@ async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Sto
  * the original one, and from members restored from another file or with other options, which would have different state
  * at the same log index.
  */
-function originOf(file: SnapshotReader, head: SnapshotHead, options: RestoreOptions): string {
+function originOf(file: SnapshotSource, head: SnapshotHead, options: RestoreOptions): string {
   const { partitions, grows, routingRules = [], bumpRevision, markCompacted } = options;
   const how = JSON.stringify([
     partitions,

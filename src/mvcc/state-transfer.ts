@@ -119,6 +119,8 @@ export async function* stateAt(view: StateSnapshot, revision: number): AsyncGene
       users: undefined,
       limits: undefined,
       grows: false,
+      routing: undefined,
+      timeMs: 0,
     };
     yield { head: { revision, compactRevision, removedRevision, ...origin }, leases: NO_LEASES, events: NO_EVENTS };
     for await (const records of batches(view.iterate(leaseRange), limits.snapshotBlockRecords)) {

@@ -1,0 +1,117 @@
+// Generated from proto/changes.proto by scripts/generate-codec.mjs. Do not edit.
+import { type Codec, encodeMessage, fromSigned, Reader, readUint64, skipField, toSigned, type Writer, writeNumber } from '../wire.js';
+import { SnapshotChange, SnapshotLease, SnapshotRouting, type SnapshotChangeInit, type SnapshotLeaseInit, type SnapshotRoutingInit } from './snapshot.js';
+import { UserTable, type UserTableInit } from './users.js';
+import { LimitTable, type LimitTableInit } from './limits.js';
+
+export interface ChangeBatch {
+  after: number;
+  revision: number;
+  timeMs: number;
+  events: SnapshotChange[];
+  leases: SnapshotLease[];
+  endedLeases: bigint[];
+  hasAllLeases: boolean;
+  users: UserTable | undefined;
+  limits: LimitTable | undefined;
+  routing: SnapshotRouting | undefined;
+  compactRevision: number;
+}
+
+/** ChangeBatch as input to the encoder: omitted fields have their zero value. */
+export interface ChangeBatchInit {
+  after?: number | undefined;
+  revision?: number | undefined;
+  timeMs?: number | undefined;
+  events?: readonly SnapshotChangeInit[] | undefined;
+  leases?: readonly SnapshotLeaseInit[] | undefined;
+  endedLeases?: readonly bigint[] | undefined;
+  hasAllLeases?: boolean | undefined;
+  users?: UserTableInit | undefined;
+  limits?: LimitTableInit | undefined;
+  routing?: SnapshotRoutingInit | undefined;
+  compactRevision?: number | undefined;
+}
+
+export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
+  name: 'hexkeep.changes.v1.ChangeBatch',
+  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, compactRevision: 'number' },
+  empty(): ChangeBatch {
+    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, compactRevision: 0 };
+  },
+  encodeTo(m: ChangeBatchInit, w: Writer): Writer {
+    if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(16), m.revision);
+    if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(24), m.timeMs);
+    if (m.events !== undefined) for (const v of m.events) SnapshotChange.encodeTo(v, w.uint32(34).fork()).ldelim();
+    if (m.leases !== undefined) for (const v of m.leases) SnapshotLease.encodeTo(v, w.uint32(42).fork()).ldelim();
+    if (m.endedLeases !== undefined && m.endedLeases.length > 0) {
+      w.uint32(50).fork();
+      for (const v of m.endedLeases) w.int64(fromSigned(v));
+      w.ldelim();
+    }
+    if (m.hasAllLeases === true) w.uint32(56).bool(m.hasAllLeases);
+    if (m.users !== undefined) UserTable.encodeTo(m.users, w.uint32(66).fork()).ldelim();
+    if (m.limits !== undefined) LimitTable.encodeTo(m.limits, w.uint32(74).fork()).ldelim();
+    if (m.routing !== undefined) SnapshotRouting.encodeTo(m.routing, w.uint32(82).fork()).ldelim();
+    if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(88), m.compactRevision);
+    return w;
+  },
+  encode(m: ChangeBatchInit): Uint8Array {
+    return encodeMessage(m, ChangeBatch.encodeTo);
+  },
+  decode(bytes: Uint8Array): ChangeBatch {
+    return ChangeBatch.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ChangeBatch {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.ChangeBatch');
+    const m = ChangeBatch.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.after = readUint64(r);
+          break;
+        case 16:
+          m.revision = readUint64(r);
+          break;
+        case 24:
+          m.timeMs = readUint64(r);
+          break;
+        case 34:
+          m.events.push(SnapshotChange.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 42:
+          m.leases.push(SnapshotLease.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 48:
+          m.endedLeases.push(toSigned(r.int64()));
+          break;
+        case 50: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.endedLeases.push(toSigned(r.int64()));
+          break;
+        }
+        case 56:
+          m.hasAllLeases = r.bool();
+          break;
+        case 66:
+          m.users = UserTable.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 74:
+          m.limits = LimitTable.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 82:
+          m.routing = SnapshotRouting.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 88:
+          m.compactRevision = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangeBatch');
+    return m;
+  },
+};

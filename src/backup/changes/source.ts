@@ -1,0 +1,27 @@
+// A cluster as a base snapshot and an ordered stream of changes (docs/design/change-stream.md).
+
+import type { ChangeBatch } from '../../../proto/gen/changes.js';
+import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
+
+export interface SourceStatus {
+  readonly clusterId: bigint;
+  /** Covers every write that the source had acknowledged when the status was requested. */
+  readonly revision: number;
+}
+
+export interface ChangeSource {
+  /** Yields the source's state at one revision: a head, then leases, then changes in revision order. */
+  base(signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void>;
+  /**
+   * Yields every change above the revision `after`, without gaps, until `signal` aborts or the source fails. The caller
+   * may then resume after the last batch that it has stored.
+   *
+   * - Leases, users, limits and rules have no revisions. The stream sends all of them once it has caught up, and each
+   *   change to them from then on. A lease that a key refers to is sent no later than that key, unless it has ended.
+   * - An idle source yields an empty batch about once a second, so that the consumer knows its lag.
+   * - Throws `errors.compacted` if the source no longer has some of those changes. It never skips them.
+   */
+  follow(after: number, signal: AbortSignal): AsyncGenerator<ChangeBatch, void, void>;
+  status(signal: AbortSignal): Promise<SourceStatus>;
+  close(): Promise<void>;
+}
