@@ -16,6 +16,7 @@ export interface ChangeBatch {
   limits: LimitTable | undefined;
   routing: SnapshotRouting | undefined;
   compactRevision: number;
+  sourceRevision: number;
 }
 
 /** ChangeBatch as input to the encoder: omitted fields have their zero value. */
@@ -31,13 +32,14 @@ export interface ChangeBatchInit {
   limits?: LimitTableInit | undefined;
   routing?: SnapshotRoutingInit | undefined;
   compactRevision?: number | undefined;
+  sourceRevision?: number | undefined;
 }
 
 export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
   name: 'hexkeep.changes.v1.ChangeBatch',
-  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, compactRevision: 'number' },
+  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, compactRevision: 'number', sourceRevision: 'number' },
   empty(): ChangeBatch {
-    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, compactRevision: 0 };
+    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, compactRevision: 0, sourceRevision: 0 };
   },
   encodeTo(m: ChangeBatchInit, w: Writer): Writer {
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
@@ -55,6 +57,7 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
     if (m.limits !== undefined) LimitTable.encodeTo(m.limits, w.uint32(74).fork()).ldelim();
     if (m.routing !== undefined) SnapshotRouting.encodeTo(m.routing, w.uint32(82).fork()).ldelim();
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(88), m.compactRevision);
+    if (m.sourceRevision !== undefined && m.sourceRevision !== 0) writeNumber(w.uint32(96), m.sourceRevision);
     return w;
   },
   encode(m: ChangeBatchInit): Uint8Array {
@@ -107,11 +110,139 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
         case 88:
           m.compactRevision = readUint64(r);
           break;
+        case 96:
+          m.sourceRevision = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangeBatch');
+    return m;
+  },
+};
+
+export interface ReadLeaseChanges {
+  afterIndex: number;
+  pages: number;
+  page: number;
+}
+
+/** ReadLeaseChanges as input to the encoder: omitted fields have their zero value. */
+export interface ReadLeaseChangesInit {
+  afterIndex?: number | undefined;
+  pages?: number | undefined;
+  page?: number | undefined;
+}
+
+export const ReadLeaseChanges: Codec<ReadLeaseChanges, ReadLeaseChangesInit> = {
+  name: 'hexkeep.changes.v1.ReadLeaseChanges',
+  fields: { afterIndex: 'number', pages: 'number', page: 'number' },
+  empty(): ReadLeaseChanges {
+    return { afterIndex: 0, pages: 0, page: 0 };
+  },
+  encodeTo(m: ReadLeaseChangesInit, w: Writer): Writer {
+    if (m.afterIndex !== undefined && m.afterIndex !== 0) writeNumber(w.uint32(8), m.afterIndex);
+    if (m.pages !== undefined && m.pages !== 0) w.uint32(16).uint32(m.pages);
+    if (m.page !== undefined && m.page !== 0) w.uint32(24).uint32(m.page);
+    return w;
+  },
+  encode(m: ReadLeaseChangesInit): Uint8Array {
+    return encodeMessage(m, ReadLeaseChanges.encodeTo);
+  },
+  decode(bytes: Uint8Array): ReadLeaseChanges {
+    return ReadLeaseChanges.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ReadLeaseChanges {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.ReadLeaseChanges');
+    const m = ReadLeaseChanges.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.afterIndex = readUint64(r);
+          break;
+        case 16:
+          m.pages = r.uint32();
+          break;
+        case 24:
+          m.page = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ReadLeaseChanges');
+    return m;
+  },
+};
+
+export interface LeaseChanges {
+  index: number;
+  leases: SnapshotLease[];
+  endedLeases: bigint[];
+  pages: number;
+}
+
+/** LeaseChanges as input to the encoder: omitted fields have their zero value. */
+export interface LeaseChangesInit {
+  index?: number | undefined;
+  leases?: readonly SnapshotLeaseInit[] | undefined;
+  endedLeases?: readonly bigint[] | undefined;
+  pages?: number | undefined;
+}
+
+export const LeaseChanges: Codec<LeaseChanges, LeaseChangesInit> = {
+  name: 'hexkeep.changes.v1.LeaseChanges',
+  fields: { index: 'number', leases: [() => SnapshotLease], endedLeases: ['bigint'], pages: 'number' },
+  empty(): LeaseChanges {
+    return { index: 0, leases: [], endedLeases: [], pages: 0 };
+  },
+  encodeTo(m: LeaseChangesInit, w: Writer): Writer {
+    if (m.index !== undefined && m.index !== 0) writeNumber(w.uint32(8), m.index);
+    if (m.leases !== undefined) for (const v of m.leases) SnapshotLease.encodeTo(v, w.uint32(18).fork()).ldelim();
+    if (m.endedLeases !== undefined && m.endedLeases.length > 0) {
+      w.uint32(26).fork();
+      for (const v of m.endedLeases) w.int64(fromSigned(v));
+      w.ldelim();
+    }
+    if (m.pages !== undefined && m.pages !== 0) w.uint32(32).uint32(m.pages);
+    return w;
+  },
+  encode(m: LeaseChangesInit): Uint8Array {
+    return encodeMessage(m, LeaseChanges.encodeTo);
+  },
+  decode(bytes: Uint8Array): LeaseChanges {
+    return LeaseChanges.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): LeaseChanges {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.LeaseChanges');
+    const m = LeaseChanges.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.index = readUint64(r);
+          break;
+        case 18:
+          m.leases.push(SnapshotLease.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 24:
+          m.endedLeases.push(toSigned(r.int64()));
+          break;
+        case 26: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.endedLeases.push(toSigned(r.int64()));
+          break;
+        }
+        case 32:
+          m.pages = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.LeaseChanges');
     return m;
   },
 };
