@@ -2,6 +2,7 @@
 
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
+import { RESTORE_FLAGS } from './restore-flags.js';
 
 const CLUSTER = switchFlag('cluster', 'contact every member instead of only --endpoints');
 const SNAPSHOT_KEY = new Flag('encryption-key-file', 'string', '', 'decrypt the snapshot with the key in this file');
@@ -161,33 +162,14 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
       'Run it for every member, with the same file and the same flags except --name, --data-dir and',
       '--initial-advertise-peer-urls. Then start kvd on each directory with these flags.',
       'The new cluster may differ from the old one in its members and its number of partitions.',
+      'If a restore is interrupted, run it again.',
     ].join('\n'),
     examples: ['kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep'],
     flags: [
-      new Flag('bump-revision', 'int', '0', "add this to the snapshot's revision; needs --mark-compacted"),
-      new Flag('data-dir', 'string', '', 'an empty or new directory for the member; the default is <name>.etcd'),
-      new Flag('data-encryption-key-file', 'string', '', 'encrypt the data directory with the key in this file'),
+      ...RESTORE_FLAGS,
       SNAPSHOT_KEY,
-      new Flag(
-        'initial-advertise-peer-urls',
-        'string',
-        'http://localhost:2380',
-        'URLs at which other members reach it',
-      ),
-      new Flag('initial-cluster', 'string', 'default=http://localhost:2380', 'all members, as name=URL,name=URL'),
-      new Flag('initial-cluster-token', 'string', 'etcd-cluster', 'distinguishes clusters that have the same URLs'),
-      switchFlag('mark-compacted', 'make clients that resume from an old revision read everything again'),
-      new Flag('name', 'string', 'default', "the member's name in --initial-cluster"),
-      new Flag(
-        'partitions',
-        'int or auto',
-        '0',
-        'number of partitions; 0 keeps the old number; auto starts with one and splits it',
-      ),
-      new Flag('routing-rules', 'string', '', 'routing rules of the new cluster, such as "cells/ +1"'),
-      switchFlag('skip-hash-check', 'not supported: a damaged snapshot is never restored'),
-      new Flag('wal-dir', 'string', '', 'a separate directory for the Raft log; give kvd the same --wal-dir'),
-    ],
+      switchFlag('skip-hash-check', "accept a copy of etcd's member/snap/db, which has no checksum"),
+    ].sort((a, b) => (a.title < b.title ? -1 : 1)),
     load: async () => (await import('./commands/snapshot-restore.js')).restore,
   },
   {

@@ -307,6 +307,66 @@ describe('a cluster restored from a snapshot', () => {
     expect(scene.cluster.failures).toEqual([]);
   });
 
+  it('has the routing rules of the snapshot, unless others are given', async () => {
+    const blocks = await blocksOf(await (await new Scene(21, 1, 1).start()).save());
+    const routing = { rules: ['cells/ +1'] };
+    const pieces: Uint8Array[] = [];
+    const changed = blocks.map((block) => ({ ...block, head: block.head && { ...block.head, routing } }));
+    for await (const piece of encodeSnapshot(each(...changed))) pieces.push(piece);
+    const prefixes = async (options: Partial<RestoreOptions>): Promise<string[] | undefined> => {
+      const scene = new Scene(22, 1, 2);
+      await scene.restore(Buffer.concat(pieces), options);
+      await scene.start();
+      const table = scene.cluster.node('n1')?.services.router.system.store.routing.table;
+      return table?.rules.map(({ prefix }) => Buffer.from(prefix).toString());
+    };
+    expect(await prefixes({})).toEqual(['cells/']);
+    expect(await prefixes({ routingRules: ['k/ +1'] })).toEqual(['k/']);
+    expect(await prefixes({ routingRules: [] })).toEqual([]);
+  });
+
+  it('can have a new root password, with the same hash on every member', { timeout: 60_000 }, async () => {
+    const old = await new Scene(23, 1, 1).start();
+    const scene = new Scene(24, 3, 1);
+    await expect(scene.restore(await old.save(), { rootPassword: 'new' })).rejects.toThrow('has no user root');
+    await old.wait(old.client.users.add('root', 'old'));
+    await old.wait(old.client.users.grantRole('root', 'root'));
+    await old.wait(old.client.users.enable());
+    const as = ({ cluster }: Scene, password: string): Client =>
+      cluster.client(password, { credentials: { username: 'root', password } });
+    const file = await old.save(as(old, 'old'));
+    const [member] = await scene.restore(file, { rootPassword: 'new' });
+    const [other] = await new Scene(25, 3, 1).restore(file, { rootPassword: 'other' });
+    expect(other?.identity.clusterId).not.toBe(member?.identity.clusterId);
+    await scene.start();
+    const hashOn = (name: string): string | undefined =>
+      scene.cluster.node(name)?.services.router.system.store.users.users.get('root')?.password;
+    expect(new Set(scene.cluster.names.map(hashOn)).size).toBe(1);
+    expect(await scene.wait(as(scene, 'new').users.list())).toEqual(['root']);
+    await expect(scene.wait(as(scene, 'old').users.list())).rejects.toThrow('authentication failed');
+  });
+
+  it('leaves nothing behind when it is interrupted, and can be restored again after a crash', async () => {
+    const old = await new Scene(26, 1, 2).start();
+    await old.fill();
+    const file = await old.save();
+    const scene = new Scene(27, 1, 2);
+    const { disk } = scene.cluster.machine('n1').runtime();
+    const interrupt = new AbortController();
+    const options = { signal: interrupt.signal, onProgress: () => interrupt.abort(new Error('interrupted')) };
+    await expect(scene.restore(file, options)).rejects.toThrow('interrupted');
+    expect(await disk.exists('/n1')).toBe(false);
+    // This is what a crash just before the last step leaves.
+    await scene.restore(file);
+    await scene.wait(disk.remove('/n1/member/identity.json'));
+    await expect(scene.restore(file)).rejects.toThrow('is not empty');
+    await scene.wait(disk.writeFile('/n1/member/restoring', Buffer.alloc(0)));
+    await expect(scene.restore(file, { walDir: '/wal' })).rejects.toThrow('run it again without --wal-dir');
+    await scene.restore(file);
+    await scene.start();
+    expect((await scene.wait(scene.client.kv.prefix(''))).kvs).toEqual((await old.wait(old.client.kv.prefix(''))).kvs);
+  });
+
   it('is not created from a damaged file or over existing data, and leaves nothing behind', async () => {
     const old = await new Scene(15, 1, 2).start();
     await old.fill();

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import type { SnapshotBlock, SnapshotHead, SnapshotLease } from '../../proto/gen/snapshot.js';
+import type { UserTable } from '../../proto/gen/users.js';
 import { FIRST_PARTITION, homeOfLease, SlotMap, SYSTEM_GROUP } from '../../proto/slots.js';
 import type { EncryptionConfig } from '../config.js';
 import { isEtcdDataDir } from '../data-directory/data-directory.js';
@@ -17,6 +18,7 @@ import {
   identityFileIn,
   writeIdentity,
 } from '../data-directory/member-identity.js';
+import { hasUnfinishedRestore, markRestore, restoreMarkerIn } from '../data-directory/unfinished-restore.js';
 import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, invariant } from '../errors.js';
 import { limits } from '../limits.js';
@@ -25,12 +27,13 @@ import { ownerOf } from '../mvcc/state-machine-types.js';
 import { HistoryWriter } from '../mvcc/state-transfer.js';
 import { firstTable } from '../mvcc/tables/routing-record.js';
 import { parseRules } from '../placement/routing/routing-rules.js';
-import type { Runtime } from '../runtime/ports.js';
+import type { Disk, Runtime } from '../runtime/ports.js';
 import { formsOf, LockedDirectory } from '../storage/locked-directory.js';
 import type { LogStore } from '../storage/shared-log.js';
 import type { StateStore } from '../storage/shared-state.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
+import { checkHasRoot, hashForRestore, withRootHash } from './root-password.js';
 import type { SnapshotSource } from './snapshot-source.js';
 
 export interface RestoreOptions extends Founding {
@@ -48,6 +51,12 @@ export interface RestoreOptions extends Founding {
    * Marks history as compacted at the newest revision, so that clients which resume a watch must read the keys again.
    */
   readonly markCompacted: boolean;
+  /** Replaces root's password. All members must be given the same one. */
+  readonly rootPassword?: string | undefined;
+  /** Stops the restore, which then removes what it wrote and rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called after each block with the revision that has been reached, and the snapshot's revision. */
+  readonly onProgress?: ((revision: number, last: number) => void) | undefined;
 }
 
 export interface Restored {
@@ -82,19 +91,46 @@ const notEmpty = (flag: string, path: string): ConfigError =>
 
 /**
  * Restores the snapshot into `dataDir` and `walDir`, which must not contain a member's data. On failure, removes
- * everything that it wrote. Other programs' files are left alone. Rejects with ConfigError or CorruptionError.
+ * everything that it wrote. Other programs' files are left alone. What an interrupted restore left is replaced. The
+ * snapshot's routing rules apply unless `routingRules` is given. Rejects with ConfigError or CorruptionError.
  */
 export async function restore(file: SnapshotSource, given: RestoreOptions, on: Runtime): Promise<Restored> {
+  const blocks = file.blocks();
+  try {
+    // Read the head before creating any folder: most invalid files are detected by their first bytes.
+    const head = (await blocks.next()).value?.head;
+    invariant(head !== undefined, 'the snapshot has no header block');
+    if (given.rootPassword !== undefined) checkHasRoot(head.users);
+    return await restoreOpened({ file, head, blocks }, given, on);
+  } finally {
+    await blocks.return();
+  }
+}
+
+interface OpenedSource {
+  readonly file: SnapshotSource;
+  readonly head: SnapshotHead;
+  /** The blocks after the head. */
+  readonly blocks: AsyncIterable<SnapshotBlock>;
+}
+
+/** The folders on these paths that do not exist yet, each before its parent. */
+async function missingFolders(paths: readonly string[], disk: Disk): Promise<string[]> {
+  const missing = new Set<string>();
+  for (const path of paths) {
+    for (let at = path; at !== '' && !(await disk.exists(at)); at = at.replace(/\/*[^/]+\/*$/, '')) missing.add(at);
+  }
+  return [...missing].sort((a, b) => b.length - a.length);
+}
+
+async function restoreOpened(source: OpenedSource, given: RestoreOptions, on: Runtime): Promise<Restored> {
   const { disk } = on;
   const { dataDir, walDir } = given;
   const hasMember = async (): Promise<boolean> =>
     (await disk.exists(identityFileIn(dataDir))) || isEtcdDataDir(given, disk);
   // Check before locking too, so that no lock folder is created in a directory that is then rejected.
   if (await hasMember()) throw notEmpty('data-dir', dataDir);
-  const created: string[] = [];
-  for (const folder of [...(walDir === undefined ? [] : [walDir]), `${dataDir}/member`, dataDir]) {
-    if (!(await disk.exists(folder))) created.push(folder);
-  }
+  const created = await missingFolders([...(walDir === undefined ? [] : [walDir]), `${dataDir}/member`], disk);
   const directory = await LockedDirectory.lock(given, disk);
   const removeCreated = async (): Promise<void> => {
     await directory.removeLocks();
@@ -103,6 +139,11 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
   };
   try {
     if (await hasMember()) throw notEmpty('data-dir', dataDir);
+    if (await hasUnfinishedRestore(given, disk)) {
+      // Another member may have started to use the WAL directory since.
+      await new Stamps(directory).refuseForeign();
+      await removeMember(directory);
+    }
     const found = await directory.findData();
     if (found !== undefined) {
       await removeCreated();
@@ -111,7 +152,10 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
     try {
       // A first start that failed to join may have left an encryption key file.
       await disk.remove(keyFileIn(dataDir));
-      return await fill(file, given, { ...on, disk: directory.disk }, directory);
+      await markRestore(given, disk);
+      const restored = await fill(source, given, { ...on, disk: directory.disk }, directory);
+      await disk.remove(restoreMarkerIn(dataDir));
+      return restored;
     } catch (error) {
       await removeMember(directory);
       await removeCreated();
@@ -122,55 +166,53 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
   }
 }
 
-/** Removes the identity file first, so that no member can start from partly removed data. */
+/** Removes the identity file first and the marker last, so that no member can start from partly removed data. */
 async function removeMember(directory: LockedDirectory): Promise<void> {
   const { disk, dataDir, log, state } = directory;
   await disk.remove(identityFileIn(dataDir));
   for (const folder of [...formsOf(state), ...formsOf(log)]) await disk.clear(folder);
   await new Stamps(directory).remove();
   await disk.remove(keyFileIn(dataDir));
+  await disk.remove(restoreMarkerIn(dataDir));
 }
 
 async function fill(
-  file: SnapshotSource,
+  { file, head, blocks }: OpenedSource,
   given: RestoreOptions,
   on: Runtime,
   directory: LockedDirectory,
 ): Promise<Restored> {
   const { dataDir, encryption } = given;
   const stamps = new Stamps(directory);
-  const blocks = file.blocks();
-  // Read the head before creating any store: most invalid files are detected by their first bytes.
-  const head = (await blocks.next()).value?.head;
-  invariant(head !== undefined, 'the snapshot has no header block');
   const grows = given.grows ?? (given.partitions === 0 && head.grows);
   const options = {
     ...given,
+    routingRules: given.routingRules ?? head.routing?.rules,
     grows,
     partitions: grows ? limits.partitionsGrownMax : given.partitions || head.partitions,
   };
   const folder = `${dataDir}/member`;
-  try {
-    await stamps.remove();
-    const { disk, keys } = await openDisk(on, { encryption, ...dataIn(dataDir), isNested: directory.hasNestedStore });
-    const runtime = { ...on, disk };
-    const restored = await withStores(folder, runtime, async ({ log, state }) => {
-      const loader = new SnapshotLoader(options, state);
-      const figures = await loader.run(head, blocks);
-      const identity = foundingIdentity(options, originOf(file, head, options));
-      for (const group of loader.groups) await beginLog(log, group, identity);
-      return { identity, ...figures };
-    });
-    // Reopening flushes LevelDB's own logs into synced tables, and checks every file once.
-    await withStores(folder, runtime, async () => {});
-    await stamps.renew(restored.identity, keys !== undefined, on.random);
-    // Write the identity last: without it, no member can start from an incomplete restore.
-    await writeIdentity(options, runtime, restored.identity);
-    return restored;
-  } catch (error) {
-    await blocks.return();
-    throw error;
-  }
+  await stamps.remove();
+  const { disk, keys } = await openDisk(on, { encryption, ...dataIn(dataDir), isNested: directory.hasNestedStore });
+  const runtime = { ...on, disk };
+  const restored = await withStores(folder, runtime, async ({ log, state }) => {
+    const loader = new SnapshotLoader(options, state);
+    await loader.load(head, blocks);
+    const { rootPassword } = options;
+    const rootHash = rootPassword === undefined ? undefined : await hashForRestore(rootPassword, file.digest, on);
+    const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
+    const figures = await loader.finish(head, users);
+    const identity = foundingIdentity(options, originOf(file, head, options, rootHash));
+    for (const group of loader.groups) await beginLog(log, group, identity);
+    return { identity, ...figures };
+  });
+  // Reopening flushes LevelDB's own logs into synced tables, and checks every file once.
+  await withStores(folder, runtime, async () => {});
+  await stamps.renew(restored.identity, keys !== undefined, on.random);
+  given.signal?.throwIfAborted();
+  // Write the identity last: without it, no member can start from an incomplete restore.
+  await writeIdentity(options, runtime, restored.identity);
+  return restored;
 }
 
 async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Stores) => Promise<T>): Promise<T> {
@@ -187,7 +229,12 @@ async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Sto
  * the original one, and from members restored from another file or with other options, which would have different state
  * at the same log index.
  */
-function originOf(file: SnapshotSource, head: SnapshotHead, options: RestoreOptions): string {
+function originOf(
+  file: SnapshotSource,
+  head: SnapshotHead,
+  options: RestoreOptions,
+  rootHash: string | undefined,
+): string {
   const { partitions, grows, routingRules = [], bumpRevision, markCompacted } = options;
   const how = JSON.stringify([
     partitions,
@@ -197,6 +244,7 @@ function originOf(file: SnapshotSource, head: SnapshotHead, options: RestoreOpti
     ...(grows === true ? ['grows'] : []),
     // Hash the bump of the user table's revision too, because earlier releases restore users without it.
     ...(head.users === undefined ? [] : [AUTH_REVISION_BUMP]),
+    ...(rootHash === undefined ? [] : [rootHash]),
   ]);
   return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
 }
@@ -234,20 +282,22 @@ class SnapshotLoader {
     return this.#options.partitions === 1 ? partitions : [SYSTEM_GROUP, ...partitions];
   }
 
-  async run(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<Omit<Restored, 'identity'>> {
+  async load(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<void> {
     // With automatic partitioning only the first partition is written. The other groups are created when they get keys.
     const last = this.#options.grows === true ? FIRST_PARTITION : this.#options.partitions;
     for (let partition = FIRST_PARTITION; partition <= last; partition++) {
       this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition)));
     }
     for await (const block of blocks) {
+      this.#options.signal?.throwIfAborted();
       for (const lease of block.leases) this.#leases.set(lease.ID, lease);
       for (const event of block.events) {
         await this.#writer(this.#slots.partitionOf(event.kv?.key ?? Buffer.alloc(0))).add(event);
       }
+      const newest = block.events.at(-1);
+      if (newest !== undefined) this.#options.onProgress?.(newest.came || newest.kv?.modRevision || 0, head.revision);
     }
     await this.#writeLeases();
-    return this.#finish(head);
   }
 
   #writer(partition: number): HistoryWriter {
@@ -277,7 +327,7 @@ class SnapshotLoader {
     }
   }
 
-  async #finish(head: SnapshotHead): Promise<Omit<Restored, 'identity'>> {
+  async finish(head: SnapshotHead, userTable: UserTable | undefined): Promise<Omit<Restored, 'identity'>> {
     const { bumpRevision, markCompacted } = this.#options;
     const revision = head.revision + bumpRevision;
     if (!Number.isSafeInteger(revision)) {
@@ -292,7 +342,7 @@ class SnapshotLoader {
     const several = this.#options.partitions > 1;
     const system = several ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP))] : [];
     const all = [...system, ...this.#writers];
-    const users = head.users && { ...head.users, revision: head.users.revision + AUTH_REVISION_BUMP };
+    const users = userTable && { ...userTable, revision: userTable.revision + AUTH_REVISION_BUMP };
     all[0]?.addAccess(users, head.limits);
     let keys = 0;
     for (const writer of all) {

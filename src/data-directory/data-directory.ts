@@ -10,6 +10,7 @@ import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
 import { dataIn, type Identity, identify, identityFileIn, writeFormat } from './member-identity.js';
 import { spoolIn } from './spool-folder.js';
+import { refuseUnfinishedRestore, restoreMarkerIn } from './unfinished-restore.js';
 
 export interface DataDirectory {
   /** The given runtime, with a disk that encrypts if the member is configured for it. */
@@ -39,6 +40,7 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
     const stamps = new Stamps(directory);
     const isNew = !(await given.disk.exists(identityFileIn(dataDir)));
     if (isNew) {
+      await refuseUnfinishedRestore(dataDir, given.disk);
       await refuseOwnerlessData(directory);
       await stamps.remove();
     }
@@ -59,6 +61,8 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
     opened = stores;
     // Left over from snapshots that were in progress when the member last stopped.
     for (const spool of spools) await directory.disk.clear(spool);
+    // A restore that was killed right after it wrote the identity is complete, but has left its marker.
+    if (await given.disk.exists(restoreMarkerIn(dataDir))) await given.disk.remove(restoreMarkerIn(dataDir));
     await stores.log.establish();
     await stamps.renew(identity, isEncrypted, given.random);
     await warnOfUnusedFolders(directory, isEncrypted, given.logger);

@@ -94,6 +94,11 @@ export class Stamps {
     if (this.#current !== undefined && unstamped > 0) await this.#advance({ ...this.#current, isEncrypted });
   }
 
+  /** Rejects with CorruptionError if the log or the state has the stamp of another data directory. */
+  async refuseForeign(): Promise<void> {
+    await this.#refuseForeign(await this.#parse(this.#recordFile, this.#recordFile));
+  }
+
   /** Throws CorruptionError if the identity file describes a different member than the checked stamps. */
   checkOwner(identityFile: string, owner: StampOwner): void {
     const stamped = this.#current?.owner;

@@ -1,16 +1,22 @@
 // `snapshot restore`: creates the data directory for a member of a new cluster.
 
-import { restore as restoreInto } from '../../../src/backup/restore.js';
+import { readFile } from 'node:fs/promises';
+import { type Restored, restore as restoreInto } from '../../../src/backup/restore.js';
+import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
 import { ConfigError } from '../../../src/errors.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
+import { decodeTextFile } from '../../../src/text-file.js';
 import { toNodeConfig } from '../../kvd/config.js';
 import { flagByName } from '../../kvd/flags.js';
 import type { Run } from '../command-spec.js';
-import { refuse } from '../exit.js';
+import { Exit, ExitError, refuse } from '../exit.js';
+import { withProgress } from '../progress.js';
+import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, writeError } from '../text.js';
 
-interface RestoreFlags extends KeyFlag {
+/** The values of RESTORE_FLAGS. */
+export interface RestoreFlags {
   readonly dataEncryptionKeyFile: string;
   readonly dataDir: string;
   readonly walDir: string;
@@ -22,17 +28,18 @@ interface RestoreFlags extends KeyFlag {
   readonly routingRules: string;
   readonly bumpRevision: number;
   readonly markCompacted: boolean;
-  readonly skipHashCheck: boolean;
+  readonly rootPasswordFile: string;
 }
 
+/** The value of --routing-rules that drops the snapshot's rules. */
+const NO_RULES = 'none';
+
 /** Validates the command line before the snapshot is read. Throws ExitError. */
-function check(flags: RestoreFlags, args: readonly string[]): void {
+function check(flags: RestoreFlags): void {
   const { bumpRevision, markCompacted } = flags;
-  if (args.length !== 1) refuse('snapshot restore requires exactly one argument');
   if (bumpRevision < 0) refuse(`--bump-revision=${bumpRevision}: the revision cannot be lowered; use 0 or more`);
   if (bumpRevision > 0 && !markCompacted) refuse('--mark-compacted required if --bump-revision > 0');
   if (bumpRevision === 0 && markCompacted) refuse('--mark-compacted is only for use with --bump-revision > 0');
-  if (flags.skipHashCheck) refuse('--skip-hash-check: not supported, because a damaged snapshot is never restored');
 }
 
 /**
@@ -47,7 +54,7 @@ function bootstrapConfigOf(flags: RestoreFlags): ReturnType<typeof toNodeConfig>
     ['initial-cluster', flags.initialCluster],
     ['initial-cluster-token', flags.initialClusterToken],
     ['initial-advertise-peer-urls', flags.initialAdvertisePeerUrls],
-    ['routing-rules', flags.routingRules],
+    ['routing-rules', flags.routingRules === NO_RULES ? '' : flags.routingRules],
   ];
   const texts = given.map(([flag, value]) => [flag, toUtf8(value)] as const);
   return toNodeConfig(
@@ -55,10 +62,19 @@ function bootstrapConfigOf(flags: RestoreFlags): ReturnType<typeof toNodeConfig>
   );
 }
 
-export const restore: Run = async (context, args) => {
-  const flags = context.options<RestoreFlags>();
-  check(flags, args);
-  const [name = ''] = args;
+async function passwordIn(path: string): Promise<string> {
+  const [password = ''] = decodeTextFile(await readFile(path)).split(/\r?\n/);
+  if (password === '') throw new ConfigError(`--root-password-file: the first line of ${path} is empty`);
+  return password;
+}
+
+/**
+ * Restores any source as the flags say, with a progress bar, and reports the result on standard error. `open` is called
+ * once the flags are known to be valid. Throws ExitError.
+ */
+export async function restoreFrom(flags: RestoreFlags, open: () => Promise<SnapshotSource>): Promise<Restored> {
+  check(flags);
+  let signal: AbortSignal | undefined;
   try {
     const partitions = flags.partitions === 'auto' ? 0 : flags.partitions;
     if (partitions < 0) throw new ConfigError(`--partitions: ${partitions} is too small: write 1 or more`);
@@ -67,14 +83,40 @@ export const restore: Run = async (context, args) => {
     const grows = flags.partitions === 'auto' ? { grows: true } : {};
     const keys = await keysOf({ encryptionKeyFile: flags.dataEncryptionKeyFile });
     const encryption = keys && { keys: () => Promise.resolve(keys) };
-    const options = { ...config, encryption, partitions, ...grows, bumpRevision, markCompacted };
+    const rules = flags.routingRules === NO_RULES ? { routingRules: [] } : {};
+    const rootPassword = flags.rootPasswordFile === '' ? undefined : await passwordIn(toUtf8(flags.rootPasswordFile));
+    const options = {
+      ...config,
+      encryption,
+      partitions,
+      ...grows,
+      ...rules,
+      bumpRevision,
+      markCompacted,
+      rootPassword,
+    };
     const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr' });
-    const restored = await restoreInto(await openSnapshot(name, flags), options, runtime);
+    const source = await open();
+    signal = untilInterrupted();
+    const restored = await withProgress('Restoring', 'revisions', ({ update }) =>
+      restoreInto(source, { ...options, signal, onProgress: update }, runtime),
+    );
     const { identity, revision, leases } = restored;
     const what = `revision ${revision}, keys ${restored.keys}, leases ${leases}, partitions ${identity.grows ? 'auto' : identity.partitions}`;
     const who = `member ${identity.memberId.toString(16)} of the new cluster ${identity.clusterId.toString(16)}`;
     writeError(fromUtf8(`restored ${config.dataDir}: ${what}; ${who}\n`));
+    return restored;
   } catch (error) {
+    if (signal?.aborted === true && error === signal.reason) {
+      throw new ExitError(Exit.interrupted, 'the restore was interrupted, and its files were removed');
+    }
     throw asExit(error);
   }
+}
+
+export const restore: Run = async (context, args) => {
+  const flags = context.options<RestoreFlags & KeyFlag & { readonly skipHashCheck: boolean }>();
+  const [name] = args;
+  if (name === undefined || args.length !== 1) refuse('snapshot restore requires exactly one argument');
+  await restoreFrom(flags, () => openSnapshot(name, flags));
 };

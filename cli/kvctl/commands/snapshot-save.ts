@@ -6,6 +6,7 @@ import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
 import { realRandom } from '../../../src/runtime/real.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
+import { withProgress } from '../progress.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, write, writeError } from '../text.js';
 
@@ -75,9 +76,16 @@ export const save: Run = async (context, args) => {
   const checksum = new ChecksumVerifier();
   try {
     const pieces = checksum.watch(client.maintenance.snapshot());
-    for await (const piece of key === undefined ? pieces : sealFile(pieces, key, realRandom)) {
-      for (let at = 0; at < piece.length; ) at += writeSync(file, piece, at);
-    }
+    await withProgress('Saving', 'bytes', async (progress) => {
+      // The database size only estimates the file's size. Without it the bar still shows the bytes saved.
+      const status = process.stderr.isTTY ? await client.maintenance.status().catch(() => undefined) : undefined;
+      let saved = 0;
+      for await (const piece of key === undefined ? pieces : sealFile(pieces, key, realRandom)) {
+        for (let at = 0; at < piece.length; ) at += writeSync(file, piece, at);
+        saved += piece.length;
+        progress.update(saved, status?.dbSize);
+      }
+    });
     if (!checksum.isWhole()) throw new Error('the snapshot is incomplete: its checksum does not match; save it again');
     fsyncSync(file);
     closeSync(file);

@@ -1,0 +1,23 @@
+// The flags of every command that creates a member's data directory from a snapshot or a backup.
+
+import { Flag, switchFlag } from './flag.js';
+
+export const RESTORE_FLAGS: readonly Flag[] = [
+  new Flag('bump-revision', 'int', '0', "add this to the snapshot's revision; needs --mark-compacted"),
+  new Flag('data-dir', 'string', '', 'an empty or new directory for the member; the default is <name>.etcd'),
+  new Flag('data-encryption-key-file', 'string', '', 'encrypt the data directory with the key in this file'),
+  new Flag('initial-advertise-peer-urls', 'string', 'http://localhost:2380', 'URLs at which other members reach it'),
+  new Flag('initial-cluster', 'string', 'default=http://localhost:2380', 'all members, as name=URL,name=URL'),
+  new Flag('initial-cluster-token', 'string', 'etcd-cluster', 'distinguishes clusters that have the same URLs'),
+  switchFlag('mark-compacted', 'make clients that resume from an old revision read everything again'),
+  new Flag('name', 'string', 'default', "the member's name in --initial-cluster"),
+  new Flag(
+    'partitions',
+    'int or auto',
+    '0',
+    'number of partitions; 0 keeps the old number; auto starts with one and splits it',
+  ),
+  new Flag('root-password-file', 'string', '', "reset root's password to the first line of this file"),
+  new Flag('routing-rules', 'string', '', 'replace the routing rules of the snapshot, such as "cells/ +1" or "none"'),
+  new Flag('wal-dir', 'string', '', 'a separate directory for the Raft log; give kvd the same --wal-dir'),
+];
