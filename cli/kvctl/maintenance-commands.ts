@@ -176,9 +176,23 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     path: 'snapshot save',
     usage: 'snapshot save <file> [flags]',
     summary: 'Downloads a backup of the whole cluster',
-    description: '--endpoints must name exactly one member.',
-    examples: ['kvctl snapshot save backup.db --endpoints=10.0.0.1:2379'],
-    flags: [new Flag('encryption-key-file', 'string', '', 'encrypt the snapshot with the key in this file')],
+    description: [
+      '--endpoints must name exactly one member.',
+      'With --data-dir it reads stopped members instead, without changing them, and first shows what may be lost.',
+      'That needs space for a temporary copy of the directories next to <file>.',
+    ].join('\n'),
+    examples: [
+      'kvctl snapshot save backup.db --endpoints=10.0.0.1:2379',
+      'kvctl snapshot save rescue.db --data-dir=/mnt/node1 --data-dir=/mnt/node4 --dry-run',
+    ],
+    flags: [
+      switchFlag('accept-data-loss', 'with --data-dir: save the rest if a partition is in no directory'),
+      new Flag('data-dir', 'list', '', 'read the data directory of a stopped member; may be repeated'),
+      new Flag('data-encryption-key-file', 'string', '', 'decrypt the data directories with the keys in this file'),
+      switchFlag('dry-run', 'with --data-dir: only show what may be lost'),
+      new Flag('encryption-key-file', 'string', '', 'encrypt the snapshot with the key in this file'),
+      new Flag('wal-dir', 'list', '', 'the WAL directory of each --data-dir, in the same order'),
+    ],
     load: async () => (await import('./commands/snapshot-save.js')).save,
   },
   {

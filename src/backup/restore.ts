@@ -259,16 +259,21 @@ async function beginLog(store: LogStore, group: number, { members }: Identity): 
   });
 }
 
-/** Distributes the contents of a snapshot among the groups of the new cluster. */
-class SnapshotLoader {
-  readonly #options: RestoreOptions;
-  readonly #state: StateStore;
+type LoadOptions = Pick<
+  RestoreOptions,
+  'partitions' | 'grows' | 'routingRules' | 'bumpRevision' | 'markCompacted' | 'signal' | 'onProgress'
+>;
+
+/** Distributes the contents of a snapshot among the groups of the new cluster. Call `load`, then `finish`. */
+export class SnapshotLoader {
+  readonly #options: LoadOptions;
+  readonly #state: Pick<StateStore, 'openGroup'>;
   readonly #table: RoutingTable | undefined;
   readonly #slots: SlotMap;
   readonly #writers: HistoryWriter[] = [];
   readonly #leases = new Map<bigint, Omit<SnapshotLease, 'ID'>>();
 
-  constructor(options: RestoreOptions, state: StateStore) {
+  constructor(options: LoadOptions, state: Pick<StateStore, 'openGroup'>) {
     this.#options = options;
     this.#state = state;
     const rules = parseRules(options.routingRules?.join() ?? '');

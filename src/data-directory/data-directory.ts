@@ -24,8 +24,15 @@ export interface DataDirectory {
   close(onError: (error: unknown) => void): Promise<void>;
 }
 
-/** Rejects with ConfigError or CorruptionError if the directory is in use, is corrupt or belongs to another member. */
-export async function openDataDirectory(config: NodeConfig, given: Runtime): Promise<DataDirectory> {
+/**
+ * Rejects with ConfigError or CorruptionError if the directory is in use, is corrupt or belongs to another member.
+ * `prepare` runs under the lock before the stores are opened, and returns the identity to use.
+ */
+export async function openDataDirectory(
+  config: NodeConfig,
+  given: Runtime,
+  prepare?: (identity: Identity, runtime: Runtime) => Promise<Identity>,
+): Promise<DataDirectory> {
   const { dataDir } = config;
   if (await isEtcdDataDir(config, given.disk)) {
     throw new ConfigError(
@@ -55,8 +62,9 @@ export async function openDataDirectory(config: NodeConfig, given: Runtime): Pro
     );
     const isEncrypted = keys !== undefined;
     const runtime = { ...given, disk };
-    const identity = await identify(config, runtime);
+    let identity = await identify(config, runtime);
     stamps.checkOwner(identityFileIn(dataDir), identity);
+    if (prepare !== undefined) identity = await prepare(identity, runtime);
     const stores = await openStores(`${dataDir}/member`, runtime, () => writeFormat(dataDir, runtime));
     opened = stores;
     // Left over from snapshots that were in progress when the member last stopped.

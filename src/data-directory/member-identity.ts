@@ -9,7 +9,7 @@ import { limits } from '../limits.js';
 import { downgraded, type Lineage } from '../multiraft/transport/lineage.js';
 import { fetchClusterPartitions, requestJoin } from '../placement/members/join.js';
 import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
-import type { Runtime } from '../runtime/ports.js';
+import type { Disk, Runtime } from '../runtime/ports.js';
 
 export interface KnownMember {
   readonly memberId: bigint;
@@ -44,6 +44,8 @@ export interface Identity {
    * records. Undefined until this release has started the member.
    */
   readonly lineage?: Lineage | undefined;
+  /** The phase of --force-new-cluster. `done` stays until the member starts without the flag. */
+  readonly forcing?: 'applying' | 'installing' | 'done' | undefined;
 }
 
 /** The settings that bootstrap a cluster. */
@@ -179,6 +181,14 @@ export async function identify(config: NodeConfig, runtime: Runtime): Promise<Id
   return identity;
 }
 
+/** Reads the identity of a stopped member. Rejects with ConfigError or CorruptionError. */
+export async function readIdentity(dataDir: string, disk: Disk): Promise<Identity> {
+  const file = identityFileIn(dataDir);
+  const stored = await disk.readFile(file);
+  if (stored === undefined) throw new ConfigError(`${dataDir} is not the data directory of a member`);
+  return parse(file, stored, { initialCluster: [], clusterToken: '' });
+}
+
 /** Path of the identity file. The file exists as soon as the data directory belongs to a member. */
 export const identityFileIn = (dataDir: string): string => `${dataDir}/member/identity.json`;
 
@@ -264,7 +274,9 @@ function flagMismatch(config: NodeConfig, stored: Identity): string | undefined 
   return `the data belongs to cluster ${hex(stored.clusterId)}, but the flags describe cluster ${hex(described)}`;
 }
 
-const foundersIn = ({ initialCluster }: Founding, token: string): KnownMember[] =>
+type InitialCluster = Pick<Founding, 'initialCluster' | 'clusterToken'>;
+
+const foundersIn = ({ initialCluster }: InitialCluster, token: string): KnownMember[] =>
   initialCluster.map((m) => ({ memberId: memberId(m, token), peerUrls: m.peerUrls }));
 
 /**
@@ -336,7 +348,7 @@ const isValidRecord = ({ format, clusterId, memberId, members = [], lineage }: S
   Array.isArray(members) &&
   members.every((m) => HEX.test(m?.memberId) && Array.isArray(m.peerUrls));
 
-function parse(file: string, bytes: Uint8Array, config: NodeConfig): Identity {
+function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identity {
   let record: StoredIdentity | undefined;
   try {
     record = { ...JSON.parse(Buffer.from(bytes).toString('utf8')) };
@@ -369,5 +381,6 @@ function parse(file: string, bytes: Uint8Array, config: NodeConfig): Identity {
     foundsRules: record.foundsRules ?? false,
     origin: record.origin ?? '',
     lineage: record.lineage && parseLineage(record.lineage),
+    ...(record.forcing === undefined ? {} : { forcing: record.forcing }),
   };
 }

@@ -9,6 +9,7 @@ import { Exit, ExitError, refuse } from '../exit.js';
 import { withProgress } from '../progress.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, write, writeError } from '../text.js';
+import type { OfflineFlags } from './snapshot-save-offline.js';
 
 const SHA256_BYTES = 32;
 /** The snapshot data before the checksum is a multiple of this size. */
@@ -52,6 +53,11 @@ class ChecksumVerifier {
 export const save: Run = async (context, args) => {
   const [name] = args;
   if (name === undefined || args.length !== 1) refuse('snapshot save expects one argument');
+  const { dataDir, walDir, dataEncryptionKeyFile, dryRun, acceptDataLoss } = context.options<OfflineFlags>();
+  if (dataDir.length > 0) return (await import('./snapshot-save-offline.js')).saveOffline(context, toUtf8(name));
+  if (walDir.length > 0 || dataEncryptionKeyFile !== '' || dryRun || acceptDataLoss) {
+    refuse('--wal-dir, --data-encryption-key-file, --dry-run and --accept-data-loss need --data-dir');
+  }
   const endpoints = await context.endpoints();
   const client = await context.client();
   if (endpoints.length !== 1)

@@ -1,0 +1,128 @@
+// `snapshot save --data-dir`: writes a snapshot from the data directories of stopped members.
+
+import { existsSync } from 'node:fs';
+import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
+import { type MemberCopy, withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
+import type { GroupReport, SurvivingData } from '../../../src/backup/offline/surviving-data.js';
+import { encodeSnapshot } from '../../../src/backup/snapshot-file.js';
+import { identityFileIn } from '../../../src/data-directory/member-identity.js';
+import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
+import { copyStoppedFolder } from '../../../src/disk/os/member-copy.js';
+import { syncFolder } from '../../../src/disk/os/sync.js';
+import { ConfigError } from '../../../src/errors.js';
+import { createRealRuntime } from '../../../src/node/real-runtime.js';
+import { realRandom } from '../../../src/runtime/real.js';
+import type { Context } from '../context.js';
+import { Exit, ExitError, refuse } from '../exit.js';
+import type { Report } from '../printers/report.js';
+import { withProgress } from '../progress.js';
+import { untilInterrupted } from '../signals.js';
+import { asExit, type KeyFlag, keysOf } from '../snapshot-file.js';
+import { fromUtf8, toUtf8, writeError } from '../text.js';
+
+export interface OfflineFlags extends KeyFlag {
+  readonly dataDir: readonly string[];
+  readonly walDir: readonly string[];
+  readonly dataEncryptionKeyFile: string;
+  readonly dryRun: boolean;
+  readonly acceptDataLoss: boolean;
+}
+
+const reportOf = (groups: readonly GroupReport[]): Report => ({
+  header: undefined,
+  title: 'partitions',
+  records: groups.map(({ group, dataDir, revision, uncommittedEntries, mayBeLost }) => [
+    ['partition', group],
+    ['data_dir', dataDir],
+    ['revision', revision],
+    ['uncommitted_entries', uncommittedEntries],
+    ['may_be_lost', mayBeLost],
+  ]),
+  picture: groups
+    .map(({ group, dataDir, mayBeLost }) => {
+      const name = group === 0 ? 'system group' : `partition ${group}`;
+      return `${name}: ${dataDir === '' ? 'in no directory' : `from ${dataDir}`}; may lose ${mayBeLost}\n`;
+    })
+    .join(''),
+});
+
+async function writeSnapshot(
+  data: SurvivingData,
+  file: string,
+  key: Uint8Array | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const { revision } = data;
+  await withProgress('Saving', 'revisions', async (progress) => {
+    async function* blocks(): AsyncGenerator<SnapshotBlock> {
+      for await (const block of data.blocks()) {
+        signal.throwIfAborted();
+        progress.update(block.events.at(-1)?.kv?.modRevision ?? 0, revision);
+        yield block;
+      }
+    }
+    const pieces = encodeSnapshot(blocks(), data.format);
+    await writeFile(file, key === undefined ? pieces : sealFile(pieces, key, realRandom), { mode: 0o600, flush: true });
+  });
+}
+
+/** Errors name the copies, which the operator does not know. */
+function withOriginalPaths(error: unknown, originals: ReadonlyMap<string, string>): unknown {
+  if (error instanceof Error)
+    for (const [copy, original] of originals) error.message = error.message.replaceAll(copy, () => original);
+  return error;
+}
+
+export async function saveOffline(context: Context, path: string): Promise<void> {
+  const flags = context.options<OfflineFlags>();
+  const [dataDirs, walDirs] = [flags.dataDir.map(toUtf8), flags.walDir.map(toUtf8)];
+  if (walDirs.length > 0 && walDirs.length !== dataDirs.length)
+    refuse('give one --wal-dir for each --data-dir, in the same order');
+  const printer = await context.printer();
+  const signal = untilInterrupted();
+  const originals = new Map<string, string>();
+  let scratch: string | undefined;
+  try {
+    const [key] = (await keysOf(flags)) ?? [];
+    const keys = await keysOf({ encryptionKeyFile: flags.dataEncryptionKeyFile });
+    const wrong = dataDirs.find((dataDir) => !existsSync(identityFileIn(dataDir)));
+    if (wrong !== undefined) throw new ConfigError(`${wrong} is not the data directory of a member`);
+    scratch = await mkdtemp(`${path}.part-`);
+    const copies: MemberCopy[] = [];
+    for (const [i, original] of dataDirs.entries()) {
+      const [dataDir, wal] = [join(scratch, `${i}-data`), walDirs[i] ?? ''];
+      const walDir = wal === '' ? undefined : join(scratch, `${i}-wal`);
+      await copyStoppedFolder(join(original, 'member'), join(dataDir, 'member'), signal);
+      if (walDir !== undefined) await copyStoppedFolder(wal, walDir, signal);
+      originals.set(dataDir, original).set(join(scratch, `${i}-wal`), wal);
+      copies.push({ dataDir, walDir, original });
+    }
+    const part = join(scratch, 'snapshot');
+    const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr', unsafeNoFsync: true });
+    await withStoppedMembers(copies, keys && { keys: async () => keys }, runtime, async (data) => {
+      printer.report(reportOf(data.report()));
+      const { missing } = data;
+      if (data.report().every(({ group, dataDir }) => group === 0 || dataDir === '')) {
+        throw new ConfigError('the directories have no replica of any partition: add the --data-dir of another member');
+      }
+      if (missing.length > 0 && !flags.acceptDataLoss) {
+        throw new ConfigError(
+          `no directory has partition ${missing.join(', ')}: add the --data-dir of a member that has a replica, or pass --accept-data-loss to save the rest`,
+        );
+      }
+      if (flags.dryRun) return;
+      await writeSnapshot(data, part, key, signal);
+      await rename(part, path);
+      await syncFolder(dirname(path));
+      writeError(fromUtf8(`Snapshot of revision ${data.revision} saved at ${path}\n`));
+    });
+  } catch (error) {
+    if (signal.aborted && error === signal.reason)
+      throw new ExitError(Exit.interrupted, 'interrupted; no snapshot was saved');
+    throw asExit(withOriginalPaths(error, originals));
+  } finally {
+    if (scratch !== undefined) await rm(scratch, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,187 @@
+// --force-new-cluster: turns a surviving member into a cluster of its own (docs/design/lost-quorum.md).
+//
+// The identity file records the phase, and every phase can be repeated, so any start completes an interrupted run.
+
+import { SYSTEM_GROUP } from '../../../proto/slots.js';
+import type { NodeConfig } from '../../config.js';
+import { type Identity, writeIdentity } from '../../data-directory/member-identity.js';
+import { ConfigError, invariant } from '../../errors.js';
+import { giveUp } from '../../multiraft/replica/reconcile.js';
+import { EARLIER_RELEASE, LEGACY_DIRECTORY } from '../../multiraft/transport/lineage.js';
+import { batches } from '../../mvcc/format/feed.js';
+import { Numbering } from '../../mvcc/tables/routing-record.js';
+import { firstConf } from '../../raft/conf-change.js';
+import { NO_NODE } from '../../raft/raft-types.js';
+import type { Runtime } from '../../runtime/ports.js';
+import type { GroupState } from '../../storage/storage-types.js';
+import { openStores, type Stores } from '../../storage/stores.js';
+import { SnapshotLoader } from '../restore.js';
+import { makeSoleMember } from './sole-member.js';
+import { failingWithLog } from './stopped-members.js';
+import { checkReplica, newestReplicas, openReplicas, type StoppedReplica, systemGroupOf } from './stopped-replica.js';
+import { possiblyMissing, SurvivingData } from './surviving-data.js';
+
+/** A group's rebuilt state is kept under its number plus this, which is above every partition number. */
+const STAGING = 1 << 20;
+const EMPTY = { index: 0, term: 0 };
+
+/** Runs before the stores are opened, and returns the identity to start with. The caller holds the directory lock. */
+export async function forceIfRequested(
+  config: NodeConfig,
+  isRequested: boolean,
+  identity: Identity,
+  runtime: Runtime,
+): Promise<Identity> {
+  const { forcing } = identity;
+  if (forcing === undefined && !isRequested) return identity;
+  if (forcing === 'done' && isRequested) {
+    runtime.logger.warn(
+      {},
+      '--force-new-cluster is ignored, because the previous start had it too; remove the flag. To force a new cluster again, start this member once without the flag, and then with it',
+    );
+    return identity;
+  }
+  if (forcing === 'done') {
+    const rearmed = { ...identity, forcing: undefined };
+    await writeIdentity(config, runtime, rearmed);
+    return rearmed;
+  }
+  const stores = await openStores(`${config.dataDir}/member`, runtime);
+  try {
+    return await failingWithLog(stores.log, () => new Forcing(config, identity, stores, runtime).run());
+  } finally {
+    await stores.state.close().finally(() => stores.log.close());
+  }
+}
+
+class Forcing {
+  readonly #config: NodeConfig;
+  readonly #stores: Stores;
+  readonly #runtime: Runtime;
+  #identity: Identity;
+  readonly #staged = new Map<number, GroupState>();
+
+  constructor(config: NodeConfig, identity: Identity, stores: Stores, runtime: Runtime) {
+    this.#config = config;
+    this.#identity = identity;
+    this.#stores = stores;
+    this.#runtime = runtime;
+  }
+
+  async run(): Promise<Identity> {
+    const replicas = await openReplicas(this.#config.dataDir, this.#identity, this.#stores);
+    for (const { group } of replicas) this.#staged.set(group, await this.#stores.state.openGroup(STAGING + group));
+    if (this.#identity.forcing === undefined) await this.#begin(replicas);
+    if (this.#identity.forcing === 'done') return this.#identity;
+    if (this.#identity.forcing === 'applying') await this.#apply(replicas);
+    if (this.#identity.forcing === 'installing') for (const replica of replicas) await this.#install(replica);
+    await this.#record({ forcing: 'done' });
+    await this.#clearStaged();
+    this.#runtime.logger.warn(
+      {},
+      'forced a new cluster with this member alone; add the others with "kvctl member add"',
+    );
+    return this.#identity;
+  }
+
+  async #record(change: Partial<Identity>): Promise<void> {
+    this.#identity = { ...this.#identity, ...change };
+    await writeIdentity(this.#config, this.#runtime, this.#identity);
+  }
+
+  async #clearStaged(): Promise<void> {
+    for (const state of this.#staged.values()) await state.replace().finish(EMPTY);
+  }
+
+  /** Refuses before any data changes, or starts the new incarnation, after which old members are rejected. */
+  async #begin(replicas: readonly StoppedReplica[]): Promise<void> {
+    const identity = this.#identity;
+    const { memberId } = identity;
+    for (const replica of replicas) await checkReplica(replica);
+    const found = newestReplicas(replicas);
+    if (!found.has(systemGroupOf(identity))) {
+      // A new member may share its flags with the forced one. It must not force at its next start either.
+      this.#runtime.logger.warn({}, '--force-new-cluster is ignored, because this member has no data');
+      return this.#record({ forcing: 'done' });
+    }
+    const missing = possiblyMissing(identity, found);
+    if (missing.length > 0) {
+      throw new ConfigError(
+        `--force-new-cluster: this member has no replica of partition ${missing.join(', ')}. Nothing was changed. Combine the directories of all surviving members with "kvctl snapshot save FILE --data-dir DIR --data-dir DIR2", and restore that file`,
+      );
+    }
+    const known = identity.lineage ?? { ...EARLIER_RELEASE, directories: new Map([[memberId, LEGACY_DIRECTORY]]) };
+    const lineage = { ...known, incarnation: this.#runtime.random.uint64() || 1n, formerIncarnation: 0n };
+    const members = [{ memberId, peerUrls: this.#config.advertisePeerUrls }];
+    await this.#record({ forcing: 'applying', lineage, members, changed: true });
+  }
+
+  async #apply(replicas: readonly StoppedReplica[]): Promise<void> {
+    const found = newestReplicas(replicas);
+    const system = found.get(systemGroupOf(this.#identity)) as StoppedReplica;
+    const data = await SurvivingData.open(this.#identity, found, this.#runtime);
+    const isInPlace = this.#hasOnePartition(data);
+    try {
+      for (const report of data.report()) {
+        this.#runtime.logger.warn({ ...report }, `forcing a new cluster; this may lose ${report.mayBeLost}`);
+      }
+      if (!isInPlace) await this.#stage(data);
+    } finally {
+      await data.close();
+    }
+    const targets = isInPlace ? [...found.values()].map(({ state }) => state) : [...this.#staged.values()];
+    for (const state of targets.filter(({ appliedIndex }) => appliedIndex > 0)) {
+      const isSystem = state.group % STAGING === system.group;
+      await makeSoleMember(state, isSystem ? system.state : undefined, this.#identity);
+    }
+    if (!isInPlace) return this.#record({ forcing: 'installing' });
+    for (const replica of found.values()) await this.#restartLog(replica);
+  }
+
+  /** Whether the state can be used as it is. Replicas of several partitions may end at different moments. */
+  #hasOnePartition({ stores, system, table }: SurvivingData): boolean {
+    if (this.#identity.partitions === 1) return true;
+    const agrees = [...stores.values()].every(
+      ({ routing, users }) =>
+        routing.table.version === table.version && !routing.table.pending && users.fence <= system.users.fence,
+    );
+    return agrees && table.numbering === Numbering.first && stores.size === 2 && system.placement.founders.size === 0;
+  }
+
+  /** Distributes the data anew, as a restore does, so that routing, leases and transactions agree across partitions. */
+  async #stage(data: SurvivingData): Promise<void> {
+    await this.#clearStaged();
+    const blocks = data.blocks();
+    try {
+      const head = (await blocks.next()).value?.head;
+      invariant(head !== undefined, 'the snapshot has no header block');
+      const { partitions, grows } = this.#identity;
+      const options = { partitions, grows, routingRules: head.routing?.rules, bumpRevision: 0, markCompacted: false };
+      const loader = new SnapshotLoader(options, { openGroup: async (group) => this.#staged.get(group) as GroupState });
+      await loader.load(head, blocks);
+      await loader.finish(head, head.users);
+      invariant(loader.groups.includes(SYSTEM_GROUP), 'a rebuilt cluster has no system group');
+    } finally {
+      await blocks.return();
+    }
+  }
+
+  async #install(replica: StoppedReplica): Promise<void> {
+    const { group, log, state } = replica;
+    const staged = this.#staged.get(group) as GroupState;
+    // The term is reset too, so that the group can be created again (M14).
+    if (staged.appliedIndex === 0) return giveUp(log, state, { term: 0, vote: NO_NODE, commit: 0 });
+    const replacement = state.replace();
+    for await (const records of batches(staged.iterate({}))) await replacement.put(records);
+    await replacement.finish({ index: staged.appliedIndex, term: staged.appliedTerm });
+    await this.#restartLog(replica);
+  }
+
+  /** Empties the log, so that members that join get the state with its new configuration instead of old entries. */
+  #restartLog({ log, state }: StoppedReplica): Promise<void> {
+    const { appliedIndex: index, appliedTerm: term, generation } = state;
+    const hardState = { term: Math.max(term, log.hardState.term), vote: NO_NODE, commit: index };
+    const snapshot = { index, term, confState: firstConf([this.#identity.memberId]), id: 0, generation };
+    return new Promise((done) => log.submit({ entries: [], hardState, snapshot }, true, done));
+  }
+}

@@ -1,0 +1,44 @@
+// Rewrites a group's state so that one member is the whole cluster.
+
+import { MemberRecords, Placement } from '../../../proto/gen/placement.js';
+import { Member } from '../../../proto/gen/rpc.js';
+import type { Identity } from '../../data-directory/member-identity.js';
+import { metaKey, pack, putConf } from '../../mvcc/format/state-records.js';
+import { MemberTable } from '../../mvcc/tables/member-table.js';
+import { PlacementTable } from '../../mvcc/tables/registry.js';
+import { firstConf } from '../../raft/conf-change.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
+
+/** For the system group, `oldSystem` is the state with the old members. It may be `state` itself. Idempotent. */
+export async function makeSoleMember(
+  state: GroupState,
+  oldSystem: GroupState | undefined,
+  identity: Identity,
+): Promise<void> {
+  const batch = state.batch();
+  putConf(batch, firstConf([identity.memberId]));
+  if (oldSystem !== undefined) putTables(batch, oldSystem, identity);
+  await state.write(batch);
+  await state.sync();
+}
+
+function putTables(batch: StateBatch, old: GroupState, { memberId, members: [own], lineage }: Identity): void {
+  const [table, placement] = [new MemberTable(), new PlacementTable()];
+  table.load(old);
+  placement.load(old);
+  const known = table.members.get(memberId) ?? {
+    ...Member.empty(),
+    ID: memberId,
+    peerURLs: [...(own?.peerUrls ?? [])],
+  };
+  batch.put(metaKey('members'), pack([Member.encode({ ...known, isLearner: false })]));
+  const removed = [...table.removed, ...table.members.keys()].filter((id) => id !== memberId);
+  const zone = table.zones.get(memberId);
+  const records = zone === undefined ? [] : [{ memberId, zone }];
+  batch.put(
+    metaKey('member-records'),
+    MemberRecords.encode({ records, removed, incarnationId: lineage?.incarnation ?? 0n }),
+  );
+  const { replicationFactor, factorSource } = placement;
+  batch.put(metaKey('placement'), Placement.encode({ replicationFactor, factorSource }));
+}

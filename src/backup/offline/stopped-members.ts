@@ -1,0 +1,88 @@
+// Opens disposable copies of the data directories of stopped members, and combines their data.
+
+import type { EncryptionConfig } from '../../config.js';
+import { dataIn, type Identity, readIdentity } from '../../data-directory/member-identity.js';
+import { openDisk } from '../../disk/encryption/open-disk.js';
+import { ConfigError } from '../../errors.js';
+import { areDifferentHistories, EARLIER_RELEASE } from '../../multiraft/transport/lineage.js';
+import type { Runtime } from '../../runtime/ports.js';
+import { LockedDirectory, type Places } from '../../storage/locked-directory.js';
+import { Stamps } from '../../storage/stamps.js';
+import { openStores } from '../../storage/stores.js';
+import { checkReplica, newestReplicas, openReplicas, type StoppedReplica } from './stopped-replica.js';
+import { SurvivingData } from './surviving-data.js';
+
+export interface MemberCopy extends Places {
+  /** The original data directory, for messages. */
+  readonly original: string;
+}
+
+function checkSameCluster(a: StoppedReplica, b: StoppedReplica): void {
+  const lineageOf = ({ lineage }: Identity) => lineage ?? EARLIER_RELEASE;
+  const both = `${a.dataDir} and ${b.dataDir}`;
+  if (a.identity.clusterId !== b.identity.clusterId) {
+    const ids = [a, b].map(({ identity }) => identity.clusterId.toString(16)).join(' and ');
+    throw new ConfigError(`${both} belong to different clusters (${ids}): save them separately`);
+  }
+  if (areDifferentHistories(lineageOf(a.identity), lineageOf(b.identity))) {
+    throw new ConfigError(`${both} belong to different incarnations of the cluster: save them separately`);
+  }
+}
+
+/** Changes the copies, so no member may start from them afterwards. Rejects with ConfigError or CorruptionError. */
+export async function withStoppedMembers<T>(
+  copies: readonly MemberCopy[],
+  encryption: EncryptionConfig | undefined,
+  on: Runtime,
+  use: (data: SurvivingData) => Promise<T>,
+): Promise<T> {
+  const closers: (() => Promise<void>)[] = [];
+  const members: StoppedReplica[][] = [];
+  try {
+    for (const copy of copies) {
+      const { dataDir, original } = copy;
+      const directory = await LockedDirectory.lock(copy, on.disk);
+      closers.push(() => directory.release());
+      const stamps = new Stamps(directory);
+      const { disk } = await openDisk(
+        { ...on, disk: directory.disk },
+        {
+          encryption,
+          ...dataIn(dataDir),
+          isNested: directory.hasNestedStore,
+          check: (...found) => stamps.check(...found),
+        },
+      );
+      const identity = await readIdentity(dataDir, disk);
+      if (identity.forcing === 'applying' || identity.forcing === 'installing') {
+        throw new ConfigError(`${original} holds an interrupted --force-new-cluster: start the member to complete it`);
+      }
+      const stores = await openStores(`${dataDir}/member`, { ...on, disk });
+      closers.push(() => stores.state.close().finally(() => stores.log.close()));
+      const replicas = await openReplicas(original, identity, stores);
+      for (const [other] of members) checkSameCluster(other as StoppedReplica, replicas[0] as StoppedReplica);
+      members.push(replicas);
+      await failingWithLog(stores.log, async () => {
+        for (const replica of replicas) await checkReplica(replica);
+      });
+    }
+    const all = members.flat();
+    const data = await SurvivingData.open((all[0] as StoppedReplica).identity, newestReplicas(all), on);
+    closers.push(() => data.close());
+    return await use(data);
+  } finally {
+    // The copies are discarded, so an error while closing them must not hide the result.
+    for (const close of closers.reverse()) await close().catch(() => {});
+  }
+}
+
+/** A failed log write never completes, so `work` alone could hang. */
+export function failingWithLog<T>(
+  log: { onFailure(fn: (error: Error) => void): void },
+  work: () => Promise<T>,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    log.onFailure(reject);
+    work().then(resolve, reject);
+  });
+}

@@ -1,0 +1,64 @@
+// Copies the files of a stopped member without changing them. Opening a store recovers and rewrites it, so tools that
+// must leave a data directory as it is work on a copy.
+
+import { access, chmod, constants, copyFile, mkdir, readdir, stat, symlink } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { ConfigError } from '../../errors.js';
+import type { DiskLock } from '../../runtime/ports.js';
+import { lockFolder } from './file-lock.js';
+
+const LOCK_FILE = 'LOCK';
+/** The folders that a member creates in `member` and in a WAL directory. Others belong to other programs. */
+const OWN_FOLDER = /^(?:lock|wal\.lock|encrypted|(?:log|state)(?:\.encrypted)?)$/;
+
+/** The size and modification time of each file, by relative path. Follows links, because any folder may be one. */
+async function filesIn(root: string, folder = '', found = new Map<string, string>()): Promise<Map<string, string>> {
+  for (const name of (await readdir(join(root, folder))).sort()) {
+    const path = join(folder, name);
+    const info = await stat(join(root, path));
+    if (info.isFile()) found.set(path, `${info.size} ${info.mtimeMs}`);
+    else if (info.isDirectory() && OWN_FOLDER.test(name)) await filesIn(root, path, found);
+  }
+  return found;
+}
+
+const running = (folder: string): ConfigError =>
+  new ConfigError(`${folder} is in use: stop the member, or save a snapshot through --endpoints`);
+
+/** Locks the original file through a link in `holder`, so that LevelDB writes its own files there. */
+async function lockThroughLink(file: string, holder: string): Promise<DiskLock | undefined> {
+  // A lock needs write access. Without it, only the comparison of the files detects a running member.
+  if (
+    !(await access(file, constants.W_OK).then(
+      () => true,
+      () => false,
+    ))
+  )
+    return undefined;
+  await mkdir(holder, { recursive: true, mode: 0o700 });
+  await symlink(resolve(file), join(holder, LOCK_FILE));
+  return lockFolder(holder);
+}
+
+/** Copies `member` or a WAL directory to the new folder `to`. Rejects with ConfigError if the member is running. */
+export async function copyStoppedFolder(from: string, to: string, signal?: AbortSignal): Promise<void> {
+  const locks: (DiskLock | undefined)[] = [];
+  const isLock = (path: string): boolean => basename(path) === LOCK_FILE;
+  try {
+    for (const path of [...(await filesIn(from)).keys()].filter(isLock)) {
+      const lock = lockThroughLink(join(from, path), `${to}.locks/${locks.length}`);
+      locks.push(await lock.catch((error) => Promise.reject(/in use/.test(error.message) ? running(from) : error)));
+    }
+    const files = await filesIn(from);
+    // Closing any descriptor of a lock file would release the lock, so those files are not read.
+    for (const path of [...files.keys()].filter((one) => !isLock(one))) {
+      signal?.throwIfAborted();
+      await mkdir(dirname(join(to, path)), { recursive: true, mode: 0o700 });
+      await copyFile(join(from, path), join(to, path), constants.COPYFILE_FICLONE);
+      await chmod(join(to, path), 0o600);
+    }
+    if ([...(await filesIn(from))].join() !== [...files].join()) throw running(from);
+  } finally {
+    for (const lock of locks) await lock?.release();
+  }
+}
