@@ -30,6 +30,8 @@ export interface OfflineFlags extends KeyFlag {
   readonly acceptDataLoss: boolean;
 }
 
+const KVD_KEY_FLAGS = '--encryption-key-file or --encryption-key-command';
+
 const reportOf = (groups: readonly GroupReport[]): Report => ({
   header: undefined,
   title: 'partitions',
@@ -121,6 +123,9 @@ export async function saveOffline(context: Context, path: string): Promise<void>
   } catch (error) {
     if (signal.aborted && error === signal.reason)
       throw new ExitError(Exit.interrupted, 'interrupted; no snapshot was saved');
+    // The storage layer names kvd's flags for the key.
+    if (error instanceof ConfigError)
+      error.message = error.message.replace(KVD_KEY_FLAGS, '--data-encryption-key-file');
     throw asExit(withOriginalPaths(error, originals));
   } finally {
     if (scratch !== undefined) await rm(scratch, { recursive: true, force: true });
