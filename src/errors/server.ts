@@ -6,6 +6,7 @@
 import { grpcErrors } from './grpc.js';
 import { peerErrors } from './peer-errors.js';
 import { Code, define, RpcError, withRetryDelay } from './rpc-error.js';
+import { standbyErrors } from './standby-errors.js';
 
 const etcd = (code: Code, text: string, retryable = false) => define(code, `etcdserver: ${text}`, retryable);
 
@@ -35,6 +36,7 @@ export const isOverloaded = (error: unknown): error is RpcError =>
 export const errors = {
   ...grpcErrors,
   ...peerErrors,
+  ...standbyErrors,
   emptyKey: etcd(Code.invalidArgument, 'key is not provided'),
   keyNotFound: etcd(Code.invalidArgument, 'key not found'),
   valueProvided: etcd(Code.invalidArgument, 'value is provided'),

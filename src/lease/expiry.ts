@@ -41,6 +41,8 @@ export class Expiry {
 
   /** Reschedules the timer. Call it after a change that may need an earlier check. */
   wake(): void {
+    // Only the source of a standby expires leases.
+    if (this.#parts.group.store.standby.isReadOnly) return;
     const checkAtMs = this.#parts.deadlines.nextCheckMs;
     if (checkAtMs !== undefined) this.#arm(checkAtMs);
   }

@@ -64,6 +64,7 @@ export class LeaseHome {
       // Only a follower's state is replaced by a snapshot, so there is no leader state to rebuild.
       reset: () => this.#recount(),
     });
+    group.store.standby.onChange(() => this.#restartDeadlines());
     const handlers: readonly (readonly [PeerMethod, LeaderHandler])[] = [
       [PeerMethod.leaseKeepAlive, (body) => this.#keepAlive(body)],
       [PeerMethod.leaseTimeToLive, (body) => this.#timeToLive(body)],
@@ -99,6 +100,16 @@ export class LeaseHome {
     }
     const expiry = new Expiry({ group: this.#group, term, deadlines, rate: this.#rate, runtime });
     return { term, deadlines, expiry, revocations: new Revocations(term, this.#options) };
+  }
+
+  /** Gives every lease a full TTL when a standby is promoted, because its holder has been renewing it at the source. */
+  #restartDeadlines(): void {
+    const now = this.#leading.now;
+    if (now === undefined) return;
+    for (const { id, ttlSeconds, revoking } of this.#group.store.leases()) {
+      if (!revoking) now.deadlines.add(id, ttlSeconds, false);
+    }
+    now.expiry.wake();
   }
 
   // ---- keep-alive and time to live ----

@@ -103,6 +103,14 @@ export const CommandKind = {
   txnAbort: 43,
   /** At the coordinator: drops the commit record when all participants have applied it. Payload: TxnName. */
   txnForget: 44,
+  /** Makes an empty group a standby. The payloads of these four are in format/standby-commands.ts. */
+  standbyBegin: 50,
+  /** A piece of a ChangeBatch. The last piece applies the batch's leases, events and compaction revision. */
+  standbyChanges: 51,
+  /** Ends the first load. Its revision is the `removedRevision` of the source's snapshot. */
+  standbyLoaded: 52,
+  /** Makes the group writable. Later writes get revisions above the given one. */
+  standbyPromote: 53,
 } as const;
 export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
 

@@ -30,6 +30,7 @@ import { Removal } from './state/history-compaction.js';
 import { loadTables } from './state/memory.js';
 import type { ApplyResult, Command, ExportedSnapshot, Outcome, RevisionEvents } from './state-machine-types.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
+import type { StandbyView } from './tables/standby-table.js';
 
 /** An apply batch with more entries than this means that requests arrive faster than they are served. */
 const FEW_ENTRIES = 8;
@@ -95,6 +96,11 @@ export class MvccStore extends MvccReads {
     const removed = this.#removal.start();
     removed.catch((error) => this.#logger?.error({ error: String(error) }, 'removing compacted history failed'));
     return removed;
+  }
+
+  /** Whether this group copies another cluster, and its position. */
+  get standby(): StandbyView {
+    return this.memory.registry.standby;
   }
 
   // ---- applying ----

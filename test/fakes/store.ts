@@ -33,6 +33,7 @@ import {
 } from '../../src/mvcc/state-machine-types.js';
 import { LeaseTable } from '../../src/mvcc/tables/lease-table.js';
 import { RoutingRecord } from '../../src/mvcc/tables/routing-record.js';
+import { StandbyTable } from '../../src/mvcc/tables/standby-table.js';
 import type { Prepared } from '../../src/mvcc/tables/txn-table.js';
 import type { StateBatch } from '../../src/storage/storage-types.js';
 
@@ -56,6 +57,7 @@ export type FakeChange = ({ put: string; value?: string | Uint8Array; lease?: bi
 };
 
 export class FakeStore {
+  readonly standby = new StandbyTable();
   revision = 1;
   compactRevision = 0;
   appliedIndex = 0;

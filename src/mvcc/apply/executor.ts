@@ -40,6 +40,7 @@ import { nameIn } from '../tables/txn-table.js';
 import { isAdministrative, isFenced } from './authorization.js';
 import { corruptionStopsWrites } from './corrupt-alarm.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
+import { isRefusedByStandby, runStandbyCommand } from './standby-commands.js';
 
 type Response = ApplyResult['response'];
 
@@ -116,6 +117,7 @@ export class Executor {
     try {
       const { counters, txns, registry } = this.#memory;
       const { revision } = command;
+      if (registry.standby.isReadOnly && isRefusedByStandby(command.kind)) throw errors.standbyReadOnly();
       if (revision > 0 && (revision <= counters.revision || txns.holds(command))) {
         return { error: undefined, response: this.#outOfOrder(command) };
       }
@@ -205,6 +207,11 @@ export class Executor {
       case CommandKind.changeLimits:
         this.#memory.changeRegistry(command);
         return NONE;
+      case CommandKind.standbyBegin:
+      case CommandKind.standbyChanges:
+      case CommandKind.standbyLoaded:
+      case CommandKind.standbyPromote:
+        return this.#standby(command);
       default:
         throw new InvariantViolation(`the log contains a command of unknown kind ${command.kind}`);
     }
@@ -442,6 +449,14 @@ export class Executor {
     if (revision > counters.revision && !this.#host.sequenced) throw errors.futureRevision();
     counters.compactRevision = revision;
     return { kind: 'compact', physical: this.#host.compacted(revision) };
+  }
+
+  #standby(command: Command): Response {
+    const { sequenced, memory } = this.#host;
+    if (command.kind === CommandKind.standbyBegin && sequenced && !memory.registry.routing.numbersItself)
+      throw errors.standbyRejected('its keys must be in one partition; start it with --partitions auto or 1');
+    runStandbyCommand({ memory, commit: (txn) => this.#commit(txn), compact: (at) => this.#compact(at) }, command);
+    return NONE;
   }
 
   #grant({ ID, TTL, owner }: Grant): Response {

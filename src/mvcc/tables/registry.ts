@@ -15,6 +15,7 @@ import { type Command, CommandKind } from '../state-machine-types.js';
 import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
 import { type KeyOwnershipOf, RoutingRecord } from './routing-record.js';
+import { StandbyTable } from './standby-table.js';
 import { UserTable } from './user-table.js';
 
 const PLACEMENT = metaKey('placement');
@@ -92,6 +93,7 @@ export class Registry {
   readonly placement = new PlacementTable();
   readonly users = new UserTable();
   readonly limits = new LimitTable();
+  readonly standby = new StandbyTable();
   readonly routing: RoutingRecord;
   alarms: AlarmMember[] = [];
   #conf: ConfState = NO_CONF;
@@ -107,6 +109,7 @@ export class Registry {
     this.routing.load(state);
     this.users.load(state);
     this.limits.load(state);
+    this.standby.load(state);
     this.alarms = unpack(state.getSync(ALARMS)).map(AlarmMember.decode);
     this.#conf = getConf(state);
     this.#confChanged = false;

@@ -1,0 +1,93 @@
+import { expect, it } from 'vitest';
+import type { ChangeBatchInit } from '../../../proto/gen/changes.js';
+import { EventType } from '../../../proto/gen/kv.js';
+import { CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest } from '../../../proto/gen/rpc.js';
+import { Replica } from '../../../test/fakes/replica.js';
+import { encodePieces, encodeSource, encodeStep } from '../format/standby-commands.js';
+import { CommandKind } from '../state-machine-types.js';
+
+const PUT = PutRequest.encode({ key: Buffer.from('own') });
+
+const put = (key: string, modRevision: number, more = {}) => ({
+  kv: { key: Buffer.from(key), value: Buffer.from('v'), modRevision, createRevision: modRevision, version: 1, ...more },
+});
+const deletion = (key: string, modRevision: number) => ({
+  type: EventType.DELETE,
+  kv: { key: Buffer.from(key), modRevision },
+});
+const errorOf = async (replica: Replica, kind: CommandKind, payload: Uint8Array): Promise<string | undefined> =>
+  (await replica.run(kind, payload)).error?.message;
+const send = (replica: Replica, batch: ChangeBatchInit, step = replica.store.standby.step) =>
+  errorOf(replica, CommandKind.standbyChanges, encodePieces(step, batch, 1 << 20)[0] as Buffer);
+
+async function following(): Promise<Replica> {
+  const replica = await Replica.on();
+  await replica.run(CommandKind.standbyBegin, encodeSource(0xabn));
+  await replica.run(CommandKind.standbyLoaded, encodeStep(0, 0));
+  return replica;
+}
+
+it('copies revisions, history, leases and the compaction revision', async () => {
+  const replica = await following();
+  const { store } = replica;
+  const events = [put('a', 2), put('b', 5, { lease: 7n }), deletion('a', 5)];
+  expect(await send(replica, { after: 1, revision: 6, events, leases: [{ ID: 7n, ttl: 30 }] })).toBeUndefined();
+  expect([store.revision, store.keyCount, store.lease(7n)?.ttlSeconds]).toEqual([6, 1, 30]);
+  const history = await store.history(1, 6, 100, true);
+  expect(history.map(({ revision, events }) => [revision, events.map(({ type }) => type)])).toEqual([
+    [2, ['put']],
+    [5, ['put', 'delete']],
+  ]);
+  await send(replica, { after: 6, revision: 6, leases: [{ ID: 7n, ttl: 40 }], compactRevision: 5 });
+  expect([store.lease(7n)?.ttlSeconds, store.leaseKeys(7n).map(String), store.compactRevision]).toEqual([40, ['b'], 5]);
+  await send(replica, { after: 6, revision: 7, events: [deletion('b', 7)], hasAllLeases: true });
+  expect([store.lease(7n), store.keyCount]).toEqual([undefined, 0]);
+});
+
+it('rejects a gap, a repeated batch and events out of order', async () => {
+  const replica = await following();
+  await send(replica, { after: 1, revision: 1, leases: [{ ID: 7n, ttl: 30 }] });
+  expect(await send(replica, { after: 1, revision: 1, endedLeases: [7n] }, 0)).toMatch(/expected step 1/);
+  expect(await send(replica, { after: 2, revision: 3, events: [put('a', 3)] })).toMatch(/at revision 1/);
+  expect(await send(replica, { after: 1, revision: 3, events: [put('a', 3), put('b', 2)] })).toMatch(/order/);
+  expect([replica.store.revision, replica.store.keyCount, replica.store.lease(7n)?.id]).toEqual([1, 0, 7n]);
+});
+
+it('applies a batch of several pieces at once, even across a restart', async () => {
+  const replica = await following();
+  const piecesOf = (key: string) => encodePieces(0, { after: 1, revision: 2, events: [put(key, 2), put('z', 2)] }, 16);
+  const [pieces, others] = [piecesOf('a'), piecesOf('b')];
+  await replica.run(CommandKind.standbyChanges, others[0] as Buffer);
+  for (const piece of pieces.slice(0, -1)) await replica.run(CommandKind.standbyChanges, piece);
+  expect(replica.store.keyCount).toBe(0);
+  const restarted = await Replica.on(replica.state);
+  expect(await errorOf(restarted, CommandKind.standbyChanges, others.at(-1) as Buffer)).toMatch(/out of order/);
+  expect(await errorOf(restarted, CommandKind.standbyChanges, pieces.at(-1) as Buffer)).toBeUndefined();
+  expect([restarted.store.keyCount, restarted.store.current('a')?.kv.modRevision]).toEqual([2, 2]);
+});
+
+it('is read-only until it is promoted, and takes no changes afterwards', async () => {
+  const replica = await following();
+  for (const [kind, payload] of [
+    [CommandKind.put, PUT],
+    [CommandKind.compact, CompactionRequest.encode({ revision: 1 })],
+    [CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 1n, TTL: 5 })],
+    [CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: 1n })],
+  ] as const)
+    expect(await errorOf(replica, kind, payload)).toMatch(/read-only/);
+  for (const revision of [100, 200])
+    expect(await errorOf(replica, CommandKind.standbyPromote, encodeStep(0, revision))).toBeUndefined();
+  expect((await replica.run(CommandKind.put, PUT)).revision).toBe(101);
+  expect(await send(replica, { after: 101, revision: 102 })).toMatch(/promoted/);
+  await replica.run(CommandKind.standbyBegin, encodeSource(0xabn));
+  expect(replica.store.standby.isReadOnly).toBe(false);
+});
+
+it('refuses a cluster with data, another source, and promotion during the first load', async () => {
+  const [used, loading] = [await Replica.on(), await Replica.on()];
+  await used.run(CommandKind.put, PUT);
+  expect(await errorOf(used, CommandKind.standbyBegin, encodeSource(1n))).toMatch(/data of its own/);
+  await loading.run(CommandKind.standbyBegin, encodeSource(1n));
+  expect(await errorOf(loading, CommandKind.standbyBegin, encodeSource(2n))).toMatch(/follows cluster 1, not 2/);
+  expect(await errorOf(loading, CommandKind.standbyPromote, encodeStep(0, 0))).toMatch(/first load/);
+});

@@ -1,0 +1,68 @@
+// Payloads of the commands with which a standby cluster copies its source (docs/design/standby.md).
+
+import { crc32 } from 'node:zlib';
+import { ChangeBatch, type ChangeBatchInit } from '../../../proto/gen/changes.js';
+import { asBuffer } from '../../bytes.js';
+import { invariant } from '../../errors.js';
+
+/** A part of an encoded ChangeBatch. One revision may be larger than a log entry. */
+export interface Piece {
+  /** The number of batches that the standby must have applied before this one. */
+  readonly step: number;
+  /** CRC-32 of the whole batch, so that pieces of different batches are never joined. */
+  readonly checksum: number;
+  readonly index: number;
+  readonly count: number;
+  readonly bytes: Uint8Array;
+}
+
+const HEAD_BYTES = 20;
+
+/** Payloads of standbyChanges: [step f64][checksum u32][index u32][count u32][at most `pieceBytes` of the batch]. */
+export function encodePieces(step: number, batch: ChangeBatchInit, pieceBytes: number): Buffer[] {
+  const whole = ChangeBatch.encode(batch);
+  const checksum = crc32(whole);
+  const count = Math.max(1, Math.ceil(whole.length / pieceBytes));
+  return Array.from({ length: count }, (_, index) => {
+    const head = Buffer.allocUnsafe(HEAD_BYTES);
+    head.writeDoubleLE(step, 0);
+    head.writeUInt32LE(checksum, 8);
+    head.writeUInt32LE(index, 12);
+    head.writeUInt32LE(count, 16);
+    return Buffer.concat([head, whole.subarray(index * pieceBytes, (index + 1) * pieceBytes)]);
+  });
+}
+
+export function decodePiece(payload: Uint8Array): Piece {
+  invariant(payload.length >= HEAD_BYTES, 'malformed standby changes');
+  const bytes = asBuffer(payload);
+  return {
+    step: bytes.readDoubleLE(0),
+    checksum: bytes.readUInt32LE(8),
+    index: bytes.readUInt32LE(12),
+    count: bytes.readUInt32LE(16),
+    bytes: bytes.subarray(HEAD_BYTES),
+  };
+}
+
+/** Payload of standbyBegin: [the source's cluster ID u64]. */
+export function encodeSource(clusterId: bigint): Buffer {
+  const out = Buffer.allocUnsafe(8);
+  out.writeBigUInt64LE(clusterId);
+  return out;
+}
+
+export const decodeSource = (payload: Uint8Array): bigint => asBuffer(payload).readBigUInt64LE(0);
+
+/** Payload of standbyLoaded and standbyPromote: [step f64][revision f64]. CommandKind says what the revision is. */
+export function encodeStep(step: number, revision: number): Buffer {
+  const out = Buffer.allocUnsafe(16);
+  out.writeDoubleLE(step, 0);
+  out.writeDoubleLE(revision, 8);
+  return out;
+}
+
+export function decodeStep(payload: Uint8Array): { step: number; revision: number } {
+  const bytes = asBuffer(payload);
+  return { step: bytes.readDoubleLE(0), revision: bytes.readDoubleLE(8) };
+}
