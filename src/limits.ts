@@ -185,6 +185,16 @@ export const limits = {
   snapshotsForClientsMax: 4,
   /** Leases or key changes in one block of a cluster snapshot. A block also ends at `snapshotChunkBytes`. */
   snapshotBlockRecords: 500,
+  /** Change streams that one node sends to clients concurrently. */
+  changeStreamsMax: 16,
+  /** Bytes of events after which a batch of a change stream takes no further revision. */
+  changeBatchBytes: 1 * MiB,
+  /** Bytes of events queued for a change stream; beyond this, it catches up from history instead. */
+  changeQueueBytesMax: 4 * MiB,
+  /** Recent lease grants and ends that a replica remembers for change streams. Slower streams list all leases again. */
+  leaseJournalEntriesMax: 100_000,
+  /** Leases in one peer message, when a change stream lists all of them. */
+  leaseListPageLeases: 50_000,
 
   /** A member that is being removed keeps participating for this long, so that its clients can switch to other members. */
   removedMemberDrainMs: 300,

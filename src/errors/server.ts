@@ -126,6 +126,10 @@ export const errors = {
       Code.resourceExhausted,
       `hexkeep: the limit "${name}" allows ${allowed} ${what}, there are ${there}, and the request may add ${added}: write less, or raise the limit`,
     ),
+  changesOfOtherCluster: define(
+    Code.failedPrecondition,
+    'hexkeep: the change stream cannot be resumed: this is another cluster, or it has been restored or recovered since',
+  ),
   historyQuotaUnsupported: define(
     Code.failedPrecondition,
     'hexkeep: a history quota requires all members to run this release: finish the upgrade first',

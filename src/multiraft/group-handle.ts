@@ -84,6 +84,8 @@ export const PeerMethod = {
   submitMany: 71,
   /** To a group: compare the state hashes of its replicas. */
   stateHash: 72,
+  /** To a partition: get the grants and ends of its leases since a log index; see proto/changes.proto. */
+  leaseChanges: 75,
 } as const;
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
 
