@@ -197,6 +197,8 @@ export interface NodeConfig {
   readonly auditFilter?: string;
   /** Encryption at rest. Default: off, and the node refuses to start if its data is encrypted. */
   readonly encryption?: EncryptionConfig | undefined;
+  /** Makes this member a cluster of its own, with the data that it has (docs/design/lost-quorum.md). */
+  readonly forceNewCluster?: boolean;
   /** Acknowledges writes without fsync. Acknowledged writes can be lost if the machine crashes. */
   readonly unsafeNoFsync: boolean;
 }

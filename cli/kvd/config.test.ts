@@ -47,6 +47,7 @@ describe('toNodeConfig', () => {
       maxRequestBytes: 1_572_864,
       autoCompaction: { mode: 'off' },
       watchProgressIntervalMs: 600_000,
+      forceNewCluster: false,
       unsafeNoFsync: false,
     });
   });

@@ -177,6 +177,7 @@ export function toNodeConfig(
     ...corruptionCheckOf(settings),
     auditFilter: auditFilter(read),
     encryption: encryptionOf(read),
+    forceNewCluster: read.bool('force-new-cluster'),
     unsafeNoFsync: read.bool('unsafe-no-fsync'),
   };
 }

@@ -414,6 +414,12 @@ export const FLAGS: readonly Flag[] = [
   ]),
   ...used(UNSAFE, [
     [
+      'force-new-cluster',
+      'bool',
+      'false',
+      'After a loss of quorum, remove all other members. Writes that this member lacks are LOST. Ignored if the previous start had it too.',
+    ],
+    [
       'unsafe-no-fsync',
       'bool',
       'false',
@@ -449,9 +455,6 @@ export const FLAGS: readonly Flag[] = [
     ['proxy-read-timeout', 'int', '0'],
   ]),
   ...unsupported('ignored', NO_TRACING, [['enable-distributed-tracing', 'bool', 'false']]),
-  ...unsupported('refused', 'this version cannot force a new cluster after a loss of quorum', [
-    ['force-new-cluster', 'bool', 'false'],
-  ]),
 ];
 
 export { ALIASES };

@@ -51,7 +51,6 @@ describe('parseArguments', () => {
       ['--discovery=http://d'],
       '--discovery: discovery is not supported in this version: list the members in --initial-cluster',
     ],
-    [['--force-new-cluster'], '--force-new-cluster: this version cannot force a new cluster after a loss of quorum'],
     [['--proxy=on'], '--proxy: the v2 API and its proxy are not part of this server'],
     [['--bcrypt-cost=x'], '--bcrypt-cost: "x" is not a whole number'],
   ])('refuses %j', (args, message) => expect(() => given(args)).toThrow(new ConfigError(message)));
@@ -89,7 +88,7 @@ describe('parseEnvironment', () => {
 
   it('names the invalid variable in its error', () => {
     expect(() => parseEnvironment({ ETCD_PRE_VOTE: 'si' }, () => {})).toThrow('ETCD_PRE_VOTE: "si" is not a boolean');
-    expect(() => parseEnvironment({ ETCD_FORCE_NEW_CLUSTER: 'true' }, () => {})).toThrow(/^ETCD_FORCE_NEW_CLUSTER: /);
+    expect(() => parseEnvironment({ ETCD_PROXY: 'on' }, () => {})).toThrow(/^ETCD_PROXY: /);
   });
 });
 

@@ -1,6 +1,7 @@
 // Wires a node together, and starts and stops it: data directory, Raft groups, services and listeners.
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
+import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
 import { addressOf, type NodeConfig } from '../config.js';
 import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
 import { foundersOf, type Identity } from '../data-directory/member-identity.js';
@@ -59,7 +60,10 @@ export interface Node {
  * invalid, the data directory is locked or corrupt, or a port is in use.
  */
 export async function startNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node> {
-  const node = new RunningNode(config, await openDataDirectory(config, runtime), deps);
+  const data = await openDataDirectory(config, runtime, (identity, opened) =>
+    forceIfRequested(config, config.forceNewCluster === true, identity, opened),
+  );
+  const node = new RunningNode(config, data, deps);
   // A failed disk write never settles, so `start` alone could hang. Race it against the node's failure.
   const failed = node.stopped.then((reason) => Promise.reject(reason));
   try {
