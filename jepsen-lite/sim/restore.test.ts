@@ -308,14 +308,13 @@ describe('a cluster restored from a snapshot', () => {
   });
 
   it('has the routing rules of the snapshot, unless others are given', async () => {
-    const blocks = await blocksOf(await (await new Scene(21, 1, 1).start()).save());
-    const routing = { rules: ['cells/ +1'] };
-    const pieces: Uint8Array[] = [];
-    const changed = blocks.map((block) => ({ ...block, head: block.head && { ...block.head, routing } }));
-    for await (const piece of encodeSnapshot(each(...changed))) pieces.push(piece);
+    const old = new Scene(21, 1, 2);
+    await old.restore(await (await new Scene(21, 1, 1).start()).save(), { routingRules: ['cells/ +1'] });
+    const file = await (await old.start()).save();
+    expect((await blocksOf(file))[0]?.head?.timeMs).toBeGreaterThan(0);
     const prefixes = async (options: Partial<RestoreOptions>): Promise<string[] | undefined> => {
       const scene = new Scene(22, 1, 2);
-      await scene.restore(Buffer.concat(pieces), options);
+      await scene.restore(file, options);
       await scene.start();
       const table = scene.cluster.node('n1')?.services.router.system.store.routing.table;
       return table?.rules.map(({ prefix }) => Buffer.from(prefix).toString());

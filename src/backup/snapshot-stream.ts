@@ -8,6 +8,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { usersForSnapshot } from '../mvcc/tables/user-table.js';
 import { areClosedRevisionsUsable, withGroupsInUse } from '../placement/routing/router.js';
+import { formatRule } from '../placement/routing/routing-rules.js';
 import { closedIn, newestRevision } from '../txn/read-snapshots.js';
 import { reportedBy, VERSION } from '../version.js';
 import { cut, type Moment } from './cluster-snapshot.js';
@@ -96,7 +97,11 @@ export class SnapshotService {
       const users = withUsers ? usersForSnapshot(store.users) : undefined;
       const { revision, limits: named } = store.limits;
       const limitTable = revision > 0 ? { revision, limits: [...named] } : undefined;
-      yield { ...first, head: { ...head, serverVersion: VERSION, unconfirmed, users, limits: limitTable } };
+      const { rules } = router.routes.view.table;
+      const routing = rules.length > 0 ? { rules: rules.map(formatRule) } : undefined;
+      const tables = { users, limits: limitTable, routing };
+      const timeMs = Math.floor(runtime.clock.wallMs());
+      yield { ...first, head: { ...head, ...tables, serverVersion: VERSION, unconfirmed, timeMs } };
       yield* blocks;
     } finally {
       await blocks.return();
