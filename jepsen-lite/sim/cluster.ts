@@ -235,8 +235,9 @@ export class SimCluster {
     return [...this.#machines.keys()];
   }
 
-  client(machine: string, options: Partial<ConnectionOptions> = {}): Client {
-    const client = new Client({
+  /** The options of a connection from `machine` to all members. */
+  connectionOptions(machine: string, options: Partial<ConnectionOptions> = {}): ConnectionOptions {
+    return {
       endpoints: this.names.map((n) => `${n}:2379`),
       callTimeoutMs: CLIENT_CALL_MS,
       environment: simEnvironment(this.machine(machine).runtime(), (endpoint) => this.#resolve(endpoint)),
@@ -245,7 +246,11 @@ export class SimCluster {
       pipelining: this.pipelining,
       routing: this.routing,
       ...options,
-    });
+    };
+  }
+
+  client(machine: string, options: Partial<ConnectionOptions> = {}): Client {
+    const client = new Client(this.connectionOptions(machine, options));
     this.#clients.push(client);
     return client;
   }

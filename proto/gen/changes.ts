@@ -1,5 +1,5 @@
 // Generated from proto/changes.proto by scripts/generate-codec.mjs. Do not edit.
-import { type Codec, encodeMessage, fromSigned, Reader, readUint64, skipField, toSigned, type Writer, writeNumber } from '../wire.js';
+import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
 import { SnapshotChange, SnapshotLease, SnapshotRouting, type SnapshotChangeInit, type SnapshotLeaseInit, type SnapshotRoutingInit } from './snapshot.js';
 import { UserTable, type UserTableInit } from './users.js';
 import { LimitTable, type LimitTableInit } from './limits.js';
@@ -246,3 +246,187 @@ export const LeaseChanges: Codec<LeaseChanges, LeaseChangesInit> = {
     return m;
   },
 };
+
+export interface ChangesRequest {
+  clusterId: bigint;
+  incarnationId: bigint;
+  after: number;
+}
+
+/** ChangesRequest as input to the encoder: omitted fields have their zero value. */
+export interface ChangesRequestInit {
+  clusterId?: bigint | undefined;
+  incarnationId?: bigint | undefined;
+  after?: number | undefined;
+}
+
+export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
+  name: 'hexkeep.changes.v1.ChangesRequest',
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', after: 'number' },
+  empty(): ChangesRequest {
+    return { clusterId: 0n, incarnationId: 0n, after: 0 };
+  },
+  encodeTo(m: ChangesRequestInit, w: Writer): Writer {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
+    if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(24), m.after);
+    return w;
+  },
+  encode(m: ChangesRequestInit): Uint8Array {
+    return encodeMessage(m, ChangesRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): ChangesRequest {
+    return ChangesRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ChangesRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.ChangesRequest');
+    const m = ChangesRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.clusterId = toUnsigned(r.uint64());
+          break;
+        case 16:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
+        case 24:
+          m.after = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangesRequest');
+    return m;
+  },
+};
+
+export interface ChangesStatus {
+  clusterId: bigint;
+  incarnationId: bigint;
+  revision: number;
+}
+
+/** ChangesStatus as input to the encoder: omitted fields have their zero value. */
+export interface ChangesStatusInit {
+  clusterId?: bigint | undefined;
+  incarnationId?: bigint | undefined;
+  revision?: number | undefined;
+}
+
+export const ChangesStatus: Codec<ChangesStatus, ChangesStatusInit> = {
+  name: 'hexkeep.changes.v1.ChangesStatus',
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', revision: 'number' },
+  empty(): ChangesStatus {
+    return { clusterId: 0n, incarnationId: 0n, revision: 0 };
+  },
+  encodeTo(m: ChangesStatusInit, w: Writer): Writer {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(24), m.revision);
+    return w;
+  },
+  encode(m: ChangesStatusInit): Uint8Array {
+    return encodeMessage(m, ChangesStatus.encodeTo);
+  },
+  decode(bytes: Uint8Array): ChangesStatus {
+    return ChangesStatus.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ChangesStatus {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.ChangesStatus');
+    const m = ChangesStatus.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.clusterId = toUnsigned(r.uint64());
+          break;
+        case 16:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
+        case 24:
+          m.revision = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangesStatus');
+    return m;
+  },
+};
+
+export interface ChangesFragment {
+  data: Uint8Array;
+  last: boolean;
+}
+
+/** ChangesFragment as input to the encoder: omitted fields have their zero value. */
+export interface ChangesFragmentInit {
+  data?: Uint8Array | undefined;
+  last?: boolean | undefined;
+}
+
+export const ChangesFragment: Codec<ChangesFragment, ChangesFragmentInit> = {
+  name: 'hexkeep.changes.v1.ChangesFragment',
+  fields: { data: 'bytes', last: 'bool' },
+  empty(): ChangesFragment {
+    return { data: EMPTY, last: false };
+  },
+  encodeTo(m: ChangesFragmentInit, w: Writer): Writer {
+    if (m.data !== undefined && m.data.length > 0) w.uint32(10).bytes(m.data);
+    if (m.last === true) w.uint32(16).bool(m.last);
+    return w;
+  },
+  encode(m: ChangesFragmentInit): Uint8Array {
+    return encodeMessage(m, ChangesFragment.encodeTo);
+  },
+  decode(bytes: Uint8Array): ChangesFragment {
+    return ChangesFragment.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ChangesFragment {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.ChangesFragment');
+    const m = ChangesFragment.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.data = r.bytes();
+          break;
+        case 16:
+          m.last = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangesFragment');
+    return m;
+  },
+};
+
+/** Methods of hexkeep.changes.v1.Changes. */
+export const ChangesService = {
+  status: {
+    path: '/hexkeep.changes.v1.Changes/Status',
+    request: ChangesRequest,
+    response: ChangesStatus,
+    requestStream: false,
+    responseStream: false,
+  },
+  base: {
+    path: '/hexkeep.changes.v1.Changes/Base',
+    request: ChangesRequest,
+    response: ChangesFragment,
+    requestStream: false,
+    responseStream: true,
+  },
+  follow: {
+    path: '/hexkeep.changes.v1.Changes/Follow',
+    request: ChangesRequest,
+    response: ChangesFragment,
+    requestStream: false,
+    responseStream: true,
+  },
+} as const;

@@ -1,0 +1,146 @@
+// The change stream of another Hexkeep cluster, read through its Changes service (docs/design/change-stream.md).
+
+import { ChangeBatch, type ChangesFragment, type ChangesRequestInit, ChangesService } from '../../proto/gen/changes.js';
+import { SnapshotBlock } from '../../proto/gen/snapshot.js';
+import type { ChangeSource, SourceStatus } from '../../src/backup/changes/source.js';
+import { type Connection, EndpointsConnection } from '../../src/client/connection/connection.js';
+import type { ConnectionOptions } from '../../src/client/connection/options.js';
+import { pause, whenAborted } from '../../src/client/connection/timing.js';
+import { Code, clientErrors, errors, RpcError, recognise } from '../../src/errors.js';
+
+export type SourceIdentity = Pick<SourceStatus, 'clusterId' | 'incarnation'>;
+
+/** An idle member sends a batch every second. After this long without one, another endpoint is tried. */
+const SILENCE_MS_MAX = 10_000;
+/** Consecutive failures after which `follow` gives up, so that its caller can report the outage. */
+const FAILURES_MAX = 5;
+const RETRY_PAUSE_MS = 200;
+
+/**
+ * Opens its own connection. Every request is rejected with changesOfOtherCluster unless it reaches the `expected`
+ * cluster, by default the first one that responds. Throws TypeError for an invalid option.
+ */
+export function remoteSource(options: ConnectionOptions, expected?: SourceIdentity): ChangeSource {
+  const connection = new EndpointsConnection(options);
+  return new RemoteSource(connection, expected, () => connection.close());
+}
+
+/** Like `remoteSource`, over a connection that the caller closes. */
+export const sourceOver = (connection: Connection, expected?: SourceIdentity): ChangeSource =>
+  new RemoteSource(connection, expected, () => {});
+
+class RemoteSource implements ChangeSource {
+  readonly #connection: Connection;
+  readonly #disconnect: () => void;
+  readonly #closing = new AbortController();
+  /** 0 means not known yet. */
+  #identity: { readonly clusterId: bigint; readonly incarnationId: bigint };
+
+  constructor(connection: Connection, expected: SourceIdentity | undefined, disconnect: () => void) {
+    this.#connection = connection;
+    this.#disconnect = disconnect;
+    this.#identity = { clusterId: expected?.clusterId ?? 0n, incarnationId: expected?.incarnation ?? 0n };
+  }
+
+  async status(signal: AbortSignal): Promise<SourceStatus> {
+    const status = await this.#connection.unary(ChangesService.status, this.#identity, 'read', { signal });
+    const { clusterId, incarnationId, revision } = status;
+    this.#identity = { clusterId, incarnationId };
+    return { clusterId, incarnation: incarnationId, revision };
+  }
+
+  /** A snapshot cannot continue on another member, so the caller must start again after a failure. */
+  async *base(given: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
+    const signal = AbortSignal.any([given, this.#closing.signal]);
+    await this.status(signal);
+    // The member may first have to fetch partitions from others, so there is no limit on silence.
+    for await (const bytes of this.#messages(ChangesService.base, this.#identity, signal)) {
+      yield SnapshotBlock.decode(bytes);
+    }
+  }
+
+  async *follow(from: number, given: AbortSignal): AsyncGenerator<ChangeBatch, void, void> {
+    const signal = AbortSignal.any([given, this.#closing.signal]);
+    let after = from;
+    for (let failures = 0; !signal.aborted; ) {
+      try {
+        if (failures > 0) await pause(this.#connection.environment, RETRY_PAUSE_MS, signal);
+        // This request has a deadline, so it fails if no endpoint is reachable. It also renews an expired token.
+        await this.status(signal);
+        const request = { ...this.#identity, after };
+        for await (const bytes of this.#messages(ChangesService.follow, request, signal, SILENCE_MS_MAX)) {
+          const batch = ChangeBatch.decode(bytes);
+          if (batch.after !== after) {
+            throw clientErrors.malformedResponse(new Error(`a batch follows revision ${batch.after}, not ${after}`));
+          }
+          after = batch.revision;
+          failures = 0;
+          yield batch;
+        }
+        throw errors.stopped();
+      } catch (error) {
+        if (signal.aborted) return;
+        const code = error instanceof RpcError ? error.code : undefined;
+        const isTransient = code === Code.unavailable || code === Code.unauthenticated;
+        if (!isTransient || ++failures >= FAILURES_MAX) throw error;
+      }
+    }
+  }
+
+  /** Yields the reassembled messages of one stream. It stops reading while the consumer is busy. */
+  async *#messages(
+    method: typeof ChangesService.base | typeof ChangesService.follow,
+    request: ChangesRequestInit,
+    signal: AbortSignal,
+    silenceMsMax?: number,
+  ): AsyncGenerator<Uint8Array, void, void> {
+    const queue: ChangesFragment[] = [];
+    let end: RpcError | 'complete' | undefined;
+    let wake: (() => void) | undefined;
+    const finish = (reason: RpcError | 'complete'): void => {
+      end ??= reason;
+      wake?.();
+    };
+    const onMessage = (fragment: ChangesFragment): void => {
+      queue.push(fragment);
+      stream.pause();
+      wake?.();
+    };
+    const onEnd = (error: RpcError | undefined): void => finish(error === undefined ? 'complete' : recognise(error));
+    const stream = await this.#connection.stream(method, { onMessage, onEnd }, signal);
+    const stopListening = whenAborted(signal, () => finish(clientErrors.canceled()));
+    const onSilence = (): void => {
+      stream.distrust();
+      finish(errors.timeout());
+    };
+    try {
+      stream.send(request);
+      stream.finish();
+      for (const pieces: Uint8Array[] = []; ; ) {
+        const fragment = queue.shift();
+        if (fragment !== undefined) {
+          pieces.push(fragment.data);
+          if (fragment.last) yield Buffer.concat(pieces.splice(0));
+          continue;
+        }
+        if (end === 'complete') return;
+        if (end !== undefined) throw end;
+        const timer =
+          silenceMsMax === undefined ? undefined : this.#connection.environment.after(silenceMsMax, onSilence);
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+          stream.resume();
+        });
+        timer?.cancel();
+      }
+    } finally {
+      stopListening();
+      stream.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    this.#disconnect();
+  }
+}

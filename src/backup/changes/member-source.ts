@@ -1,0 +1,234 @@
+// The change stream of a cluster, read inside one of its members (docs/design/change-stream.md).
+
+import { ChangeBatch } from '../../../proto/gen/changes.js';
+import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { Code, errors, RpcError } from '../../errors.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import { limits } from '../../limits.js';
+import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
+import { withGroupsInUse } from '../../placement/routing/router.js';
+import { formatRule } from '../../placement/routing/routing-rules.js';
+import { sleep } from '../../runtime/sleep.js';
+import { newestRevision } from '../../txn/read-snapshots.js';
+import { VERSION } from '../../version.js';
+import { cut, type Moment } from '../cluster-snapshot.js';
+import { partsOf } from '../partition-sources.js';
+import { BATCH_SPAN_MS, EventQueue } from './event-queue.js';
+import { type LeaseDelta, LeaseFollower } from './lease-follower.js';
+import { readLeaseChanges } from './lease-journal.js';
+import type { ChangeSource, SourceStatus } from './source.js';
+
+type Services = Pick<
+  NodeServices,
+  'clusterId' | 'memberId' | 'router' | 'rerouting' | 'revisions' | 'runtime' | 'config' | 'watch'
+>;
+
+type Tables = Pick<ChangeBatch, 'users' | 'limits' | 'routing'>;
+
+/** The pause between rounds. It bounds their cost however many writes there are. */
+const ROUND_PAUSE_MS = 100;
+const IDLE_MS = 1_000;
+/** A stream fails if the cluster has been unavailable for this long. */
+const UNAVAILABLE_MS_MAX = 2 * limits.requestTimeoutMs;
+
+/** `follow` also throws futureRevision if the cluster has not reached `after`. */
+export function memberSource(services: Services): ChangeSource {
+  const closing = new AbortController();
+  const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closing.signal]);
+  return {
+    base: (signal) => base(services, orClosed(signal)),
+    follow: (after, signal) => new Follower(services, after, orClosed(signal)).batches(),
+    status: () => status(services),
+    close: async () => closing.abort(),
+  };
+}
+
+const newest = (services: Services): Promise<Moment> =>
+  withGroupsInUse(services, async (groups) => ({
+    revision: await newestRevision(groups, services.revisions),
+    partitions: groups.map(({ id }) => id),
+  }));
+
+async function status(services: Services): Promise<SourceStatus> {
+  const { clusterId, router } = services;
+  const [{ revision }] = await Promise.all([newest(services), router.system.readIndex()]);
+  return { clusterId, incarnation: router.system.store.memberTable.incarnation, revision };
+}
+
+const rulesOf = ({ router }: Services): string[] => router.system.store.routing.table.rules.map(formatRule);
+
+/** Unlike Maintenance.Snapshot, this needs a quorum: a stream must not start from stale data. */
+async function* base(services: Services, signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
+  const { clusterId, memberId, router, runtime } = services;
+  await router.system.readIndex();
+  const { users, limits: named } = router.system.store;
+  const rules = rulesOf(services);
+  const cluster: Partial<SnapshotHead> = {
+    clusterId,
+    memberId,
+    partitions: router.groups.length,
+    grows: router.routes.view.table.leaseHomes > 0,
+    serverVersion: VERSION,
+    users: users.revision > 1 ? usersForSnapshot(users) : undefined,
+    limits: named.revision > 0 ? { revision: named.revision, limits: [...named.limits] } : undefined,
+    routing: rules.length > 0 ? { rules } : undefined,
+  };
+  for await (const block of cut({ readPart: partsOf(services), newest: () => newest(services) })) {
+    // Throw rather than return, so that the caller does not take a partial snapshot for a complete one.
+    if (signal.aborted) throw errors.contextCanceled();
+    const { head } = block;
+    yield head === undefined
+      ? block
+      : { ...block, head: { ...head, ...cluster, timeMs: Math.ceil(runtime.clock.wallMs()) } };
+  }
+}
+
+/** The state of the cluster that one round sends. */
+interface Round {
+  readonly tables: Tables;
+  readonly revision: number;
+  /** The wall clock just after `revision` was read. */
+  readonly timeMs: number;
+  readonly leases: LeaseDelta;
+}
+
+const NO_LEASES: LeaseDelta = { granted: new Map(), ended: new Set(), isComplete: false };
+
+/**
+ * Sends the changes in rounds. A round reads the tables, then the newest revision, then the lease changes, and sends the
+ * events up to that revision. New leases precede those events. Ended leases wait for the next round, because the
+ * deletions of their keys may be above this round's revision.
+ */
+class Follower {
+  readonly #services: Services;
+  readonly #signal: AbortSignal;
+  readonly #leases: LeaseFollower;
+  /** The revision and time of the last batch. */
+  #revision: number;
+  #timeMs = 0;
+  /** The versions of the tables, and the compaction revision, that have been sent. */
+  readonly #sent = { users: -1, limits: -1, rules: '', compactRevision: 0 };
+
+  constructor(services: Services, after: number, signal: AbortSignal) {
+    this.#services = services;
+    this.#signal = signal;
+    this.#revision = after;
+    const { groups, routes } = services.router;
+    const homes = groups.slice(0, routes.view.table.leaseHomes || groups.length);
+    this.#leases = new LeaseFollower(homes.map((group) => (request) => readLeaseChanges(group, request)));
+  }
+
+  async *batches(): AsyncGenerator<ChangeBatch, void, void> {
+    const { watch, runtime } = this.#services;
+    const signal = this.#signal;
+    let queue: EventQueue | undefined;
+    const close = (): void => queue?.close();
+    signal.addEventListener('abort', close);
+    try {
+      let previous = NO_LEASES;
+      while (!signal.aborted) {
+        const round = await this.#retrying(() => this.#readRound());
+        if (signal.aborted) return;
+        if (queue === undefined && round.revision < this.#revision) throw errors.futureRevision();
+        queue ??= new EventQueue(watch, runtime, this.#revision);
+        yield* this.#send(round, previous, queue);
+        previous = round.leases;
+        await sleep(runtime.timers, ROUND_PAUSE_MS);
+        const isIdle = (): boolean => previous.granted.size + previous.ended.size === 0 && !previous.isComplete;
+        if (queue.isEmpty && isIdle()) await queue.wait(IDLE_MS - ROUND_PAUSE_MS);
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    } finally {
+      signal.removeEventListener('abort', close);
+      close();
+    }
+  }
+
+  async #retrying<T>(attempt: () => Promise<T>): Promise<T> {
+    const { clock, timers } = this.#services.runtime;
+    const deadlineMs = clock.monotonicMs() + UNAVAILABLE_MS_MAX;
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (error) {
+        const isTransient = error instanceof RpcError && error.code === Code.unavailable && !errors.stopped.is(error);
+        if (!isTransient || this.#signal.aborted || clock.monotonicMs() >= deadlineMs) throw error;
+      }
+      await sleep(timers, ROUND_PAUSE_MS);
+    }
+  }
+
+  async #readRound(): Promise<Round> {
+    const { router, runtime } = this.#services;
+    await router.system.readIndex();
+    const { users, limits: named } = router.system.store;
+    const rules = rulesOf(this.#services);
+    const versions = { users: users.revision, limits: named.revision, rules: JSON.stringify(rules) };
+    const sent = this.#sent;
+    const tables = {
+      users: versions.users === sent.users ? undefined : usersForSnapshot(users),
+      limits: versions.limits === sent.limits ? undefined : { revision: named.revision, limits: [...named.limits] },
+      routing: versions.rules === sent.rules ? undefined : { rules },
+    };
+    const { revision } = await newest(this.#services);
+    const timeMs = runtime.clock.wallMs();
+    const leases = await this.#leases.poll();
+    Object.assign(sent, versions);
+    return { tables, revision, timeMs, leases };
+  }
+
+  async *#send(round: Round, previous: LeaseDelta, queue: EventQueue): AsyncGenerator<ChangeBatch, void, void> {
+    const { clock } = this.#services.runtime;
+    const upTo = Math.max(round.revision, this.#revision);
+    let leases = [...round.leases.granted.values()];
+    for (;;) {
+      const deadlineMs = clock.monotonicMs() + UNAVAILABLE_MS_MAX;
+      let taken = queue.take(upTo);
+      for (; taken === undefined; taken = queue.take(upTo)) {
+        if (clock.monotonicMs() >= deadlineMs) throw errors.timeout();
+        queue.requestProgress();
+        await queue.wait(IDLE_MS);
+      }
+      const { events, revision, arrivedMs = round.timeMs } = taken;
+      const isLast = revision === upTo && (events.length === 0 || round.timeMs - arrivedMs <= BATCH_SPAN_MS);
+      if (isLast) {
+        const rest = { ...round.tables, ...closingLeases(previous, round.leases), ...this.#compaction(upTo) };
+        yield this.#batch(upTo, Math.max(arrivedMs, round.timeMs), { events, sourceRevision: upTo, ...rest });
+        return;
+      }
+      yield this.#batch(revision, arrivedMs, { events, leases, sourceRevision: upTo });
+      leases = [];
+    }
+  }
+
+  #compaction(revision: number): Partial<ChangeBatch> {
+    const compactRevision = Math.min(revision, this.#services.router.system.store.compactRevision);
+    if (compactRevision <= this.#sent.compactRevision) return {};
+    this.#sent.compactRevision = compactRevision;
+    return { compactRevision };
+  }
+
+  #batch(revision: number, timeMs: number, fields: Partial<ChangeBatch>): ChangeBatch {
+    const after = this.#revision;
+    this.#revision = revision;
+    this.#timeMs = Math.max(this.#timeMs, Math.ceil(timeMs));
+    return { ...ChangeBatch.empty(), ...fields, after, revision, timeMs: this.#timeMs };
+  }
+}
+
+/**
+ * The leases of a round's last batch. The previous round's grants are repeated: a snapshot above that round's revision
+ * may have been taken before them, and its replay skips that round.
+ */
+export function closingLeases(
+  previous: LeaseDelta,
+  current: LeaseDelta,
+): Pick<ChangeBatch, 'leases' | 'endedLeases' | 'hasAllLeases'> {
+  return {
+    leases: [...new Map([...previous.granted, ...current.granted]).values()],
+    // An ID that has been granted again stays.
+    endedLeases: [...previous.ended].filter((id) => !current.granted.has(id)),
+    hasAllLeases: previous.isComplete,
+  };
+}

@@ -1,0 +1,75 @@
+// hexkeep.changes.v1.Changes: the change stream for backups and standby clusters (docs/design/change-stream.md).
+
+import { ChangeBatch, type ChangesRequest, ChangesService } from '../../../proto/gen/changes.js';
+import { SnapshotBlock } from '../../../proto/gen/snapshot.js';
+import { serveLeaseChanges } from '../../backup/changes/lease-journal.js';
+import { memberSource } from '../../backup/changes/member-source.js';
+import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
+import type { Api } from '../api.js';
+import { pacedSend } from '../streams.js';
+
+export function createChangeMethods({ interceptor, services }: Api): RpcMethod[] {
+  const { router, clusterId } = services;
+  for (const group of router.groups) serveLeaseChanges(group);
+
+  function checkIdentity(request: ChangesRequest): void {
+    const { incarnation } = router.system.store.memberTable;
+    if (![0n, clusterId].includes(request.clusterId) || ![0n, incarnation].includes(request.incarnationId)) {
+      throw errors.changesOfOtherCluster();
+    }
+  }
+
+  function streamOf<T>(
+    method: typeof ChangesService.base | typeof ChangesService.follow,
+    streamsMax: number,
+    encode: (message: T) => Uint8Array,
+    messages: (request: ChangesRequest, signal: AbortSignal) => AsyncIterable<T>,
+  ): RpcMethod {
+    let streams = 0;
+    return interceptor.serverStream(method, (request, out, context) => {
+      if (streams >= streamsMax) throw errors.tooManyRequests();
+      const cancelled = new AbortController();
+      context.onCancel(() => cancelled.abort());
+      const send = pacedSend(out, context);
+      const serve = async (): Promise<void> => {
+        // Respond before waiting for a quorum, because clients time out on a silent server.
+        await send({});
+        await router.system.readIndex();
+        checkIdentity(request);
+        for await (const message of messages(request, cancelled.signal)) {
+          // A partition can be recovered while the stream is open.
+          checkIdentity(request);
+          const bytes = encode(message);
+          for (let at = 0, last = false; !last; at += limits.snapshotChunkBytes) {
+            last = at + limits.snapshotChunkBytes >= bytes.length;
+            await send({ data: bytes.subarray(at, at + limits.snapshotChunkBytes), last });
+          }
+        }
+      };
+      streams++;
+      serve()
+        .then(
+          () => out.end(),
+          (error: unknown) => out.fail(error),
+        )
+        .finally(() => streams--);
+    });
+  }
+
+  const source = memberSource(services);
+  return [
+    interceptor.unary(ChangesService.status, async (request) => {
+      const { incarnation, revision } = await source.status(new AbortController().signal);
+      checkIdentity(request);
+      return { clusterId, incarnationId: incarnation ?? 0n, revision };
+    }),
+    streamOf(ChangesService.base, limits.snapshotsForClientsMax, SnapshotBlock.encode, (_, signal) =>
+      source.base(signal),
+    ),
+    streamOf(ChangesService.follow, limits.changeStreamsMax, ChangeBatch.encode, ({ after }, signal) =>
+      source.follow(after, signal),
+    ),
+  ];
+}
