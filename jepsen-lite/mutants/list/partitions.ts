@@ -225,6 +225,12 @@ export const partitionsMutants: readonly Mutant[] = [
         find: 'Math.min(...groups.map(({ closed })',
         replace: 'Math.max(...groups.map(({ closed })',
       },
+      // Without this patch, a lagging partition would be read from its leader, which hides the bug.
+      {
+        file: 'src/multiraft/remote/replica-reader.ts',
+        find: 'group.isHere && group.closed.revision >= revision ?',
+        replace: 'group.isHere && revision >= 0 ?',
+      },
     ],
     hint: { workloads: ['snapshot'], faults: ['delay'], partitions: 4 },
   },
