@@ -1,6 +1,7 @@
 // The table of all RPCs: who may call each, which keys and leases a request names, and whether it is a write.
 
 import { AuthService } from '../../proto/gen/auth.js';
+import { ChangesService } from '../../proto/gen/changes.js';
 import { HealthService } from '../../proto/gen/health.js';
 import {
   LimitsService,
@@ -231,6 +232,9 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(MaintenanceService.snapshot, 'root', 'read', { keys: everything, learnerServes: always }),
   row(MaintenanceService.downgrade, 'root', 'write'),
   row(MaintenanceService.moveLeader, 'root', 'write'),
+  row(ChangesService.status, 'root', 'read'),
+  row(ChangesService.base, 'root', 'read', { keys: everything }),
+  row(ChangesService.follow, 'root', 'read', { keys: everything }),
   row(PartitionsService.list, 'users', 'read', { learnerServes: always }),
   row(PartitionsService.locate, 'users', 'read', { learnerServes: always }),
   row(PartitionsService.show, 'users', 'read'),

@@ -7,6 +7,7 @@ import { createPipelineGate } from './memory/gate.js';
 import { Metering } from './memory/metering.js';
 import { createPipelineMethod } from './pipeline.js';
 import { createAuthMethods } from './services/auth.js';
+import { createChangeMethods } from './services/changes.js';
 import { createClusterMethods } from './services/cluster.js';
 import { createDescribeMethods } from './services/describe.js';
 import { createElectionMethods } from './services/election.js';
@@ -34,6 +35,7 @@ export function createMethods(api: Api, observer?: CallObserver, budget?: Memory
     ...createSessionMethods(api),
     ...createClusterMethods(api),
     ...createMaintenanceMethods(api),
+    ...createChangeMethods(api),
     ...createLockMethods(api),
     ...createElectionMethods(api),
     ...createHealthMethods(api),

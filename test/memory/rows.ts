@@ -1,6 +1,7 @@
 // The most expensive legal requests of every RPC.
 
 import { AuthService } from '../../proto/gen/auth.js';
+import { ChangesService } from '../../proto/gen/changes.js';
 import { HealthService } from '../../proto/gen/health.js';
 import {
   LimitsService,
@@ -155,6 +156,9 @@ export const ROWS: readonly Row[] = [
   row(MaintenanceService.hash, 'root', {}, { needsData: true }),
   row(MaintenanceService.hashKV, 'root', {}, { needsData: true }),
   row(MaintenanceService.snapshot, 'root', {}, { needsData: true }),
+  row(ChangesService.status, 'root', {}),
+  row(ChangesService.base, 'root', {}, { needsData: true }),
+  row(ChangesService.follow, 'root', {}, { needsData: true }),
   row(MaintenanceService.downgrade, 'root', { version: text }),
   row(MaintenanceService.moveLeader, 'root', { targetID: 1n }),
   row(PartitionsService.list, 'a', {}),
