@@ -1,9 +1,14 @@
-// Reads files written by `snapshot save`.
+// Reads the snapshot files of Hexkeep and etcd.
 
 import { createReadStream } from 'node:fs';
-import { access } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { isBolt, MetaAt } from '../../src/backup/etcd/bolt-format.js';
+import { EtcdSnapshot } from '../../src/backup/etcd/etcd-snapshot.js';
 import { SnapshotReader } from '../../src/backup/snapshot-file.js';
+import type { SnapshotSource } from '../../src/backup/snapshot-source.js';
 import { openFile } from '../../src/disk/encryption/sealed-file.js';
+import { RandomAccessFile } from '../../src/disk/random-access-file.js';
 import { ConfigError, CorruptionError } from '../../src/errors.js';
 import { realRandom } from '../../src/runtime/real.js';
 import { keysInFile } from '../kvd/encryption-key.js';
@@ -22,16 +27,65 @@ export async function keysOf({ encryptionKeyFile }: KeyFlag): Promise<readonly U
   return encryptionKeyFile === '' ? undefined : keysInFile(toUtf8(encryptionKeyFile));
 }
 
-/** Opens the file that an argument names. */
-export async function openSnapshot(argument: string, flag: KeyFlag): Promise<SnapshotReader> {
+/** A file in Hexkeep's format, or in etcd's. The caller must close the latter. */
+export type OpenedSnapshot = SnapshotReader | RandomAccessFile;
+
+/** Opens the file that an argument names, and detects its format. */
+export async function openEitherFormat(argument: string, flag: KeyFlag): Promise<OpenedSnapshot> {
   const path = toUtf8(argument);
-  // The file is read later. A wrong name must fail now, before a restore creates the data directory.
-  await access(path);
   const keys = await keysOf(flag);
-  const onPlain = (): void => {
+  let isPlain = false;
+  const pieces = openFile(path, piecesOf(path), keys, realRandom, () => {
+    isPlain = true;
     if (keys !== undefined) writeError(`${argument} is not encrypted: --encryption-key-file has no effect\n`);
+  });
+  let start = Buffer.alloc(0);
+  while (start.length < MetaAt.end) {
+    const next = await pieces.next();
+    if (next.done === true) break;
+    start = Buffer.concat([start, next.value]);
+  }
+  const whole = (async function* () {
+    yield start;
+    yield* pieces;
+  })();
+  if (!isBolt(start)) return new SnapshotReader(path, whole);
+  if (isPlain && (await stat(path)).isFile()) {
+    await pieces.return(undefined);
+    return RandomAccessFile.open(path);
+  }
+  // A bbolt database cannot be read in order, so an encrypted file or a pipe is copied first.
+  const copy = await RandomAccessFile.temporary(tmpdir(), path);
+  try {
+    for await (const piece of whole) await copy.append(piece);
+    return copy;
+  } catch (error) {
+    await copy.close();
+    throw error;
+  }
+}
+
+/** Opens the snapshot of Hexkeep or etcd that an argument names. */
+export async function openSnapshot(
+  argument: string,
+  flags: KeyFlag & { readonly skipHashCheck?: boolean },
+): Promise<SnapshotSource> {
+  const file = await openEitherFormat(argument, flags);
+  if (file instanceof SnapshotReader) return file;
+  const warn = (message: string): void => writeError(`Warning: ${message}\n`);
+  const snapshot = new EtcdSnapshot(file, { skipHashCheck: flags.skipHashCheck === true, warn });
+  return {
+    async *blocks() {
+      try {
+        yield* snapshot.blocks();
+      } finally {
+        await file.close();
+      }
+    },
+    get digest() {
+      return snapshot.digest;
+    },
   };
-  return new SnapshotReader(path, openFile(path, piecesOf(path), keys, realRandom, onPlain));
 }
 
 /** Opens the file only when the first chunk is requested. An earlier error would have no listener. */

@@ -1,9 +1,14 @@
 // `snapshot status`: verifies a file written by `snapshot save` and summarises its contents.
 
+import { crc32c } from '@node-rs/crc32';
+import { BoltReader, type ReadableFile } from '../../../src/backup/etcd/bolt-reader.js';
+import { EtcdSnapshot } from '../../../src/backup/etcd/etcd-snapshot.js';
+import { Bucket, decodeRevision } from '../../../src/backup/etcd/schema.js';
+import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import type { SnapshotSummary } from '../printers/printer.js';
-import { asExit, type KeyFlag, openSnapshot } from '../snapshot-file.js';
+import { asExit, type KeyFlag, openEitherFormat } from '../snapshot-file.js';
 
 export const status: Run = async (context, args) => {
   const [name] = args;
@@ -17,7 +22,8 @@ export const status: Run = async (context, args) => {
 
 /** Reads the whole file. As in etcd, `totalKeys` counts every version of a key. */
 async function summarize(name: string, flag: KeyFlag): Promise<SnapshotSummary> {
-  const file = await openSnapshot(name, flag);
+  const file = await openEitherFormat(name, flag);
+  if (!(file instanceof SnapshotReader)) return summarizeEtcd(file).finally(() => file.close());
   let revision = 0;
   let totalKeys = 0;
   for await (const { head, events } of file.blocks()) {
@@ -25,4 +31,27 @@ async function summarize(name: string, flag: KeyFlag): Promise<SnapshotSummary> 
     totalKeys += events.length;
   }
   return { hash: file.contentCrc, revision, totalKeys, totalBytes: file.size };
+}
+
+/**
+ * Computes etcdctl's figures: the hash and the count cover the entries of all buckets, and the revision is that of the
+ * last change. Unlike etcdctl, it also makes the checks that a restore makes.
+ */
+async function summarizeEtcd(file: ReadableFile): Promise<SnapshotSummary> {
+  const blocks = new EtcdSnapshot(file, { skipHashCheck: true }).blocks();
+  await blocks.next();
+  await blocks.return();
+  const db = await BoltReader.open(file);
+  let [hash, revision, totalKeys] = [0, 0, 0];
+  for (const name of db.bucketNames) {
+    hash = crc32c(Buffer.from(name, 'latin1'), hash);
+    for await (const entries of db.leaves(name)) {
+      const last = entries.at(-1);
+      if (last === undefined) continue;
+      hash = crc32c(Buffer.concat(entries.flat()), hash);
+      totalKeys += entries.length;
+      if (name === Bucket.key) revision = decodeRevision(last[0]).main;
+    }
+  }
+  return { hash, revision, totalKeys, totalBytes: db.size };
 }
