@@ -40,7 +40,7 @@ export interface AuthOptions {
   readonly self: NodeId;
   readonly clusterId: bigint;
   readonly config: Pick<NodeConfig, 'electionMs' | 'authToken' | 'clientTls'>;
-  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'scrypt' | 'logger'>;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'scrypt' | 'verifyBcrypt' | 'logger'>;
   /** Whether a member is known to support log entries that change users. */
   readonly understands: (member: NodeId) => boolean;
 }

@@ -1,7 +1,8 @@
 // Password hashing, which is deliberately slow and memory-intensive. Concurrency is limited, so that a flood of failed
 // logins cannot monopolize the CPU or the threads that disk I/O uses.
 //
-// A hash is stored as `scrypt:LOG2_OF_N:R:P:SALT:HASH`, so that the cost of new hashes can be raised.
+// A hash is stored as `scrypt:LOG2_OF_N:R:P:SALT:HASH`, so that the cost of new hashes can be raised. Users imported
+// from etcd keep their bcrypt hashes, so that they can be exported again.
 
 import { timingSafeEqual } from 'node:crypto';
 import { errors } from '../errors.js';
@@ -34,6 +35,16 @@ function parse(text: string): Hashed | undefined {
   return { cost, salt: Buffer.from(salt, 'base64url'), hash: Buffer.from(hash, 'base64url') };
 }
 
+const BCRYPT_PATTERN = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
+/** etcd's default is 10, and each step doubles the time. A verification at 16 takes several seconds. */
+export const BCRYPT_COST_MAX = 16;
+
+/** The cost of a bcrypt hash; undefined for any other text. */
+export function bcryptCostOf(text: string): number | undefined {
+  const cost = BCRYPT_PATTERN.exec(text)?.[1];
+  return cost === undefined ? undefined : Number(cost);
+}
+
 /** Dummy hash that is verified if the user is unknown or has no password, so that the rejection takes equally long. */
 const DUMMY_HASH: Hashed = { cost: COST, salt: Buffer.alloc(SALT_BYTES), hash: Buffer.alloc(HASH_BYTES) };
 
@@ -44,11 +55,11 @@ export function randomBytes(random: Pick<Random, 'uint64'>, count: number): Buff
 }
 
 export class Passwords {
-  readonly #runtime: Pick<Runtime, 'random' | 'scrypt'>;
+  readonly #runtime: Pick<Runtime, 'random' | 'scrypt' | 'verifyBcrypt'>;
   #running = 0;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(runtime: Pick<Runtime, 'random' | 'scrypt'>) {
+  constructor(runtime: Pick<Runtime, 'random' | 'scrypt' | 'verifyBcrypt'>) {
     this.#runtime = runtime;
   }
 
@@ -67,14 +78,23 @@ export class Passwords {
 
   /** Verifies a password. `hashed` is undefined or empty if the user is unknown or has no password. */
   async isRight(hashed: string | undefined, password: string, isWanted = (): boolean => true): Promise<boolean> {
+    const { verifyBcrypt } = this.#runtime;
+    const bcryptCost = bcryptCostOf(hashed ?? '') ?? Number.POSITIVE_INFINITY;
+    if (hashed !== undefined && verifyBcrypt !== undefined && bcryptCost <= BCRYPT_COST_MAX) {
+      return this.#inSlot(() => verifyBcrypt(password, hashed), isWanted);
+    }
     const known = parse(hashed ?? '');
     const { cost, salt, hash } = known ?? DUMMY_HASH;
     const isSame = timingSafeEqual(await this.#compute(password, salt, cost, isWanted), hash);
     return isSame && known !== undefined;
   }
 
-  /** Runs scrypt when a slot is free. Rejects without computing if `isWanted` returns false by then. */
   async #compute(password: string, salt: Buffer, cost: ScryptCost, isWanted = (): boolean => true): Promise<Buffer> {
+    return Buffer.from(await this.#inSlot(() => this.#runtime.scrypt(password, salt, cost, HASH_BYTES), isWanted));
+  }
+
+  /** Runs `compute` when a slot is free. Rejects without computing if `isWanted` returns false by then. */
+  async #inSlot<T>(compute: () => Promise<T>, isWanted: () => boolean): Promise<T> {
     if (this.#running >= limits.passwordHashesMax) {
       if (this.#waiting.length >= limits.passwordHashesWaitingMax) throw errors.tooManyRequests();
       // A computation that finishes passes its slot to the next waiter, so the count does not change.
@@ -82,7 +102,7 @@ export class Passwords {
     } else this.#running++;
     try {
       if (!isWanted()) throw errors.timeout();
-      return Buffer.from(await this.#runtime.scrypt(password, salt, cost, HASH_BYTES));
+      return await compute();
     } finally {
       const next = this.#waiting.shift();
       if (next === undefined) this.#running--;

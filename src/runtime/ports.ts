@@ -270,6 +270,9 @@ export interface ScryptCost {
 /** Derives a key of `bytes` bytes from a password, without blocking the event loop. */
 export type Scrypt = (password: string, salt: Uint8Array, cost: ScryptCost, bytes: number) => Promise<Uint8Array>;
 
+/** Verifies a password against a bcrypt hash, as etcd stores it, without blocking the event loop. */
+export type VerifyBcrypt = (password: string, hash: string) => Promise<boolean>;
+
 /** The current load of this process. */
 export interface Workload {
   /** The recent utilization of the event loop, from 0 to 1. */
@@ -287,6 +290,8 @@ export interface Runtime {
   /** Undefined if unknown, as in a simulation. */
   readonly memory?: ProcessMemory;
   readonly scrypt: Scrypt;
+  /** Undefined in a simulation, where no bcrypt hash matches. */
+  readonly verifyBcrypt?: VerifyBcrypt;
   readonly clock: Clock;
   readonly random: Random;
   readonly timers: Timers;

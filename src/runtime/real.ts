@@ -4,7 +4,7 @@ import { randomBytes, scrypt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { startTimer } from '../timer.js';
 import { every } from './intervals.js';
-import type { Clock, Random, Scrypt, Timers } from './ports.js';
+import type { Clock, Random, Scrypt, Timers, VerifyBcrypt } from './ports.js';
 
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),
@@ -27,6 +27,10 @@ export const realScrypt: Scrypt = (password, salt, { log2N, r, p }, bytes) =>
       else reject(error);
     });
   });
+
+/** Runs on libuv's thread pool. The addon is loaded only if a user that was imported from etcd logs in. */
+export const realVerifyBcrypt: VerifyBcrypt = async (password, hash) =>
+  (await import('@node-rs/bcrypt')).verify(password, hash);
 
 export const realTimers: Timers = {
   after: startTimer,
