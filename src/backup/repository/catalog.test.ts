@@ -1,0 +1,69 @@
+import { describe, expect, it } from 'vitest';
+import { type Catalog, catalogOf, expired } from './catalog.js';
+import { fullKey, historyName, historyOf, NO_RUN, type Run, segmentKey } from './names.js';
+
+const HISTORY = historyName(0xabn, 7n);
+const A: Run = { id: '1.a', start: 0, parent: NO_RUN };
+const B: Run = { id: '2.b', start: 2, parent: A.id };
+
+/** The time of a revision is 1,000 times its number. */
+const segment = (run: Run, first: number, last: number, after: number, revision: number): string =>
+  segmentKey(HISTORY, { run, first, last, after, revision, fromMs: after * 1_000, toMs: revision * 1_000 });
+const full = (run: Run, seq: number, revision: number): string =>
+  fullKey(HISTORY, { runId: run.id, seq, revision, timeMs: revision * 1_000 });
+const listed = (keys: readonly string[]): Catalog =>
+  catalogOf(
+    HISTORY,
+    keys.map((key) => ({ key, bytes: 1 })),
+  );
+const rangesOf = ({ ranges }: Catalog): string[] => ranges.map((r) => `${r.full.revision}-${r.end.revision}`);
+const slicesOf = ({ log }: Catalog): string[] => log.map((s) => `${s.segment.run.id}:${s.from}-${s.to}`);
+
+describe('the catalog', () => {
+  const start = [full(A, 0, 10), segment(A, 0, 0, 10, 20), segment(A, 1, 1, 20, 30)];
+
+  it('keeps clusters and incarnations apart', () => {
+    expect(new Set([HISTORY, historyName(0xabn, 8n), historyName(0xacn, 7n)]).size).toBe(3);
+    expect(historyOf(full(A, 0, 10))).toEqual({ name: HISTORY, layout: 1 });
+  });
+
+  it('leaves out what an old leader wrote after its successor began', () => {
+    const catalog = listed([...start, segment(A, 0, 3, 10, 45), segment(B, 2, 4, 30, 50)]);
+    expect(slicesOf(catalog)).toEqual(['1.a:0-1', '2.b:2-4']);
+    expect(catalog.merged.map(({ key }) => key)).toEqual(start.slice(1));
+    expect([rangesOf(catalog), catalog.gaps]).toEqual([['10-50'], []]);
+  });
+
+  it('prefers the writer that got further', () => {
+    expect(rangesOf(listed([...start, segment(A, 2, 2, 30, 90), segment(B, 2, 2, 30, 40)]))).toEqual(['10-90']);
+  });
+
+  it("continues an old leader's late snapshot with its successor's log", () => {
+    const catalog = listed([...start, segment(A, 2, 3, 30, 35), full(A, 4, 36), segment(B, 2, 2, 30, 50)]);
+    expect(rangesOf(catalog)).toEqual(['10-50', '36-50']);
+  });
+
+  it('ends a range at compacted history', () => {
+    const catalog = listed([...start, full(B, 2, 70), segment(B, 2, 2, 70, 80)]);
+    expect(rangesOf(catalog)).toEqual(['10-30', '70-80']);
+    expect(catalog.gaps).toMatchObject([{ cause: 'compacted', from: { revision: 30 }, to: { revision: 70 } }]);
+  });
+
+  it('finds a missing segment even if it changed no key', () => {
+    const catalog = listed([...start, segment(A, 3, 3, 30, 40)]);
+    expect([rangesOf(catalog), catalog.gaps.map(({ cause }) => cause)]).toEqual([['10-30'], ['missing']]);
+  });
+
+  it('expires nothing that a point since the cutoff needs', () => {
+    const later = [2, 3, 4, 5].map((seq) => segment(B, seq, seq, 10 * seq + 10, 10 * seq + 20));
+    const keys = [...start, ...later, full(B, 3, 45), full(B, 5, 62)];
+    const pruned = (cutoffMs: number): Catalog => {
+      const removed = expired(listed(keys), cutoffMs).map(({ key }) => key);
+      return listed(keys.filter((key) => !removed.includes(key)));
+    };
+    expect(rangesOf(pruned(44_999))).toEqual(['10-70', '45-70', '62-70']);
+    expect(rangesOf(pruned(61_999))).toEqual(['45-70', '62-70']);
+    expect(rangesOf(pruned(1e12))).toEqual(['62-70']);
+    expect(slicesOf(pruned(1e12))).toEqual(['2.b:4-4', '2.b:5-5']);
+  });
+});

@@ -1,0 +1,149 @@
+// Derives from the listing of one history its change log, its gaps and the ranges that can be restored.
+
+import type { StoredObject } from '../../runtime/object-store.js';
+import { compareRuns, type Full, parseFull, parseSegment, type Segment } from './names.js';
+
+/** The batches `from` to `to` of a segment. Its other batches are read from another segment, or were superseded. */
+export interface Slice {
+  readonly segment: Segment;
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface Point {
+  readonly revision: number;
+  readonly timeMs: number;
+}
+
+/** A full snapshot and the uninterrupted log after it. Every point from `full` to `end` can be restored. */
+export interface Range {
+  readonly full: Full;
+  /** Its slices are `log.slice(from, to)`. */
+  readonly from: number;
+  readonly to: number;
+  readonly end: Point;
+}
+
+export interface Gap {
+  /** The cluster compacted the changes before they were copied, or objects have disappeared from the target. */
+  readonly cause: 'compacted' | 'missing';
+  /** The last point before the gap, and the first one after it. */
+  readonly from: Point;
+  readonly to: Point;
+}
+
+export interface Catalog {
+  readonly history: string;
+  /** Oldest first, one for each full snapshot. */
+  readonly ranges: readonly Range[];
+  /** In order of sequence numbers, without overlap. */
+  readonly log: readonly Slice[];
+  readonly gaps: readonly Gap[];
+  /** All segments, including those that are not part of `log`. */
+  readonly segments: readonly Segment[];
+  /** Segments whose batches are all in a larger segment of the same run. */
+  readonly merged: readonly Segment[];
+}
+
+export const endOf = ({ segment }: Slice): Point => ({ revision: segment.revision, timeMs: segment.toMs });
+
+/** Ignores objects with unknown names. */
+export function catalogOf(history: string, objects: readonly StoredObject[]): Catalog {
+  const segments = objects.flatMap((object) => parseSegment(object) ?? []);
+  segments.sort((a, b) => a.first - b.first || b.last - a.last);
+  const runs = new Map<string, Segment[]>();
+  const merged: Segment[] = [];
+  for (const segment of segments) {
+    const run = runs.get(segment.run.id) ?? [];
+    runs.set(segment.run.id, run);
+    (segment.last <= (run.at(-1)?.last ?? -1) ? merged : run).push(segment);
+  }
+  const log = logOf(runs);
+  const gaps = log.flatMap((slice, i) => gapBetween(log[i - 1], slice) ?? []);
+  const fulls = objects.flatMap((object) => parseFull(object) ?? []);
+  fulls.sort((a, b) => a.revision - b.revision || a.timeMs - b.timeMs || compareRuns(a.runId, b.runId));
+  return { history, ranges: fulls.map((full) => rangeOf(full, log)), log, gaps, segments, merged };
+}
+
+/**
+ * Follows the parents of the run that reaches furthest. An old leader may have written more after its successor began;
+ * those batches are left out, because the successor copied the same changes.
+ */
+function logOf(runs: ReadonlyMap<string, readonly Segment[]>): Slice[] {
+  const tails = [...runs.values()].map((run) => run.at(-1) as Segment);
+  tails.sort((a, b) => b.revision - a.revision || b.toMs - a.toMs || compareRuns(b.run.id, a.run.id));
+  const parts: Slice[][] = [];
+  let end = Number.POSITIVE_INFINITY;
+  for (let run = tails[0]?.run; run !== undefined; ) {
+    const slices: Slice[] = [];
+    for (const segment of runs.get(run.id) ?? []) {
+      const from = Math.max(segment.first, (slices.at(-1)?.to ?? -1) + 1);
+      if (from < end) slices.push({ segment, from, to: Math.min(segment.last, end - 1) });
+    }
+    parts.push(slices);
+    end = run.start;
+    const parent = runs.get(run.parent)?.[0]?.run;
+    // If the whole parent is missing, the runs before it are still useful.
+    run = parent !== undefined && parent.start < end ? parent : tails.find((tail) => tail.run.start < end)?.run;
+  }
+  return parts.reverse().flat();
+}
+
+function gapBetween(before: Slice | undefined, { segment, from }: Slice): Gap | undefined {
+  if (before === undefined) return undefined;
+  const isMissing = from !== before.to + 1;
+  if (!isMissing && segment.after <= before.segment.revision) return undefined;
+  const to = { revision: segment.after, timeMs: segment.fromMs };
+  return { cause: isMissing ? 'missing' : 'compacted', from: endOf(before), to };
+}
+
+/**
+ * The first batch that may have changes which `full` lacks. Revisions cannot tell, because leases, users, limits and
+ * rules have none. Starting too early is harmless.
+ */
+function entryOf(full: Full, log: readonly Slice[]): number {
+  const own = log.findLast(({ segment }) => segment.run.id === full.runId);
+  if (own !== undefined) return Math.min(full.seq, own.to + 1);
+  // The snapshot's run is not part of the log. Every run begins by sending all state that has no revisions.
+  const other = log.findLast(({ segment }) => segment.run.start <= full.seq && segment.after <= full.revision);
+  return other === undefined ? full.seq : Math.max(other.segment.run.start, log[0]?.from ?? 0);
+}
+
+function rangeOf(full: Full, log: readonly Slice[]): Range {
+  const entry = entryOf(full, log);
+  const found = log.findIndex(({ to }) => to >= entry);
+  let from = found < 0 ? log.length : found;
+  let to = from;
+  let end: Point = { revision: full.revision, timeMs: full.timeMs };
+  for (let next = entry; to < log.length; to++) {
+    const slice = log[to] as Slice;
+    if (slice.from > next || slice.segment.after > end.revision) break;
+    next = slice.to + 1;
+    // The log may lag behind the snapshot, which then includes its first slices.
+    if (slice.segment.revision >= full.revision) {
+      end = {
+        revision: Math.max(end.revision, slice.segment.revision),
+        timeMs: Math.max(end.timeMs, slice.segment.toMs),
+      };
+    } else if (from === to) from++;
+  }
+  return { full, from, to, end };
+}
+
+/**
+ * Returns the objects that no point since `cutoffMs` needs, in the order in which they can be removed. The newest full
+ * snapshot and the end of the log are always kept.
+ */
+export function expired({ ranges, log, segments }: Catalog, cutoffMs: number): StoredObject[] {
+  const firstRecent = ranges.findIndex(({ full }) => full.timeMs > cutoffMs);
+  const count = Math.max(0, (firstRecent < 0 ? ranges.length : firstRecent) - 1);
+  const kept = ranges.slice(count);
+  const oldest = kept[0]?.full;
+  if (oldest === undefined) return [];
+  // Keep one slice more than is needed, because it shows that nothing is missing before the next one.
+  const firstKept = Math.max(0, Math.min(...kept.map(({ from }) => from)) - 1);
+  const needed = new Set(log.slice(firstKept).map(({ segment }) => segment));
+  const isOld = ({ toMs, revision }: Segment): boolean =>
+    toMs < Math.min(cutoffMs, oldest.timeMs) && revision <= oldest.revision;
+  return [...ranges.slice(0, count).map(({ full }) => full), ...segments.filter((s) => !needed.has(s) && isOld(s))];
+}

@@ -1,0 +1,90 @@
+// Reads and writes the objects of a backup, with optional encryption (docs/design/continuous-backup.md).
+
+import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
+import { openFile, sealFile } from '../../disk/encryption/sealed-file.js';
+import { ConfigError } from '../../errors.js';
+import type { Chunks, ObjectStore } from '../../runtime/object-store.js';
+import type { Random } from '../../runtime/ports.js';
+import { encodeSnapshot, SnapshotFormat, SnapshotReader } from '../snapshot-file.js';
+import { type Catalog, catalogOf } from './catalog.js';
+import { type Full, historyOf, LAYOUT, type Segment, type SegmentName, segmentKey } from './names.js';
+import { decodeSegment, encodeSegment } from './segment-file.js';
+
+export interface RepositoryOptions {
+  /** The first key encrypts new objects, and each may decrypt old ones. Without keys, objects are not encrypted. */
+  readonly keys?: readonly Uint8Array[] | undefined;
+  readonly random: Random;
+}
+
+export class Repository {
+  readonly store: ObjectStore;
+  readonly #options: RepositoryOptions;
+
+  constructor(store: ObjectStore, options: RepositoryOptions) {
+    this.store = store;
+    this.#options = options;
+  }
+
+  /** One catalog for each history. Rejects with ConfigError if a newer version wrote one of them. */
+  async catalogs(signal: AbortSignal): Promise<Catalog[]> {
+    const objects = await this.store.list('', signal);
+    const names = new Set<string>();
+    for (const history of objects.flatMap(({ key }) => historyOf(key) ?? [])) {
+      if (history.layout !== LAYOUT) {
+        throw new ConfigError(
+          `${this.#path(history.name)} has format ${history.layout}, this version reads ${LAYOUT}: use the version that wrote it, or a newer one`,
+        );
+      }
+      names.add(history.name);
+    }
+    const objectsOf = (name: string) => objects.filter(({ key }) => key.startsWith(`${name}/`));
+    return [...names].sort().map((name) => catalogOf(name, objectsOf(name)));
+  }
+
+  async catalog(history: string, signal: AbortSignal): Promise<Catalog> {
+    return catalogOf(history, await this.store.list(`${history}/`, signal));
+  }
+
+  writeFull(key: string, blocks: AsyncIterable<SnapshotBlock>, signal: AbortSignal): Promise<void> {
+    // The format number precedes the blocks, so it must allow everything that they may contain.
+    return this.#put(key, encodeSnapshot(blocks, Math.max(...Object.values(SnapshotFormat)) as SnapshotFormat), signal);
+  }
+
+  readFull({ key }: Full, signal: AbortSignal): SnapshotReader {
+    return new SnapshotReader(this.#path(key), this.#get(key, signal));
+  }
+
+  /** `batches` are encoded ChangeBatch messages. */
+  writeSegment(history: string, name: SegmentName, batches: Chunks, signal: AbortSignal): Promise<void> {
+    const key = segmentKey(history, name);
+    return this.#put(key, encodeSegment(key, batches), signal);
+  }
+
+  /** Yields the encoded batches with the sequence numbers `from` to `to`. */
+  async *readSegment(segment: Segment, from: number, to: number, signal: AbortSignal): AsyncGenerator<Buffer> {
+    const { key, first, last } = segment;
+    let seq = first;
+    for await (const batch of decodeSegment(this.#path(key), key, last - first + 1, this.#get(key, signal))) {
+      if (seq > to) return;
+      if (seq++ >= from) yield batch;
+    }
+  }
+
+  #path(key: string): string {
+    return `${this.store.location}/${key}`;
+  }
+
+  #put(key: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+    const { keys: [secret] = [], random } = this.#options;
+    return this.store.put(key, secret === undefined ? chunks : sealFile(chunks, secret, random), signal);
+  }
+
+  async *#get(key: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const chunks = this.store.get(key, signal);
+    try {
+      yield* openFile(this.#path(key), chunks, this.#options.keys, this.#options.random);
+    } finally {
+      await chunks.return();
+    }
+  }
+}

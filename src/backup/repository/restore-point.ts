@@ -1,0 +1,117 @@
+// Opens a backup at a revision or a time, as a snapshot.
+
+import { ChangeBatch } from '../../../proto/gen/changes.js';
+import { ConfigError } from '../../errors.js';
+import { MissingObjectError } from '../../runtime/object-store.js';
+import { replay } from '../changes/replay.js';
+import type { SnapshotSource } from '../snapshot-source.js';
+import type { Catalog, Point, Range, Slice } from './catalog.js';
+import { fullId } from './names.js';
+import type { Repository } from './repository.js';
+
+/** Without `revision` and `timeMs`, it selects the end of the backup. */
+export interface BackupTarget {
+  readonly revision?: number | undefined;
+  readonly timeMs?: number | undefined;
+  /** Required if the repository holds several histories. */
+  readonly history?: string | undefined;
+  /** The ID of the full snapshot to start from. Default: the newest one that reaches the target. */
+  readonly snapshot?: string | undefined;
+}
+
+export interface OpenedBackup {
+  /** Its digest depends on the full snapshot, so all members must be restored from the same `range.full`. */
+  readonly source: SnapshotSource;
+  readonly history: string;
+  readonly range: Range;
+}
+
+const UTC = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC', dateStyle: 'short', timeStyle: 'medium' });
+const timeText = (ms: number): string => `${UTC.format(ms)} UTC`;
+const pointText = ({ revision, timeMs }: Point): string => `revision ${revision} (${timeText(timeMs)})`;
+
+/** Rejects with ConfigError if the backup does not cover `target`. Damage is reported while the source is read. */
+export async function openBackup(
+  repository: Repository,
+  target: BackupTarget,
+  signal: AbortSignal,
+): Promise<OpenedBackup> {
+  const catalog = chooseHistory(repository.store.location, await repository.catalogs(signal), target.history);
+  const range = chooseRange(catalog, target);
+  const slices = catalog.log.slice(range.from, range.to);
+  async function* batches(): AsyncGenerator<ChangeBatch> {
+    for await (const batch of readLog(repository, catalog.history, slices, signal)) yield ChangeBatch.decode(batch);
+  }
+  const { revision, timeMs } = target;
+  const point = revision !== undefined ? { revision } : timeMs !== undefined ? { timeMs } : 'latest';
+  return { source: replay(repository.readFull(range.full, signal), batches, point), history: catalog.history, range };
+}
+
+function chooseHistory(location: string, catalogs: readonly Catalog[], name: string | undefined): Catalog {
+  const [found, other] = catalogs.filter(({ history }) => name === undefined || history === name);
+  if (found !== undefined && other === undefined) return found;
+  if (catalogs.length === 0) throw new ConfigError(`${location} holds no backup`);
+  const problem = name === undefined ? 'holds backups of several clusters or restores' : `has no history ${name}`;
+  throw new ConfigError(`${location} ${problem}: choose one of ${catalogs.map(({ history }) => history).join(', ')}`);
+}
+
+function chooseRange({ history, ranges: all, gaps }: Catalog, { revision, timeMs, snapshot }: BackupTarget): Range {
+  const ranges = all.filter(({ full }) => snapshot === undefined || fullId(full) === snapshot);
+  const [oldest] = ranges;
+  if (oldest === undefined) {
+    throw new ConfigError(`${history} has no full snapshot ${snapshot ?? 'yet, so nothing can be restored'}`);
+  }
+  const wanted = revision ?? timeMs;
+  if (wanted === undefined) return ranges.at(-1) as Range;
+  const at = (point: Point): number => (revision === undefined ? point.timeMs : point.revision);
+  const found = ranges.findLast(({ full, end }) => at(full) <= wanted && wanted <= at(end));
+  if (found !== undefined) return found;
+  const what = `${revision === undefined ? timeText(wanted) : `revision ${wanted}`} cannot be restored`;
+  const before = ranges.findLast(({ full }) => at(full) <= wanted);
+  if (before === undefined) throw new ConfigError(`${what}: the backup begins at ${pointText(oldest.full)}`);
+  const gap = gaps.find(({ from }) => from.revision >= before.end.revision);
+  const next = ranges.find(({ full }) => at(full) > wanted);
+  if (gap === undefined && next === undefined) {
+    throw new ConfigError(`${what}: the backup ends at ${pointText(before.end)}`);
+  }
+  const cause = gap?.cause === 'compacted' ? 'history was compacted before it was copied' : 'objects are missing';
+  const resumes = next === undefined ? '' : `; the next full snapshot is at ${pointText(next.full)}`;
+  throw new ConfigError(`${what}: the change log has a gap after ${pointText(before.end)}, because ${cause}${resumes}`);
+}
+
+/** Yields encoded batches. If a writer has merged a segment since the listing, it reads them from the merged one. */
+export async function* readLog(
+  repository: Repository,
+  history: string,
+  slices: readonly Slice[],
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  for (let i = 0, next = 0; i < slices.length; i++) {
+    let { segment, from, to } = slices[i] as Slice;
+    next = Math.max(next, from);
+    while (next <= to) {
+      try {
+        for await (const batch of repository.readSegment(segment, next, to, signal)) {
+          next++;
+          yield batch;
+        }
+      } catch (error) {
+        if (!(error instanceof MissingObjectError)) throw error;
+        const { run, first, last, key } = segment;
+        const { segments } = await repository.catalog(history, signal);
+        const merged = segments.find((s) => s.run.id === run.id && s.first <= first && s.last >= last && s.key !== key);
+        if (merged === undefined) throw error;
+        segment = merged;
+        // Read the following slices in the same pass, as far as the merged segment has them.
+        for (
+          let more = slices[i + 1];
+          more?.segment.run.id === run.id && more.to <= merged.last;
+          more = slices[i + 1]
+        ) {
+          to = more.to;
+          i++;
+        }
+      }
+    }
+  }
+}
