@@ -1,5 +1,6 @@
-// Help and flags of the commands that load-test, mirror or downgrade a cluster.
+// Help and flags of the commands that load-test, follow, mirror or downgrade a cluster.
 
+import { CHANGES_COMMAND } from './changes-command.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -31,6 +32,7 @@ const downgrade = (step: 'cancel' | 'enable' | 'validate', summary: string): Com
 });
 
 export const TOOL_COMMANDS: readonly CommandSpec[] = [
+  CHANGES_COMMAND,
   {
     path: 'check datascale',
     usage: 'check datascale [flags]',
