@@ -1,0 +1,245 @@
+// The active writer of one history: its change log, its full snapshots, merging and retention.
+
+import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { ConfigError, CorruptionError, errors } from '../../errors.js';
+import type { ChangeSource } from '../changes/source.js';
+import { type Catalog, expired } from '../repository/catalog.js';
+import { compareRuns, epochOf, historyName, NO_RUN, type Run, type Segment } from '../repository/names.js';
+import { copyFull } from './full-snapshot.js';
+import { type LogTarget, LogWriter } from './log-writer.js';
+import { merge, mergeGroups } from './merge.js';
+import { type BackupSchedule, type BackupTask, backupLimits } from './settings.js';
+import { pause, scoped } from './waiting.js';
+
+export interface HistoryOptions extends LogTarget, BackupSchedule {
+  readonly source: ChangeSource;
+  readonly onFailure: (task: BackupTask, error: unknown) => void;
+}
+
+/** Why a writer stopped: it was told to, a newer writer is active, or the source is now another cluster. */
+export type Ending = 'stopped' | 'superseded' | 'other history';
+
+/** The end of what `segments` hold. It changes as long as a writer appends to them, but not by merging or retention. */
+export const progressOf = (segments: readonly Segment[]): number =>
+  segments.reduce((latestMs, { toMs }) => Math.max(latestMs, toMs), 0);
+
+export class HistoryWriter {
+  readonly #options: HistoryOptions;
+  readonly #scope: AbortController;
+  #ending: Ending = 'stopped';
+  /** The current run, or the last one if the log has failed. */
+  #log: LogWriter | undefined;
+  /** The source has compacted the changes after this revision. */
+  #compactedAfter: number | undefined;
+  #full: { readonly cancel: () => void; readonly done: Promise<void> } | undefined;
+  #fullsWritten = 0;
+  #fullFailures = 0;
+  #nextFullAttemptMs = 0;
+  /** The paths of damaged segments. A full snapshot is due until one has begun after the last was found. */
+  readonly #damaged = new Set<string>();
+  #damagedBeforeFull = 0;
+  #rivalProgress = 0;
+  #nextSweepMs = 0;
+
+  /** The writer stops when `scope` aborts, and aborts it when it stops by itself. */
+  constructor(options: HistoryOptions, scope: AbortController) {
+    this.#options = options;
+    this.#scope = scope;
+  }
+
+  async run(): Promise<Ending> {
+    await Promise.all([this.#keepLogging(), this.#keepMaintaining()]);
+    await this.#full?.done;
+    return this.#ending;
+  }
+
+  #end(ending: Ending): void {
+    this.#ending = ending;
+    this.#scope.abort();
+  }
+
+  async #keepLogging(): Promise<void> {
+    const { runtime, stats, onFailure } = this.#options;
+    const { signal } = this.#scope;
+    for (let retryMs: number = backupLimits.retryMsMin; !signal.aborted; ) {
+      const { lastWriteMs } = stats;
+      try {
+        await scoped(signal, (scope) => this.#writeRun(scope));
+      } catch (error) {
+        if (!signal.aborted) onFailure('log', error);
+      }
+      if (stats.lastWriteMs !== lastWriteMs) retryMs = backupLimits.retryMsMin;
+      await pause(runtime.timers, retryMs, signal);
+      retryMs = Math.min(2 * retryMs, backupLimits.retryMsMax);
+    }
+  }
+
+  /** Continues the log from what the target holds, until the source or the target fails. */
+  async #writeRun(scope: AbortController): Promise<void> {
+    const { source, repository, history, runtime, stats } = this.#options;
+    const { signal } = scope;
+    const fullsWritten = this.#fullsWritten;
+    const catalog = await repository.catalog(history, signal);
+    const tail = catalog.log.at(-1)?.segment;
+    await this.#checkSource(tail?.revision ?? 0, signal);
+    if (tail !== undefined) {
+      await this.#checkKey(tail, signal);
+      stats.revision = tail.revision;
+      stats.coveredMs = tail.toMs;
+    }
+    const epoch = catalog.segments.reduce((most, { run }) => Math.max(most, epochOf(run.id)), 0) + 1;
+    const id = `${epoch}.${runtime.random.uint64().toString(16)}`;
+    const run: Run = { id, start: tail === undefined ? 0 : tail.last + 1, parent: tail?.run.id ?? NO_RUN };
+    const canResume = tail !== undefined && tail.revision !== this.#compactedAfter;
+    const after = canResume ? tail.revision : await this.#restartFromFull(run);
+    const log = new LogWriter(this.#options, run, after, scope);
+    this.#log = log;
+    this.#rivalProgress = 0;
+    let revision = after;
+    try {
+      let isFirst = true;
+      for await (const batch of source.follow(after, signal)) {
+        // The endpoint may have become another cluster since the last check.
+        if (isFirst) await this.#checkSource(0, signal);
+        await log.add(batch);
+        revision = batch.revision;
+        if (isFirst && canResume) this.#startFullIfDue(catalog, fullsWritten);
+        isFirst = false;
+        if (signal.aborted) break;
+      }
+      throw new Error('the change stream ended');
+    } catch (error) {
+      await log.flush();
+      signal.throwIfAborted();
+      if (!errors.compacted.is(error)) throw error;
+      this.#compactedAfter = revision;
+      stats.gaps++;
+      runtime.logger.error(
+        { revision },
+        'backup: gap in the change log: the changes after this revision were compacted before they were copied; taking a new full snapshot',
+      );
+    }
+  }
+
+  /** Throws unless the source is still this history, and has reached `revision`. */
+  async #checkSource(revision: number, signal: AbortSignal): Promise<void> {
+    const { source, repository, history } = this.#options;
+    const status = await source.status(signal);
+    if (historyName(status.clusterId, status.incarnation) !== history) this.#end('other history');
+    signal.throwIfAborted();
+    if (status.revision >= revision) return;
+    throw new ConfigError(
+      `${repository.store.location}/${history} has revision ${revision}, but the cluster is at revision ${status.revision}, so it is the backup of another cluster or of lost data: use another target`,
+    );
+  }
+
+  /** Refuses to append to a log that the given keys cannot read, because no key could then restore it. */
+  async #checkKey(tail: Segment, signal: AbortSignal): Promise<void> {
+    const batches = this.#options.repository.readSegment(tail, tail.first, tail.last, signal);
+    await batches.next().catch((error: unknown) => this.#noteDamage(error));
+    await batches.return(undefined);
+  }
+
+  /** Throws any other error. */
+  #noteDamage(error: unknown): void {
+    if (!(error instanceof CorruptionError)) throw error;
+    this.#damaged.add(error.file);
+    this.#options.onFailure('maintenance', error);
+  }
+
+  /** Starts a full snapshot, and resolves to its revision while the snapshot is still being copied. */
+  async #restartFromFull({ id, start }: Run): Promise<number> {
+    this.#full?.cancel();
+    await this.#full?.done;
+    return new Promise((resolve, reject) => this.#startFull(id, start, resolve, reject));
+  }
+
+  /** `fullsWritten` is its value from before the listing, which lacks any snapshot that has finished since. */
+  #startFullIfDue({ ranges, log }: Catalog, fullsWritten: number): void {
+    if (fullsWritten !== this.#fullsWritten) return;
+    const { runtime, stats, fullIntervalMs = backupLimits.fullIntervalMsDefault } = this.#options;
+    const newest = ranges.at(-1);
+    stats.lastFullMs = newest?.full.timeMs ?? 0;
+    const isDue =
+      newest?.to !== log.length ||
+      this.#damaged.size > this.#damagedBeforeFull ||
+      runtime.clock.wallMs() - stats.lastFullMs >= fullIntervalMs;
+    if (!isDue || this.#log === undefined || this.#full !== undefined) return;
+    if (runtime.clock.monotonicMs() >= this.#nextFullAttemptMs) this.#startFull(this.#log.run.id, this.#log.nextSeq);
+  }
+
+  /** A failure before the head goes to `onNoHead` if that is given. */
+  #startFull(runId: string, seq: number, onHead?: (at: number) => void, onNoHead?: (error: unknown) => void): void {
+    const { source, runtime, onFailure } = this.#options;
+    const damaged = this.#damaged.size;
+    let cancel = (): void => {};
+    let reportInstead = onNoHead;
+    const checkHead = async ({ revision }: SnapshotHead, signal: AbortSignal): Promise<void> => {
+      await this.#checkSource(0, signal);
+      reportInstead = undefined;
+      onHead?.(revision);
+    };
+    const done = scoped(this.#scope.signal, async (scope) => {
+      const { signal } = scope;
+      cancel = () => scope.abort();
+      try {
+        await copyFull(source, this.#options, { runId, seq }, (head) => checkHead(head, signal), signal);
+        this.#fullsWritten++;
+        this.#fullFailures = 0;
+        this.#damagedBeforeFull = damaged;
+      } catch (error) {
+        if (reportInstead !== undefined) return reportInstead(error);
+        if (signal.aborted) return;
+        const retryMs = Math.min(backupLimits.roundMs * 2 ** this.#fullFailures++, backupLimits.fullRetryMsMax);
+        this.#nextFullAttemptMs = runtime.clock.monotonicMs() + retryMs;
+        onFailure('full', error);
+      }
+    }).finally(() => {
+      this.#full = undefined;
+    });
+    this.#full = { cancel, done };
+  }
+
+  /** Runs apart from the log, so that retention can free space on a full target. */
+  async #keepMaintaining(): Promise<void> {
+    const { runtime, onFailure } = this.#options;
+    const { signal } = this.#scope;
+    for (;;) {
+      await pause(runtime.timers, backupLimits.roundMs, signal);
+      if (signal.aborted) return;
+      await this.#maintain(signal).catch((error: unknown) => signal.aborted || onFailure('maintenance', error));
+    }
+  }
+
+  async #maintain(signal: AbortSignal): Promise<void> {
+    const { repository, history, runtime, retentionMs = backupLimits.retentionMsDefault } = this.#options;
+    const { store } = repository;
+    const fullsWritten = this.#fullsWritten;
+    const catalog = await repository.catalog(history, signal);
+    // Without a run, the target has not been checked to belong to this cluster and this key.
+    if (this.#log === undefined) return;
+    if (this.#isSuperseded(catalog, this.#log.run)) return this.#end('superseded');
+    const nowMs = runtime.clock.wallMs();
+    // A clock that is wrong on this machine alone must not expire the backup, so the log's own time counts too.
+    const cutoffMs = Math.min(nowMs, progressOf(catalog.segments)) - retentionMs;
+    const old = new Set([...(retentionMs === 0 ? [] : expired(catalog, cutoffMs)), ...catalog.merged].map(keyOf));
+    for (const key of old) await store.remove(key, signal);
+    this.#startFullIfDue(catalog, fullsWritten);
+    const isUsable = (key: string): boolean => !old.has(key) && !this.#damaged.has(`${store.location}/${key}`);
+    for (const group of mergeGroups(catalog, isUsable)) {
+      await merge(repository, history, group, signal).catch((error: unknown) => this.#noteDamage(error));
+    }
+    if (runtime.clock.monotonicMs() < this.#nextSweepMs) return;
+    this.#nextSweepMs = runtime.clock.monotonicMs() + backupLimits.unfinishedMsMax;
+    await store.removeUnfinished(`${history}/`, nowMs - backupLimits.unfinishedMsMax, signal);
+  }
+
+  /** Whether a newer run has grown between two rounds. One that has stopped is no reason to pause. */
+  #isSuperseded({ segments }: Catalog, own: Run): boolean {
+    const before = this.#rivalProgress;
+    this.#rivalProgress = progressOf(segments.filter(({ run }) => compareRuns(run.id, own.id) > 0));
+    return before > 0 && this.#rivalProgress > before;
+  }
+}
+
+const keyOf = ({ key }: { readonly key: string }): string => key;

@@ -1,0 +1,45 @@
+// Merges the small segments of the change log, first by minute and later by hour, so that listings stay short.
+
+import type { Catalog, Slice } from '../repository/catalog.js';
+import type { Repository } from '../repository/repository.js';
+import { readLog } from '../repository/restore-point.js';
+import { backupLimits } from './settings.js';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+
+/** Returns groups of adjacent slices, each to become one segment. `isUsable` excludes damaged segments. */
+export function mergeGroups({ log }: Catalog, isUsable: (key: string) => boolean): Slice[][] {
+  const endMs = log.at(-1)?.segment.toMs ?? 0;
+  /** The hour or else the minute of a time, if it is over. */
+  const periodOf = (ms: number): string | undefined => {
+    const length = [HOUR_MS, MINUTE_MS].find((each) => Math.floor(ms / each) !== Math.floor(endMs / each));
+    return length === undefined ? undefined : `${length}/${Math.floor(ms / length)}`;
+  };
+  const groups: { readonly id: string; readonly slices: Slice[]; bytes: number }[] = [];
+  for (const slice of log) {
+    const { segment, from, to } = slice;
+    const period = periodOf(segment.toMs);
+    if (period === undefined || from !== segment.first || to !== segment.last || !isUsable(segment.key)) continue;
+    const id = `${segment.run.id} ${period}`;
+    const group = groups.at(-1);
+    const isAdjacent = group?.id === id && group.slices.at(-1)?.to === from - 1;
+    if (isAdjacent && group.bytes + segment.bytes <= backupLimits.mergedBytesMax) {
+      group.slices.push(slice);
+      group.bytes += segment.bytes;
+    } else groups.push({ id, slices: [slice], bytes: segment.bytes });
+  }
+  return groups.map(({ slices }) => slices).filter(({ length }) => length > 1);
+}
+
+/** Writes the merged segment. The small ones are removed a round later, so that no listing misses both. */
+export function merge(
+  repository: Repository,
+  history: string,
+  group: readonly Slice[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { last, revision, toMs } = (group.at(-1) as Slice).segment;
+  const name = { ...(group[0] as Slice).segment, last, revision, toMs };
+  return repository.writeSegment(history, name, readLog(repository, history, group, signal), signal);
+}

@@ -1,0 +1,100 @@
+// Keeps a continuous backup of a cluster up to date (docs/design/continuous-backup.md).
+
+import type { ChangeSource } from '../changes/source.js';
+import { historyName } from '../repository/names.js';
+import type { Repository } from '../repository/repository.js';
+import { HistoryWriter, progressOf } from './history-writer.js';
+import { type BackupRuntime, type BackupSchedule, BackupStats, type BackupTask, backupLimits } from './settings.js';
+import { pause, scoped } from './waiting.js';
+
+export interface BackupOptions extends BackupSchedule {
+  readonly source: ChangeSource;
+  readonly repository: Repository;
+  readonly runtime: BackupRuntime;
+  /** Called for every failure before it is logged and retried. It may abort the run. */
+  readonly onFailure?: (error: unknown) => void;
+}
+
+const FAILURE_MESSAGES: Readonly<Record<BackupTask, string>> = {
+  log: 'backup: copying the change log failed; retrying',
+  full: 'backup: the full snapshot failed; retrying',
+  maintenance: 'backup: merging or removing old objects failed; retrying',
+};
+
+export class BackupRunner {
+  readonly stats = new BackupStats();
+  readonly #options: BackupOptions;
+
+  constructor(options: BackupOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Runs until `signal` aborts, and retries every failure. It takes over from any other writer at once, unless
+   * `isBackstop` is set: then it waits until the backup has stopped growing. Runs must not overlap.
+   */
+  async run(signal: AbortSignal, isBackstop = false): Promise<void> {
+    const { source, runtime } = this.#options;
+    const onFailure = (task: BackupTask, error: unknown): void => {
+      this.#options.onFailure?.(error);
+      if (signal.aborted) return;
+      this.stats.failures[task]++;
+      runtime.logger.warn({ error: error instanceof Error ? error.message : String(error) }, FAILURE_MESSAGES[task]);
+    };
+    let mustWait = isBackstop;
+    for (let retryMs: number = backupLimits.retryMsMin; !signal.aborted; ) {
+      try {
+        if (!mustWait) this.#activate();
+        const { clusterId, incarnation } = await source.status(signal);
+        const history = historyName(clusterId, incarnation);
+        if (mustWait) {
+          await this.#untilIdle(history, signal);
+          mustWait = false;
+        } else {
+          mustWait = await this.#write(history, onFailure, signal);
+        }
+        retryMs = backupLimits.retryMsMin;
+      } catch (error) {
+        if (!signal.aborted) onFailure('log', error);
+        await pause(runtime.timers, retryMs, signal);
+        retryMs = Math.min(2 * retryMs, backupLimits.retryMsMax);
+      }
+    }
+    this.stats.isActive = false;
+  }
+
+  /** The lag counts from now until the target has been read, so that it also grows if the target is never reached. */
+  #activate(): void {
+    if (!this.stats.isActive) this.stats.coveredMs = this.#options.runtime.clock.wallMs();
+    this.stats.isActive = true;
+  }
+
+  /** Resolves to true if a newer writer has taken over. */
+  async #write(
+    history: string,
+    onFailure: (task: BackupTask, error: unknown) => void,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { repository, runtime } = this.#options;
+    runtime.logger.info({ target: repository.store.location, history }, 'backup: writing to the target');
+    this.stats.lastFullMs = 0;
+    const options = { ...this.#options, history, stats: this.stats, onFailure };
+    const ending = await scoped(signal, (scope) => new HistoryWriter(options, scope).run());
+    if (ending !== 'superseded') return false;
+    this.stats.isActive = false;
+    runtime.logger.info({}, 'backup: another writer has taken over; waiting until it stops');
+    return true;
+  }
+
+  /** Resolves when the log has not grown for a round, in which an active writer stores several heartbeats. */
+  async #untilIdle(history: string, signal: AbortSignal): Promise<void> {
+    const { repository, runtime } = this.#options;
+    const progress = async (): Promise<number> => progressOf((await repository.catalog(history, signal)).segments);
+    for (let before = await progress(); ; ) {
+      await pause(runtime.timers, backupLimits.roundMs, signal);
+      const now = await progress();
+      if (now === before) return;
+      before = now;
+    }
+  }
+}

@@ -1,0 +1,53 @@
+// The defaults and limits of a continuous backup, and the state that it reports.
+
+import type { Runtime } from '../../runtime/ports.js';
+
+const MiB = 1024 * 1024;
+const HOUR_MS = 3_600_000;
+
+export const backupLimits = {
+  fullIntervalMsDefault: 6 * HOUR_MS,
+  retentionMsDefault: 7 * 24 * HOUR_MS,
+  /** The shortest time between two segments. The lag is at most this plus the time of one upload. */
+  flushMs: 400,
+  /** An idle cluster gets a segment this often, which shows that the backup covers that time. */
+  heartbeatMs: 10_000,
+  /** Unwritten batches are uploaded at once at this size, and the stream is not read meanwhile. */
+  pendingBytesMax: 4 * MiB,
+  /** The interval of merging, retention, and the checks for another writer and for a due full snapshot. */
+  roundMs: 30_000,
+  mergedBytesMax: 256 * MiB,
+  /** An upload that has not finished after this time was left by a crashed writer. */
+  unfinishedMsMax: 24 * HOUR_MS,
+  retryMsMin: 250,
+  retryMsMax: 30_000,
+  /** A failed full snapshot is retried after `roundMs`, then after twice that, up to this maximum. */
+  fullRetryMsMax: HOUR_MS / 4,
+  /** The pause after a block of a full snapshot, as a multiple of the time that the block took, and its maximum. */
+  fullPauseFactor: 4,
+  fullPauseMsMax: 100,
+} as const;
+
+export interface BackupSchedule {
+  readonly fullIntervalMs?: number | undefined;
+  /** Every point of this period stays restorable. 0 keeps everything. */
+  readonly retentionMs?: number | undefined;
+}
+
+export type BackupRuntime = Pick<Runtime, 'clock' | 'timers' | 'random' | 'logger'>;
+
+export type BackupTask = 'log' | 'full' | 'maintenance';
+
+/** Times are on the wall clock, and 0 means never. */
+export class BackupStats {
+  /** False while another writer does the work. */
+  isActive = false;
+  /** The stored log has every change up to this revision and this time. */
+  revision = 0;
+  coveredMs = 0;
+  lastWriteMs = 0;
+  /** The time of the newest full snapshot in the target. */
+  lastFullMs = 0;
+  gaps = 0;
+  readonly failures: Record<BackupTask, number> = { log: 0, full: 0, maintenance: 0 };
+}
