@@ -95,6 +95,13 @@ export class EtcdSnapshot implements SnapshotSource {
     this.#digest = digest;
   }
 
+  /** Reads only the users and roles that etcd itself uses; undefined if there have never been any. */
+  async users(): Promise<UserTable | undefined> {
+    const db = await BoltReader.open(this.#file);
+    await verifyChecksum(this.#file, this.#options.skipHashCheck !== true);
+    return this.#users(db);
+  }
+
   #decode<T>(bucket: string, decode: () => T): T {
     try {
       return decode();
@@ -165,7 +172,9 @@ export class EtcdSnapshot implements SnapshotSource {
     const enabled = auth.get('authEnabled')?.[0] === 1;
     if (!enabled && revision <= 1 && users.length + roles.length === 0) return undefined;
     // Revision 1 means that the table has never changed.
-    return { ...UserTable.empty(), revision: Math.max(2, revision), enabled, users, roles };
+    const since = Math.max(2, revision);
+    // etcd does not record when a password was set. On a standby, any change thus invalidates all tokens.
+    return { ...UserTable.empty(), revision: since, enabled, users: users.map((user) => ({ ...user, since })), roles };
   }
 
   /** `kv` is undefined for the empty entry that etcd's `--bump-revision` leaves. */
