@@ -2,6 +2,7 @@
 // are always available are read at scrape time, so they cost nothing on the request path.
 
 import { Histogram, Registry } from 'prom-client';
+import type { BackupStats } from '../backup/continuous/settings.js';
 import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { CheckCounters } from '../divergence/checker.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -11,6 +12,7 @@ import type { RecordFile } from '../runtime/ports.js';
 import { Health } from '../server/health.js';
 import { hidesTenantNames } from '../server/limits/visibility.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';
+import { addBackupMetrics } from './backup-metrics.js';
 import { CallMetrics } from './call-metrics.js';
 import { addDivergenceMetrics } from './divergence-metrics.js';
 import { addGroupCounters, addPeerCounters, type GroupCounters, type TransportCounters } from './multiraft-metrics.js';
@@ -38,6 +40,8 @@ export interface MetricsOptions {
   readonly process?: boolean;
   readonly health?: Health;
   readonly checks?: CheckCounters;
+  /** Undefined if the member has no backup target. */
+  readonly backup?: BackupStats | undefined;
   readonly groups?: readonly GroupCounters[];
   readonly transport?: TransportCounters;
   readonly log?: SyncTimes;
@@ -187,6 +191,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
     Number(health.isCorrupt),
   );
   if (options.checks !== undefined) addDivergenceMetrics(sources, options.checks);
+  if (options.backup !== undefined) addBackupMetrics(sources, options.backup, services.runtime.clock);
   addMvcc(sources, services);
   addWatchAndLease(sources, services);
   addPartitionMetrics(sources, services.router);

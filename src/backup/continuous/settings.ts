@@ -7,6 +7,7 @@ const HOUR_MS = 3_600_000;
 
 export const backupLimits = {
   fullIntervalMsDefault: 6 * HOUR_MS,
+  fullIntervalMsMin: 60_000,
   retentionMsDefault: 7 * 24 * HOUR_MS,
   /** The shortest time between two segments. The lag is at most this plus the time of one upload. */
   flushMs: 400,
@@ -19,6 +20,8 @@ export const backupLimits = {
   mergedBytesMax: 256 * MiB,
   /** An upload that has not finished after this time was left by a crashed writer. */
   unfinishedMsMax: 24 * HOUR_MS,
+  /** How often a member checks whether it is the one that should write. */
+  roleCheckMs: 500,
   retryMsMin: 250,
   retryMsMax: 30_000,
   /** A failed full snapshot is retried after `roundMs`, then after twice that, up to this maximum. */

@@ -54,6 +54,10 @@ describe('the catalog', () => {
     expect([rangesOf(catalog), catalog.gaps.map(({ cause }) => cause)]).toEqual([['10-30'], ['missing']]);
   });
 
+  it('finds that the first segments are missing', () => {
+    expect(listed([full(A, 0, 10), segment(A, 1, 1, 20, 30)]).gaps).toMatchObject([{ cause: 'missing' }]);
+  });
+
   it('expires nothing that a point since the cutoff needs', () => {
     const later = [2, 3, 4, 5].map((seq) => segment(B, seq, seq, 10 * seq + 10, 10 * seq + 20));
     const keys = [...start, ...later, full(B, 3, 45), full(B, 5, 62)];

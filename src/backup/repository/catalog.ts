@@ -62,7 +62,14 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
   const gaps = log.flatMap((slice, i) => gapBetween(log[i - 1], slice) ?? []);
   const fulls = objects.flatMap((object) => parseFull(object) ?? []);
   fulls.sort((a, b) => a.revision - b.revision || a.timeMs - b.timeMs || compareRuns(a.runId, b.runId));
-  return { history, ranges: fulls.map((full) => rangeOf(full, log)), log, gaps, segments, merged };
+  const ranges = fulls.map((full) => rangeOf(full, log));
+  const [[oldest], [first]] = [ranges, log];
+  // No slice precedes a gap directly after the oldest snapshot.
+  if (oldest?.to === 0 && first !== undefined) {
+    const to = { revision: first.segment.after, timeMs: first.segment.fromMs };
+    gaps.unshift({ cause: first.from > oldest.full.seq ? 'missing' : 'compacted', from: oldest.end, to });
+  }
+  return { history, ranges, log, gaps, segments, merged };
 }
 
 /**

@@ -2,13 +2,14 @@
 
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { openFile, sealFile } from '../../disk/encryption/sealed-file.js';
-import { ConfigError } from '../../errors.js';
+import { ConfigError, CorruptionError } from '../../errors.js';
 import type { Chunks, ObjectStore } from '../../runtime/object-store.js';
 import type { Random } from '../../runtime/ports.js';
 import { encodeSnapshot, SnapshotFormat, SnapshotReader } from '../snapshot-file.js';
+import type { SnapshotSource } from '../snapshot-source.js';
 import { type Catalog, catalogOf } from './catalog.js';
 import { type Full, historyOf, LAYOUT, type Segment, type SegmentName, segmentKey } from './names.js';
-import { decodeSegment, encodeSegment } from './segment-file.js';
+import { DAMAGE_ADVICE, decodeSegment, encodeSegment } from './segment-file.js';
 
 export interface RepositoryOptions {
   /** The first key encrypts new objects, and each may decrypt old ones. Without keys, objects are not encrypted. */
@@ -50,8 +51,23 @@ export class Repository {
     return this.#put(key, encodeSnapshot(blocks, Math.max(...Object.values(SnapshotFormat)) as SnapshotFormat), signal);
   }
 
-  readFull({ key }: Full, signal: AbortSignal): SnapshotReader {
-    return new SnapshotReader(this.#path(key), this.#get(key, signal));
+  readFull({ key, revision, timeMs }: Full, signal: AbortSignal): SnapshotSource {
+    const path = this.#path(key);
+    const reader = new SnapshotReader(path, this.#get(key, signal));
+    return {
+      async *blocks() {
+        for await (const block of reader.blocks()) {
+          const { head } = block;
+          if (head !== undefined && (head.revision !== revision || head.timeMs !== timeMs)) {
+            throw new CorruptionError(path, -1, 'it was renamed, or belongs to another backup', DAMAGE_ADVICE);
+          }
+          yield block;
+        }
+      },
+      get digest() {
+        return reader.digest;
+      },
+    };
   }
 
   /** `batches` are encoded ChangeBatch messages. */

@@ -26,6 +26,11 @@ export interface OpenedBackup {
   readonly range: Range;
 }
 
+export const GAP_CAUSES = {
+  compacted: 'history was compacted before it was copied',
+  missing: 'objects are missing',
+} as const;
+
 const UTC = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC', dateStyle: 'short', timeStyle: 'medium' });
 const timeText = (ms: number): string => `${UTC.format(ms)} UTC`;
 const pointText = ({ revision, timeMs }: Point): string => `revision ${revision} (${timeText(timeMs)})`;
@@ -47,7 +52,8 @@ export async function openBackup(
   return { source: replay(repository.readFull(range.full, signal), batches, point), history: catalog.history, range };
 }
 
-function chooseHistory(location: string, catalogs: readonly Catalog[], name: string | undefined): Catalog {
+/** Throws ConfigError unless exactly one history matches. */
+export function chooseHistory(location: string, catalogs: readonly Catalog[], name: string | undefined): Catalog {
   const [found, other] = catalogs.filter(({ history }) => name === undefined || history === name);
   if (found !== undefined && other === undefined) return found;
   if (catalogs.length === 0) throw new ConfigError(`${location} holds no backup`);
@@ -74,7 +80,7 @@ function chooseRange({ history, ranges: all, gaps }: Catalog, { revision, timeMs
   if (gap === undefined && next === undefined) {
     throw new ConfigError(`${what}: the backup ends at ${pointText(before.end)}`);
   }
-  const cause = gap?.cause === 'compacted' ? 'history was compacted before it was copied' : 'objects are missing';
+  const cause = GAP_CAUSES[gap?.cause ?? 'missing'];
   const resumes = next === undefined ? '' : `; the next full snapshot is at ${pointText(next.full)}`;
   throw new ConfigError(`${what}: the change log has a gap after ${pointText(before.end)}, because ${cause}${resumes}`);
 }

@@ -1,0 +1,62 @@
+// A member's part in the continuous backup that kvd's flags configure.
+//
+// The connected follower with the lowest ID writes, so that full snapshots do not slow the leader. Every other member
+// watches the target and writes if it stops growing. Members may disagree for a moment, which the format tolerates.
+
+import type { NodeServices } from '../../kv/node-services.js';
+import type { Timer } from '../../runtime/ports.js';
+import { memberSource } from '../changes/member-source.js';
+import type { Repository } from '../repository/repository.js';
+import { BackupRunner } from './runner.js';
+import { type BackupSchedule, type BackupStats, backupLimits } from './settings.js';
+
+export interface MemberBackupSettings extends BackupSchedule {
+  readonly repository: Repository;
+}
+
+export class MemberBackup {
+  readonly stats: BackupStats;
+  readonly #services: NodeServices;
+  readonly #isConnected: (id: bigint) => boolean;
+  readonly #runner: BackupRunner;
+  #timer: Timer | undefined;
+  #role: { readonly isWriter: boolean; readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
+
+  constructor(services: NodeServices, settings: MemberBackupSettings, isConnected: (id: bigint) => boolean) {
+    this.#services = services;
+    this.#isConnected = isConnected;
+    this.#runner = new BackupRunner({ ...settings, source: memberSource(services), runtime: services.runtime });
+    this.stats = this.#runner.stats;
+  }
+
+  /** Call it once the member has joined its cluster. */
+  start(): this {
+    this.#timer = this.#services.runtime.timers.every(backupLimits.roleCheckMs, () => this.#checkRole());
+    return this;
+  }
+
+  /** It does not wait for the target, which may hang. The next writer copies what is missing. */
+  close(): void {
+    this.#timer?.cancel();
+    this.#role?.stop.abort();
+  }
+
+  #checkRole(): void {
+    const { router, memberId: self } = this.#services;
+    const { leader } = router.system.leadership;
+    // Keep the role during an election.
+    if (leader === 0n) return;
+    const { members, leaving } = router.system.store.memberTable;
+    const followers = [...members]
+      .filter(([id, { isLearner }]) => id !== leader && !isLearner && !leaving.has(id))
+      .map(([id]) => id)
+      .filter((id) => id === self || this.#isConnected(id));
+    const isWriter = self === followers.reduce((lowest, id) => (id < lowest ? id : lowest), followers[0] ?? leader);
+    const before = this.#role;
+    if (before?.isWriter === isWriter) return;
+    before?.stop.abort();
+    const stop = new AbortController();
+    const ended = Promise.resolve(before?.ended).then(() => this.#runner.run(stop.signal, !isWriter));
+    this.#role = { isWriter, stop, ended };
+  }
+}
