@@ -258,6 +258,15 @@ describe('a simulated run', () => {
     },
   );
 
+  it('restores a continuous backup of a splitting cluster to 20 revisions', { timeout: 60_000 }, async () => {
+    const plan = makePlan(2, { workloads: ['restore'], faults: ['crash', 'isolate'], partitions: 4, grows: true });
+    const split: Fault = { kind: 'moveSlots', atMs: 500, forMs: 3_000, seed: 1 };
+    const result = await runPlan({ ...plan, faults: [...plan.faults, split] });
+    expect(summarize(result).anomalies).toEqual([]);
+    expect(result.faults.map(({ kind }) => kind)).toContain('moveSlots');
+    expect(result.workloads[0]?.verdicts[0]?.stats).toMatchObject({ restores: 20 });
+  });
+
   const fault = (kind: FaultKind, atMs: number, seed: number): Fault => ({ kind, atMs, forMs: 1_500, seed });
 
   it.each(GENERAL_KINDS)('injects the fault %s and survives it', { timeout: 60_000 }, async (kind) => {

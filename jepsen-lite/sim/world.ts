@@ -27,5 +27,9 @@ export function simWorld(
     partitions: cluster.partitions,
     faults,
     machineSleep: (machine, ms) => sleep(cluster.machine(nameOf(machine)).runtime().timers, ms),
+    host: (machine) => ({
+      runtime: cluster.machine(nameOf(machine)).runtime(),
+      connection: cluster.connectionOptions(nameOf(machine)),
+    }),
   };
 }

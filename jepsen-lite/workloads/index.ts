@@ -7,6 +7,7 @@ import { lock, lockService, sessionLock, sharedLock, sharedLockService, unfenced
 import { past } from './past.js';
 import { register } from './register.js';
 import { repeat } from './repeat.js';
+import { restore } from './restore.js';
 import { revision } from './revision.js';
 import { set } from './set.js';
 import { snapshot } from './snapshot.js';
@@ -41,8 +42,11 @@ export const LATER_WORKLOADS: readonly Workload[] = [
 /** Workloads whose guarantees must hold under every fault. */
 export const WORKLOADS: readonly Workload[] = [...USUAL_WORKLOADS, ...LATER_WORKLOADS];
 
-/** All workloads, including one that is expected to fail and one for plans that change routing rules. */
-export const ALL_WORKLOADS: readonly Workload[] = [...WORKLOADS, cells, unfencedLock];
+/**
+ * All workloads, including one for plans that change routing rules, one that is expected to fail, and one that runs only
+ * on request and in the simulator.
+ */
+export const ALL_WORKLOADS: readonly Workload[] = [...WORKLOADS, cells, unfencedLock, restore];
 
 export function workloadNamed(name: string): Workload {
   const found = ALL_WORKLOADS.find((w) => w.name === name);

@@ -1,4 +1,5 @@
 import type { Client, ConnectionOptions } from '../../src/client/index.js';
+import type { Runtime } from '../../src/runtime/ports.js';
 import type { Verdict } from '../checkers/types.js';
 import type { Recorder } from '../history/recorder.js';
 import type { History } from '../history/types.js';
@@ -29,6 +30,8 @@ export interface World {
   readonly faults: ReadonlySet<FaultKind>;
   /** Sleeps as a process on `machine` would: longer if the machine is frozen. */
   machineSleep(machine: string, ms: number): Promise<void>;
+  /** What a program other than a client needs to run on `machine`. Only the simulator provides it. */
+  host?(machine: string): { readonly runtime: Runtime; readonly connection: ConnectionOptions };
 }
 
 /** A sequence of logical clients (processes). An operation with an unknown outcome ends the current process. */
