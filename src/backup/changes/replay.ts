@@ -1,6 +1,6 @@
 // Turns a base snapshot and the changes after it into a snapshot at a later revision (docs/design/change-stream.md).
 
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { SnapshotBlock, SnapshotChange, SnapshotHead, SnapshotLease } from '../../../proto/gen/snapshot.js';
 import { invariant } from '../../errors.js';
@@ -15,6 +15,7 @@ export class ReplayError extends Error {
   override readonly name = 'ReplayError';
 }
 
+type Hash = ReturnType<typeof createHash>;
 type Batches = () => AsyncIterable<ChangeBatch>;
 
 /**
@@ -72,7 +73,8 @@ async function* replayed(
 }
 
 const revisionOf = ({ kv }: SnapshotChange): number => kv?.modRevision ?? 0;
-const timeText = (ms: number): string => new Date(ms).toISOString();
+const UTC = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC', dateStyle: 'short', timeStyle: 'medium' });
+const timeText = (ms: number): string => `${UTC.format(ms)} UTC`;
 
 /** Yields the batches that reach the revision `from` or a later one. Throws ReplayError for a gap or a bad batch. */
 async function* contiguous(batches: Batches, from: number): AsyncGenerator<ChangeBatch & { readonly done: number }> {
@@ -142,7 +144,8 @@ function headAfter(head: SnapshotHead, { revision, timeMs, users, limits, routin
     revision,
     timeMs: Math.max(head.timeMs, timeMs),
     // A batch that overlaps the base may have older tables. A head omits tables that have never changed.
-    users: users !== undefined && users.revision > (head.users?.revision ?? 1) ? users : head.users,
+    // etcd's users can change without a new auth revision.
+    users: users !== undefined && users.revision >= (head.users?.revision ?? 2) ? users : head.users,
     limits: limits !== undefined && limits.revision > (head.limits?.revision ?? 0) ? limits : head.limits,
     routing: routing === undefined ? head.routing : routing.rules.length > 0 ? routing : undefined,
   };
