@@ -180,4 +180,17 @@ export const stateMutants: readonly Mutant[] = [
     ],
     hint: { workloads: ['watch'], partitions: 4 },
   },
+  {
+    name: 'change-batch-overtakes-events',
+    layer: 'watch',
+    what: 'A batch of the change stream claims the newest revision before the watch has delivered all events up to it: a continuous backup cannot restore those revisions.',
+    patches: [
+      {
+        file: 'src/backup/changes/event-queue.ts',
+        find: 'const isComplete = this.#covered >= upTo && ',
+        replace: 'const isComplete = this.#covered >= 0 && ',
+      },
+    ],
+    hint: { workloads: ['restore'], partitions: 4 },
+  },
 ];
