@@ -17,6 +17,10 @@ const FILES = [
   'reflection_v1',
   'reflection_v1alpha',
   'hexkeep',
+  'users',
+  'limits',
+  'snapshot',
+  'changes',
 ];
 
 const google = protobuf.Root.fromJSON(
