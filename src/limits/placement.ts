@@ -1,6 +1,6 @@
 // Limits and timeouts of routing, key moves, splits and replica placement. Use them through src/limits.ts.
 
-import { KiB, MiB } from './units.js';
+import { MiB } from './units.js';
 
 export const placementLimits = {
   /** Routing rules in a cluster, and bytes of one rule's prefix. */
