@@ -7,6 +7,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import type { Random } from '../../src/runtime/ports.js';
 import { seeded } from '../fakes/scheduler.js';
+import { readEtcdFile } from './etcd-file.js';
 import { converse } from './frames.js';
 import { readBlocks } from './header-blocks.js';
 import { callGateway, cutJson, mapJson } from './json.js';
@@ -22,6 +23,7 @@ const TARGETS: readonly (readonly [what: string, seeds: number, run: (random: Ra
   ['JSON for messages', 5_000, mapJson],
   ['JSON in pieces', 2_000, cutJson],
   ['calls of the gateway', 60, callGateway],
+  ['database files of etcd', 1_000, readEtcdFile],
   ['flags', 50, readFlags],
   ['the environment', 50, readEnvironment],
   ['configuration files', 40, readConfigFile],

@@ -2,9 +2,8 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { ConfigError, CorruptionError } from '../../errors.js';
-import { EtcdSnapshot } from './etcd-snapshot.js';
+import { historyOf, importBytes as read } from './fixture.js';
 
 /**
  * Saved by etcd 3.4.23 after: put a 1, put a 2, put gone x, del gone, put big (6,000 bytes), compact 6, put a 3, put
@@ -12,20 +11,6 @@ import { EtcdSnapshot } from './etcd-snapshot.js';
  */
 const FILE = gunzipSync(readFileSync(new URL('../../../test/formats/etcd-3.4.db.gz', import.meta.url)));
 const DATABASE = FILE.subarray(0, -32);
-
-async function read(bytes: Buffer, skipHashCheck = false): Promise<SnapshotBlock[]> {
-  const file = {
-    path: 'etcd.db',
-    size: bytes.length,
-    read: async (at: number, length: number) => Buffer.from(bytes.subarray(at, at + length)),
-  };
-  const blocks: SnapshotBlock[] = [];
-  for await (const block of new EtcdSnapshot(file, { skipHashCheck }).blocks()) blocks.push(block);
-  return blocks;
-}
-
-const historyOf = (blocks: readonly SnapshotBlock[]): string[] =>
-  blocks.flatMap(({ events }) => events.map(({ type, kv }) => `${type ? 'del' : 'put'} ${kv?.key}@${kv?.modRevision}`));
 
 describe('a snapshot of etcd', () => {
   it('yields its history, leases and users', async () => {

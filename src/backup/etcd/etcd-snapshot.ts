@@ -48,8 +48,8 @@ interface Survey {
   lastRevision: number;
   /** By key name, the newest change of each key whose lease does not exist. Changes are numbered in file order. */
   readonly orphans: Map<string, number>;
-  /** Only if a compaction was in progress: by key name, the newest change at or below the compaction revision. */
-  readonly kept: Map<string, number> | undefined;
+  /** By key name, the newest change among those that an unfinished compaction covers. */
+  readonly kept: Map<string, number>;
 }
 
 export class EtcdSnapshot implements SnapshotSource {
@@ -74,7 +74,7 @@ export class EtcdSnapshot implements SnapshotSource {
     const { finished, compacted } = await this.#compactions(db);
     const own = await this.#ownRecords(db);
     const leases = await this.#leases(db, own.leases);
-    const survey = await this.#survey(db, leases, compacted > finished ? compacted : 0);
+    const survey = await this.#survey(db, leases, finished, compacted);
     const head: SnapshotHead = {
       ...(own.head ?? { ...SnapshotHead.empty(), partitions: 1, grows: true, users: await this.#users(db) }),
       revision: Math.max(1, survey.lastRevision, compacted),
@@ -184,19 +184,24 @@ export class EtcdSnapshot implements SnapshotSource {
       const kv = KeyValue.decode(value);
       const type = isTombstone ? EventType.DELETE : EventType.PUT;
       if (kv.key.length === 0) return { revision: main, change: { type, kv: undefined, sub, came: 0 } };
-      const isPut = kv.modRevision === main && kv.createRevision > 0 && kv.createRevision <= main;
+      const isPut = kv.createRevision > 0 && kv.createRevision <= kv.modRevision && kv.modRevision <= main;
       const hasVersion = kv.version > 0 && Number.isSafeInteger(kv.version);
       if (main === 0 || sub >= SUB_BY_KEY || !(isTombstone || (isPut && hasVersion))) {
         throw new RangeError(`the change at revision ${main} is inconsistent`);
       }
       const stored = isTombstone ? { ...KeyValue.empty(), key: kv.key, modRevision: main } : kv;
-      return { revision: main, change: { type, kv: stored, sub, came: 0 } };
+      // Only an export has an earlier mod revision: that of a key which moved between partitions.
+      return { revision: main, change: { type, kv: stored, sub, came: stored.modRevision < main ? main : 0 } };
     });
   }
 
-  /** `compacting` is the revision of an unfinished compaction, or 0. */
-  async #survey(db: BoltReader, leases: ReadonlyMap<bigint, unknown>, compacting: number): Promise<Survey> {
-    const survey: Survey = { lastRevision: 0, orphans: new Map(), kept: compacting > 0 ? new Map() : undefined };
+  async #survey(
+    db: BoltReader,
+    leases: ReadonlyMap<bigint, unknown>,
+    finished: number,
+    compacted: number,
+  ): Promise<Survey> {
+    const survey: Survey = { lastRevision: 0, orphans: new Map(), kept: new Map() };
     let number = 0;
     for await (const entries of db.leaves(Bucket.key)) {
       for (const entry of entries) {
@@ -205,7 +210,9 @@ export class EtcdSnapshot implements SnapshotSource {
         survey.lastRevision = revision;
         number++;
         if (kv === undefined) continue;
-        if (revision <= compacting) survey.kept?.set(toName(kv.key), number);
+        if (change.came > compacted)
+          throw damaged(this.#file, -1, `the change at revision ${revision} is inconsistent`);
+        if (revision > finished && revision <= compacted) survey.kept.set(toName(kv.key), number);
         if (kv.lease !== 0n && !leases.has(kv.lease)) survey.orphans.set(toName(kv.key), number);
         else if (survey.orphans.size > 0) survey.orphans.delete(toName(kv.key));
       }
@@ -228,7 +235,10 @@ export class EtcdSnapshot implements SnapshotSource {
         number++;
         bytes += entry[0].length + entry[1].length;
         if (kv === undefined) continue;
-        if (revision < compacted && (type === EventType.DELETE || (kept && kept.get(toName(kv.key)) !== number)))
+        if (
+          revision < compacted &&
+          (type === EventType.DELETE || (kept.size > 0 && (kept.get(toName(kv.key)) ?? number) !== number))
+        )
           continue;
         // A restore would treat the missing lease as expired, and delete the key.
         if (kv.lease !== 0n && orphans.size > 0 && orphans.get(toName(kv.key)) === number) kv.lease = 0n;
