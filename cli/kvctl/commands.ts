@@ -1,6 +1,7 @@
 // The table of all commands. Help, completion and the reference page are generated from it.
 
 import { ACCESS_COMMANDS, ACCESS_GROUPS } from './access-commands.js';
+import { BACKUP_COMMANDS, BACKUP_GROUPS } from './backup-commands.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { KV_COMMANDS, KV_GROUPS } from './kv-commands.js';
 import { LOCAL_COMMANDS, LOCAL_GROUPS } from './local-commands.js';
@@ -10,6 +11,7 @@ import { TOOL_COMMANDS, TOOL_GROUPS } from './tool-commands.js';
 
 export const GROUPS: readonly GroupSpec[] = [
   ...ACCESS_GROUPS,
+  ...BACKUP_GROUPS,
   ...KV_GROUPS,
   ...LOCAL_GROUPS,
   ...MAINTENANCE_GROUPS,
@@ -30,6 +32,7 @@ const completion = (shell: 'bash' | 'zsh' | 'fish'): CommandSpec => ({
 /** Sorted by path. */
 export const COMMANDS: readonly CommandSpec[] = [
   ...ACCESS_COMMANDS,
+  ...BACKUP_COMMANDS,
   ...KV_COMMANDS,
   ...LOCAL_COMMANDS,
   ...MAINTENANCE_COMMANDS,

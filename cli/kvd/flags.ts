@@ -2,6 +2,7 @@
 // variable is ETCD_ followed by the name in upper case, with underscores.
 
 import { ETCD_VERSION } from '../../src/version.js';
+import { BACKUP_FLAGS } from './backup-flags.js';
 import { ALIASES } from './flag-aliases.js';
 import { NO_OP_FLAGS } from './no-op-flags.js';
 
@@ -54,12 +55,13 @@ export const GROUPS = [
   'Clustering',
   'Security',
   'Logging and monitoring',
+  'Continuous backup',
   'Unsafe',
   'Accepted for etcd command lines, without effect here',
   'Not supported in this version',
 ] as const;
 
-const [MEMBER, CLUSTERING, SECURITY, MONITORING, UNSAFE, ACCEPTED, REFUSED] = GROUPS;
+const [MEMBER, CLUSTERING, SECURITY, MONITORING, BACKUP, UNSAFE, ACCEPTED, REFUSED] = GROUPS;
 
 export const FLAGS: readonly Flag[] = [
   ...used(MEMBER, [
@@ -412,6 +414,7 @@ export const FLAGS: readonly Flag[] = [
       'InitialCorruptCheck and CompactHashCheck work like the two experimental switches above; other gates are ignored.',
     ],
   ]),
+  ...used(BACKUP, BACKUP_FLAGS),
   ...used(UNSAFE, [
     [
       'force-new-cluster',

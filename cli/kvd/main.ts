@@ -11,6 +11,7 @@ import { TlsIdentity } from '../../src/net/tls/credentials.js';
 import { type Node, startNode } from '../../src/node/node.js';
 import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
+import { backupOf } from './backup-settings.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { pages } from './dashboard-files.js';
 import { fatalLine } from './fatal.js';
@@ -81,6 +82,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   const config = toNodeConfig(settings, hasData, warn);
   const log = toLogSettings(settings, warn);
   const audit = toAuditSettings(settings);
+  const backup = await backupOf(settings, config, env, warn);
   if (!hasData(config.dataDir)) await checkResolvedOwnUrls(config);
   const signalled = untilSignal();
   await checkClientTls(config);
@@ -102,7 +104,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
     logger.info({ signal }, 'received signal; shutting down');
     await node?.stop();
   });
-  node = await startNode(config, runtime, { createFront, pages: pages(), auditFile });
+  node = await startNode(config, runtime, { createFront, pages: pages(), auditFile, backup });
   // If the node never becomes ready, `stopped` reports why.
   node.ready.then(
     () => notifyReady(env, logger),

@@ -1,6 +1,7 @@
 // Wires a node together, and starts and stops it: data directory, Raft groups, services and listeners.
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
+import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
 import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
 import { addressOf, type NodeConfig } from '../config.js';
 import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
@@ -41,6 +42,8 @@ const REMOVED_GRACE_MS = 1_000;
 export interface NodeDeps extends ListenerDeps {
   /** Whether to export `process_*` metrics. Disable it if several nodes share a process. Default true. */
   readonly processMetrics?: boolean;
+  /** Makes the member take part in a continuous backup. */
+  readonly backup?: MemberBackupSettings | undefined;
 }
 
 export interface Node {
@@ -98,6 +101,7 @@ class RunningNode implements Node {
   #membership: Membership | undefined;
   #watcher: MembershipWatcher | undefined;
   #server: Server | undefined;
+  #backup: MemberBackup | undefined;
   #clientAddresses: readonly string[] = [];
   #stopping: Promise<void> | undefined;
   #resolveReady!: () => void;
@@ -163,6 +167,8 @@ class RunningNode implements Node {
     });
     this.#services = services;
     this.#membership = membership;
+    const { backup } = this.#deps;
+    this.#backup = backup && new MemberBackup(services, backup, (id) => this.#host.peer(id)?.up === true);
     const health = new Health(this.#services, false);
     const checks = new DivergenceChecker(this.#host, this.#services.router, this.#config);
     this.#components.push(checks);
@@ -235,6 +241,7 @@ class RunningNode implements Node {
     const metrics = createMetrics(services, {
       health,
       checks,
+      backup: this.#backup?.stats,
       groups: [...this.#host.groups],
       transport: this.#host.transport,
       log: this.#data.stores.log,
@@ -268,6 +275,7 @@ class RunningNode implements Node {
     health.joined();
     this.#clientAddresses = this.#server.clients.addresses;
     this.#components.push(startCompaction(services), startIdempotencyExpiry(services.router, runtime));
+    if (this.#backup !== undefined) this.#components.push(this.#backup.start());
     // These log lines match etcd's, because scripts wait for them before they connect.
     const published = `published {Name:${name} ClientURLs:[${advertiseClientUrls.join(' ')}]} to cluster`;
     const { logger } = runtime;

@@ -1,0 +1,36 @@
+// Opens the backup that a command's argument and BACKUP_SOURCE_FLAGS name.
+
+import { ReplayError } from '../../src/backup/changes/replay.js';
+import type { Repository } from '../../src/backup/repository/repository.js';
+import { StoreError } from '../../src/runtime/object-store.js';
+import { escapeControlCharacters } from '../../src/terminal-text.js';
+import { openTarget } from '../kvd/backup-target.js';
+import type { Context } from './context.js';
+import { Exit, ExitError, refuseFormat } from './exit.js';
+import { asExit } from './snapshot-file.js';
+import { fromUtf8, toUtf8 } from './text.js';
+
+export interface BackupSourceFlags {
+  readonly encryptionKeyFile: string;
+  readonly history: string;
+  readonly s3Endpoint: string;
+}
+
+/** `location` is a byte string. Rejects with ConfigError. */
+export function openRepository(context: Context, location: string): Promise<Repository> {
+  const { encryptionKeyFile, s3Endpoint } = context.options<BackupSourceFlags>();
+  const texts = { location: toUtf8(location), keyFile: toUtf8(encryptionKeyFile), s3Endpoint: toUtf8(s3Endpoint) };
+  return openTarget({ ...texts, endpointFlag: '--s3-endpoint' }, context.env);
+}
+
+/** Converts an error of a backup to an ExitError. Other errors are returned unchanged. */
+export function asBackupExit(error: unknown): unknown {
+  if (!(error instanceof StoreError || error instanceof ReplayError)) return asExit(error);
+  return new ExitError(Exit.error, fromUtf8(escapeControlCharacters(error.message)));
+}
+
+/** Throws ExitError for a format other than simple and json. */
+export function wantsJson({ global: { writeOut } }: Context): boolean {
+  if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
+  return writeOut === 'json';
+}

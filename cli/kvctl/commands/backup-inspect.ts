@@ -1,0 +1,99 @@
+// `backup list` and `backup verify`.
+
+import type { Catalog, Gap, Point } from '../../../src/backup/repository/catalog.js';
+import { fullId } from '../../../src/backup/repository/names.js';
+import type { Repository } from '../../../src/backup/repository/repository.js';
+import { chooseHistory, GAP_CAUSES } from '../../../src/backup/repository/restore-point.js';
+import { verifyHistory } from '../../../src/backup/repository/verify.js';
+import { escapeControlCharacters } from '../../../src/terminal-text.js';
+import { asBackupExit, type BackupSourceFlags, openRepository, wantsJson } from '../backup-target.js';
+import type { Run } from '../command-spec.js';
+import type { Context } from '../context.js';
+import { Exit, ExitError, onlyArgument } from '../exit.js';
+import { formatTime } from '../point-in-time.js';
+import { withProgress } from '../progress.js';
+import { fromUtf8, write } from '../text.js';
+
+/** These commands write nothing, so a signal may simply end the process. */
+const { signal: NEVER } = new AbortController();
+
+const pointText = ({ revision, timeMs }: Point): string => `${formatTime(timeMs)} (revision ${revision})`;
+const pointJson = ({ revision, timeMs }: Point) => ({ revision, time: formatTime(timeMs) });
+const gapText = ({ from, to, cause }: Gap): string => `${pointText(from)} to ${pointText(to)}: ${GAP_CAUSES[cause]}`;
+const sizeText = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+const bytesOf = (objects: readonly { readonly bytes: number }[]): number => objects.reduce((n, o) => n + o.bytes, 0);
+const writeLines = (lines: readonly string[]): void =>
+  write(fromUtf8(lines.map((line) => `${escapeControlCharacters(line)}\n`).join('')));
+
+/** Joins the ranges that overlap. */
+function restorable({ ranges }: Catalog): { from: Point; to: Point }[] {
+  const spans: { from: Point; to: Point }[] = [];
+  for (const { full, end } of ranges) {
+    const last = spans.at(-1);
+    const overlaps = last !== undefined && full.revision <= last.to.revision && full.timeMs <= last.to.timeMs;
+    if (!overlaps) spans.push({ from: full, to: end });
+    else if (end.timeMs >= last.to.timeMs) last.to = end;
+  }
+  return spans;
+}
+
+const inspecting =
+  (command: string, work: (repository: Repository, catalogs: Catalog[], isJson: boolean) => Promise<void>): Run =>
+  async (context: Context, args) => {
+    const location = onlyArgument(args, `${command} expects one argument: a directory or s3://BUCKET/FOLDER`);
+    const isJson = wantsJson(context);
+    const { history } = context.options<BackupSourceFlags>();
+    try {
+      const repository = await openRepository(context, location);
+      const all = await repository.catalogs(NEVER);
+      const isAll = history === '' && all.length > 0;
+      await work(repository, isAll ? all : [chooseHistory(repository.store.location, all, history)], isJson);
+    } catch (error) {
+      throw asBackupExit(error);
+    }
+  };
+
+const catalogJson = (catalog: Catalog) => ({
+  history: catalog.history,
+  restorable: restorable(catalog).map(({ from, to }) => ({ from: pointJson(from), to: pointJson(to) })),
+  gaps: catalog.gaps.map(({ from, to, cause }) => ({ from: pointJson(from), to: pointJson(to), cause })),
+  snapshots: catalog.ranges.map(({ full }) => ({ id: fullId(full), ...pointJson(full), bytes: full.bytes })),
+  log: { objects: catalog.segments.length, bytes: bytesOf(catalog.segments) },
+});
+
+const catalogLines = (catalog: Catalog): string[] => [
+  `History ${catalog.history}`,
+  ...(catalog.ranges.length === 0 ? ['  restorable  nothing: no full snapshot has been completed'] : []),
+  ...restorable(catalog).map(({ from, to }) => `  restorable  ${pointText(from)} to ${pointText(to)}`),
+  ...catalog.gaps.map((gap) => `  GAP         ${gapText(gap)}`),
+  ...catalog.ranges.map(({ full }) => `  snapshot    ${pointText(full)}, ${sizeText(full.bytes)}, ID ${fullId(full)}`),
+  `  change log  ${catalog.segments.length} objects, ${sizeText(bytesOf(catalog.segments))}`,
+];
+
+export const list = inspecting('backup list', async (_, catalogs, isJson) => {
+  writeLines(isJson ? [JSON.stringify({ histories: catalogs.map(catalogJson) })] : catalogs.flatMap(catalogLines));
+});
+
+export const verify = inspecting('backup verify', async (repository, catalogs, isJson) => {
+  const objects = catalogs.flatMap(({ ranges, log }) => [...ranges.map((r) => r.full), ...log.map((s) => s.segment)]);
+  const bytes = bytesOf(objects);
+  const problems: string[] = [];
+  await withProgress('Verifying', 'bytes', async ({ update }) => {
+    let done = 0;
+    const onRead = (size: number): void => {
+      done += size;
+      update(done, bytes);
+    };
+    for (const catalog of catalogs) {
+      const { history, ranges, gaps } = catalog;
+      if (ranges.length === 0) problems.push(`${history} has no full snapshot, so nothing can be restored`);
+      problems.push(...gaps.map((gap) => `${history} has a gap from ${gapText(gap)}`));
+      problems.push(...(await verifyHistory(repository, catalog, onRead, NEVER)));
+    }
+  });
+  if (isJson) writeLines([JSON.stringify({ objects: objects.length, bytes, problems })]);
+  else if (problems.length > 0) writeLines(problems);
+  else writeLines([`The backup is intact: ${objects.length} objects, ${sizeText(bytes)}`]);
+  if (problems.length === 0) return;
+  throw new ExitError(Exit.error, `the backup has ${problems.length} problem${problems.length === 1 ? '' : 's'}`);
+});

@@ -1,0 +1,70 @@
+// `backup run`: writes a continuous backup until it is interrupted.
+
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import { BackupRunner } from '../../../src/backup/continuous/runner.js';
+import { type BackupStats, backupLimits } from '../../../src/backup/continuous/settings.js';
+import { ConfigError, CorruptionError, errors, RpcError } from '../../../src/errors.js';
+import { createLogger } from '../../../src/runtime/logging/logger.js';
+import { realClock, realRandom, realTimers } from '../../../src/runtime/real.js';
+import { sourceOver } from '../../changes/remote-source.js';
+import { asBackupExit, openRepository, wantsJson } from '../backup-target.js';
+import type { Run } from '../command-spec.js';
+import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
+import { untilInterrupted } from '../signals.js';
+import { write } from '../text.js';
+
+interface Flags {
+  readonly fullInterval: number;
+  readonly retention: number;
+  readonly listenMetricsUrl: string;
+}
+
+async function serveMetrics(text: string, stats: BackupStats): Promise<Server> {
+  const [, host, port] = /^http:\/\/\[?([^/]+?)\]?:(\d{1,5})\/?$/.exec(text) ?? [];
+  if (host === undefined || Number(port) > 65_535) refuse('--listen-metrics-url: write http://HOST:PORT');
+  const { Registry } = await import('prom-client');
+  const { Sources } = await import('../../../src/observability/sources.js');
+  const { addBackupMetrics } = await import('../../../src/observability/backup-metrics.js');
+  const registry = new Registry();
+  addBackupMetrics(new Sources(registry), stats, realClock);
+  const server = createServer(async (request, response) => {
+    if (request.url?.split('?')[0] !== '/metrics') response.writeHead(404).end();
+    else response.writeHead(200, { 'content-type': registry.contentType }).end(await registry.metrics());
+  });
+  await once(server.listen(Number(port), host), 'listening');
+  return server;
+}
+
+export const run: Run = async (context, args) => {
+  const location = onlyArgument(args, 'backup run expects one argument: a directory or s3://BUCKET/FOLDER');
+  const isJson = wantsJson(context);
+  const { fullInterval: fullIntervalMs, retention: retentionMs, listenMetricsUrl } = context.options<Flags>();
+  if (fullIntervalMs < backupLimits.fullIntervalMsMin) refuse('--full-interval: write 1m or more');
+  if (retentionMs < 0) refuse('--retention: write 0s or more');
+  let metrics: Server | undefined;
+  try {
+    const repository = await openRepository(context, location);
+    const source = sourceOver(await context.connection());
+    const logger = createLogger('info', process.stderr.fd, isJson ? 'json' : 'console');
+    const runtime = { clock: realClock, timers: realTimers, random: realRandom, logger };
+    const failed = new AbortController();
+    const onFailure = (error: unknown): void => {
+      // Damage is repaired by a new full snapshot. Any other failure at the start usually means a wrong flag.
+      const cannotStart = stats.lastWriteMs === 0 && !(error instanceof CorruptionError);
+      if (cannotStart || error instanceof ConfigError || errors.changesOfOtherCluster.is(error)) failed.abort(error);
+    };
+    const runner = new BackupRunner({ source, repository, runtime, fullIntervalMs, retentionMs, onFailure });
+    const stats: BackupStats = runner.stats;
+    if (listenMetricsUrl !== '') metrics = await serveMetrics(listenMetricsUrl, stats);
+    await runner.run(AbortSignal.any([untilInterrupted(), failed.signal]));
+    await source.close();
+    failed.signal.throwIfAborted();
+    const { revision } = stats;
+    write(`${isJson ? JSON.stringify({ revision }) : `Stopped. The change log ends at revision ${revision}.`}\n`);
+  } catch (error) {
+    throw error instanceof RpcError ? new ExitError(Exit.error, await context.reason(error)) : asBackupExit(error);
+  } finally {
+    metrics?.close().closeAllConnections();
+  }
+};

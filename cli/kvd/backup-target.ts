@@ -1,0 +1,50 @@
+// Opens the target of a continuous backup, for kvd and for kvctl.
+
+import { Repository } from '../../src/backup/repository/repository.js';
+import { DirectoryStore } from '../../src/disk/directory-store.js';
+import { ConfigError } from '../../src/errors.js';
+import { type Environment, findCredentials } from '../../src/net/s3/credentials.js';
+import type { ObjectStore } from '../../src/runtime/object-store.js';
+import { realRandom } from '../../src/runtime/real.js';
+import { keysInFile } from './encryption-key.js';
+
+export interface TargetSettings {
+  /** A directory, or s3://BUCKET/FOLDER. */
+  readonly location: string;
+  /** Empty if not given. */
+  readonly s3Endpoint: string;
+  readonly keyFile: string;
+  /** The flag that sets `s3Endpoint`, for messages. */
+  readonly endpointFlag: string;
+}
+
+/** Rejects with ConfigError. It does not contact the target. */
+export async function openTarget(settings: TargetSettings, env: Environment): Promise<Repository> {
+  const keys = settings.keyFile === '' ? undefined : await keysInFile(settings.keyFile);
+  return new Repository(await openStore(settings, env), { keys, random: realRandom });
+}
+
+/** Messages quote neither URL, because users put credentials into URLs. */
+async function openStore(
+  { location, s3Endpoint, endpointFlag }: TargetSettings,
+  env: Environment,
+): Promise<ObjectStore> {
+  if (location !== '' && !/^\w+:\//.test(location)) return new DirectoryStore(location);
+  const [, bucket, path = ''] = /^s3:\/\/([\w.-]+)(\/[^?#]*)?$/.exec(location) ?? [];
+  const names = path.split('/').filter((name) => name !== '');
+  if (bucket === undefined || [bucket, ...names].some((name) => /^\.\.?$/.test(name))) {
+    throw new ConfigError('the backup target must be a directory or s3://BUCKET/FOLDER');
+  }
+  const text = s3Endpoint || env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'] || '';
+  if (!/^https?:\/\/[^@?#]+$/.test(text) || !URL.canParse(text)) {
+    throw new ConfigError(
+      `an S3 target needs ${endpointFlag} or AWS_ENDPOINT_URL: a URL without credentials, such as https://s3.eu-west-1.amazonaws.com`,
+    );
+  }
+  const endpoint = new URL(text);
+  const [, inHost] = /(?:^|\.)s3\.(?:dualstack\.)?([a-z]+(?:-[a-z]+)+-\d+)\./.exec(endpoint.hostname) ?? [];
+  const region = inHost || env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1';
+  await findCredentials(env);
+  const { S3Store } = await import('../../src/net/s3/s3-store.js');
+  return new S3Store({ endpoint, region, bucket, credentials: () => findCredentials(env) }, names.join('/'));
+}
