@@ -153,7 +153,8 @@ export class SimStore implements OrderedStore {
       return value && (valueThen(this.#behaviour.misdirect(key, () => this.#keys())) ?? value);
     };
     return {
-      getSync: (key) => read(toName(key)),
+      preloaded: (key) => read(toName(key)),
+      get: async (key) => read(toName(key)),
       iterate: (range) => iterateOver(read, this.#keysBefore(before), range, this.#behaviour),
       close: () => {
         this.#snapshots.delete(before);

@@ -14,10 +14,10 @@ import { scanAt, scanCurrent } from '../mvcc/format/scan.js';
 import {
   decodeChange,
   decodeLease,
-  getCounters,
   leaseOfKey,
   leaseRange,
   metaKey,
+  readCounters,
   revisionOfChange,
 } from '../mvcc/format/state-records.js';
 import { scanChanges } from '../mvcc/format/version-blocks.js';
@@ -78,7 +78,7 @@ async function keysSlice(
   from: Buffer,
   digest: Digest,
 ): Promise<Next<Buffer>> {
-  const { revision, compactRevision } = getCounters(view);
+  const { revision, compactRevision } = await readCounters(view);
   // Revisions are cluster-wide, so an idle partition may be compacted beyond its own newest revision. Its current keys
   // are then still the keys at `at.revision`.
   const isCurrent = revision <= at.revision;
@@ -99,7 +99,7 @@ async function historySlice(
   digest: Digest,
 ): Promise<Next<number>> {
   if (from > at.revision) return DONE;
-  if (getCounters(view).compactRevision >= from) return UNAVAILABLE;
+  if ((await readCounters(view)).compactRevision >= from) return UNAVAILABLE;
   let last = from;
   for await (const entries of scanChanges(view, from, at.revision)) {
     for (const [place, record] of entries) {
@@ -117,7 +117,7 @@ async function historySlice(
 /** Leases and users have no revisions, so they can be compared only between replicas that are at the same index. */
 async function hashTables(view: StateSnapshot, { index }: StateHashRequest): Promise<Uint8Array> {
   if (view.appliedIndex !== index) return EMPTY;
-  const { revision, compactRevision } = getCounters(view);
+  const { revision, compactRevision } = await readCounters(view);
   const hash = createHash('sha256').update(`${revision} ${compactRevision}\n`);
   for await (const records of batches(view.iterate(leaseRange))) {
     for (const [key, record] of records) {
@@ -125,7 +125,7 @@ async function hashTables(view: StateSnapshot, { index }: StateHashRequest): Pro
       hash.update(`${id} ${ttlSeconds}\n`);
     }
   }
-  return hash.update(UserTable.encode(UserTable.decode(view.getSync(metaKey('users')) ?? EMPTY))).digest();
+  return hash.update(UserTable.encode(UserTable.decode((await view.get(metaKey('users'))) ?? EMPTY))).digest();
 }
 
 /** Rejects with CorruptionError if a record is damaged or missing, and with any error from `pace`. */

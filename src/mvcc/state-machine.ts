@@ -24,7 +24,7 @@ import type { Logger } from '../runtime/ports.js';
 import type { StateReplacement, StateSnapshot } from '../storage/storage-types.js';
 import { DiskReadNeeded, Executor } from './apply/executor.js';
 import { decodeCommand } from './format/command.js';
-import { getConf } from './format/state-records.js';
+import { readConf } from './format/state-records.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
 import { Removal } from './state/history-compaction.js';
 import { loadTables } from './state/memory.js';
@@ -230,7 +230,7 @@ export class MvccStore extends MvccReads {
     const { appliedIndex, appliedTerm } = view;
     // Use the view's configuration. The one in memory may come from a later entry, which the receiver would then apply
     // twice.
-    return { index: appliedIndex, term: appliedTerm, confState: getConf(view), chunks: exportChunks(view) };
+    return { index: appliedIndex, term: appliedTerm, confState: await readConf(view), chunks: exportChunks(view) };
   }
 
   /** Decodes chunks (in order) into a replacement. */

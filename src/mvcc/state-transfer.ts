@@ -18,13 +18,13 @@ import {
   decodeLease,
   encodeLease,
   encodeStub,
-  getCounters,
   leaseKey,
   leaseOfKey,
   leaseRange,
   newCounters,
   plainRanges,
   putCounters,
+  readCounters,
   revisionOfChange,
   stubKey,
   subOfChange,
@@ -108,7 +108,7 @@ const NO_EVENTS: SnapshotChange[] = [];
  */
 export async function* stateAt(view: StateSnapshot, revision: number): AsyncGenerator<SnapshotBlock, void, void> {
   try {
-    const { compactRevision, removedRevision } = getCounters(view);
+    const { compactRevision, removedRevision } = await readCounters(view);
     if (compactRevision > revision) throw errors.compacted();
     const origin = {
       clusterId: 0n,

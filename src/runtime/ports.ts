@@ -61,7 +61,9 @@ export interface StoreBatch {
 
 /** A point-in-time view of a store. The caller must close it. */
 export interface StoreSnapshot {
-  getSync(key: Uint8Array): Uint8Array | undefined;
+  /** Reads one of the keys that were passed to `snapshot`. No other key can be read synchronously. */
+  preloaded(key: Uint8Array): Uint8Array | undefined;
+  get(key: Uint8Array): Promise<Uint8Array | undefined>;
   iterate(range: KeyRange): StoreIterator;
   close(): Promise<void>;
 }
@@ -83,7 +85,7 @@ export interface OrderedStore {
   batch(): StoreBatch;
   /** The iterator sees the state at the moment of this call, and no later write. */
   iterate(range: KeyRange): StoreIterator;
-  snapshot(): StoreSnapshot;
+  snapshot(preload?: readonly Uint8Array[]): StoreSnapshot;
   /** Removes every key in [gte, lt). Not atomic; safe to repeat after a crash. */
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void>;
   /**

@@ -106,7 +106,8 @@ describe('the state of a group', () => {
     const view = m.state.snapshot();
     const reads = [
       async () => m.state.getSync(b('a')),
-      async () => view.getSync(b('a')),
+      () => view.get(b('a')),
+      async () => view.getLatest(b('a')),
       () => m.run(m.state.getMany([b('a')])),
       () => m.contents(),
       () => m.contents(view),
@@ -152,8 +153,23 @@ describe('the state of a group', () => {
     await m.put({ a: '2' }, 2);
     expect([view.appliedIndex, view.appliedTerm]).toEqual([1, 1]);
     expect(await m.contents(view)).toEqual({ a: '1' });
-    expect(Buffer.from(view.getSync(b('a')) as Uint8Array).toString()).toBe('1');
+    expect(Buffer.from((await view.get(b('a'))) as Uint8Array).toString()).toBe('1');
+    expect(Buffer.from(view.getLatest(b('a')) as Uint8Array).toString()).toBe('2');
     await view.close();
+  });
+
+  it('keeps a replaced generation until its last view has closed', async () => {
+    const m = await new Machine().open();
+    await m.put({ a: '1' }, 1);
+    const [view, other] = [m.state.snapshot(), m.state.snapshot()];
+    await m.run(m.state.replace().finish({ index: 5, term: 1 }));
+    await other.close();
+    // A compaction waits for queued removals.
+    await m.run(m.state.compact());
+    expect(Buffer.from(view.getLatest(b('a')) as Uint8Array).toString()).toBe('1');
+    await view.close();
+    await m.run(m.state.compact());
+    expect(view.getLatest(b('a'))).toBeUndefined();
   });
 
   it('stays replaced, even if a sync was in flight during the replacement', async () => {

@@ -5,8 +5,9 @@
 import { crc32 } from 'node:zlib';
 import { asBuffer } from '../bytes.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
-import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator, StoreSnapshot } from '../runtime/ports.js';
+import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
+import { OpenViews } from './open-views.js';
 import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from './storage-types.js';
 
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
@@ -198,6 +199,7 @@ class StoredGroupState implements GroupState {
   readonly #pointer: KeySpace;
   #applied: Position = { index: 0, term: 0 };
   #committing = false;
+  #views = new OpenViews();
   /**
    * Invariant: only a task of this queue writes, clears or activates an inactive generation. So a late removal cannot
    * hit the records of the next replacement, which has the same generation number as an aborted one.
@@ -256,6 +258,7 @@ class StoredGroupState implements GroupState {
 
   #use(generation: number): void {
     this.#generation = generation;
+    this.#views = new OpenViews();
     this.#space = new KeySpace(this.group, generation);
   }
 
@@ -310,7 +313,7 @@ class StoredGroupState implements GroupState {
   }
 
   snapshot(): StateSnapshot {
-    return new PrefixSnapshot(this.#source, this.#store.snapshot(), this.#space);
+    return prefixSnapshot(this.#source, this.#store, this.#space, this.#views);
   }
 
   async sync(): Promise<void> {
@@ -352,11 +355,11 @@ class StoredGroupState implements GroupState {
           await write([[APPLIED_KEY, encodePosition(applied)]]);
           checkActive();
           this.#replacement = undefined;
-          const old = this.#generation;
+          const [old, oldViews] = [this.#generation, this.#views];
           this.#use(generation);
           this.#applied = applied;
           await this.#persistGeneration();
-          this.#clear(old, generation);
+          oldViews.whenNone(() => this.#clear(old, generation));
         }),
       abort: async () => {
         if (this.#replacement !== token) return;
@@ -458,32 +461,24 @@ class PrefixIterator implements StoreIterator {
   }
 }
 
-class PrefixSnapshot implements StateSnapshot {
-  readonly #source: Source;
-  readonly #inner: StoreSnapshot;
-  readonly #space: KeySpace;
-  readonly appliedIndex: number;
-  readonly appliedTerm: number;
-
-  constructor(source: Source, inner: StoreSnapshot, space: KeySpace) {
-    this.#source = source;
-    this.#inner = inner;
-    this.#space = space;
-    const applied = decodePosition(this.getSync(APPLIED_KEY));
-    this.appliedIndex = applied.index;
-    this.appliedTerm = applied.term;
-  }
-
-  getSync(key: Uint8Array): Uint8Array | undefined {
-    return readRecord(this.#source, this.#inner, this.#space, key);
-  }
-
-  iterate(range: KeyRange): StoreIterator {
-    const records = this.#inner.iterate(withPrefix(this.#space.prefix, range));
-    return new PrefixIterator(this.#source, records, this.#space, range.keysOnly);
-  }
-
-  close(): Promise<void> {
-    return this.#inner.close();
-  }
+function prefixSnapshot(source: Source, store: OrderedStore, space: KeySpace, views: OpenViews): StateSnapshot {
+  const inner = store.snapshot([space.key(APPLIED_KEY)]);
+  const applied = decodePosition(readRecord(source, { getSync: (key) => inner.preloaded(key) }, space, APPLIED_KEY));
+  views.add(inner);
+  return {
+    appliedIndex: applied.index,
+    appliedTerm: applied.term,
+    get: (key) =>
+      inner
+        .get(space.key(key))
+        .then((stored) => stored && space.unseal(source.path, key, stored))
+        .catch(source.readFailed),
+    getLatest: (key) => readRecord(source, store, space, key),
+    iterate: (range) =>
+      new PrefixIterator(source, inner.iterate(withPrefix(space.prefix, range)), space, range.keysOnly),
+    close: () => {
+      views.delete(inner);
+      return inner.close();
+    },
+  };
 }

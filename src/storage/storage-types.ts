@@ -56,7 +56,12 @@ export interface StateSnapshot {
   /** The applied position as stored in the view, so it is consistent with the data even if a commit was in flight. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
-  getSync(key: Uint8Array): Uint8Array | undefined;
+  get(key: Uint8Array): Promise<Uint8Array | undefined>;
+  /**
+   * NOT point-in-time: reads the newest record in the view's generation, which is kept until the view closes. Much faster
+   * than `get`, for records that cannot have changed.
+   */
+  getLatest(key: Uint8Array): Uint8Array | undefined;
   iterate(range: KeyRange): StoreIterator;
   close(): Promise<void>;
 }

@@ -70,10 +70,12 @@ export class MemoryState implements GroupState {
   }
   snapshot(): StateSnapshot {
     const frozen = new Map(this.#entries);
+    const { generation } = this;
     return {
       appliedIndex: this.appliedIndex,
       appliedTerm: this.appliedTerm,
-      getSync: (key) => frozen.get(name(key)),
+      get: async (key) => frozen.get(name(key)),
+      getLatest: (key) => (this.generation === generation ? this.getSync(key) : frozen.get(name(key))),
       iterate: (range) => iterate(frozen, range),
       close: async () => {},
     };

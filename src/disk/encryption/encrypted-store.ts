@@ -244,7 +244,8 @@ export class EncryptedStore implements OrderedStore {
     const view = this.#view;
     const release = this.#pin(view);
     return {
-      getSync: (key) => this.#find(view, key),
+      preloaded: (key) => this.#find(view, key),
+      get: async (key) => this.#find(view, key),
       iterate: (range) => this.#iterate(view, range, this.#pin(view)),
       close: () => {
         release();

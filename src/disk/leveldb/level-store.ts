@@ -20,15 +20,13 @@ import { flushDriveCache, syncFolder, syncOlderLogs } from '../os/sync.js';
 import { backgroundWrites, longWork } from '../os/thread-pool.js';
 import { LevelFiles } from './background-io.js';
 import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './defragment.js';
+import { FrozenView } from './frozen-view.js';
 import { SYNC_MARK } from './log-format.js';
+import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
 import { LevelScrub } from './scrub.js';
 import { StoreWrites } from './write-order.js';
 
-type Db = ClassicLevel<Buffer, Buffer>;
-
 const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
-/** Bytes after which nextMany returns early. LevelDB's binding would stop at 16 KiB. */
-const READ_AHEAD_BYTES = 128 * 1024;
 const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /** Bytes of tables that one slice of a manual compaction covers. */
 const SLICE_BYTES = 32 * 1024 * 1024;
@@ -130,6 +128,8 @@ class LevelStore implements OrderedStore {
   readonly #files: LevelFiles;
   readonly #scrub: LevelScrub;
   readonly #isPatient: boolean;
+  /** The `getMany` calls in flight. Their iterators keep tables on disk. */
+  readonly #lookups = new Set<Promise<unknown>>();
   #closing: Promise<void> | undefined;
 
   constructor(path: string, db: Db, sync: boolean, { patient = false, onDamage }: StoreOptions) {
@@ -157,9 +157,23 @@ class LevelStore implements OrderedStore {
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    return this.#db.getMany(keys.map(asBuffer)).catch((error) => {
+    const lookup = this.#lookUp(keys).finally(() => this.#lookups.delete(lookup));
+    this.#lookups.add(lookup);
+    return lookup;
+  }
+
+  /** Uses one iterator for each key: the binding's `getMany` keeps a snapshot open while it waits for a thread. */
+  async #lookUp(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    try {
+      const iterators = withSnapshot(this.#db, (snapshot) =>
+        keys.map(asBuffer).map((key) => this.#db.iterator({ gte: key, lte: key, fillCache: true, snapshot })),
+      );
+      return await Promise.all(
+        iterators.map(async (iterator) => (await iterator.nextv(1).finally(() => iterator.close()))[0]?.[1]),
+      );
+    } catch (error) {
       throw explainRead(this.path, error);
-    });
+    }
   }
 
   batch(): StoreBatch {
@@ -168,22 +182,23 @@ class LevelStore implements OrderedStore {
   }
 
   iterate(range: KeyRange): StoreIterator {
-    return new LevelIterator(this.path, this.#db, range, undefined);
+    return withSnapshot(this.#db, (snapshot) => new LevelIterator(this.path, this.#db, range, snapshot));
   }
 
-  snapshot(): StoreSnapshot {
-    return new LevelSnapshot(this.path, this.#db);
+  snapshot(preload: readonly Uint8Array[] = []): StoreSnapshot {
+    return new FrozenView(this.path, this.#db, preload);
   }
 
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     this.#files.written();
-    const clear = () => this.#writes.unsynced(() => this.#db.clear({ gte: asBuffer(gte), lt: asBuffer(lt) }));
+    const start = (snapshot: AbstractSnapshot) => this.#db.clear({ gte: asBuffer(gte), lt: asBuffer(lt), snapshot });
+    const clear = () => this.#writes.unsynced(() => withSnapshot(this.#db, start));
     return this.#isPatient ? longWork.run(clear) : clear();
   }
 
   /**
-   * Rewrites every table of the range, so that no overwritten or deleted value stays in a file unless an open snapshot or
-   * iterator needs it. It works in slices: between two of them other callers run, and LevelDB does the merges that are due.
+   * Rewrites every table of the range, so that no overwritten or deleted value stays in a file, except in those that an open
+   * view or iterator still reads. It works in slices: between two of them other callers run, and LevelDB does the merges that are due.
    * Rejects with CorruptionError before it rewrites a damaged table.
    */
   async compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
@@ -197,6 +212,9 @@ class LevelStore implements OrderedStore {
       await longWork.run(() => this.#compactSlice(start, to, old));
       from = Buffer.concat([to, ZERO]);
     }
+    // A replaced table that an iterator was reading is deleted only by a flush or compaction after the iterator has closed.
+    await Promise.allSettled(this.#lookups);
+    await longWork.run(() => this.#compact(NO_KEY, NO_KEY, []));
   }
 
   /** `old`: the numbers of the tables to rewrite. */
@@ -307,11 +325,11 @@ class LevelIterator implements StoreIterator {
   readonly #path: string;
   readonly #iterator: ReturnType<Db['iterator']>;
 
-  constructor(path: string, db: Db, range: KeyRange, snapshot: AbstractSnapshot | undefined) {
+  constructor(path: string, db: Db, range: KeyRange, snapshot: AbstractSnapshot) {
     this.#path = path;
     const options = bounds(range);
     options['highWaterMarkBytes'] = READ_AHEAD_BYTES;
-    if (snapshot !== undefined) options['snapshot'] = snapshot;
+    options['snapshot'] = snapshot;
     this.#iterator = db.iterator(options) as ReturnType<Db['iterator']>;
   }
 
@@ -323,33 +341,5 @@ class LevelIterator implements StoreIterator {
 
   close(): Promise<void> {
     return this.#iterator.close();
-  }
-}
-
-class LevelSnapshot implements StoreSnapshot {
-  readonly #path: string;
-  readonly #db: Db;
-  readonly #snapshot: AbstractSnapshot;
-
-  constructor(path: string, db: Db) {
-    this.#path = path;
-    this.#db = db;
-    this.#snapshot = db.snapshot();
-  }
-
-  getSync(key: Uint8Array): Uint8Array | undefined {
-    try {
-      return this.#db.getSync(asBuffer(key), { snapshot: this.#snapshot } as never);
-    } catch (error) {
-      throw explainRead(this.#path, error);
-    }
-  }
-
-  iterate(range: KeyRange): StoreIterator {
-    return new LevelIterator(this.#path, this.#db, range, this.#snapshot);
-  }
-
-  close(): Promise<void> {
-    return this.#snapshot.close();
   }
 }

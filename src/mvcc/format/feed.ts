@@ -4,7 +4,7 @@ import { limits } from '../../limits.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
 import type { StateSnapshot } from '../../storage/storage-types.js';
 
-export type View = Pick<StateSnapshot, 'getSync' | 'iterate'>;
+export type View = Pick<StateSnapshot, 'iterate'>;
 
 export type Entry = readonly [key: Uint8Array, value: Uint8Array];
 

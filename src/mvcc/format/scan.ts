@@ -5,6 +5,7 @@ import { toName } from '../../bytes.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StoreIterator } from '../../runtime/ports.js';
+import type { StateSnapshot } from '../../storage/storage-types.js';
 import { batches, Feed, type View } from './feed.js';
 import { decodeHistory, type HistoryEntry, historyRecordBefore } from './key-history.js';
 import { isSingle, upperBound } from './key-range.js';
@@ -48,9 +49,9 @@ async function* readNames(iterator: StoreIterator): AsyncGenerator<string[]> {
   for await (const entries of batches(iterator)) yield entries.map(([k]) => toName(keyOfCurrent(k)));
 }
 
-async function* currentAt(view: View, key: Uint8Array, end: Uint8Array): AsyncGenerator<Current[]> {
+async function* currentAt(view: StateSnapshot, key: Uint8Array, end: Uint8Array): AsyncGenerator<Current[]> {
   if (isSingle(end)) {
-    const record = view.getSync(currentKey(key));
+    const record = await view.get(currentKey(key));
     if (record !== undefined) yield [decodeCurrent(key, record)];
     return;
   }
@@ -60,8 +61,10 @@ async function* currentAt(view: View, key: Uint8Array, end: Uint8Array): AsyncGe
 }
 
 /** Reads the change at (revision, sub), from its own record or from a block. */
-async function readChange(view: View, revision: number, sub: number): Promise<Change> {
-  const record = view.getSync(changeKey(revision, sub)) ?? (await readFromBlock(view, revision, sub));
+async function readChange(view: StateSnapshot, revision: number, sub: number): Promise<Change> {
+  const key = changeKey(revision, sub);
+  // A change record is never modified, but a compaction may have removed it since the view was taken.
+  const record = view.getLatest(key) ?? (await readFromBlock(view, revision, sub)) ?? (await view.get(key));
   if (record === undefined) {
     throw new CorruptionError('member/state', -1, `the change ${revision}.${sub} is missing`, DAMAGE_REMEDY);
   }
@@ -71,7 +74,12 @@ async function readChange(view: View, revision: number, sub: number): Promise<Ch
 /**
  * The keys of [key, end) as they were at `revision`, in order. `revision` must not be below the compaction revision.
  */
-export async function rangeAt(view: View, key: Uint8Array, end: Uint8Array, revision: number): Promise<KeyValue[]> {
+export async function rangeAt(
+  view: StateSnapshot,
+  key: Uint8Array,
+  end: Uint8Array,
+  revision: number,
+): Promise<KeyValue[]> {
   const kvs: KeyValue[] = [];
   for await (const batch of scanAt(view, key, end, revision)) for (const kv of batch) kvs.push(kv);
   return kvs;
@@ -82,7 +90,7 @@ export async function rangeAt(view: View, key: Uint8Array, end: Uint8Array, revi
  * counting, and only their `key` is reliable.
  */
 export async function* scanAt(
-  view: View,
+  view: StateSnapshot,
   key: Uint8Array,
   end: Uint8Array,
   revision: number,
@@ -141,7 +149,7 @@ async function newestOf(history: Feed<HistoryEntry>, revision: number): Promise<
  * history is.
  */
 async function* scanHistory(
-  view: View,
+  view: StateSnapshot,
   key: Uint8Array,
   end: Uint8Array,
   revision: number,
@@ -157,7 +165,11 @@ async function* scanHistory(
 }
 
 /** The version of `key` before `revision`, if the key existed then. */
-export async function readPrevious(view: View, key: Uint8Array, revision: number): Promise<KeyValue | undefined> {
+export async function readPrevious(
+  view: StateSnapshot,
+  key: Uint8Array,
+  revision: number,
+): Promise<KeyValue | undefined> {
   // A history record can list several versions, and some may be newer than `revision`.
   const at = (await historyRecordBefore(view, key, revision, 0))?.findLast((past) => past.revision < revision);
   if (at === undefined || at.tombstone) return undefined;

@@ -417,9 +417,11 @@ export function putCounters(batch: StateBatch, counters: Counters): void {
   batch.put(COUNTERS, out);
 }
 
-export function getCounters(state: Pick<GroupState, 'getSync'>): Counters {
+export const getCounters = (state: Pick<GroupState, 'getSync'>): Counters => decodeCounters(state.getSync(COUNTERS));
+export const readCounters = (view: StateSnapshot): Promise<Counters> => view.get(COUNTERS).then(decodeCounters);
+
+function decodeCounters(record: Uint8Array | undefined): Counters {
   const counters = newCounters();
-  const record = state.getSync(COUNTERS);
   if (record === undefined) return counters;
   const bytes = Buffer.from(record);
   FIELDS.forEach((field, i) => {
@@ -443,8 +445,10 @@ export function putConf(batch: StateBatch, conf: ConfState): void {
   batch.put(CONF, Buffer.from(JSON.stringify({ ...text, autoLeave: conf.autoLeave })));
 }
 
-export function getConf(state: GroupState | StateSnapshot): ConfState {
-  const record = state.getSync(CONF);
+export const getConf = (state: GroupState): ConfState => decodeConf(state.getSync(CONF));
+export const readConf = (view: StateSnapshot): Promise<ConfState> => view.get(CONF).then(decodeConf);
+
+function decodeConf(record: Uint8Array | undefined): ConfState {
   if (record === undefined) return NO_CONF;
   const value = JSON.parse(Buffer.from(record).toString('utf8')) as Record<(typeof IDS)[number], string[]> & {
     autoLeave: boolean;

@@ -149,7 +149,8 @@ async function collectObsolete(
     // Of the versions in one history record, only the first can have its own change record.
     const [first] = before;
     const old = changeKey(first.revision, first.sub);
-    bytes += view.getSync(old)?.length ?? 0;
+    // Only this removal deletes change records, and it runs one step at a time.
+    bytes += view.getLatest(old)?.length ?? 0;
     gone.push(old, historyKey(kv.key, first.revision, first.sub));
   }
   if (type === 'delete' && revision < to) {

@@ -5,9 +5,9 @@ import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { StateBatch } from '../../storage/storage-types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import type { KeyChange } from '../eval/write-txn.js';
-import { batches, type View } from '../format/feed.js';
+import { batches } from '../format/feed.js';
 import { isToLast, upperBound } from '../format/key-range.js';
 import { scanCurrent, scanNames } from '../format/scan.js';
 import {
@@ -38,6 +38,8 @@ const TO_LAST = Buffer.of(0);
 /** The end of a range as a name; undefined if the range is unbounded. */
 const endOf = (end: Uint8Array): string | undefined => (isToLast(end) ? undefined : toName(end));
 
+type Disk = Pick<GroupState, 'getSync' | 'iterate'>;
+
 type Change = readonly [name: string, current: Current | null];
 
 const byName = (a: Change, b: Change): number => (a[0] < b[0] ? -1 : 1);
@@ -66,7 +68,7 @@ function add(out: KeyValue[], [, current]: Change): void {
 
 export class Versions {
   /** Invariant: every change missing from the disk is in `#unwritten` or `#beingWritten`. */
-  #disk: View;
+  #disk: Disk;
   readonly #cache = new CurrentCache(limits.mvccCacheBytesMax);
   readonly #index = new KeyIndex();
   readonly #hasWindows: boolean;
@@ -75,7 +77,7 @@ export class Versions {
   #beingWritten: DirtyKeys | undefined;
 
   /** `hasWindows` is true if no revision is ever split across flushes. */
-  constructor(disk: View, hasWindows: boolean) {
+  constructor(disk: Disk, hasWindows: boolean) {
     this.#disk = disk;
     this.#hasWindows = hasWindows;
     this.#unwritten = new DirtyKeys(hasWindows);
@@ -94,7 +96,7 @@ export class Versions {
   }
 
   /** Switches reads to `disk`, which must contain the same records. */
-  readFrom(disk: View): void {
+  readFrom(disk: Disk): void {
     this.#disk = disk;
   }
 

@@ -36,8 +36,12 @@ export class SharedView implements StateSnapshot {
     return this.#view.appliedTerm;
   }
 
-  getSync(key: Uint8Array): Uint8Array | undefined {
-    return this.#view.getSync(key);
+  get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    return this.#view.get(key);
+  }
+
+  getLatest(key: Uint8Array): Uint8Array | undefined {
+    return this.#view.getLatest(key);
   }
 
   iterate(range: Parameters<StateSnapshot['iterate']>[0]): StoreIterator {
@@ -268,7 +272,8 @@ export class WriteBehind {
     const { revision, compactRevision } = this.#memory.counters;
     const view = new SharedView(this.#state.snapshot());
     this.#suspendedView = { view, revision, compactRevision };
-    this.#memory.versions.readFrom(view);
+    // Nothing is flushed while suspended, so the latest current versions are those of the view.
+    this.#memory.versions.readFrom({ getSync: (key) => view.getLatest(key), iterate: (range) => view.iterate(range) });
   }
 
   get isSuspended(): boolean {

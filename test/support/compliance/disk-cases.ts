@@ -106,11 +106,12 @@ export const diskCases: readonly Case[] = [
       const store = await world.wait(world.machine().disk.openStore(world.path()));
       await fill(world, store, LETTERS);
       const iterator = store.iterate({ gte: b('c') });
-      const snapshot = store.snapshot();
+      const snapshot = store.snapshot([b('c')]);
       await fill(world, store, { c: 'new', f: '6' });
       same(await drain(world, iterator), ['c=3', 'd=4', 'e=5'], 'iterator');
       same(await drain(world, snapshot.iterate({ gte: b('d') })), ['d=4', 'e=5'], 'snapshot');
-      same(Buffer.from(snapshot.getSync(b('c')) ?? []).toString(), '3', 'snapshot c');
+      same(Buffer.from(snapshot.preloaded(b('c')) ?? []).toString(), '3', 'preloaded c');
+      same(Buffer.from((await world.wait(snapshot.get(b('c')))) ?? []).toString(), '3', 'snapshot c');
       await world.wait(snapshot.close());
       same(Buffer.from(store.getSync(b('c')) ?? []).toString(), 'new', 'c now');
       await world.wait(store.close());
