@@ -187,6 +187,11 @@ export interface NodeConfig {
   /** Whether MemberList, Status and the list of alarms need a login when authentication is enabled. Default: they do not. */
   readonly authProtectStatus?: boolean;
   /**
+   * The format in which the Snapshot RPC sends snapshots. With `etcd`, this member also hashes new passwords with bcrypt,
+   * which etcd can verify. Default `hexkeep`.
+   */
+  readonly snapshotFormat?: 'hexkeep' | 'etcd';
+  /**
    * Whether, with authentication enabled, all users see all routing rules and `/metrics` shows the names of limits.
    * Default false.
    */

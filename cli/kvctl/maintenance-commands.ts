@@ -155,6 +155,23 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     load: async () => (await import('./commands/move-leader.js')).moveLeader,
   },
   {
+    path: 'snapshot export',
+    usage: 'snapshot export <file> <etcd file> [flags]',
+    summary: 'Converts a snapshot to a file that etcd can restore',
+    description: [
+      'It keeps revisions, history, leases, users and roles, and lists what etcd will not have.',
+      'etcd cannot verify passwords that were set in Hexkeep, unless kvd ran with --snapshot-format=etcd.',
+      'It needs free space for twice the size of <etcd file> in the same directory.',
+    ].join('\n'),
+    examples: ['kvctl snapshot export backup.db etcd.db --root-password-file=root.txt'],
+    flags: [
+      switchFlag('disable-auth', 'disable authentication in the exported file; users and roles are kept'),
+      SNAPSHOT_KEY,
+      new Flag('root-password-file', 'string', '', "set root's password in etcd to the first line of this file"),
+    ],
+    load: async () => (await import('./commands/snapshot-export.js')).exportSnapshot,
+  },
+  {
     path: 'snapshot restore',
     usage: 'snapshot restore <file> --data-dir <dir> [flags]',
     summary: 'Creates the data directory for one member of a new cluster from a snapshot',
@@ -162,7 +179,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
       'Run it for every member, with the same file and the same flags except --name, --data-dir and',
       '--initial-advertise-peer-urls. Then start kvd on each directory with these flags.',
       'The new cluster may differ from the old one in its members and its number of partitions.',
-      'If a restore is interrupted, run it again.',
+      'The file may also be a snapshot of etcd 3.4 to 3.7. If a restore is interrupted, run it again.',
     ].join('\n'),
     examples: ['kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep'],
     flags: [
@@ -200,7 +217,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     usage: 'snapshot status <file> [flags]',
     summary: 'Verifies a snapshot file and summarises its contents',
     description:
-      'Columns: hash, revision, total keys, total size.\nTotal keys counts every version and deletion in the file, not only the current keys.',
+      'Columns: hash, revision, total keys, total size.\nTotal keys counts every version and deletion in the file, not only the current keys.\nFor a file in the format of etcd, the figures are those of etcdctl 3.4 and 3.5.',
     examples: ['kvctl snapshot status backup.db -w table'],
     flags: [SNAPSHOT_KEY],
     load: async () => (await import('./commands/snapshot-status.js')).status,

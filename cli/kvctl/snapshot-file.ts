@@ -13,7 +13,7 @@ import { ConfigError, CorruptionError } from '../../src/errors.js';
 import { realRandom } from '../../src/runtime/real.js';
 import { keysInFile } from '../kvd/encryption-key.js';
 import { Exit, ExitError } from './exit.js';
-import { fromUtf8, toUtf8, writeError } from './text.js';
+import { fromUtf8, toUtf8, warn, writeError } from './text.js';
 
 const READ_BYTES = 1024 * 1024;
 
@@ -72,7 +72,6 @@ export async function openSnapshot(
 ): Promise<SnapshotSource> {
   const file = await openEitherFormat(argument, flags);
   if (file instanceof SnapshotReader) return file;
-  const warn = (message: string): void => writeError(`Warning: ${message}\n`);
   const snapshot = new EtcdSnapshot(file, { skipHashCheck: flags.skipHashCheck === true, warn });
   return {
     async *blocks() {

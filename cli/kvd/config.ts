@@ -17,6 +17,7 @@ import { flagByName } from './flags.js';
 import { parseLogOutputs, parseLogRotation } from './log-settings.js';
 import { checkOwnUrls } from './own-urls.js';
 import { noWarnings, type Settings, type Warn } from './settings.js';
+import { snapshotFormatOf } from './snapshot-format.js';
 import { tlsOf, tlsWarnings } from './tls.js';
 import { checkBindUrls, parseUrls } from './urls.js';
 
@@ -174,6 +175,7 @@ export function toNodeConfig(
     watchProgressIntervalMs: progressInterval(read),
     authToken: authToken(read.text('auth-token'), positive(read, 'auth-token-ttl'), read.warn),
     authProtectStatus: read.bool('auth-protect-status'),
+    ...snapshotFormatOf(read.text('snapshot-format')),
     ...corruptionCheckOf(settings),
     auditFilter: auditFilter(read),
     encryption: encryptionOf(read),

@@ -121,6 +121,12 @@ export const FLAGS: readonly Flag[] = [
     ],
     ['snapshot-count', 'int', '10000', 'Truncate the Raft log each time this many entries have been applied.'],
     [
+      'snapshot-format',
+      'string',
+      'hexkeep',
+      "The format of the backups that clients save: 'hexkeep', or 'etcd' for etcd's tools to read them too. With 'etcd', new passwords are hashed with bcrypt.",
+    ],
+    [
       'snapshot-catchup-entries',
       'int',
       '5000',

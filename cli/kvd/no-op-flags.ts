@@ -4,7 +4,12 @@
 export const NO_OP_FLAGS = [
   ['initial-election-tick-advance', 'bool', 'true', 'The first election always starts without delay.'],
   ['max-snapshots', 'int', '5', 'There are no snapshot files to retain.'],
-  ['bcrypt-cost', 'int', '10', 'Passwords are hashed with scrypt.'],
+  [
+    'bcrypt-cost',
+    'int',
+    '10',
+    'Passwords are hashed with scrypt, or with bcrypt at cost 10 if --snapshot-format=etcd.',
+  ],
   ['max-wals', 'int', '5', 'The write-ahead log is truncated automatically.'],
   ['backend-batch-interval', 'duration', '0s', 'Pending writes are batched without a timer.'],
   ['backend-batch-limit', 'int', '0', 'Batch sizes are chosen automatically.'],

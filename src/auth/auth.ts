@@ -39,8 +39,8 @@ export interface AuthOptions {
   readonly partitions?: Partitions;
   readonly self: NodeId;
   readonly clusterId: bigint;
-  readonly config: Pick<NodeConfig, 'electionMs' | 'authToken' | 'clientTls'>;
-  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'scrypt' | 'verifyBcrypt' | 'logger'>;
+  readonly config: Pick<NodeConfig, 'electionMs' | 'authToken' | 'clientTls' | 'snapshotFormat'>;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'scrypt' | 'verifyBcrypt' | 'hashBcrypt' | 'logger'>;
   /** Whether a member is known to support log entries that change users. */
   readonly understands: (member: NodeId) => boolean;
 }
@@ -230,7 +230,10 @@ export class Auth {
 
   /** Returns the hash to store: `hashedPassword` if it is given and well formed, otherwise the hash of `password`. */
   async hashOf({ password, hashedPassword }: { password: string; hashedPassword: string }): Promise<string> {
-    if (hashedPassword === '') return this.#passwords.hash(password);
+    const { config, system } = this.#options;
+    // Members of earlier releases cannot verify bcrypt. There are none once the cluster has an incarnation.
+    const isForEtcd = config.snapshotFormat === 'etcd' && system.store.memberTable.incarnation !== 0n;
+    if (hashedPassword === '') return this.#passwords.hash(password, isForEtcd ? 'bcrypt' : 'scrypt');
     if (!this.#passwords.isHash(hashedPassword)) throw errors.badPasswordHash();
     return hashedPassword;
   }

@@ -36,7 +36,11 @@ function parse(text: string): Hashed | undefined {
 }
 
 const BCRYPT_PATTERN = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
-/** etcd's default is 10, and each step doubles the time. A verification at 16 takes several seconds. */
+/** etcd's default. */
+export const BCRYPT_COST = 10;
+/** bcrypt ignores the rest of a longer password. */
+export const BCRYPT_PASSWORD_BYTES_MAX = 72;
+/** Each step doubles the time. A verification at 16 takes several seconds. */
 export const BCRYPT_COST_MAX = 16;
 
 /** The cost of a bcrypt hash; undefined for any other text. */
@@ -55,16 +59,30 @@ export function randomBytes(random: Pick<Random, 'uint64'>, count: number): Buff
 }
 
 export class Passwords {
-  readonly #runtime: Pick<Runtime, 'random' | 'scrypt' | 'verifyBcrypt'>;
+  readonly #runtime: Pick<Runtime, 'random' | 'scrypt' | 'verifyBcrypt' | 'hashBcrypt'>;
   #running = 0;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(runtime: Pick<Runtime, 'random' | 'scrypt' | 'verifyBcrypt'>) {
+  constructor(runtime: Pick<Runtime, 'random' | 'scrypt' | 'verifyBcrypt' | 'hashBcrypt'>) {
     this.#runtime = runtime;
   }
 
-  /** Hashes a password with a new salt. Rejects with tooManyRequests if too many hashes are queued. */
-  async hash(password: string): Promise<string> {
+  /**
+   * Hashes a password with a new salt. One that is too long for bcrypt always gets scrypt. Rejects with tooManyRequests
+   * if too many hashes are queued.
+   */
+  async hash(password: string, algorithm: 'scrypt' | 'bcrypt' = 'scrypt'): Promise<string> {
+    const { hashBcrypt } = this.#runtime;
+    if (
+      algorithm === 'bcrypt' &&
+      hashBcrypt !== undefined &&
+      Buffer.byteLength(password) <= BCRYPT_PASSWORD_BYTES_MAX
+    ) {
+      return this.#inSlot(
+        () => hashBcrypt(password, BCRYPT_COST),
+        () => true,
+      );
+    }
     const salt = randomBytes(this.#runtime.random, SALT_BYTES);
     const hash = await this.#compute(password, salt, COST);
     const { log2N, r, p } = COST;

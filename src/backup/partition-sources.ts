@@ -35,10 +35,16 @@ type Services = Pick<NodeServices, 'router' | 'runtime' | 'config'>;
 /** A node has one spool folder, which only one store can open, so all its snapshots share one spool. */
 const spools = new WeakMap<Services['router'], Spool>();
 
-/** Reads each part from the local replica, or from the partition's leader if there is no local replica. */
-export function partsOf({ router, runtime, config }: Services): ReadPart {
+export function spoolOf({ router, runtime, config }: Services): Spool {
   const spool = spools.get(router) ?? new Spool(runtime.disk, spoolIn(config.dataDir));
   spools.set(router, spool);
+  return spool;
+}
+
+/** Reads each part from the local replica, or from the partition's leader if there is no local replica. */
+export function partsOf(services: Services): ReadPart {
+  const { router } = services;
+  const spool = spoolOf(services);
   return async function* (partition, revision) {
     const group = router.groups[partition - 1];
     invariant(group !== undefined, `a snapshot requested unknown partition ${partition}`);

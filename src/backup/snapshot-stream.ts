@@ -12,7 +12,8 @@ import { formatRule } from '../placement/routing/routing-rules.js';
 import { closedIn, newestRevision } from '../txn/read-snapshots.js';
 import { reportedBy, VERSION } from '../version.js';
 import { cut, type Moment } from './cluster-snapshot.js';
-import { partsOf, type ReadPart } from './partition-sources.js';
+import { encodeEtcdSnapshot } from './etcd/export.js';
+import { partsOf, type ReadPart, spoolOf } from './partition-sources.js';
 import { encodeSnapshot, SnapshotFormat } from './snapshot-file.js';
 
 type Services = Pick<
@@ -68,10 +69,11 @@ export class SnapshotService {
     await this.#services.router.system.readIndex(USERS_TIMEOUT_MS).catch(() => 0);
     const withUsers = users.revision > 1;
     const format = withUsers ? SnapshotFormat.withUsers : SnapshotFormat.plain;
-    const file = encodeSnapshot(
-      this.#blocks(withUsers),
-      routing.table.hasMoved ? SnapshotFormat.withMovedKeys : format,
-    );
+    const blocks = this.#blocks(withUsers);
+    const file =
+      this.#services.config.snapshotFormat === 'etcd'
+        ? this.#encodeForEtcd(blocks, cancelled)
+        : encodeSnapshot(blocks, routing.table.hasMoved ? SnapshotFormat.withMovedKeys : format);
     try {
       // Send the file header before waiting for the partitions' data, because clients time out on a silent server.
       const first = await file.next();
@@ -84,6 +86,23 @@ export class SnapshotService {
     } finally {
       await file.return(undefined);
     }
+  }
+
+  /** The file is built on disk before it is sent, so building must stop when the client has gone. */
+  #encodeForEtcd(blocks: Blocks, cancelled: () => boolean): AsyncGenerator<Uint8Array> {
+    const { logger } = this.#services.runtime;
+    async function* untilCancelled(): Blocks {
+      for await (const block of blocks) {
+        yield block;
+        if (cancelled()) return;
+      }
+    }
+    return encodeEtcdSnapshot(untilCancelled(), {
+      openSpool: () => spoolOf(this.#services).open(),
+      onSummary: ({ losses }) => {
+        if (losses.length > 0) logger.warn({ losses }, 'etcd cannot restore everything in this snapshot; Hexkeep can');
+      },
+    });
   }
 
   async *#blocks(withUsers: boolean): Blocks {

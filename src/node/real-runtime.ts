@@ -10,7 +10,7 @@ import type { LogRotation } from '../runtime/logging/log-rotation.js';
 import { createLogger, type LogFormat, type LogLevel } from '../runtime/logging/logger.js';
 import type { Runtime } from '../runtime/ports.js';
 import { processMemory } from '../runtime/process-memory.js';
-import { realClock, realRandom, realScrypt, realTimers, realVerifyBcrypt } from '../runtime/real.js';
+import { realClock, realHashBcrypt, realRandom, realScrypt, realTimers, realVerifyBcrypt } from '../runtime/real.js';
 
 export interface RealRuntimeOptions {
   readonly logLevel: LogLevel | 'panic';
@@ -43,6 +43,7 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
     random: realRandom,
     scrypt: realScrypt,
     verifyBcrypt: realVerifyBcrypt,
+    hashBcrypt: realHashBcrypt,
     timers: realTimers,
     disk: new RealDisk(options.unsafeNoFsync !== true, workload),
     network: new GrpcNetwork({

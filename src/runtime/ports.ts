@@ -275,6 +275,9 @@ export type Scrypt = (password: string, salt: Uint8Array, cost: ScryptCost, byte
 /** Verifies a password against a bcrypt hash, as etcd stores it, without blocking the event loop. */
 export type VerifyBcrypt = (password: string, hash: string) => Promise<boolean>;
 
+/** Hashes a password with bcrypt and a new salt, without blocking the event loop. */
+export type HashBcrypt = (password: string, cost: number) => Promise<string>;
+
 /** The current load of this process. */
 export interface Workload {
   /** The recent utilization of the event loop, from 0 to 1. */
@@ -294,6 +297,8 @@ export interface Runtime {
   readonly scrypt: Scrypt;
   /** Undefined in a simulation, where no bcrypt hash matches. */
   readonly verifyBcrypt?: VerifyBcrypt;
+  /** Undefined in a simulation, which always uses scrypt. */
+  readonly hashBcrypt?: HashBcrypt;
   readonly clock: Clock;
   readonly random: Random;
   readonly timers: Timers;

@@ -4,7 +4,7 @@ import { randomBytes, scrypt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { startTimer } from '../timer.js';
 import { every } from './intervals.js';
-import type { Clock, Random, Scrypt, Timers, VerifyBcrypt } from './ports.js';
+import type { Clock, HashBcrypt, Random, Scrypt, Timers, VerifyBcrypt } from './ports.js';
 
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),
@@ -31,6 +31,9 @@ export const realScrypt: Scrypt = (password, salt, { log2N, r, p }, bytes) =>
 /** Runs on libuv's thread pool. The addon is loaded only if a user that was imported from etcd logs in. */
 export const realVerifyBcrypt: VerifyBcrypt = async (password, hash) =>
   (await import('@node-rs/bcrypt')).verify(password, hash);
+
+export const realHashBcrypt: HashBcrypt = async (password, cost) =>
+  (await import('@node-rs/bcrypt')).hash(password, cost, randomBytes(16));
 
 export const realTimers: Timers = {
   after: startTimer,

@@ -117,12 +117,10 @@ function syncFolder(path: string): void {
   closeSync(folder);
 }
 
-/** Returns the header of a snapshot file; undefined for an etcd snapshot, which has none. */
+/** Returns the header of a saved snapshot. It serves only a warning, so an unreadable one is not an error here. */
 async function headOf(name: string, flag: KeyFlag): Promise<SnapshotHead | undefined> {
-  const file = await openSnapshot(name, flag);
-  const first = await file
-    .blocks()
-    .next()
-    .catch(() => undefined);
-  return first?.done === false ? first.value.head : undefined;
+  try {
+    for await (const { head } of (await openSnapshot(name, flag)).blocks()) return head;
+  } catch {}
+  return undefined;
 }

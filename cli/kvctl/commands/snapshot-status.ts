@@ -3,12 +3,14 @@
 import { crc32c } from '@node-rs/crc32';
 import { BoltReader, type ReadableFile } from '../../../src/backup/etcd/bolt-reader.js';
 import { EtcdSnapshot } from '../../../src/backup/etcd/etcd-snapshot.js';
+import { LOCKOUT, locksOut } from '../../../src/backup/etcd/export-losses.js';
 import { Bucket, decodeRevision } from '../../../src/backup/etcd/schema.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import type { SnapshotSummary } from '../printers/printer.js';
 import { asExit, type KeyFlag, openEitherFormat } from '../snapshot-file.js';
+import { warn } from '../text.js';
 
 export const status: Run = async (context, args) => {
   const [name] = args;
@@ -38,9 +40,10 @@ async function summarize(name: string, flag: KeyFlag): Promise<SnapshotSummary> 
  * last change. Unlike etcdctl, it also makes the checks that a restore makes.
  */
 async function summarizeEtcd(file: ReadableFile): Promise<SnapshotSummary> {
-  const blocks = new EtcdSnapshot(file, { skipHashCheck: true }).blocks();
-  await blocks.next();
+  const blocks = new EtcdSnapshot(file, { skipHashCheck: true, warn }).blocks();
+  const head = (await blocks.next()).value?.head;
   await blocks.return();
+  if (locksOut(head?.users)) warn(LOCKOUT);
   const db = await BoltReader.open(file);
   let [hash, revision, totalKeys] = [0, 0, 0];
   for (const name of db.bucketNames) {

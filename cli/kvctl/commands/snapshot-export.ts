@@ -1,0 +1,146 @@
+// `snapshot export`: converts a snapshot to etcd's format.
+
+import { existsSync } from 'node:fs';
+import { open, readFile, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
+import type { UserTable } from '../../../proto/gen/users.js';
+import { BCRYPT_COST, BCRYPT_PASSWORD_BYTES_MAX } from '../../../src/auth/passwords.js';
+import { type ExportSummary, encodeEtcdSnapshot } from '../../../src/backup/etcd/export.js';
+import { type ExportSpool, revisionOf } from '../../../src/backup/etcd/export-history.js';
+import { locksOut } from '../../../src/backup/etcd/export-losses.js';
+import { RandomAccessFile } from '../../../src/disk/random-access-file.js';
+import { ConfigError, invariant } from '../../../src/errors.js';
+import { ROOT } from '../../../src/mvcc/tables/user-table.js';
+import { realHashBcrypt } from '../../../src/runtime/real.js';
+import { escapeControlCharacters } from '../../../src/terminal-text.js';
+import { decodeTextFile } from '../../../src/text-file.js';
+import type { Run } from '../command-spec.js';
+import { Exit, ExitError, refuse, refuseFormat } from '../exit.js';
+import { withProgress } from '../progress.js';
+import { untilInterrupted } from '../signals.js';
+import { asExit, type KeyFlag, openSnapshot } from '../snapshot-file.js';
+import { fromUtf8, toUtf8, warn, write } from '../text.js';
+
+interface ExportFlags extends KeyFlag {
+  readonly rootPasswordFile: string;
+  readonly disableAuth: boolean;
+}
+
+export const exportSnapshot: Run = async (context, args) => {
+  const [input, output] = args;
+  if (input === undefined || output === undefined || args.length !== 2) {
+    refuse('snapshot export requires two arguments: the snapshot, and the file to write');
+  }
+  const { writeOut } = context.global;
+  if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
+  const flags = context.options<ExportFlags>();
+  const signal = untilInterrupted();
+  const summary = await convert(input, toUtf8(output), flags, signal).catch((error) => {
+    throw signal.aborted
+      ? new ExitError(Exit.interrupted, 'the export was interrupted, and its file was removed')
+      : asExit(error);
+  });
+  const printable = (text: string): string => fromUtf8(escapeControlCharacters(text));
+  if (writeOut === 'json') return write(`${printable(JSON.stringify(summary))}\n`);
+  for (const loss of summary.losses) warn(printable(loss));
+  if (flags.encryptionKeyFile !== '') warn('the exported file is not encrypted');
+  write(
+    `Snapshot exported to ${output}: revision ${summary.revision}, changes ${summary.changes}, leases ${summary.leases}\n`,
+  );
+};
+
+async function convert(input: string, path: string, flags: ExportFlags, signal: AbortSignal): Promise<ExportSummary> {
+  if (existsSync(path)) throw new ConfigError(`${path} already exists: choose another name, or move it away`);
+  const rootHash = flags.rootPasswordFile === '' ? undefined : await hashOfFile(toUtf8(flags.rootPasswordFile));
+  const source = await openSnapshot(input, flags);
+  let summary: ExportSummary | undefined;
+  await withProgress('Exporting', 'revisions', ({ update }) => {
+    async function* blocks(): AsyncGenerator<SnapshotBlock> {
+      for await (const block of source.blocks()) {
+        signal.throwIfAborted();
+        const { head } = block;
+        const last = block.events.at(-1);
+        if (head !== undefined) update(0, head.revision);
+        if (last !== undefined) update(revisionOf(last));
+        yield head === undefined ? block : { ...block, head: { ...head, users: usersOf(head, rootHash, flags) } };
+      }
+    }
+    const onSummary = (given: ExportSummary): void => {
+      summary = given;
+    };
+    return writeWhole(
+      path,
+      encodeEtcdSnapshot(blocks(), { openSpool: () => spoolIn(dirname(path)), onSummary }),
+      signal,
+    );
+  });
+  invariant(summary !== undefined, 'the export ended without a summary');
+  return summary;
+}
+
+async function hashOfFile(path: string): Promise<string> {
+  const [password = ''] = decodeTextFile(await readFile(path)).split(/\r?\n/);
+  if (password === '' || Buffer.byteLength(password) > BCRYPT_PASSWORD_BYTES_MAX) {
+    throw new ConfigError(
+      `--root-password-file: the first line of ${path} must have 1 to ${BCRYPT_PASSWORD_BYTES_MAX} bytes`,
+    );
+  }
+  return realHashBcrypt(password, BCRYPT_COST);
+}
+
+/** Applies the flags to the snapshot's users. Throws ConfigError if the operator could not log in to etcd. */
+function usersOf({ users }: SnapshotHead, rootHash: string | undefined, flags: ExportFlags): UserTable | undefined {
+  if (rootHash !== undefined && users?.users.some(({ name }) => name === ROOT) !== true) {
+    throw new ConfigError('--root-password-file: the snapshot has no user root');
+  }
+  const table = users && {
+    ...users,
+    enabled: users.enabled && !flags.disableAuth,
+    users: users.users.map((user) => (user.name === ROOT ? { ...user, password: rootHash ?? user.password } : user)),
+  };
+  if (!locksOut(table)) return table;
+  throw new ConfigError(
+    "authentication is enabled, and etcd cannot verify root's scrypt password: give --root-password-file or --disable-auth",
+  );
+}
+
+async function spoolIn(folder: string): Promise<ExportSpool> {
+  const file = await RandomAccessFile.temporary(folder, 'the temporary file of the export');
+  const sizes: number[] = [];
+  return {
+    add: (block) => {
+      sizes.push(block.length);
+      return file.append(block);
+    },
+    async *blocks() {
+      let at = 0;
+      for (const size of sizes) {
+        yield await file.read(at, size);
+        at += size;
+      }
+    },
+    close: () => file.close(),
+  };
+}
+
+/** The file appears under its name only when it is complete and durable. */
+async function writeWhole(path: string, pieces: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+  const part = `${path}.part`;
+  const file = await open(part, 'w', 0o600);
+  try {
+    for await (const piece of pieces) {
+      signal.throwIfAborted();
+      await file.writeFile(piece);
+    }
+    await file.sync();
+    await rename(part, path);
+  } catch (error) {
+    await rm(part, { force: true });
+    throw error;
+  } finally {
+    await file.close();
+  }
+  const folder = await open(dirname(path), 'r');
+  await folder.sync().finally(() => folder.close());
+}
