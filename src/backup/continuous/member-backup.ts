@@ -51,7 +51,7 @@ export class MemberBackup {
       .filter(([id, { isLearner }]) => id !== leader && !isLearner && !leaving.has(id))
       .map(([id]) => id)
       .filter((id) => id === self || this.#isConnected(id));
-    const isWriter = self === followers.reduce((lowest, id) => (id < lowest ? id : lowest), followers[0] ?? leader);
+    const isWriter = self === (followers.find((id) => followers.every((other) => id <= other)) ?? leader);
     const before = this.#role;
     if (before?.isWriter === isWriter) return;
     before?.stop.abort();

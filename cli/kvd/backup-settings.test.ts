@@ -1,0 +1,49 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { findCredentials } from '../../src/net/s3/credentials.js';
+import { backupOf } from './backup-settings.js';
+
+const ENV = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
+const S3 = { 'backup-target': 's3://bucket/a//b/', 'backup-s3-endpoint': 'http://127.0.0.1:1' };
+
+const read = (flags: Record<string, string>, env: NodeJS.ProcessEnv = ENV, warnings: string[] = []) =>
+  backupOf(new Map(Object.entries(flags)), { dataDir: 'data' }, env, (warning) => warnings.push(warning));
+
+describe('the backup settings', () => {
+  it('have defaults, and need no reachable target', async () => {
+    const settings = await read(S3);
+    expect(settings).toMatchObject({ fullIntervalMs: 6 * 3_600_000, retentionMs: 168 * 3_600_000 });
+    expect(settings?.repository.store.location).toBe('s3://bucket/a/b');
+  });
+
+  it('warn if the target is missing', async () => {
+    const warnings: string[] = [];
+    expect(await read({ 'backup-retention': '1h' }, ENV, warnings)).toBeUndefined();
+    expect(warnings).toEqual([expect.stringContaining('no backup is written')]);
+  });
+
+  it.each([
+    [{ 'backup-target': 'data/backup' }, 'inside the data directory'],
+    [{ 'backup-target': 'gs://bucket' }, 'must be a directory or s3://BUCKET/FOLDER'],
+    [{ 'backup-target': 's3://id:secret@bucket' }, /^the backup target must be a directory or s3:..BUCKET.FOLDER$/],
+    [{ 'backup-target': 's3://bucket' }, 'needs --backup-s3-endpoint'],
+    [{ ...S3, 'backup-s3-endpoint': 'http://id:secret@127.0.0.1:1' }, 'a URL without credentials'],
+    [{ ...S3, 'backup-full-interval': '1s' }, 'write 1m or more'],
+  ])('refuse %o', async (flags, message) => {
+    await expect(read(flags)).rejects.toThrow(message);
+  });
+
+  it("take credentials from the environment, or else from a file's profile", async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const env = { AWS_SHARED_CREDENTIALS_FILE: join(folder, 'file'), AWS_PROFILE: 'backup' };
+    await expect(read(S3, env)).rejects.toThrow('no S3 credentials');
+    const profile = (name: string) => `[${name}]\r\naws_access_key_id = ${name}\r\naws_secret_access_key=s=\r\n`;
+    writeFileSync(env.AWS_SHARED_CREDENTIALS_FILE, profile('backup') + profile('default'));
+    expect(await findCredentials(env)).toEqual({ accessKeyId: 'backup', secretAccessKey: 's=' });
+    expect(await findCredentials({ ...env, ...ENV })).toEqual({ accessKeyId: 'id', secretAccessKey: 'secret' });
+    await expect(findCredentials({ ...ENV, AWS_SESSION_TOKEN: 'a\nb' })).rejects.toThrow('contain whitespace');
+  });
+});

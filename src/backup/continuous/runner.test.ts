@@ -1,0 +1,242 @@
+import { describe, expect, it } from 'vitest';
+import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
+import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
+import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
+import { ChangeBatch } from '../../../proto/gen/changes.js';
+import { KeyValue } from '../../../proto/gen/kv.js';
+import { SnapshotBlock, SnapshotChange, SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { errors } from '../../errors.js';
+import { StoreError } from '../../runtime/object-store.js';
+import { sleep } from '../../runtime/sleep.js';
+import type { ChangeSource } from '../changes/source.js';
+import { MemoryStore } from '../repository/memory-store.js';
+import { Repository } from '../repository/repository.js';
+import { type BackupTarget, openBackup } from '../repository/restore-point.js';
+import { verifyHistory } from '../repository/verify.js';
+import { BackupRunner } from './runner.js';
+import type { BackupSchedule } from './settings.js';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const { signal: NEVER } = new AbortController();
+
+/** The revisions in (`after`, `upTo`]. */
+const between = (after: number, upTo: number): number[] =>
+  Array.from({ length: upTo - after }, (_, i) => after + 1 + i);
+const eventsOf = (revisions: readonly number[]): SnapshotChange[] =>
+  revisions.map((modRevision) => ({ ...SnapshotChange.empty(), kv: { ...KeyValue.empty(), modRevision } }));
+
+/** A cluster that writes one revision every `writeMs`, and a target. */
+function scene(writeMs = 200, seed = 1) {
+  const world = new SimWorld(seed);
+  const machine = new SimNode('backup', world, new SimNetwork(world));
+  const runtime = machine.runtime();
+  const nowMs = (): number => Math.ceil(runtime.clock.wallMs());
+  const cluster = { clusterId: 1n, incarnation: 1n, revision: 1, compacted: 0, baseMs: 0, isIdle: false };
+  runtime.timers.every(writeMs, () => {
+    if (!cluster.isIdle) cluster.revision++;
+  });
+  const source: ChangeSource = {
+    status: async () => ({ ...cluster }),
+    async *base() {
+      const { revision } = cluster;
+      yield { ...SnapshotBlock.empty(), head: { ...SnapshotHead.empty(), revision, timeMs: nowMs() } };
+      await sleep(runtime.timers, cluster.baseMs);
+      yield { ...SnapshotBlock.empty(), events: eventsOf(between(0, revision)) };
+    },
+    async *follow(from, signal) {
+      for (let after = from; !signal.aborted; await sleep(runtime.timers, writeMs)) {
+        if (after < cluster.compacted) throw errors.compacted();
+        const { revision } = cluster;
+        yield { ...ChangeBatch.empty(), after, revision, timeMs: nowMs(), events: eventsOf(between(after, revision)) };
+        after = revision;
+      }
+    },
+    close: async () => {},
+  };
+  const store = new MemoryStore();
+  const repository = new Repository(store, { random: runtime.random });
+  const start = (schedule: BackupSchedule = {}, keys?: Uint8Array[]) => {
+    const stop = new AbortController();
+    const failures: string[] = [];
+    const own = new Repository(store, { keys, random: runtime.random });
+    const onFailure = (error: unknown): void => void failures.push(String(error));
+    const runner = new BackupRunner({ ...schedule, source, repository: own, runtime, onFailure });
+    const ended = runner.run(stop.signal);
+    return { stats: runner.stats, failures, ended, stop: () => stop.abort() };
+  };
+  const catalog = () => repository.catalog('v1-1-1', NEVER);
+  /** Checks that the restored history has no hole, and returns its head. */
+  const restore = async (target: BackupTarget): Promise<SnapshotHead> => {
+    const blocks: SnapshotBlock[] = [];
+    for await (const block of (await openBackup(repository, target, NEVER)).source.blocks()) blocks.push(block);
+    const head = blocks[0]?.head as SnapshotHead;
+    expect(blocks.flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision))).toEqual(between(0, head.revision));
+    if (target.revision !== undefined) expect(head.revision).toBe(target.revision);
+    return head;
+  };
+  const full = (operation: string): void => {
+    if (operation === 'put') throw new StoreError('no space left');
+  };
+  return { world, runtime, cluster, store, repository, start, catalog, restore, nowMs, full };
+}
+
+describe('the backup runner', () => {
+  it('stays less than a second behind, also while a full snapshot is written', async () => {
+    const { world, cluster, start, restore, nowMs } = scene(100);
+    cluster.baseMs = 5_000;
+    const { stats } = start();
+    for (let i = 0; i < 40; i++) {
+      await world.advance(110);
+      expect(nowMs() - stats.coveredMs).toBeLessThan(1_000);
+    }
+    await expect(restore({})).rejects.toThrow('no full snapshot yet');
+    await world.advance(2_000);
+    expect((await restore({})).revision).toBeGreaterThan(cluster.revision - 10);
+  });
+
+  it('writes only heartbeats for an idle cluster', async () => {
+    const { world, cluster, start, catalog, nowMs } = scene();
+    cluster.isIdle = true;
+    const { stats } = start();
+    await world.advance(25_000);
+    expect((await catalog()).segments.length).toBeLessThan(5);
+    expect(nowMs() - stats.coveredMs).toBeLessThan(1_000);
+  });
+
+  it('backs off from a full target, shows its lag, and resumes without a gap or a new snapshot', async () => {
+    const { world, store, start, catalog, restore, nowMs, full } = scene();
+    const { stats } = start();
+    await world.advance(5_000);
+    store.before = full;
+    await world.advance(2 * MINUTE);
+    expect(stats.failures.log).toBeGreaterThan(3);
+    expect(stats.failures.log).toBeLessThan(12);
+    expect(nowMs() - stats.coveredMs).toBeGreaterThan(2 * MINUTE - 1_000);
+    store.before = () => {};
+    await world.advance(MINUTE);
+    expect(await catalog()).toMatchObject({ gaps: [], ranges: [expect.anything()] });
+    expect((await restore({})).revision).toBeGreaterThan(900);
+  });
+
+  it('records compacted history as a gap, and continues from a new snapshot', async () => {
+    const { world, cluster, start, catalog, restore } = scene();
+    const first = start();
+    await world.advance(5_000);
+    first.stop();
+    await world.advance(10_000);
+    cluster.compacted = 60;
+    const { stats } = start();
+    await world.advance(10_000);
+    expect(stats.gaps).toBe(1);
+    expect((await catalog()).gaps).toMatchObject([{ cause: 'compacted', from: { revision: first.stats.revision } }]);
+    await expect(restore({ revision: 50 })).rejects.toThrow(/gap .* compacted before it was copied/);
+    await restore({ revision: first.stats.revision });
+    await restore({ revision: 100 });
+  });
+
+  it('lets the newer of two writers work, and the older one take over when it stops', async () => {
+    const { world, start, catalog, restore } = scene();
+    const older = start();
+    await world.advance(5_000);
+    const newer = start();
+    await world.advance(2 * MINUTE);
+    expect([older.stats.isActive, newer.stats.isActive]).toEqual([false, true]);
+    newer.stop();
+    await world.advance(1.5 * MINUTE);
+    expect([older.stats.isActive, (await catalog()).gaps]).toEqual([true, []]);
+    expect((await restore({})).revision).toBeGreaterThan(1_050);
+  });
+
+  it('merges segments, and keeps every point of the retention period', async () => {
+    const { world, start, store, catalog, restore, nowMs } = scene(5_000);
+    const beganMs = nowMs();
+    start({ fullIntervalMs: HOUR, retentionMs: 2 * HOUR });
+    await world.advance(5.5 * HOUR);
+    // 3,960 segments were written.
+    expect(store.objects.size).toBeLessThan(100);
+    expect(await catalog()).toMatchObject({ gaps: [], ranges: { length: 3 } });
+    for (let agoMs = 2 * HOUR; agoMs > 0; agoMs -= 10 * MINUTE) {
+      expect(nowMs() - agoMs - (await restore({ timeMs: nowMs() - agoMs })).timeMs).toBeLessThanOrEqual(5_001);
+    }
+    await expect(restore({ timeMs: beganMs + HOUR })).rejects.toThrow('the backup begins at');
+  });
+
+  it.each(['damaged', 'missing'])('takes a new snapshot if a segment is %s', async (how) => {
+    const { world, start, store, repository, catalog, restore } = scene();
+    start();
+    await world.advance(5_000);
+    const key = (await catalog()).log[3]?.segment.key as string;
+    if (how === 'missing') store.objects.delete(key);
+    else store.objects.get(key)?.fill(1, 20, 24);
+    const problems = await verifyHistory(repository, await catalog(), () => {}, NEVER);
+    expect(problems).toEqual(how === 'missing' ? [] : [expect.stringContaining(`${key} at offset`)]);
+    await world.advance(3 * MINUTE);
+    expect((await catalog()).ranges).toHaveLength(2);
+    await expect(restore({ revision: 20 })).rejects.toThrow(/objects are missing|checksum does not match/);
+    expect((await restore({})).revision).toBeGreaterThan(900);
+  });
+
+  it('keeps another incarnation apart, and refuses a cluster that is behind its backup', async () => {
+    const { world, cluster, start, store, restore } = scene();
+    const first = start();
+    await world.advance(10_000);
+    first.stop();
+    const objects = [...store.objects.keys()];
+    cluster.revision = 1;
+    const { failures } = start();
+    await world.advance(1_000);
+    expect(failures[0]).toContain('the backup of another cluster or of lost data');
+    cluster.incarnation = 2n;
+    await world.advance(5_000);
+    expect([...store.objects.keys()].filter((key) => key.startsWith('v1-1-1/'))).toEqual(objects);
+    await restore({ history: 'v1-1-2', revision: 25 });
+  });
+
+  it('appends to an encrypted backup only with its key, which may be a previous one', async () => {
+    const { world, start, store } = scene();
+    const [oldKey, newKey] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
+    const first = start({}, [oldKey]);
+    await world.advance(2_000);
+    first.stop();
+    const { size } = store.objects;
+    const [plain, wrong] = [start(), start({}, [newKey])];
+    await world.advance(100);
+    expect([plain.failures[0], wrong.failures[0], store.objects.size]).toEqual([
+      expect.stringContaining('is encrypted'),
+      expect.stringContaining('wrong encryption key'),
+      size,
+    ]);
+    const rotated = start({}, [newKey, oldKey]);
+    await world.advance(2_000);
+    expect([rotated.failures, rotated.stats.revision > first.stats.revision]).toEqual([[], true]);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])(
+    'has no gap after overlapping writers and a slow, failing target (seed %i)',
+    async (seed) => {
+      const { world, runtime, cluster, start, store, repository, catalog, restore, nowMs } = scene(1_000, seed);
+      const { random, timers } = runtime;
+      const schedule = { fullIntervalMs: 2 * MINUTE, retentionMs: 10 * MINUTE };
+      cluster.baseMs = 8_000;
+      store.before = async () => {
+        await sleep(timers, random.below(50) === 0 ? random.below(20_000) : random.below(50));
+        if (random.below(100) === 0) throw new StoreError('unreachable');
+      };
+      const writers = [start(schedule)];
+      for (let i = 0; i < 30; i++) {
+        await world.advance(random.below(1.5 * MINUTE));
+        if (writers.length < 3 && random.below(3) > 0) writers.push(start(schedule));
+        if (writers.length > 1 && random.below(2) === 0) writers.splice(random.below(writers.length), 1)[0]?.stop();
+      }
+      store.before = () => {};
+      await world.advance(2 * MINUTE);
+      expect((await catalog()).gaps).toEqual([]);
+      expect(await verifyHistory(repository, await catalog(), () => {}, NEVER)).toEqual([]);
+      for (let back = 5; back < 590; back += 39) await restore({ revision: cluster.revision - back });
+      await restore({ timeMs: nowMs() - schedule.retentionMs });
+      for (const { stop } of writers) stop();
+      await world.wait(Promise.all(writers.map(({ ended }) => ended)), MINUTE);
+    },
+  );
+});

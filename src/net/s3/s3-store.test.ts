@@ -1,0 +1,53 @@
+// How the S3 target handles responses that a real server rarely sends. test/recovery/s3.suite.ts uses a real one.
+
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { S3Store } from './s3-store.js';
+
+const { signal } = new AbortController();
+const credentials = { accessKeyId: 'the-id', secretAccessKey: 'the-secret', sessionToken: 'the-token' };
+
+/** A store whose server sends these responses in order, and the requests that it has received. */
+async function scripted(...responses: (readonly [status: number, body: string])[]) {
+  const requests: string[] = [];
+  const server = createServer((request, response) => {
+    const [status, body] = responses[requests.push(`${request.method} ${request.url}`) - 1] ?? [500, ''];
+    request.resume().on('end', () => response.writeHead(status, { etag: '"1"' }).end(body));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const endpoint = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const store = new S3Store({ endpoint, region: 'r', bucket: 'b', credentials: async () => credentials }, 'f');
+  return { store, requests };
+}
+
+describe('the S3 store', () => {
+  it('retries a server error, and follows the pages of a listing', async () => {
+    const page = (key: string, more = ''): string =>
+      `<ListBucketResult xmlns="x"><Contents><Key>f/${key}</Key><Size>3</Size></Contents>${more}</ListBucketResult>`;
+    const more = '<IsTruncated>true</IsTruncated><NextContinuationToken>a&amp;&#43;&#x3d;</NextContinuationToken>';
+    const { store, requests } = await scripted([503, ''], [200, page('1', more)], [200, page('2')]);
+    expect((await store.list('', signal)).map(({ key }) => key)).toEqual(['1', '2']);
+    expect(requests[2]).toBe('GET /b?list-type=2&prefix=f%2F&continuation-token=a%26%2B%3D');
+  });
+
+  it('does not take a web page for an empty bucket', async () => {
+    const { store } = await scripted([200, '<html></html>']);
+    await expect(store.list('', signal)).rejects.toThrow('did not respond as an S3 server');
+  });
+
+  it('keeps credentials and control characters out of its errors', async () => {
+    const { store } = await scripted([403, '<Error><Code>Denied</Code><Message>the-token\u001b[2J</Message></Error>']);
+    await expect(store.remove('k', signal)).rejects.toThrow(/DELETE s3:\/\/b\/f\/k .* 403 Denied \*\*\*\\u001b\[2J$/);
+  });
+
+  it('aborts an upload whose completion fails with status 200', async () => {
+    const begun = '<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>';
+    const failed = [200, '<Error><Code>InternalError</Code></Error>'] as const;
+    const { store, requests } = await scripted([200, begun], [200, ''], [200, ''], failed, failed, failed, [204, '']);
+    await expect(store.put('k', [Buffer.alloc(9 * 2 ** 20)], signal)).rejects.toThrow('InternalError');
+    expect(requests.at(-1)).toBe('DELETE /b/f/k?uploadId=u');
+  });
+});
