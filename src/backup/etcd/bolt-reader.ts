@@ -27,6 +27,9 @@ const PAGE_BYTES_MAX = 64 * 1024;
 /** A page with its overflow pages. A leaf holds only a few large values, and etcd's are 1.5 MiB by default. */
 const NODE_BYTES_MAX = 256 * 1024 * 1024;
 const DEPTH_MAX = 64;
+/** The children of a branch page are read in groups, with one request if they lie within READ_BYTES_MAX. */
+const GROUP_PAGES = 32;
+const READ_BYTES_MAX = 512 * 1024;
 const REMEDY = 'Copy the file again from where it was saved, or use another snapshot.';
 
 export const damaged = (file: ReadableFile, offset: number, what: string): CorruptionError =>
@@ -78,7 +81,7 @@ async function newestMeta(file: ReadableFile): Promise<Meta> {
   return meta;
 }
 
-/** Holds one page per level of a tree in memory. Methods throw CorruptionError. */
+/** Holds one group of pages per level of a tree in memory. Methods throw CorruptionError. */
 export class BoltReader {
   readonly #file: ReadableFile;
   readonly #meta: Meta;
@@ -128,24 +131,39 @@ export class BoltReader {
     return { hasBuckets, pagesLeft: this.#meta.pages, lastKey: undefined };
   }
 
-  async *#tree(id: number, walk: Walk, depth: number): AsyncGenerator<readonly Entry[], void, void> {
+  /** `first` is the page without its overflow pages, if it has been read already. */
+  async *#tree(id: number, walk: Walk, depth: number, first?: Buffer): AsyncGenerator<readonly Entry[], void, void> {
     const offset = id * this.#meta.pageBytes;
     if (depth > DEPTH_MAX) throw damaged(this.#file, offset, 'the branch pages form a cycle');
-    const page = await this.#page(id, walk);
+    const page = await this.#withOverflow(id, first ?? ((await this.#pages([id]))[0] as Buffer), walk);
     if (page.readUInt16LE(8) !== PageFlag.branch) {
       yield this.#leaf(page, offset, walk);
       return;
     }
     const count = this.#count(page, offset);
     if (count === 0) throw damaged(this.#file, offset, 'a branch page is empty');
-    for (let i = 0; i < count; i++) yield* this.#tree(u64(page, HEADER_BYTES + i * ELEMENT_BYTES + 8), walk, depth + 1);
+    const children = Array.from({ length: count }, (_, i) => u64(page, HEADER_BYTES + i * ELEMENT_BYTES + 8));
+    for (let at = 0; at < count; at += GROUP_PAGES) {
+      const group = children.slice(at, at + GROUP_PAGES);
+      const pages = await this.#pages(group);
+      for (const [i, child] of group.entries()) yield* this.#tree(child, walk, depth + 1, pages[i]);
+    }
   }
 
-  async #page(id: number, walk: Walk): Promise<Buffer> {
+  async #pages(ids: readonly number[]): Promise<Buffer[]> {
     const { pageBytes, pages } = this.#meta;
-    if (id < 2 || id >= pages) throw damaged(this.#file, -1, `page ${id} is outside the database`);
+    const outside = ids.find((id) => id < 2 || id >= pages);
+    if (outside !== undefined) throw damaged(this.#file, -1, `page ${outside} is outside the database`);
+    const lowest = Math.min(...ids);
+    const bytes = (Math.max(...ids) + 1 - lowest) * pageBytes;
+    if (bytes > READ_BYTES_MAX) return Promise.all(ids.map((id) => this.#read(id * pageBytes, pageBytes)));
+    const all = await this.#read(lowest * pageBytes, bytes);
+    return ids.map((id) => all.subarray((id - lowest) * pageBytes, (id + 1 - lowest) * pageBytes));
+  }
+
+  async #withOverflow(id: number, first: Buffer, walk: Walk): Promise<Buffer> {
+    const { pageBytes, pages } = this.#meta;
     const offset = id * pageBytes;
-    const first = await this.#read(offset, pageBytes);
     const span = 1 + first.readUInt32LE(12);
     if (u64(first, 0) !== id || id + span > pages || span * pageBytes > NODE_BYTES_MAX) {
       throw damaged(this.#file, offset, `the header of page ${id} is damaged`);
