@@ -29,6 +29,7 @@ const FILES = [
   'limits',
   'divergence',
   'changes',
+  'time',
 ];
 const ID_FIELDS = new Set([
   'cluster_id',

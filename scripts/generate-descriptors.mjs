@@ -21,6 +21,7 @@ const FILES = [
   'limits',
   'snapshot',
   'changes',
+  'time',
 ];
 
 const google = protobuf.Root.fromJSON(

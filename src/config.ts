@@ -169,6 +169,8 @@ export interface NodeConfig {
   /** Memory that the member may hold for its callers. Default: derived from the memory of the process. */
   readonly memoryBudgetBytes?: number | undefined;
   readonly autoCompaction: AutoCompaction;
+  /** Whether this member, as leader, extends the map from time to revision. Default true. */
+  readonly recordsTimes?: boolean;
   readonly watchProgressIntervalMs: number;
   /**
    * The state hash comparison at startup. True: it runs before clients are served. False: it is skipped. Default: it

@@ -110,6 +110,8 @@ export class SimCluster {
       autoCompaction: { mode: 'off' },
       watchProgressIntervalMs: 600_000,
       unsafeNoFsync: false,
+      // Its timer and log entries would change what the saved schedules replay.
+      recordsTimes: false,
       ...this.#config,
       encryption: this.#keysOf(name)?.config(),
     };

@@ -21,6 +21,7 @@ import {
   type TxnRequestInit,
   WatchService,
 } from '../../proto/gen/rpc.js';
+import { TimeService } from '../../proto/gen/time.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
@@ -127,5 +128,6 @@ export const Routing = clientOf(RoutingService);
 export const Sessions = clientOf(SessionsService);
 export const Locks = clientOf(LocksService);
 export const Limits = clientOf(LimitsService);
+export const Time = clientOf(TimeService);
 export const Server = clientOf(ServerService);
 export const Pipeline = clientOf(PipelineService);

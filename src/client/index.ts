@@ -16,6 +16,7 @@ import { Locks, Semaphores } from './locks/lock.js';
 import { Maintenance } from './maintenance.js';
 import { NamespacedConnection } from './namespace.js';
 import { atomically, type StmAttempt, type StmOptions } from './stm.js';
+import { Times } from './time.js';
 import { Roles, Users } from './users.js';
 import { type Followed, NearCache, snapshotThenWatch } from './watch/near-cache.js';
 import { Watches } from './watch/watch.js';
@@ -54,6 +55,7 @@ export { Held, type WaitOptions } from './locks/held.js';
 export { HeldLock, type LockOptions, Locks, Semaphores } from './locks/lock.js';
 export { Maintenance } from './maintenance.js';
 export { StmAttempt, type StmOptions } from './stm.js';
+export { Times } from './time.js';
 export { type Operator, op, Txn, when } from './txn.js';
 export { type KeysOfPermission, type PermissionKind, Roles, Users } from './users.js';
 export { type CacheChange, type Followed, NearCache } from './watch/near-cache.js';
@@ -142,6 +144,7 @@ export class Client extends Keys {
   readonly cluster: Cluster;
   readonly users: Users;
   readonly roles: Roles;
+  readonly time: Times;
   readonly #connection: EndpointsConnection;
 
   /** Throws TypeError if there are no endpoints, or if an endpoint or option is invalid. */
@@ -154,6 +157,7 @@ export class Client extends Keys {
     this.cluster = new Cluster(connection);
     this.users = new Users(connection);
     this.roles = new Roles(connection);
+    this.time = new Times(connection);
   }
 
   /**

@@ -11,6 +11,7 @@ import { forgetOwners } from '../mvcc/tables/lease-table.js';
 import { LimitTable } from '../mvcc/tables/limit-table.js';
 import { forgetIncarnation } from '../mvcc/tables/member-table.js';
 import { storedTable } from '../mvcc/tables/routing-record.js';
+import { forgetTimes } from '../mvcc/tables/time-table.js';
 import { forgetFence, UserTable } from '../mvcc/tables/user-table.js';
 import { EntryType, type LogReader } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -71,6 +72,8 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
       if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
       if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
       if (commands.includes(kind)) continue;
+      if (kind === CommandKind.recordTime)
+        return 'its log has an unapplied time sample: start the member, let it catch up, and stop it while the cluster is idle';
       if (kind === CommandKind.changeUsers) return USERS;
       if (kind === CommandKind.changeLimits) return LIMITS;
       return `its log has an unapplied command of kind ${kind}, which that release does not know`;
@@ -79,9 +82,10 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
   return undefined;
 }
 
-async function forgetAuthorization(state: GroupState): Promise<void> {
+async function forgetNewerRecords(state: GroupState): Promise<void> {
   const batch = state.batch();
   forgetFence(state, batch);
+  forgetTimes(state, batch);
   await forgetOwners(state, batch);
   if (batch.length === 0) return;
   await state.write(batch);
@@ -164,7 +168,7 @@ async function convert(
       if (obstacle !== undefined) throw refusal(dataDir, format, obstacle);
     }
     for (const group of groups) {
-      await forgetAuthorization(group);
+      await forgetNewerRecords(group);
       await forgetIncarnation(group);
     }
     if (format !== FORMAT_WITH_LEVEL_LOG) return;

@@ -86,6 +86,8 @@ export const PeerMethod = {
   stateHash: 72,
   /** To a partition: get the grants and ends of its leases since a log index; see proto/changes.proto. */
   leaseChanges: 75,
+  /** To a partition: find a key's last deletion (proto/time.proto). */
+  lastDeletion: 85,
 } as const;
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
 

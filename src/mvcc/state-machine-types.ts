@@ -111,6 +111,8 @@ export const CommandKind = {
   standbyLoaded: 52,
   /** Makes the group writable. Later writes get revisions above the given one. */
   standbyPromote: 53,
+  /** System group. Payload: TimeSample (proto/time.proto). */
+  recordTime: 55,
 } as const;
 export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
 

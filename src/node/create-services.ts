@@ -4,6 +4,7 @@ import { Auth } from '../auth/auth.js';
 import { minTtlSeconds, type NodeConfig } from '../config.js';
 import type { DataDirectory } from '../data-directory/data-directory.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { startTimeRecorder } from '../kv/time/recorder.js';
 import { createKeyMover } from '../lease/key-mover.js';
 import { createLessor } from '../lease/lessor.js';
 import { limits } from '../limits.js';
@@ -131,5 +132,6 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     failuresTolerated: () => failuresTolerated(router, (id) => id === self || isConnected(id)),
     diskBytes: () => data.usedBytes(),
   };
+  if (config.recordsTimes !== false) register(startTimeRecorder(services));
   return { services, membership };
 }

@@ -22,6 +22,7 @@ import {
   type TxnRequest,
   WatchService,
 } from '../../proto/gen/rpc.js';
+import { TimeService } from '../../proto/gen/time.js';
 import type { User } from '../../proto/gen/users.js';
 import { ElectionService, type LeaderKey } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
@@ -235,6 +236,9 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(ChangesService.status, 'root', 'read'),
   row(ChangesService.base, 'root', 'read', { keys: everything }),
   row(ChangesService.follow, 'root', 'read', { keys: everything }),
+  row(TimeService.revisionAt, 'users', 'read'),
+  row(TimeService.timeOf, 'users', 'read'),
+  row(TimeService.lastDeletion, 'users', 'read', { keys: readOf }),
   row(PartitionsService.list, 'users', 'read', { learnerServes: always }),
   row(PartitionsService.locate, 'users', 'read', { learnerServes: always }),
   row(PartitionsService.show, 'users', 'read'),

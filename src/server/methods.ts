@@ -21,6 +21,7 @@ import { createPartitionMethods } from './services/partitions.js';
 import { createReflectionMethods } from './services/reflection.js';
 import { createRoutingMethods } from './services/routing.js';
 import { createSessionMethods } from './services/sessions.js';
+import { createTimeMethods } from './services/time.js';
 import { createWatchMethods } from './services/watch.js';
 
 /**
@@ -36,6 +37,7 @@ export function createMethods(api: Api, observer?: CallObserver, budget?: Memory
     ...createClusterMethods(api),
     ...createMaintenanceMethods(api),
     ...createChangeMethods(api),
+    ...createTimeMethods(api),
     ...createLockMethods(api),
     ...createElectionMethods(api),
     ...createHealthMethods(api),

@@ -24,6 +24,7 @@ import {
   SortTarget,
   WatchService,
 } from '../../proto/gen/rpc.js';
+import { TimeService } from '../../proto/gen/time.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import { type MethodDescriptor, Writer } from '../../proto/wire.js';
@@ -161,6 +162,9 @@ export const ROWS: readonly Row[] = [
   row(ChangesService.follow, 'root', {}, { needsData: true }),
   row(MaintenanceService.downgrade, 'root', { version: text }),
   row(MaintenanceService.moveLeader, 'root', { targetID: 1n }),
+  row(TimeService.revisionAt, 'a', {}),
+  row(TimeService.timeOf, 'a', {}),
+  row(TimeService.lastDeletion, 'a', { key, revision: 1 }),
   row(PartitionsService.list, 'a', {}),
   row(PartitionsService.locate, 'a', { key }),
   row(PartitionsService.show, 'a', { partition: 1 }),

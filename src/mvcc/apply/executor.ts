@@ -205,6 +205,7 @@ export class Executor {
       case CommandKind.place:
       case CommandKind.changeUsers:
       case CommandKind.changeLimits:
+      case CommandKind.recordTime:
         this.#memory.changeRegistry(command);
         return NONE;
       case CommandKind.standbyBegin:

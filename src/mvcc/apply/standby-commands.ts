@@ -118,6 +118,7 @@ function applyBatch(state: StandbyState, changes: ChangeBatch): void {
     state.commit({ revision, changes: changesOf(memory, events.slice(from, to)) });
   }
   memory.counters.revision = changes.revision;
+  memory.registry.times.follow(batch, changes);
   const listed = new Set(changes.leases.map(({ ID }) => ID));
   const unlisted = changes.hasAllLeases ? [...leases.all()].map(({ id }) => id).filter((id) => !listed.has(id)) : [];
   for (const id of [...changes.endedLeases, ...unlisted]) if (leases.get(id) !== undefined) leases.revoke(batch, id);

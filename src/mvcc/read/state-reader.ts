@@ -30,6 +30,7 @@ import type { LimitTableView } from '../tables/limit-table.js';
 import type { MemberTableView } from '../tables/member-table.js';
 import type { PlacementView } from '../tables/registry.js';
 import type { KeyOwnershipOf, RoutingRecordView } from '../tables/routing-record.js';
+import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
 import { hashState, readHistory } from './history.js';
@@ -142,6 +143,11 @@ export class MvccReads {
   /** System group only: the members, including attributes that etcd lacks, such as zones. */
   get memberTable(): MemberTableView {
     return this.memory.registry.members;
+  }
+
+  /** The map from time to revision. System group only. */
+  get times(): TimeTableView {
+    return this.memory.registry.times;
   }
 
   get placement(): PlacementView {

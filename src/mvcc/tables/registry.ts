@@ -4,6 +4,7 @@
 import { LimitChange } from '../../../proto/gen/limits.js';
 import { FactorSource, type GroupCreation, MemberChange, Placement } from '../../../proto/gen/placement.js';
 import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../../proto/gen/rpc.js';
+import { TimeSample } from '../../../proto/gen/time.js';
 import { type Caller, UserChange } from '../../../proto/gen/users.js';
 import { errors } from '../../errors.js';
 import { NO_CONF } from '../../raft/conf-change.js';
@@ -16,6 +17,7 @@ import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
 import { type KeyOwnershipOf, RoutingRecord } from './routing-record.js';
 import { StandbyTable } from './standby-table.js';
+import { TimeTable } from './time-table.js';
 import { UserTable } from './user-table.js';
 
 const PLACEMENT = metaKey('placement');
@@ -93,6 +95,7 @@ export class Registry {
   readonly placement = new PlacementTable();
   readonly users = new UserTable();
   readonly limits = new LimitTable();
+  readonly times = new TimeTable();
   readonly standby = new StandbyTable();
   readonly routing: RoutingRecord;
   alarms: AlarmMember[] = [];
@@ -109,6 +112,7 @@ export class Registry {
     this.routing.load(state);
     this.users.load(state);
     this.limits.load(state);
+    this.times.load(state);
     this.standby.load(state);
     this.alarms = unpack(state.getSync(ALARMS)).map(AlarmMember.decode);
     this.#conf = getConf(state);
@@ -158,6 +162,7 @@ export class Registry {
     if (kind === CommandKind.publishMember) this.members.publish(batch, Member.decode(payload));
     else if (kind === CommandKind.changeMember) this.members.change(batch, MemberChange.decode(payload));
     else if (kind === CommandKind.place) this.#place(batch, Placement.decode(payload));
+    else if (kind === CommandKind.recordTime) this.times.add(batch, TimeSample.decode(payload));
     else if (kind === CommandKind.changeUsers)
       this.users.change(batch, UserChange.decode(payload), this.#callerIn(payload) !== undefined);
     else this.limits.change(batch, LimitChange.decode(payload));
