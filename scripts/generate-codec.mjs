@@ -30,6 +30,7 @@ const FILES = [
   'divergence',
   'changes',
   'time',
+  'standby',
 ];
 const ID_FIELDS = new Set([
   'cluster_id',

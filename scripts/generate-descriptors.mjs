@@ -22,6 +22,7 @@ const FILES = [
   'snapshot',
   'changes',
   'time',
+  'standby',
 ];
 
 const google = protobuf.Root.fromJSON(

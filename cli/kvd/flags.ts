@@ -5,6 +5,7 @@ import { ETCD_VERSION } from '../../src/version.js';
 import { BACKUP_FLAGS } from './backup-flags.js';
 import { ALIASES } from './flag-aliases.js';
 import { NO_OP_FLAGS } from './no-op-flags.js';
+import { STANDBY_FLAGS } from './standby-flags.js';
 
 /** `int or auto`: an integer, or `auto` to let the server decide. */
 export type FlagKind = 'string' | 'bool' | 'int' | 'int or auto' | 'duration';
@@ -248,6 +249,7 @@ export const FLAGS: readonly Flag[] = [
       "Initial routing rules of a new cluster, separated by commas. With 'cells/ +1', keys below cells/ stay in one partition only if their next path segment is the same. Not needed after the first start.",
     ],
   ]),
+  ...used(CLUSTERING, STANDBY_FLAGS),
   ...used(SECURITY, [
     [
       'auth-token',

@@ -20,6 +20,7 @@ import { helpText, versionText } from './help.js';
 import { expandPath, expandPaths } from './home-paths.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
+import { standbySourceOf } from './standby-source.js';
 import { notifyReady } from './systemd.js';
 
 /** Exit codes: 0 after a clean shutdown, 1 for an invalid configuration or any failure of the node. */
@@ -83,6 +84,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   const log = toLogSettings(settings, warn);
   const audit = toAuditSettings(settings);
   const backup = await backupOf(settings, config, env, warn);
+  const standbyOf = standbySourceOf(settings, config);
   if (!hasData(config.dataDir)) await checkResolvedOwnUrls(config);
   const signalled = untilSignal();
   await checkClientTls(config);
@@ -104,7 +106,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
     logger.info({ signal }, 'received signal; shutting down');
     await node?.stop();
   });
-  node = await startNode(config, runtime, { createFront, pages: pages(), auditFile, backup });
+  node = await startNode(config, runtime, { createFront, pages: pages(), auditFile, backup, standbyOf });
   // If the node never becomes ready, `stopped` reports why.
   node.ready.then(
     () => notifyReady(env, logger),

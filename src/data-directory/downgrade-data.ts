@@ -11,6 +11,7 @@ import { forgetOwners } from '../mvcc/tables/lease-table.js';
 import { LimitTable } from '../mvcc/tables/limit-table.js';
 import { forgetIncarnation } from '../mvcc/tables/member-table.js';
 import { storedTable } from '../mvcc/tables/routing-record.js';
+import { StandbyTable } from '../mvcc/tables/standby-table.js';
 import { forgetTimes } from '../mvcc/tables/time-table.js';
 import { forgetFence, UserTable } from '../mvcc/tables/user-table.js';
 import { EntryType, type LogReader } from '../raft/raft-types.js';
@@ -49,6 +50,9 @@ const isOfUserNamespace = ({ id }: OnceWrite): boolean => id?.isolated === true 
 
 function obstacleInState(state: GroupState, commands: readonly number[]): string | undefined {
   if (storedTable(state).hasMoved) return MOVED;
+  const standby = new StandbyTable();
+  standby.load(state);
+  if (standby.isReadOnly) return 'it is a standby, which that release would make writable (promote it first)';
   const [users, limits] = [new UserTable(), new LimitTable()];
   users.load(state);
   limits.load(state);

@@ -22,6 +22,7 @@ import {
 } from '../mvcc/format/state-records.js';
 import { scanChanges } from '../mvcc/format/version-blocks.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
+import { STANDBY_POSITION } from '../mvcc/tables/standby-table.js';
 import type { StateSnapshot } from '../storage/storage-types.js';
 
 /** Must be incremented whenever the same state would produce different hashes. */
@@ -125,6 +126,7 @@ async function hashTables(view: StateSnapshot, { index }: StateHashRequest): Pro
       hash.update(`${id} ${ttlSeconds}\n`);
     }
   }
+  hash.update((await view.get(STANDBY_POSITION)) ?? EMPTY);
   return hash.update(UserTable.encode(UserTable.decode((await view.get(metaKey('users'))) ?? EMPTY))).digest();
 }
 

@@ -7,5 +7,21 @@ export const standbyErrors = {
     Code.failedPrecondition,
     'hexkeep: this cluster is a standby, read-only until it is promoted',
   ),
+  standbyLoading: define(
+    Code.unavailable,
+    'hexkeep: this cluster is a standby and has not loaded its source yet',
+    true,
+  ),
+  /** Unavailable, so that the holder keeps trying: its lease survives the promotion. */
+  standbyKeepAlive: define(Code.unavailable, 'hexkeep: this cluster is a standby and does not renew leases', true),
+  standbyHasData: define(
+    Code.failedPrecondition,
+    'hexkeep: this cluster has data of its own; a standby must be a new, empty cluster',
+  ),
+  standbyDiverged: (reason: string): RpcError =>
+    new RpcError(
+      Code.dataLoss,
+      `hexkeep: standby: ${reason}, so copying cannot continue. To load the source again, stop all members of the standby, delete their data directories and start them`,
+    ),
   standbyRejected: (reason: string): RpcError => new RpcError(Code.failedPrecondition, `hexkeep: standby: ${reason}`),
 } as const;

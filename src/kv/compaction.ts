@@ -107,6 +107,8 @@ function startAutoCompaction(services: WithRuntime): Timer | undefined {
   /** Resolves to false if the compaction was skipped or failed. */
   const compactAt = async (revision: number): Promise<boolean> => {
     if (isRunning || !system.leadership.ready || revision <= system.store.compactRevision) return false;
+    // A standby is compacted when its source is.
+    if (system.store.standby.isReadOnly) return false;
     isRunning = true;
     try {
       await compact(services, revision).catch((error: unknown) => {

@@ -106,8 +106,9 @@ export class LeaseHome {
   #restartDeadlines(): void {
     const now = this.#leading.now;
     if (now === undefined) return;
-    for (const { id, ttlSeconds, revoking } of this.#group.store.leases()) {
-      if (!revoking) now.deadlines.add(id, ttlSeconds, false);
+    for (const lease of this.#group.store.leases()) {
+      if (lease.revoking) now.revocations.add(lease);
+      else now.deadlines.add(lease.id, lease.ttlSeconds, false);
     }
     now.expiry.wake();
   }
@@ -180,6 +181,8 @@ export class LeaseHome {
         `lease ${id.toString(16)}: the leader's clock and the applied state disagree`,
       );
       if (lease === undefined) numbers.push(-1, 0);
+      // A standby does not know the source's deadline. The lease would get its full TTL at promotion.
+      else if (this.#group.store.standby.isReadOnly) numbers.push(lease.ttlMs / 1000, lease.ttlMs / 1000);
       // F5: a lease that is being revoked has no time left, but still exists.
       else numbers.push(lease.ending ? 0 : Math.max(0, lease.deadlineMs - nowMs) / 1000, lease.ttlMs / 1000);
     }

@@ -68,7 +68,8 @@ export class Revocations {
    */
   add(lease: LeaseRecord): void {
     const { id, incarnation, partitions } = lease;
-    if (this.#ending.has(id)) return;
+    // On a standby, the deletions come from the source.
+    if (this.#ending.has(id) || this.#options.home.store.standby.isReadOnly) return;
     const mayHaveKeys = this.#mayHaveKeys(id);
     this.#ending.set(id, { incarnation, left: new Set(partitions), mayHaveKeys });
     const isSpread = partitions.length > (mayHaveKeys ? 0 : 1);

@@ -88,6 +88,8 @@ export const PeerMethod = {
   leaseChanges: 75,
   /** To a partition: find a key's last deletion (proto/time.proto). */
   lastDeletion: 85,
+  /** To the leader of a standby: report its status, or promote it (proto/standby.proto). */
+  standby: 86,
 } as const;
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
 

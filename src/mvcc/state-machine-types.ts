@@ -105,7 +105,7 @@ export const CommandKind = {
   txnForget: 44,
   /** Makes an empty group a standby. The payloads of these four are in format/standby-commands.ts. */
   standbyBegin: 50,
-  /** A piece of a ChangeBatch. The last piece applies the batch's leases, events and compaction revision. */
+  /** A piece of a ChangeBatch. The last piece applies the whole batch, except for its routing rules. */
   standbyChanges: 51,
   /** Ends the first load. Its revision is the `removedRevision` of the source's snapshot. */
   standbyLoaded: 52,

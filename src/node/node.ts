@@ -3,6 +3,8 @@
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
 import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
+import type { StandbySource } from '../backup/standby/follower.js';
+import { Standby } from '../backup/standby/standby.js';
 import { addressOf, type NodeConfig } from '../config.js';
 import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
 import { foundersOf, type Identity } from '../data-directory/member-identity.js';
@@ -44,6 +46,8 @@ export interface NodeDeps extends ListenerDeps {
   readonly processMetrics?: boolean;
   /** Makes the member take part in a continuous backup. */
   readonly backup?: MemberBackupSettings | undefined;
+  /** Makes a new cluster a standby of this source. It has no effect after promotion. */
+  readonly standbyOf?: StandbySource | undefined;
 }
 
 export interface Node {
@@ -100,6 +104,7 @@ class RunningNode implements Node {
   #services: NodeServices | undefined;
   #membership: Membership | undefined;
   #watcher: MembershipWatcher | undefined;
+  #standby: Standby | undefined;
   #server: Server | undefined;
   #backup: MemberBackup | undefined;
   #clientAddresses: readonly string[] = [];
@@ -172,6 +177,8 @@ class RunningNode implements Node {
     const health = new Health(this.#services, false);
     const checks = new DivergenceChecker(this.#host, this.#services.router, this.#config);
     this.#components.push(checks);
+    this.#standby = new Standby(services, this.#deps.standbyOf);
+    this.#components.push(this.#standby);
     followCorruptAlarm(this.#host, system, () => health.quarantined());
     const watcher = this.#watchMembership(system);
     await this.#host.start(this.#config.listenPeerUrls.map(addressOf), watcher.peers());
@@ -242,6 +249,7 @@ class RunningNode implements Node {
       health,
       checks,
       backup: this.#backup?.stats,
+      standby: this.#standby,
       groups: [...this.#host.groups],
       transport: this.#host.transport,
       log: this.#data.stores.log,
@@ -263,6 +271,7 @@ class RunningNode implements Node {
     const isNewCluster = (): boolean => this.#host.transport.admission?.lineage.legacy === false;
     await publishSelf(system, memberId, this.#config, runtime, isNewCluster);
     await waitUntilVoting(services.router, memberId, runtime, () => this.#stopping !== undefined);
+    if (this.#deps.standbyOf !== undefined) await this.#standby?.begin();
     if (routingRules !== undefined)
       await agreeOnRules({ system, given: parseRules(routingRules.join()), founds, runtime });
     // Try only once to catch up with each group: a partition without a leader must not keep the others from being served.

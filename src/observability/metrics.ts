@@ -19,6 +19,7 @@ import { addGroupCounters, addPeerCounters, type GroupCounters, type TransportCo
 import { addPartitionMetrics } from './partition-metrics.js';
 import { addProcessMetrics, addTickDelay, type TickTimes } from './process-metrics.js';
 import { Sources } from './sources.js';
+import { addStandbyMetrics, type StandbyLag } from './standby-metrics.js';
 
 /** A log that reports the duration of its synced writes. */
 export interface SyncTimes {
@@ -40,6 +41,7 @@ export interface MetricsOptions {
   readonly process?: boolean;
   readonly health?: Health;
   readonly checks?: CheckCounters;
+  readonly standby?: StandbyLag | undefined;
   /** Undefined if the member has no backup target. */
   readonly backup?: BackupStats | undefined;
   readonly groups?: readonly GroupCounters[];
@@ -190,6 +192,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   sources.gauge('hexkeep_member_corrupt', 'Whether a CORRUPT alarm affects the clients of this member.', () =>
     Number(health.isCorrupt),
   );
+  if (options.standby !== undefined) addStandbyMetrics(sources, services, options.standby);
   if (options.checks !== undefined) addDivergenceMetrics(sources, options.checks);
   if (options.backup !== undefined) addBackupMetrics(sources, options.backup, services.runtime.clock);
   addMvcc(sources, services);

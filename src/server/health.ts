@@ -6,6 +6,7 @@ import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { corruptionStopsWrites, hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
+import { StandbyPhase } from '../mvcc/tables/standby-table.js';
 import { NO_NODE } from '../raft/raft-types.js';
 import { within } from '../runtime/within.js';
 
@@ -64,6 +65,13 @@ export class Health {
     return () => void this.#joinListeners.delete(listener);
   }
 
+  /** The cluster is a standby, and this member does not have all of the source's keys and users yet. */
+  get isLoading(): boolean {
+    const { system, groups } = this.#services.router;
+    const { loading } = StandbyPhase;
+    return system.store.standby.phase === loading || groups[0]?.store.standby.phase === loading;
+  }
+
   /** This member has a CORRUPT alarm and serves no data. */
   get isQuarantined(): boolean {
     const { router, memberId } = this.#services;
@@ -93,6 +101,7 @@ export class Health {
     const { system } = this.#services.router;
     if (!knowsLeader(system)) return { isLeaderless: true, partitions: [], message: errors.noLeader().message };
     if (!this.#hasJoined) return { isLeaderless: false, partitions: [], message: STARTING };
+    if (this.isLoading) return { isLeaderless: false, partitions: [], message: errors.standbyLoading().message };
     const groups = [...new Set([system, ...this.#services.router.inUse])];
     const results = await Promise.all(groups.map((group) => this.#probe(group)));
     const error = results.find((result) => result !== undefined);

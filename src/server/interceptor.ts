@@ -25,6 +25,7 @@ import { LeaderlessStreams } from './leaderless-streams.js';
 import { CallLimits } from './limits/call-limits.js';
 import { isAuthMethod, isServedInQuarantine, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
+import { checkServedByStandby } from './standby-admission.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
@@ -106,6 +107,8 @@ export class Interceptor {
     // covers an RPC on a connection that began with plain HTTP.
     if (!this.#health.hasJoined && !method.isPlainHttp) throw errors.noLeader();
     if (this.#health.isQuarantined && !isServedInQuarantine(method)) throw errors.memberCorrupt();
+    const { isLoading } = this.#health;
+    if (isLoading || this.#services.router.system.store.standby.isReadOnly) checkServedByStandby(method, isLoading);
   }
 
   /**

@@ -22,6 +22,7 @@ import {
   type TxnRequest,
   WatchService,
 } from '../../proto/gen/rpc.js';
+import { StandbyService } from '../../proto/gen/standby.js';
 import { TimeService } from '../../proto/gen/time.js';
 import type { User } from '../../proto/gen/users.js';
 import { ElectionService, type LeaderKey } from '../../proto/gen/v3election.js';
@@ -239,6 +240,8 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(TimeService.revisionAt, 'users', 'read'),
   row(TimeService.timeOf, 'users', 'read'),
   row(TimeService.lastDeletion, 'users', 'read', { keys: readOf }),
+  row(StandbyService.status, 'root', 'read'),
+  row(StandbyService.promote, 'root', 'write', { waits: true }),
   row(PartitionsService.list, 'users', 'read', { learnerServes: always }),
   row(PartitionsService.locate, 'users', 'read', { learnerServes: always }),
   row(PartitionsService.show, 'users', 'read'),

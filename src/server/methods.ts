@@ -21,6 +21,7 @@ import { createPartitionMethods } from './services/partitions.js';
 import { createReflectionMethods } from './services/reflection.js';
 import { createRoutingMethods } from './services/routing.js';
 import { createSessionMethods } from './services/sessions.js';
+import { createStandbyMethods } from './services/standby.js';
 import { createTimeMethods } from './services/time.js';
 import { createWatchMethods } from './services/watch.js';
 
@@ -38,6 +39,7 @@ export function createMethods(api: Api, observer?: CallObserver, budget?: Memory
     ...createMaintenanceMethods(api),
     ...createChangeMethods(api),
     ...createTimeMethods(api),
+    ...createStandbyMethods(api),
     ...createLockMethods(api),
     ...createElectionMethods(api),
     ...createHealthMethods(api),

@@ -24,6 +24,7 @@ import {
   SortTarget,
   WatchService,
 } from '../../proto/gen/rpc.js';
+import { StandbyService } from '../../proto/gen/standby.js';
 import { TimeService } from '../../proto/gen/time.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
@@ -160,6 +161,8 @@ export const ROWS: readonly Row[] = [
   row(ChangesService.status, 'root', {}),
   row(ChangesService.base, 'root', {}, { needsData: true }),
   row(ChangesService.follow, 'root', {}, { needsData: true }),
+  row(StandbyService.status, 'root', {}),
+  row(StandbyService.promote, 'root', {}),
   row(MaintenanceService.downgrade, 'root', { version: text }),
   row(MaintenanceService.moveLeader, 'root', { targetID: 1n }),
   row(TimeService.revisionAt, 'a', {}),

@@ -117,7 +117,8 @@ export class Executor {
     try {
       const { counters, txns, registry } = this.#memory;
       const { revision } = command;
-      if (registry.standby.isReadOnly && isRefusedByStandby(command.kind)) throw errors.standbyReadOnly();
+      if (registry.standby.isReadOnly && isRefusedByStandby(command, registry.routing.table))
+        throw errors.standbyReadOnly();
       if (revision > 0 && (revision <= counters.revision || txns.holds(command))) {
         return { error: undefined, response: this.#outOfOrder(command) };
       }
@@ -456,7 +457,10 @@ export class Executor {
     const { sequenced, memory } = this.#host;
     if (command.kind === CommandKind.standbyBegin && sequenced && !memory.registry.routing.numbersItself)
       throw errors.standbyRejected('its keys must be in one partition; start it with --partitions auto or 1');
-    runStandbyCommand({ memory, commit: (txn) => this.#commit(txn), compact: (at) => this.#compact(at) }, command);
+    runStandbyCommand(
+      { memory, sequenced, commit: (txn) => this.#commit(txn), compact: (at) => this.#compact(at) },
+      command,
+    );
     return NONE;
   }
 

@@ -3,12 +3,13 @@
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
+import { RoutingTable } from '../../../proto/gen/routing.js';
 import type { SnapshotChange, SnapshotLease } from '../../../proto/gen/snapshot.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
 import { isNumbered } from '../format/command.js';
-import { decodePiece, decodeSource, decodeStep } from '../format/standby-commands.js';
+import { addToChecksum, decodePiece, decodeSource, decodeStep, revisionOfEvent } from '../format/standby-commands.js';
 import type { Memory } from '../state/memory.js';
 import { type Command, CommandKind, own, ownerOf } from '../state-machine-types.js';
 import { StandbyPhase } from '../tables/standby-table.js';
@@ -16,6 +17,8 @@ import { StandbyPhase } from '../tables/standby-table.js';
 /** The state that standby commands change. */
 export interface StandbyState {
   readonly memory: Memory;
+  /** The cluster has several groups, so the compaction revision may be above this group's revision. */
+  readonly sequenced: boolean;
   /** Makes the changes of one revision visible to reads and watchers. */
   commit(txn: Pick<WriteTxn, 'revision' | 'changes'>): void;
   compact(revision: number): void;
@@ -30,42 +33,60 @@ const ALSO_REFUSED: ReadonlySet<CommandKind> = new Set([
   CommandKind.leaseDrop,
   CommandKind.changeUsers,
   CommandKind.changeLimits,
-  CommandKind.route,
   CommandKind.txnPrepare,
 ]);
 
+/** Stands in for a lease that has ended at the source while keys still refer to it. Promotion revokes it. */
+const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ending: true, owner: '', ownerRevision: 0 };
+
 /** Whether a command could make a standby differ from its source. */
-export const isRefusedByStandby = (kind: CommandKind): boolean => isNumbered(kind) || ALSO_REFUSED.has(kind);
+export function isRefusedByStandby({ kind, payload }: Command, routing: RoutingTable): boolean {
+  // Rules move no keys while there is one partition. A split first hands the revisions over to the sequencer.
+  if (kind === CommandKind.route) return RoutingTable.decode(payload).numbering !== routing.numbering;
+  return isNumbered(kind) || ALSO_REFUSED.has(kind);
+}
 
 /** Applies a standby command. If it is rejected, throws RpcError and changes nothing. */
 export function runStandbyCommand(state: StandbyState, { kind, payload }: Command): void {
   const { memory } = state;
   const { counters, batch } = memory;
   const { standby } = memory.registry;
-  if (kind === CommandKind.standbyBegin) return begin(memory, decodeSource(payload));
+  if (kind === CommandKind.standbyBegin) return begin(memory, payload);
   if (kind === CommandKind.standbyChanges) return takePiece(state, payload);
   if (kind === CommandKind.standbyPromote && standby.phase === StandbyPhase.promoted) return;
-  const { step, revision } = decodeStep(payload);
+  const { step, revision, compactRevision } = decodeStep(payload);
   checkStep(memory, step);
   if (kind === CommandKind.standbyLoaded) {
     if (standby.phase !== StandbyPhase.loading) return;
     counters.removedRevision = revision;
+    compact(state, compactRevision);
     return standby.advance(batch, { phase: StandbyPhase.following });
   }
   if (standby.phase === StandbyPhase.loading) throw errors.standbyRejected('the first load is not complete');
   counters.revision = Math.max(counters.revision, revision);
+  compact(state, compactRevision);
   standby.advance(batch, { phase: StandbyPhase.promoted });
 }
 
-function begin({ registry, revision, leases, batch }: Memory, source: bigint): void {
+function compact(state: StandbyState, wanted: number): void {
+  const { memory, sequenced } = state;
+  const revision = sequenced ? wanted : Math.min(wanted, memory.revision);
+  if (revision > Math.max(0, memory.compactRevision)) state.compact(revision);
+}
+
+/** A member proposes this without a source when it starts. The leader proposes it again once it has reached the source. */
+function begin({ registry, revision, leases, batch }: Memory, payload: Uint8Array): void {
   const { standby, users, limits } = registry;
+  const { source, incarnation } = decodeSource(payload);
   if (standby.phase === StandbyPhase.none) {
-    if (revision > 1 || leases.size > 0 || users.revision > 1 || limits.revision > 0)
-      throw errors.standbyRejected('this cluster has data of its own; start a new, empty cluster');
-    standby.advance(batch, { phase: StandbyPhase.loading, source });
-  } else if (standby.isReadOnly && standby.source !== source) {
-    throw errors.standbyRejected(`it follows cluster ${standby.source.toString(16)}, not ${source.toString(16)}`);
+    if (revision > 1 || leases.size > 0 || users.revision > 1 || limits.revision > 0) throw errors.standbyHasData();
+    return standby.advance(batch, { phase: StandbyPhase.loading, source, incarnation });
   }
+  if (!standby.isReadOnly || source === 0n) return;
+  if (![0n, source].includes(standby.source))
+    throw errors.standbyRejected(`it follows cluster ${standby.source.toString(16)}, not ${source.toString(16)}`);
+  if (![0n, incarnation].includes(standby.incarnation)) throw errors.standbyDiverged('the source has been recovered');
+  standby.advance(batch, { source, incarnation });
 }
 
 function checkStep({ registry: { standby } }: Memory, step: number): void {
@@ -88,41 +109,60 @@ function takePiece(state: StandbyState, payload: Uint8Array): void {
     return standby.stage(memory.batch, payload);
   }
   const changes = ChangeBatch.decode(Buffer.concat([...earlier.map((one) => decodePiece(one).bytes), piece.bytes]));
-  checkBatch(memory, changes);
+  checkBatch(state, changes);
   applyBatch(state, changes);
-  standby.advance(memory.batch, { step: piece.step + 1 });
+  const loaded = standby.phase === StandbyPhase.loading ? changes.events : [];
+  const checksum = loaded.reduce(addToChecksum, standby.checksum);
+  standby.advance(memory.batch, { step: piece.step + 1, timeMs: changes.timeMs || standby.timeMs, checksum });
 }
 
-function checkBatch(memory: Memory, { after, revision, events, compactRevision }: ChangeBatch): void {
+function checkBatch({ memory }: StandbyState, { after, revision, events, compactRevision }: ChangeBatch): void {
   if (after !== memory.revision || revision < after)
     throw errors.standbyRejected(`it is at revision ${memory.revision}, but the changes are ${after} to ${revision}`);
   let lowest = after + 1;
-  for (const { kv, came } of events) {
-    if (kv === undefined || came > 0 || kv.modRevision < lowest || kv.modRevision > revision)
-      throw errors.standbyRejected('a batch has a key migration, or events that are not in revision order');
-    lowest = kv.modRevision;
+  for (const event of events) {
+    const at = revisionOfEvent(event);
+    if (event.kv === undefined || at < lowest || at > revision)
+      throw errors.standbyRejected('a batch has events that are not in revision order');
+    lowest = at;
   }
   // Removing history needs the revision up to which the source had removed it, which comes with standbyLoaded.
-  if (compactRevision > (memory.registry.standby.phase === StandbyPhase.loading ? 0 : revision))
+  if (compactRevision > 0 && memory.registry.standby.phase === StandbyPhase.loading)
     throw errors.standbyRejected(`it cannot compact revision ${compactRevision} yet`);
 }
 
+/** Invariant: afterwards every lease that a key refers to exists, so no key becomes permanent at promotion. */
 function applyBatch(state: StandbyState, changes: ChangeBatch): void {
   const { memory } = state;
-  const { leases, batch } = memory;
+  const { leases, batch, registry } = memory;
+  if (changes.users !== undefined) registry.users.copy(batch, changes.users);
+  if (changes.limits !== undefined) registry.limits.copy(batch, changes.limits);
   for (const lease of changes.leases) copyLease(memory, lease);
+  const listed = new Set(changes.leases.map(({ ID }) => ID));
+  const touched = new Set(listed);
   const { events } = changes;
+  const revisions = events.map(revisionOfEvent);
   for (let from = 0, to = 0; from < events.length; from = to) {
-    const revision = events[from]?.kv?.modRevision as number;
-    while (events[to]?.kv?.modRevision === revision) to++;
-    state.commit({ revision, changes: changesOf(memory, events.slice(from, to)) });
+    const revision = revisions[from] as number;
+    while (revisions[to] === revision) to++;
+    const made = changesOf(memory, events.slice(from, to));
+    for (const { kv, old } of made) {
+      if (kv.lease !== 0n && leases.get(kv.lease) === undefined) copyLease(memory, { ID: kv.lease, ...ENDED });
+      touched.add(old?.kv.lease ?? 0n);
+    }
+    state.commit({ revision, changes: made });
   }
   memory.counters.revision = changes.revision;
-  memory.registry.times.follow(batch, changes);
-  const listed = new Set(changes.leases.map(({ ID }) => ID));
+  registry.times.follow(batch, changes);
   const unlisted = changes.hasAllLeases ? [...leases.all()].map(({ id }) => id).filter((id) => !listed.has(id)) : [];
-  for (const id of [...changes.endedLeases, ...unlisted]) if (leases.get(id) !== undefined) leases.revoke(batch, id);
-  if (changes.compactRevision > Math.max(0, memory.compactRevision)) state.compact(changes.compactRevision);
+  const ended = new Set([...changes.endedLeases, ...unlisted]);
+  for (const id of new Set([...ended, ...touched])) {
+    const lease = leases.get(id);
+    if (lease === undefined || !(lease.revoking || ended.has(id))) continue;
+    if (leases.keys(id).length === 0) leases.revoke(batch, id);
+    else leases.revoking(batch, lease);
+  }
+  compact(state, changes.compactRevision);
 }
 
 function copyLease({ leases, batch, appliedIndex }: Memory, lease: SnapshotLease): void {
@@ -140,18 +180,30 @@ function copyLease({ leases, batch, appliedIndex }: Memory, lease: SnapshotLease
   if (ending && record !== undefined) leases.revoking(batch, record);
 }
 
-/** Converts the events of one revision. They are renumbered, because each partition of the source numbers its own. */
+/**
+ * Converts the events of one revision. They are renumbered, because each partition of the source numbers its own. Key
+ * migrations matter only where the source has compacted the rest of the key's history, as in HistoryWriter.
+ */
 function changesOf(memory: Memory, events: readonly SnapshotChange[]): AnnouncedChange[] {
+  const changes: AnnouncedChange[] = [];
   const latest = new Map<string, AnnouncedChange>();
-  return events.map((event, sub) => {
+  const arrivals = events.filter(({ came, type }) => came > 0 && type === EventType.PUT);
+  const arrived = new Set(arrivals.map(({ kv }) => toName((kv as KeyValue).key)));
+  for (const event of events) {
+    const { came } = event;
     const given = event.kv as KeyValue;
-    const kv = { ...given, key: own(given.key), value: own(given.value) };
-    const name = toName(kv.key);
+    const name = toName(given.key);
     const earlier = latest.get(name);
     const old = earlier === undefined ? memory.current(name) : earlier.type === 'put' ? earlier : null;
     const type = event.type === EventType.DELETE ? 'delete' : 'put';
-    const change: AnnouncedChange = { type, name, sub, kv, old, prev: earlier === undefined ? old?.kv : earlier.prev };
+    if (came > 0 && (type === 'put' ? old?.kv.modRevision === given.modRevision : old === null || arrived.has(name)))
+      continue;
+    const move = came === 0 ? {} : type === 'put' ? { moved: true, came } : { moved: true };
+    const kv = { ...given, key: own(given.key), value: own(given.value) };
+    const prev = earlier === undefined ? old?.kv : earlier.prev;
+    const change: AnnouncedChange = { type, name, sub: changes.length, kv, old, prev, ...move };
     latest.set(name, change);
-    return change;
-  });
+    changes.push(change);
+  }
+  return changes;
 }

@@ -2,6 +2,7 @@
 
 import { crc32 } from 'node:zlib';
 import { ChangeBatch, type ChangeBatchInit } from '../../../proto/gen/changes.js';
+import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { asBuffer } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 
@@ -45,24 +46,39 @@ export function decodePiece(payload: Uint8Array): Piece {
   };
 }
 
-/** Payload of standbyBegin: [the source's cluster ID u64]. */
-export function encodeSource(clusterId: bigint): Buffer {
-  const out = Buffer.allocUnsafe(8);
-  out.writeBigUInt64LE(clusterId);
+/** Payload of standbyBegin: [the source's cluster ID u64][its incarnation u64]. 0 stands for unknown. */
+export function encodeSource(clusterId: bigint, incarnation = 0n): Buffer {
+  const out = Buffer.allocUnsafe(16);
+  out.writeBigUInt64LE(clusterId, 0);
+  out.writeBigUInt64LE(incarnation, 8);
   return out;
 }
 
-export const decodeSource = (payload: Uint8Array): bigint => asBuffer(payload).readBigUInt64LE(0);
+export function decodeSource(payload: Uint8Array): { source: bigint; incarnation: bigint } {
+  const bytes = asBuffer(payload);
+  return { source: bytes.readBigUInt64LE(0), incarnation: bytes.readBigUInt64LE(8) };
+}
 
-/** Payload of standbyLoaded and standbyPromote: [step f64][revision f64]. CommandKind says what the revision is. */
-export function encodeStep(step: number, revision: number): Buffer {
-  const out = Buffer.allocUnsafe(16);
+/**
+ * Payload of standbyLoaded and standbyPromote: [step f64][revision f64][compaction revision f64]. CommandKind says what
+ * the revision is.
+ */
+export function encodeStep(step: number, revision: number, compactRevision = 0): Buffer {
+  const out = Buffer.allocUnsafe(24);
   out.writeDoubleLE(step, 0);
   out.writeDoubleLE(revision, 8);
+  out.writeDoubleLE(compactRevision, 16);
   return out;
 }
 
-export function decodeStep(payload: Uint8Array): { step: number; revision: number } {
+export function decodeStep(payload: Uint8Array): { step: number; revision: number; compactRevision: number } {
   const bytes = asBuffer(payload);
-  return { step: bytes.readDoubleLE(0), revision: bytes.readDoubleLE(8) };
+  return { step: bytes.readDoubleLE(0), revision: bytes.readDoubleLE(8), compactRevision: bytes.readDoubleLE(16) };
 }
+
+/** The revision at which an event happened. A key that migrated between partitions keeps its older `modRevision`. */
+export const revisionOfEvent = ({ kv, came }: SnapshotChange): number => came || (kv?.modRevision ?? 0);
+
+/** Adds an event to a checksum that does not depend on the order of the events. */
+export const addToChecksum = (checksum: number, event: SnapshotChange): number =>
+  (checksum + crc32(event.kv?.key ?? '', crc32(`${revisionOfEvent(event)} ${event.type}`))) >>> 0;

@@ -43,7 +43,20 @@ export class LimitTable extends Followed implements LimitTableView {
     if (limit.length === 0 && others.length === this.limits.length) throw errors.limitNotFound();
     if (limit.length > 0 && others.length >= limits.callLimitsMax) throw errors.tooManyLimits();
     const all = limit.length === 0 ? others : [...others, { name, limit }];
-    this.limits = all.sort((a, b) => (a.name < b.name ? -1 : 1));
+    this.#store(
+      batch,
+      all.sort((a, b) => (a.name < b.name ? -1 : 1)),
+    );
+  }
+
+  /** On a standby: replaces the limits with the source's. */
+  copy(batch: StateBatch, given: Record): void {
+    const encoded = Buffer.from(Record.encode({ limits: given.limits }));
+    if (!encoded.equals(Record.encode({ limits: this.limits }))) this.#store(batch, Record.decode(encoded).limits);
+  }
+
+  #store(batch: StateBatch, all: readonly NamedLimit[]): void {
+    this.limits = all;
     this.revision++;
     batch.put(LIMITS, Record.encode({ revision: this.revision, limits: this.limits }));
     this.changed();

@@ -9,17 +9,28 @@ import { Followed } from './observable-record.js';
 export const StandbyPhase = { none: 0, loading: 1, following: 2, promoted: 3 } as const;
 export type StandbyPhase = (typeof StandbyPhase)[keyof typeof StandbyPhase];
 
-/** [phase u8][source cluster ID u64][step f64]. A cluster that never was a standby has no such record. */
-const POSITION = metaKey('standby');
+/**
+ * [phase u8][source u64][incarnation u64][step f64][timeMs f64][checksum u32]. A cluster that never was a standby has no
+ * such record.
+ */
+export const STANDBY_POSITION = metaKey('standby');
+const POSITION_BYTES = 37;
 const pieceKey = (index: number): Buffer => metaKey(`standby-piece/${index}`);
 
-export type StandbyView = Readonly<Pick<StandbyTable, 'phase' | 'source' | 'step' | 'isReadOnly' | 'onChange'>>;
+type Position = Pick<StandbyTable, 'phase' | 'source' | 'incarnation' | 'step' | 'timeMs' | 'checksum'>;
+
+export type StandbyView = Readonly<Position & Pick<StandbyTable, 'isReadOnly' | 'onChange'>>;
 
 /** Listeners are notified when the phase changes. */
 export class StandbyTable extends Followed {
   phase: StandbyPhase = StandbyPhase.none;
-  /** The source's cluster ID. */
+  /** The source's cluster ID and incarnation. 0 while they are unknown. */
   source = 0n;
+  incarnation = 0n;
+  /** The source's wall clock at the last applied batch. */
+  timeMs = 0;
+  /** A checksum of the events of the first load. An interrupted load continues only from a snapshot that matches it. */
+  checksum = 0;
   /** The number of applied batches. A revision is no position, because leases change without one. */
   step = 0;
   /** Payloads of the staged pieces. Invariant: they are the first pieces of one batch, for the current step. */
@@ -31,10 +42,13 @@ export class StandbyTable extends Followed {
 
   load(state: GroupState): void {
     const before = this.phase;
-    const record = asBuffer(state.getSync(POSITION) ?? Buffer.alloc(17));
+    const record = asBuffer(state.getSync(STANDBY_POSITION) ?? Buffer.alloc(POSITION_BYTES));
     this.phase = record[0] as StandbyPhase;
     this.source = record.readBigUInt64LE(1);
-    this.step = record.readDoubleLE(9);
+    this.incarnation = record.readBigUInt64LE(9);
+    this.step = record.readDoubleLE(17);
+    this.timeMs = record.readDoubleLE(25);
+    this.checksum = record.readUInt32LE(33);
     this.pieces = [];
     while (this.isReadOnly) {
       const piece = state.getSync(pieceKey(this.pieces.length));
@@ -56,15 +70,18 @@ export class StandbyTable extends Followed {
   }
 
   /** Stores a new position, and drops the pieces that were staged for the old one. */
-  advance(batch: StateBatch, { phase = this.phase, source = this.source, step = this.step }): void {
+  advance(batch: StateBatch, change: Partial<Position>): void {
     const before = this.phase;
-    Object.assign(this, { phase, source, step });
+    Object.assign(this, change);
     this.dropPieces(batch);
-    const record = Buffer.allocUnsafe(17);
-    record[0] = phase;
-    record.writeBigUInt64LE(source, 1);
-    record.writeDoubleLE(step, 9);
-    batch.put(POSITION, record);
-    if (phase !== before) this.changed();
+    const record = Buffer.allocUnsafe(POSITION_BYTES);
+    record[0] = this.phase;
+    record.writeBigUInt64LE(this.source, 1);
+    record.writeBigUInt64LE(this.incarnation, 9);
+    record.writeDoubleLE(this.step, 17);
+    record.writeDoubleLE(this.timeMs, 25);
+    record.writeUInt32LE(this.checksum, 33);
+    batch.put(STANDBY_POSITION, record);
+    if (this.phase !== before) this.changed();
   }
 }

@@ -46,6 +46,12 @@ const USERS = metaKey('users');
 /** etcd's auth revision starts at 1. */
 const FIRST_REVISION = 1;
 
+/**
+ * Added to the source's revision on a standby. A JWT contains the revision at which it was issued, and one that the
+ * source issues after a change that was never copied must not be valid here.
+ */
+const COPIED_REVISION_BUMP = 1_000_000_000;
+
 /** Read-only view of the user table. */
 export interface UserTableView {
   /** Increases with every change; FIRST_REVISION before the first. */
@@ -107,6 +113,27 @@ export class UserTable extends Followed implements UserTableView {
     }
     const restricts = restricted.length > 0 || change.action === UserAction.enable;
     if (raisesFence && restricts && this.enabled) this.fence = this.revision;
+    batch.put(USERS, this.encode());
+    this.changed();
+  }
+
+  /**
+   * On a standby: replaces the table with the source's. `given.secret` is used only if the table has none. The fence
+   * stays, because a standby has no writes in flight.
+   */
+  copy(batch: StateBatch, given: Record): void {
+    const revision = Math.max(this.revision + 1, given.revision + COPIED_REVISION_BUMP);
+    const users = given.users.map((user) => {
+      const known = this.users.get(user.name);
+      if (known?.password === user.password) return { ...user, since: Math.max(known.since, user.since) };
+      // etcd does not record when a password was set, but a new one must invalidate the user's tokens.
+      return user.since > (known?.since ?? FIRST_REVISION) ? user : { ...user, since: revision };
+    });
+    const secret = !given.enabled ? EMPTY : this.secret.length > 0 ? this.secret : given.secret;
+    const encoded = Record.encode({ ...given, revision: this.revision, fence: this.fence, secret, users });
+    if (Buffer.compare(encoded, this.encode()) === 0) return;
+    // Decode a copy, so that the table does not share memory with the log entry.
+    this.#read({ ...Record.decode(Buffer.from(encoded)), revision });
     batch.put(USERS, this.encode());
     this.changed();
   }

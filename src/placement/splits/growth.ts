@@ -49,7 +49,7 @@ export class Growth {
 
   async #sample(): Promise<void> {
     const { system } = this.#options.router;
-    if (this.#isBusy) return;
+    if (this.#isBusy || system.store.standby.isReadOnly) return;
     const { routing, alarms } = system.store;
     if (!system.leadership.ready || routing.table.pending || alarms.length > 0) return this.#want(undefined);
     this.#isBusy = true;

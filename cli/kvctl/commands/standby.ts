@@ -1,0 +1,69 @@
+import { StandbyService } from '../../../proto/gen/standby.js';
+import type { Run } from '../command-spec.js';
+import { Exit, ExitError, refuse, refuseFormat } from '../exit.js';
+import { fromUtf8, inline, write } from '../text.js';
+
+/** Time for the promotion itself and its response, after the checks. */
+const RESPONSE_MS = 10_000;
+const DURATION_MS_MAX = 3_600_000;
+
+function wantsJson(...[context, args]: Parameters<Run>): boolean {
+  if (args.length > 0) refuse('standby commands accept no arguments');
+  const { writeOut } = context.global;
+  if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
+  return writeOut === 'json';
+}
+
+const writeLine = (text: string): void => write(`${inline(fromUtf8(text))}\n`);
+
+export const status: Run = async (context, args) => {
+  const isJson = wantsJson(context, args);
+  const found = await context.ask(StandbyService.status, {}, 'read');
+  const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, problem } = found;
+  if (isJson) {
+    const source = { source_cluster_id: clusterId.toString(16), source_urls: sourceUrls };
+    writeLine(JSON.stringify({ state, ...source, revision, source_revision: sourceRevision, lag_ms: lagMs, problem }));
+  } else if (state === 'none') {
+    writeLine('State: not a standby');
+  } else {
+    writeLine(`State: ${state}`);
+    if (sourceUrls.length > 0) writeLine(`Source: ${sourceUrls.join(',')}`);
+    if (clusterId !== 0n) writeLine(`Source cluster ID: ${clusterId.toString(16)}`);
+    writeLine(`Revision: ${revision}`);
+    if (sourceRevision > 0) writeLine(`Source revision: ${sourceRevision}`);
+    if (state === 'following') writeLine(`Lag: ${(lagMs / 1_000).toFixed(1)} s`);
+  }
+  if (problem !== '') throw new ExitError(Exit.error, fromUtf8(`the standby is not copying its source: ${problem}`));
+};
+
+interface PromoteOptions {
+  readonly force: boolean;
+  readonly bumpRevision: number;
+  readonly markCompacted: boolean;
+  readonly quietPeriod: number;
+  readonly timeout: number;
+}
+
+export const promote: Run = async (context, args) => {
+  const isJson = wantsJson(context, args);
+  const { force, bumpRevision, markCompacted, quietPeriod, timeout } = context.options<PromoteOptions>();
+  if (timeout <= 0 || timeout > DURATION_MS_MAX) refuse('--timeout must be positive and at most 1h');
+  if (quietPeriod < 0 || quietPeriod > DURATION_MS_MAX) refuse('--quiet-period must be between 0s and 1h');
+  const request = {
+    force,
+    bumpRevision,
+    markCompacted,
+    quietMs: Math.ceil(quietPeriod),
+    timeoutMs: Math.ceil(timeout),
+  };
+  const connection = await context.connection();
+  // A promotion is idempotent, so it is retried like a read.
+  const { alreadyPromoted, revision, warning } = await connection
+    .unary(StandbyService.promote, request, 'read', { timeoutMs: request.timeoutMs + RESPONSE_MS })
+    .catch(async (error: unknown) => {
+      throw new ExitError(Exit.error, await context.reason(error));
+    });
+  if (isJson) return writeLine(JSON.stringify({ already_promoted: alreadyPromoted, revision, warning }));
+  writeLine(alreadyPromoted ? 'The cluster has already been promoted' : `Promoted at revision ${revision}`);
+  if (warning !== '') writeLine(warning);
+};

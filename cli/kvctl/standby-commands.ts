@@ -1,0 +1,46 @@
+// Help and flags of `kvctl standby`.
+
+import type { CommandSpec, GroupSpec } from './command-spec.js';
+import { Flag, switchFlag } from './flag.js';
+
+export const STANDBY_GROUPS: readonly GroupSpec[] = [
+  { path: 'standby', summary: 'Inspects and promotes a cluster that was started with --standby-of', flags: [] },
+];
+
+export const STANDBY_COMMANDS: readonly CommandSpec[] = [
+  {
+    path: 'standby promote',
+    usage: 'standby promote [flags]',
+    summary: 'Stops following the source and makes the standby writable',
+    description: [
+      "Stop the source's clients first. The command checks that the standby has all revisions, leases and users, and",
+      'that the source is no longer written. It does not stop the source. Every lease gets its full TTL.',
+      'A promotion cannot be undone, and may complete even if kvctl is interrupted. Running it again is harmless.',
+    ].join('\n'),
+    examples: ['kvctl standby promote', 'kvctl standby promote --force --bump-revision=1000000000 --mark-compacted'],
+    flags: [
+      new Flag(
+        'bump-revision',
+        'count',
+        '0',
+        "with --force: skip this many revisions, which the source's clients may have seen",
+      ),
+      switchFlag('force', 'do not contact the source; changes that were not copied are lost'),
+      switchFlag('mark-compacted', 'with --force: compact all history, so that watchers must read the keys again'),
+      new Flag('quiet-period', 'duration', '2s', 'how long the source must be without writes'),
+      new Flag('timeout', 'duration', '30s', 'how long the standby may take to catch up'),
+    ],
+    refusesProtobuf: true,
+    load: async () => (await import('./commands/standby.js')).promote,
+  },
+  {
+    path: 'standby status',
+    usage: 'standby status [flags]',
+    summary: 'Shows how far a standby has copied its source',
+    description: 'The exit code is 1 if the standby cannot copy its source.',
+    examples: ['kvctl standby status', 'kvctl standby status -w json'],
+    flags: [],
+    refusesProtobuf: true,
+    load: async () => (await import('./commands/standby.js')).status,
+  },
+];

@@ -1,0 +1,15 @@
+// The flags of a standby cluster.
+
+const text = (name: string, help: string): readonly [string, 'string', string, string] => [name, 'string', '', help];
+
+export const STANDBY_FLAGS = [
+  text(
+    'standby-of',
+    'Client URLs of an etcd or Hexkeep cluster. A new cluster copies it, and is read-only until "kvctl standby promote". Give it to every member. It is ignored after promotion.',
+  ),
+  text('standby-trusted-ca-file', "CA certificates that verify the source. The default is the system's CA store."),
+  text('standby-cert-file', 'Client certificate for the source.'),
+  text('standby-key-file', 'Private key of --standby-cert-file.'),
+  text('standby-user', 'User with the root role at the source.'),
+  text('standby-password-file', 'File that contains the password of --standby-user.'),
+];

@@ -1,0 +1,68 @@
+// Connects a standby to the cluster that --standby-of names.
+
+import { readFile } from 'node:fs/promises';
+import type { StandbySource } from '../../src/backup/standby/follower.js';
+import type { ConnectionOptions } from '../../src/client/connection/options.js';
+import { isSecure, type NodeConfig } from '../../src/config.js';
+import { ConfigError } from '../../src/errors.js';
+import type { Settings } from './settings.js';
+import { STANDBY_FLAGS } from './standby-flags.js';
+import { parseUrls } from './urls.js';
+
+const TLS_FLAGS = ['standby-trusted-ca-file', 'standby-cert-file', 'standby-key-file'];
+const PAIRS = [
+  ['standby-cert-file', 'standby-key-file'],
+  ['standby-user', 'standby-password-file'],
+] as const;
+
+/** Returns undefined without --standby-of. Throws ConfigError for invalid or conflicting settings. */
+export function standbySourceOf(settings: Settings, config: NodeConfig): StandbySource | undefined {
+  const has = (name: string): boolean => (settings.get(name) ?? '') !== '';
+  const urls = parseUrls('standby-of', settings.get('standby-of') ?? '');
+  if (urls.length === 0) {
+    const stray = STANDBY_FLAGS.find(([name]) => has(name));
+    if (stray !== undefined) throw new ConfigError(`--${stray[0]} requires URLs in --standby-of`);
+    return undefined;
+  }
+  for (const [a, b] of PAIRS) if (has(a) !== has(b)) throw new ConfigError(`--${a} and --${b} must be given together`);
+  const tlsFlag = TLS_FLAGS.find(has);
+  if (tlsFlag !== undefined && !urls.every(isSecure))
+    throw new ConfigError(`--${tlsFlag} requires https:// URLs in --standby-of`);
+  const own = urls.find((url) => config.advertiseClientUrls.includes(url));
+  if (own !== undefined) throw new ConfigError(`--standby-of: ${own} is this member's own URL`);
+  if (config.partitions > 1 && config.grows !== true)
+    throw new ConfigError('--standby-of requires --partitions auto or 1: a standby is split only after promotion');
+  if (config.routingRules !== undefined)
+    throw new ConfigError("--standby-of conflicts with --routing-rules: a standby copies its source's rules");
+  return {
+    urls,
+    open: async (signal) => {
+      const options = await connectionOptions(settings, urls);
+      const { detectServer, etcdSource } = await import('../changes/etcd-source.js');
+      if ((await detectServer(options, signal)) === 'etcd') return etcdSource(options, config.dataDir);
+      return (await import('../changes/remote-source.js')).remoteSource(options);
+    },
+  };
+}
+
+/** The files are read for each connection, so they can be replaced, and deleted after promotion. */
+async function connectionOptions(settings: Settings, endpoints: readonly string[]): Promise<ConnectionOptions> {
+  const read = async (name: string): Promise<string | undefined> => {
+    const path = settings.get(name) ?? '';
+    try {
+      return path === '' ? undefined : await readFile(path, 'utf8');
+    } catch (error) {
+      throw new ConfigError(`--${name}: ${(error as Error).message}`);
+    }
+  };
+  const [ca, cert, key] = await Promise.all(TLS_FLAGS.map(read));
+  const password = (await read('standby-password-file'))?.replace(/\r?\n$/, '');
+  const tls = { ...(ca !== undefined && { ca }), ...(cert !== undefined && key !== undefined && { cert, key }) };
+  return {
+    endpoints,
+    pipelining: false,
+    routing: false,
+    ...(Object.keys(tls).length > 0 && { tls }),
+    ...(password !== undefined && { credentials: { username: settings.get('standby-user') ?? '', password } }),
+  };
+}

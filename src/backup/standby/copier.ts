@@ -1,0 +1,135 @@
+// Writes a source's changes to the standby's Raft logs: keys and leases to the first partition, and users, limits and
+// rules to the system group. With --partitions 1 these are one group.
+
+import { ChangeBatch } from '../../../proto/gen/changes.js';
+import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
+import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { randomBytes } from '../../auth/passwords.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import { limits } from '../../limits.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
+import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
+import { encodePieces, encodeSource, encodeStep } from '../../mvcc/format/standby-commands.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { parseRule, sameRules } from '../../placement/routing/routing-rules.js';
+import type { SourceStatus } from '../changes/source.js';
+
+export type StandbyServices = Pick<NodeServices, 'router' | 'runtime'>;
+
+const SECRET_BYTES = 32;
+
+export async function proposeTo(group: GroupHandle, kind: CommandKind, payload: Uint8Array): Promise<void> {
+  const { error } = await group.propose(kind, payload);
+  if (error !== undefined) throw error;
+}
+
+/** Belongs to one term of the first partition's leader. Its operations run one at a time. */
+export class Copier {
+  readonly partition: GroupHandle;
+  readonly system: GroupHandle;
+  readonly #services: StandbyServices;
+  readonly #term: LeaderTerm;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(services: StandbyServices, term: LeaderTerm) {
+    this.partition = services.router.groups[0] as GroupHandle;
+    this.system = services.router.system;
+    this.#services = services;
+    this.#term = term;
+  }
+
+  #enqueue(work: () => Promise<unknown>): Promise<void> {
+    const done = this.#last.then(async () => void (await work()));
+    this.#last = done.catch(() => {});
+    return done;
+  }
+
+  /** Resolves when earlier operations have ended. */
+  idle(): Promise<void> {
+    return this.#enqueue(async () => {});
+  }
+
+  /** Records the source's identity. Rejects if the standby follows another cluster or incarnation. */
+  async bind({ clusterId, incarnation = 0n }: SourceStatus): Promise<void> {
+    const { standby } = this.partition.store;
+    if (standby.source === clusterId && standby.incarnation === incarnation) return;
+    await this.#enqueue(() => this.#term.log(CommandKind.standbyBegin, encodeSource(clusterId, incarnation)));
+  }
+
+  copy(batch: ChangeBatch): Promise<void> {
+    return this.#enqueue(async () => {
+      const { users, limits: named, routing, ...rest } = batch;
+      // Users come first, so that new keys are never readable under older permissions.
+      if (users !== undefined || named !== undefined) {
+        const secret = randomBytes(this.#services.runtime.random, SECRET_BYTES);
+        await this.#toSystem({ users: users && { ...users, secret }, limits: named });
+      }
+      const hasLeases = rest.hasAllLeases || rest.leases.length + rest.endedLeases.length > 0;
+      if (rest.revision > rest.after || hasLeases || rest.compactRevision > 0) {
+        for (const piece of encodePieces(this.partition.store.standby.step, rest, limits.snapshotChunkBytes))
+          await this.#term.log(CommandKind.standbyChanges, piece);
+      }
+      if (rest.compactRevision > Math.max(0, this.system.store.compactRevision))
+        await this.#toSystem({ compactRevision: rest.compactRevision });
+      if (routing !== undefined) await this.#copyRules(routing.rules);
+    });
+  }
+
+  async #toSystem(fields: Partial<ChangeBatch>): Promise<void> {
+    await this.system.readIndex();
+    const { revision, standby } = this.system.store;
+    const { step } = standby;
+    // A later leader's first batch raises the step, so a deposed leader cannot overwrite it with older tables.
+    await this.partition.confirmLeadership();
+    this.#term.check();
+    const batch = { ...ChangeBatch.empty(), ...fields, after: revision, revision };
+    for (const piece of encodePieces(step, batch, limits.snapshotChunkBytes))
+      await proposeTo(this.system, CommandKind.standbyChanges, piece);
+  }
+
+  /** These are ordinary routing changes. They move no keys, because one partition owns all slots. */
+  async #copyRules(texts: readonly string[]): Promise<void> {
+    await this.system.readIndex();
+    const wanted = texts.map((text) => parseRule(text));
+    const { rules } = this.system.store.routing.table;
+    const edits: RoutingEditInit[] = [
+      ...rules.filter((a) => !wanted.some((b) => sameRules([a], [b]))).map(({ prefix }) => ({ remove: prefix })),
+      ...wanted.filter((a) => !rules.some((b) => sameRules([a], [b]))).map((add) => ({ add })),
+    ];
+    for (const edit of edits) {
+      await this.partition.confirmLeadership();
+      this.#term.check();
+      await this.system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(edit));
+    }
+  }
+
+  async finishLoad({ removedRevision, compactRevision }: SnapshotHead): Promise<void> {
+    await this.#logStep(CommandKind.standbyLoaded, removedRevision, compactRevision);
+  }
+
+  /** Makes the partition writable. Its next write gets a revision above `revision`. */
+  async promote(revision: number, compactRevision: number): Promise<void> {
+    await this.#logStep(CommandKind.standbyPromote, revision, compactRevision);
+  }
+
+  async #logStep(kind: CommandKind, revision: number, compactRevision: number): Promise<void> {
+    const { standby } = this.partition.store;
+    await this.#enqueue(() => this.#term.log(kind, encodeStep(standby.step, revision, compactRevision)));
+    await this.alignSystem();
+  }
+
+  /** Brings the system group to the partition's phase. The partition decides, and a crash may come in between. */
+  alignSystem(): Promise<void> {
+    return this.#enqueue(async () => {
+      const { system, partition } = this;
+      for (await system.readIndex(); system.store.standby.phase < partition.store.standby.phase; ) {
+        const { phase, step } = system.store.standby;
+        const payload = encodeStep(step, 0, partition.store.compactRevision);
+        if (phase === StandbyPhase.none) await proposeTo(system, CommandKind.standbyBegin, encodeSource(0n));
+        else if (phase === StandbyPhase.loading) await proposeTo(system, CommandKind.standbyLoaded, payload);
+        else await proposeTo(system, CommandKind.standbyPromote, payload);
+      }
+    });
+  }
+}

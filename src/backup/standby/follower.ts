@@ -1,0 +1,143 @@
+// Copies the source for as long as this member leads the standby's partition, and retries after failures.
+
+import type { ChangeBatch } from '../../../proto/gen/changes.js';
+import { Code, errors, RpcError } from '../../errors.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import type { Runtime } from '../../runtime/ports.js';
+import { sleep } from '../../runtime/sleep.js';
+import type { ChangeSource } from '../changes/source.js';
+import type { Copier } from './copier.js';
+import { firstLoad } from './first-load.js';
+
+/** The cluster that a standby follows. */
+export interface StandbySource {
+  /** Shown in the status. */
+  readonly urls: readonly string[];
+  /** Connects anew. The caller closes the result. */
+  open(signal: AbortSignal): Promise<ChangeSource>;
+}
+
+const RETRY_MS_MIN = 200;
+const RETRY_MS_MAX = 5_000;
+/** The pause after a failure that needs the operator. An attempt may download a whole snapshot. */
+const DIVERGED_RETRY_MS = 60_000;
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+export class Follower {
+  readonly copier: Copier;
+  readonly #source: StandbySource | undefined;
+  readonly #runtime: Runtime;
+  #running: AbortController | undefined;
+  /** The monotonic time at which the standby last had everything; undefined if it has not in this term. */
+  #currentAtMs: number | undefined;
+  readonly #createdAtMs: number;
+  /** The newest revision that the source has reported in this term. */
+  sourceRevision = 0;
+  /** Why copying has stopped. Empty while it works. */
+  problem = '';
+
+  constructor(copier: Copier, source: StandbySource | undefined, runtime: Runtime) {
+    this.copier = copier;
+    this.#source = source;
+    this.#runtime = runtime;
+    this.#createdAtMs = runtime.clock.monotonicMs();
+  }
+
+  get lag(): { readonly ms: number; readonly revisions: number } {
+    const { clock } = this.#runtime;
+    const { revision, standby } = this.copier.partition.store;
+    // A new leader knows only the source's time of the last change, which is an upper bound.
+    const ms =
+      this.#currentAtMs === undefined && standby.timeMs > 0
+        ? clock.wallMs() - standby.timeMs
+        : clock.monotonicMs() - (this.#currentAtMs ?? this.#createdAtMs);
+    return { ms: Math.max(0, Math.round(ms)), revisions: Math.max(0, this.sourceRevision - revision) };
+  }
+
+  start(): void {
+    if (this.#running !== undefined) return;
+    this.#running = new AbortController();
+    void this.#run(this.#running.signal);
+  }
+
+  stop(): void {
+    this.#running?.abort();
+    this.#running = undefined;
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const { copier } = this;
+    const { standby } = copier.partition.store;
+    const { timers, logger } = this.#runtime;
+    for (let pauseMs = RETRY_MS_MIN; !signal.aborted; pauseMs = Math.min(2 * pauseMs, RETRY_MS_MAX)) {
+      try {
+        await copier.alignSystem();
+        if (!standby.isReadOnly) return;
+        await this.withSource(signal, async (source) => {
+          if (standby.phase === StandbyPhase.loading) {
+            this.problem = '';
+            logger.info({ revision: this.sourceRevision }, 'standby: loading a snapshot of the source');
+            await firstLoad(copier, source.base(signal), signal);
+            logger.info({ revision: copier.partition.store.revision }, 'standby: the first load is complete');
+          }
+          for await (const batch of this.changes(source, signal)) {
+            await this.copy(batch);
+            pauseMs = RETRY_MS_MIN;
+          }
+        });
+      } catch (error) {
+        if (signal.aborted) return;
+        if (this.problem !== messageOf(error))
+          logger.warn({ error: messageOf(error) }, 'standby: copying the source failed; retrying');
+        this.problem = messageOf(error);
+        if (error instanceof RpcError && error.code === Code.dataLoss) pauseMs = DIVERGED_RETRY_MS;
+      }
+      await sleep(timers, pauseMs);
+    }
+  }
+
+  /** Connects to the source, checks its identity, and runs `use` with the source's current revision. */
+  async withSource<T>(signal: AbortSignal, use: (source: ChangeSource, revision: number) => Promise<T>): Promise<T> {
+    if (this.#source === undefined)
+      throw errors.standbyRejected('the leader was started without --standby-of; give that flag to every member');
+    const source = await this.#source.open(signal);
+    try {
+      const status = await source.status(signal);
+      signal.throwIfAborted();
+      await this.copier.bind(status);
+      await this.copier.idle();
+      this.sourceRevision = status.revision;
+      return await use(source, status.revision);
+    } finally {
+      await source.close();
+    }
+  }
+
+  /** The source's changes after the standby's revision. Throws when `signal` aborts. */
+  async *changes(source: ChangeSource, signal: AbortSignal): AsyncGenerator<ChangeBatch, void, void> {
+    const { store } = this.copier.partition;
+    try {
+      for await (const batch of source.follow(store.revision, signal)) {
+        signal.throwIfAborted();
+        yield batch;
+      }
+    } catch (error) {
+      if (errors.compacted.is(error))
+        throw errors.standbyDiverged(`the source has compacted the changes after revision ${store.revision}`);
+      if (errors.futureRevision.is(error))
+        throw errors.standbyDiverged(`the source has gone back to a revision before ${store.revision}`);
+      throw error;
+    }
+    throw errors.contextCanceled();
+  }
+
+  async copy(batch: ChangeBatch): Promise<void> {
+    const receivedAtMs = this.#runtime.clock.monotonicMs();
+    this.sourceRevision = Math.max(this.sourceRevision, batch.sourceRevision, batch.revision);
+    await this.copier.copy(batch);
+    if (batch.revision >= batch.sourceRevision) this.#currentAtMs = receivedAtMs;
+    if (this.problem !== '') this.#runtime.logger.info({ revision: batch.revision }, 'standby: copying has resumed');
+    this.problem = '';
+  }
+}

@@ -1,0 +1,144 @@
+// A member's part in a standby cluster (docs/design/standby.md). In any other cluster it sets no timer and sends nothing.
+
+import {
+  StandbyCall,
+  type StandbyPromoteRequest,
+  StandbyPromoteResponse,
+  type StandbyPromoteResponseInit,
+  StandbyStatus,
+  type StandbyStatusInit,
+} from '../../../proto/gen/standby.js';
+import { Code, ConfigError, errors, RpcError } from '../../errors.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
+import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
+import { encodeSource } from '../../mvcc/format/standby-commands.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { sleep } from '../../runtime/sleep.js';
+import { Copier, proposeTo, type StandbyServices } from './copier.js';
+import { Follower, type StandbySource } from './follower.js';
+import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion.js';
+
+const RETRY_MS = 100;
+/** By StandbyPhase. */
+const STATES = ['none', 'loading', 'following', 'promoted'] as const;
+
+interface Leading {
+  readonly term: LeaderTerm;
+  readonly follower: Follower;
+  isPromoting: boolean;
+}
+
+export class Standby {
+  readonly #services: StandbyServices;
+  readonly #source: StandbySource | undefined;
+  readonly #partition: GroupHandle;
+  readonly #leading: WhileLeading<Leading>;
+  #isClosed = false;
+
+  constructor(services: StandbyServices, source: StandbySource | undefined) {
+    const { router, runtime } = services;
+    const partition = router.groups[0] as GroupHandle;
+    const { standby } = partition.store;
+    this.#services = services;
+    this.#source = source;
+    this.#partition = partition;
+    this.#leading = new WhileLeading(partition, (term) => {
+      const follower = new Follower(new Copier(services, term), source, runtime);
+      term.onEnd(() => follower.stop());
+      // After promotion, the follower only makes sure that the system group has been promoted too.
+      if (standby.phase !== StandbyPhase.none) follower.start();
+      return { term, follower, isPromoting: false };
+    });
+    standby.onChange(() => {
+      if (standby.phase === StandbyPhase.loading) this.#leading.now?.follower.start();
+    });
+    partition.setLeaderHandler(PeerMethod.standby, async (body) => {
+      const { promote } = StandbyCall.decode(body);
+      const leading = this.#leading.get();
+      await partition.confirmState();
+      leading.term.check();
+      return promote === undefined
+        ? StandbyStatus.encode(this.#status(leading.follower))
+        : StandbyPromoteResponse.encode(await this.#promote(leading, promote));
+    });
+  }
+
+  get lag(): Follower['lag'] | undefined {
+    return this.#partition.store.standby.isReadOnly ? this.#leading.now?.follower.lag : undefined;
+  }
+
+  /**
+   * Makes the cluster a standby, unless it is or was one. Call it before the member serves clients. It does not need
+   * the source. Rejects with ConfigError if the cluster has data.
+   */
+  async begin(): Promise<void> {
+    const { router, runtime } = this.#services;
+    const { system } = router;
+    for (; !this.#isClosed; await sleep(runtime.timers, RETRY_MS)) {
+      try {
+        await system.readIndex();
+        const { standby, users, limits, memberTable } = system.store;
+        if (standby.phase !== StandbyPhase.none) return;
+        // Check the system group first, so that a refusal leaves the partition writable.
+        if (users.revision > 1 || limits.revision > 0 || system.store.revision > 1) throw errors.standbyHasData();
+        // Members of earlier releases would stop at these log entries.
+        if (memberTable.incarnation === 0n) {
+          if (this.#partition.store.revision > 1) throw errors.standbyHasData();
+          continue;
+        }
+        for (const group of new Set([this.#partition, system]))
+          await proposeTo(group, CommandKind.standbyBegin, encodeSource(0n));
+        return;
+      } catch (error) {
+        if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
+        if (error.code === Code.failedPrecondition) throw new ConfigError(`--standby-of: ${error.message}`);
+      }
+    }
+  }
+
+  #status(follower: Follower): StandbyStatusInit {
+    const { revision, standby } = this.#partition.store;
+    const always = { state: STATES[standby.phase], clusterId: standby.source, revision };
+    if (!standby.isReadOnly) return always;
+    const { sourceRevision, problem, lag } = follower;
+    return { ...always, sourceUrls: [...(this.#source?.urls ?? [])], sourceRevision, lagMs: lag.ms, problem };
+  }
+
+  async #promote(leading: Leading, request: StandbyPromoteRequest): Promise<StandbyPromoteResponseInit> {
+    const { follower, term } = leading;
+    const { runtime } = this.#services;
+    const { store } = this.#partition;
+    if (store.standby.phase === StandbyPhase.promoted) {
+      await follower.copier.alignSystem();
+      return { alreadyPromoted: true, revision: store.revision };
+    }
+    if (store.standby.phase !== StandbyPhase.following) {
+      const why = follower.problem || `revision ${store.revision} of ${follower.sourceRevision}`;
+      throw errors.standbyRejected(`not promoted: the first load is not complete (${why})`);
+    }
+    if (leading.isPromoting) throw errors.standbyRejected('another promotion is in progress');
+    checkPromotion(request, store.revision);
+    leading.isPromoting = true;
+    follower.stop();
+    try {
+      const done = await (request.force
+        ? promoteByForce(follower, request)
+        : promoteWhenCaughtUp(follower, request, runtime));
+      runtime.logger.warn({ revision: done.revision, warning: done.warning }, 'standby: promoted; accepting writes');
+      return done;
+    } catch (error) {
+      // The next leader repeats the request.
+      term.check();
+      throw error;
+    } finally {
+      leading.isPromoting = false;
+      if (!term.isOver) follower.start();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#leading.close();
+  }
+}

@@ -1,0 +1,32 @@
+// hexkeep.standby.v1.Standby. The leader of the first partition copies the source, so it handles these requests.
+
+import { StandbyCall, StandbyPromoteResponse, StandbyService, StandbyStatus } from '../../../proto/gen/standby.js';
+import { promotionTimeoutMs } from '../../backup/standby/promotion.js';
+import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
+import type { Api } from '../api.js';
+
+export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[] {
+  const { system, groups } = services.router;
+  const first = groups[0] as GroupHandle;
+  /** Checked first, because in any other cluster the leader may run a release without this peer method. */
+  const wasStandby = async (): Promise<boolean> => {
+    await system.readIndex();
+    return system.store.standby.phase !== StandbyPhase.none;
+  };
+  return [
+    interceptor.unary(StandbyService.status, async () => {
+      if (!(await wasStandby())) return { state: 'none' };
+      return StandbyStatus.decode(await first.callLeader(PeerMethod.standby, StandbyCall.encode({})));
+    }),
+    interceptor.unary(StandbyService.promote, async (promote) => {
+      if (!(await wasStandby())) throw errors.standbyRejected('this cluster was not started with --standby-of');
+      const timeoutMs = promotionTimeoutMs(promote) + limits.requestTimeoutMs;
+      const response = await first.callLeader(PeerMethod.standby, StandbyCall.encode({ promote }), timeoutMs);
+      return StandbyPromoteResponse.decode(response);
+    }),
+  ];
+}

@@ -1,0 +1,95 @@
+// A standby of real processes follows Debian's etcd and Hexkeep, with authentication, and is promoted with kvctl.
+
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { Client } from '../../src/client/index.js';
+import { Cluster } from '../harness/cluster.js';
+import { ROOT } from '../harness/paths.js';
+import { cleanEnvironment } from '../harness/programs.js';
+
+const ALL = Buffer.of(0);
+const POLL = { timeout: 30_000, interval: 200 };
+
+function kvctl(cluster: Cluster, ...args: string[]): Promise<{ code: unknown; stdout: string; stderr: string }> {
+  const command = [join(ROOT, 'dist', 'cli', 'kvctl.js'), `--endpoints=${cluster.endpoints.join()}`, ...args];
+  return new Promise((resolve) => {
+    execFile(process.execPath, command, { env: cleanEnvironment() }, (error, stdout, stderr) =>
+      resolve({ code: error?.code ?? 0, stdout, stderr }),
+    );
+  });
+}
+
+function clientOf({ endpoints }: Cluster, username?: string, password = 'secret'): Client {
+  const client = new Client({ endpoints, ...(username !== undefined && { credentials: { username, password } }) });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+const put = async (client: Client, key: string, lease = 0n): Promise<number> =>
+  (await client.call(KVService.put, { key: Buffer.from(key), value: Buffer.from(key), lease }, 'write')).header
+    ?.revision ?? 0;
+const keysAt = async (client: Client, revision = 0) =>
+  (await client.call(KVService.range, { key: ALL, rangeEnd: ALL, revision }, 'read')).kvs;
+
+it.each(['etcd', 'hexkeep'] as const)('follows %s and takes over from it', async (kind) => {
+  const source = await Cluster.start({ kind, size: 1 });
+  onTestFinished(() => source.close());
+  const setup = clientOf(source);
+  await setup.call(LeaseService.leaseGrant, { ID: 7n, TTL: 600 }, 'write');
+  for (const key of ['a', 'b', 'a', 'gone']) await put(setup, key);
+  await setup.call(KVService.deleteRange, { key: Buffer.from('gone') }, 'write');
+  const oldest = await put(setup, 'leased', 7n);
+  await setup.kv.compact(oldest);
+  await setup.users.add('root', 'secret');
+  await setup.users.grantRole('root', 'root');
+  await setup.users.enable();
+  const passwordFile = join(source.folder, 'password');
+  writeFileSync(passwordFile, 'wrong\n');
+
+  const login = ['--standby-user=root', `--standby-password-file=${passwordFile}`];
+  const flags = [`--standby-of=http://${source.endpoints[0]}`, ...login];
+  const standby = await Cluster.start({ kind: 'hexkeep', flags });
+  onTestFinished(() => standby.close());
+  await expect
+    .poll(async () => (await kvctl(standby, 'standby', 'status')).stderr, POLL)
+    .toMatch(/authentication failed/);
+  writeFileSync(passwordFile, 'secret\n');
+  const asRoot = (...args: string[]) => kvctl(standby, '--user=root:secret', 'standby', ...args);
+  await expect.poll(async () => (await asRoot('status', '-w', 'json')).stdout, POLL).toMatch(/"state":"following"/);
+
+  const [old, next] = [clientOf(source, 'root'), clientOf(standby, 'root')];
+  await expect(put(next, 'own')).rejects.toThrow(/read-only/);
+  await expect(keysAt(clientOf(standby))).rejects.toThrow(/user name is empty/);
+  const leader = await standby.leader();
+  await leader.kill();
+  let isWriting = true;
+  const writing = (async () => {
+    while (isWriting) await put(old, 'busy').then(() => new Promise((resolve) => setTimeout(resolve, 200)));
+  })();
+  const refused = await asRoot('promote');
+  isWriting = false;
+  await writing;
+  expect(refused).toMatchObject({ code: 1, stderr: expect.stringMatching(/still being written \(key "busy"/) });
+
+  const watched = await put(old, 'seen');
+  const last = await put(old, 'unseen');
+  await old.call(LeaseService.leaseGrant, { ID: 8n, TTL: 600 }, 'write');
+  await old.users.add('late', 'other');
+  await old.users.grantRole('late', 'root');
+  expect(await asRoot('promote')).toMatchObject({ code: 0, stdout: `Promoted at revision ${last}\n` });
+  expect((await asRoot('promote')).stdout).toMatch(/already/);
+
+  const late = clientOf(standby, 'late', 'other');
+  for (let revision = oldest; revision <= last; revision++)
+    expect(await keysAt(late, revision)).toEqual(await keysAt(old, revision));
+  await expect(keysAt(late, oldest - 1)).rejects.toThrow(/compacted/);
+  expect(await put(late, 'own', 8n)).toBe(last + 1);
+  const resumed: string[] = [];
+  for await (const { events } of late.watch.prefix('', { startRevision: watched + 1 })) {
+    if (resumed.push(...events.map(({ kv }) => String(Buffer.from(kv?.key ?? [])))) >= 2) break;
+  }
+  expect(resumed).toEqual(['unseen', 'own']);
+});
