@@ -1,0 +1,64 @@
+// kvd's continuous backup in a directory, and a restore of all members from it, with real processes.
+
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { Cluster } from '../harness/cluster.js';
+import type { Member } from '../harness/member.js';
+import { until } from '../harness/wait.js';
+import { failingKvctl, kvctl, metricAt } from './backup-programs.js';
+
+it('survives the loss of its writer, and restores three members to a time before a mistake', async () => {
+  const target = temporaryFolder('backup');
+  onTestFinished(() => removeFolder(target));
+  await using cluster = await Cluster.start({ kind: 'hexkeep', flags: [`--backup-target=${target}`] });
+  const writerOf = (revision: number): Promise<Member> =>
+    until(`a backup of revision ${revision}`, async () => {
+      const stored = await Promise.all(cluster.endpoints.map((at) => metricAt(at, 'hexkeep_backup_revision')));
+      return cluster.members.find((_, i) => (stored[i] ?? 0) >= revision);
+    });
+  const files = (): string[] => readdirSync(target, { recursive: true, encoding: 'utf8' });
+  await until('a full snapshot', () => files().some((name) => name.endsWith('.db')));
+  const key = Buffer.from('config');
+  const caller = cluster.caller(await cluster.leader());
+  const { ID: lease } = await caller.unary(LeaseService.leaseGrant, { TTL: 600 });
+  const revision = (await caller.unary(KVService.put, { key, value: key, lease })).header?.revision ?? 0;
+  const writer = await writerOf(revision);
+  const goodTime = new Date().toISOString();
+  await writer.kill();
+  await writerOf((await caller.unary(KVService.deleteRange, { key })).header?.revision ?? 0);
+  await Promise.all(cluster.members.map((member) => member.kill()));
+
+  const { histories } = JSON.parse(await kvctl(['backup', 'list', target, '-w', 'json']));
+  expect(histories).toMatchObject([{ gaps: [], restorable: [{ to: { revision: revision + 1 } }] }]);
+  expect(await kvctl(['backup', 'list', target])).toMatch(/restorable {2}\d{4}-.* to /);
+
+  await using restored = await Cluster.create({ kind: 'hexkeep' });
+  const restoreOf = (member: Member): string[] => [
+    ...['backup', 'restore', target],
+    ...member
+      .args()
+      .filter((flag) => /^--(name|data-dir|initial-(cluster|cluster-token|advertise-peer-urls))=/.test(flag)),
+  ];
+  const first = restored.members[0] as Member;
+  const advice = await failingKvctl([...restoreOf(first), `--to-time=${goodTime}`]);
+  const pinned = /--from-snapshot=\S+ --to-time=\S+/.exec(advice)?.[0].split(' ') ?? expect.unreachable(advice);
+  expect(await failingKvctl([...restoreOf(first), '--to-time=2 days ago'])).toContain('the backup begins at');
+
+  const segment = join(target, files().find((name) => /log\/1\.\w+-0-0\.0-0-/.test(name)) as string);
+  const intact = readFileSync(segment);
+  writeFileSync(segment, intact.subarray(0, -1));
+  expect(await failingKvctl(['backup', 'verify', target])).toContain(`${segment} at offset`);
+  expect(await failingKvctl([...restoreOf(first), ...pinned])).toContain('the file is truncated');
+  expect(existsSync(first.options.dataDir)).toBe(false);
+  writeFileSync(segment, intact);
+
+  for (const member of restored.members) await kvctl([...restoreOf(member), ...pinned]);
+  await restored.startAll();
+  for (const member of restored.members) {
+    const { kvs } = await restored.caller(member).unary(KVService.range, { key });
+    expect(kvs).toMatchObject([{ value: key, modRevision: revision, lease }]);
+  }
+});
