@@ -142,7 +142,7 @@ async function measureBackup(cluster: Cluster, target: string): Promise<string> 
   if (full === undefined) throw new Error('the full backup did not finish');
 
   const latency = (ms: number): string => `${ms.toFixed(1)} ms, ${(ms / normalMs).toFixed(2)} times normal`;
-  const largest = (all: number[]): string => `${(Math.max(...all) / 1_000).toFixed(2)} s`;
+  const largest = (all: number[]): string => `${(Math.max(...all) / 1_000).toFixed(2)} s in ${all.length} samples`;
   row('write p99 without a backup', `${normalMs.toFixed(1)} ms`, '');
   row('write p99 with the change log', latency(p99Of(duringLog)), '');
   row(`write p99 during a full backup of ${fullSeconds.toFixed(0)} s`, latency(p99Of(duringFull)), 'at most 1.5 times');
