@@ -155,6 +155,22 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     load: async () => (await import('./commands/move-leader.js')).moveLeader,
   },
   {
+    path: 'reset-root-password',
+    usage: 'reset-root-password --data-dir <dir> --root-password-file <file> [flags]',
+    summary: "Replaces root's forgotten password, using the data directory of one stopped member",
+    description: [
+      'The member sets the password for the whole cluster when it next starts and has a quorum. No data is lost, and the',
+      'other members keep running. Run this as the user that owns the data directory.',
+    ].join('\n'),
+    examples: ['kvctl reset-root-password --data-dir=/var/lib/hexkeep --root-password-file=password.txt'],
+    flags: [
+      new Flag('data-dir', 'string', '', "the member's data directory"),
+      new Flag('data-encryption-key-file', 'string', '', 'the keys of an encrypted data directory'),
+      new Flag('root-password-file', 'string', '', 'a file whose first line is the new password'),
+    ],
+    load: async () => (await import('./commands/reset-root-password.js')).resetRootPassword,
+  },
+  {
     path: 'snapshot export',
     usage: 'snapshot export <file> <etcd file> [flags]',
     summary: 'Converts a snapshot to a file that etcd can restore',

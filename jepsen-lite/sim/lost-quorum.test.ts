@@ -1,69 +1,20 @@
 // Recovers simulated clusters that have lost their quorum, by --force-new-cluster and from stopped members.
 
 import { describe, expect, it } from 'vitest';
+import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { withStoppedMembers } from '../../src/backup/offline/stopped-members.js';
-import { type Client, op } from '../../src/client/index.js';
-import type { NodeConfig } from '../../src/config.js';
-import { SimCluster } from './cluster.js';
+import { op } from '../../src/client/index.js';
+import { encodeSource, encodeStep } from '../../src/mvcc/format/standby-commands.js';
+import { CommandKind } from '../../src/mvcc/state-machine-types.js';
+import { StandbyPhase } from '../../src/mvcc/tables/standby-table.js';
+import { CALL_MS, KEYS, Scene } from './lost-quorum-scene.js';
 
-const CALL_MS = 60_000;
-const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
 const LAYOUTS = [
   ['one partition', { partitions: 1 }],
   ['automatic partitioning', { partitions: 0, grows: true }],
   ['four partitions', { partitions: 4 }],
+  ['two encrypted partitions', { partitions: 2, encryption: { keys: async () => [Buffer.alloc(32, 1)] } }],
 ] as const;
-
-class Scene {
-  readonly config: { -readonly [K in keyof NodeConfig]?: NodeConfig[K] };
-  readonly cluster: SimCluster;
-  readonly client: Client;
-
-  constructor(seed: number, layout: Partial<NodeConfig>, size = 3) {
-    this.config = { ...layout, replicationFactor: 3 };
-    this.cluster = new SimCluster(seed, size, this.config);
-    this.client = this.cluster.client('c', { endpoints: ['n1:2379'], callTimeoutMs: 20_000 });
-  }
-
-  wait<T>(promise: Promise<T>): Promise<T> {
-    return this.cluster.world.wait(promise, CALL_MS);
-  }
-
-  /** Sets all keys in one transaction. */
-  write(value: string): Promise<unknown> {
-    const puts = KEYS.map((key) => op.put(key, value, { lease: 7n }));
-    return this.client.kv
-      .txn()
-      .do(...puts)
-      .commit();
-  }
-
-  async fill(): Promise<this> {
-    await this.cluster.startAll(CALL_MS);
-    await this.wait(this.client.lease.grant(600, { id: 7n }));
-    await this.wait(this.write('first'));
-    await this.cluster.world.advance(500);
-    return this;
-  }
-
-  async keys() {
-    return (await this.wait(this.client.kv.prefix('k'))).kvs;
-  }
-
-  crashAll(): void {
-    for (const name of this.cluster.names) this.cluster.crash(name);
-  }
-
-  async start(name: string, forceNewCluster: boolean): Promise<void> {
-    this.config.forceNewCluster = forceNewCluster;
-    await this.wait(this.cluster.start(name));
-    await this.cluster.world.advance(5_000);
-  }
-
-  get members() {
-    return this.cluster.node('n1')?.services.router.system.store.memberTable;
-  }
-}
 
 describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, layout) => {
   it('keeps the data, rejects old members, and forces again only after a start without the flag', async () => {
@@ -77,9 +28,12 @@ describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, l
     expect(cluster.node('n1')?.services.clusterId).toBe(clusterId);
     expect([...scene.members!.members.keys()]).toEqual([memberId]);
     expect(scene.members?.incarnation).not.toBe(incarnation);
-    await scene.start('n2', false);
+    // Two old members are a quorum of the old cluster, and must not disturb the new one.
+    for (const name of ['n2', 'n3']) await scene.start(name, false);
     await scene.wait(scene.write('second'));
-    expect(cluster.node('n2')?.services.router.system.leadership.leader).toBe(0n);
+    const old = cluster.node('n2')!.services.router;
+    expect(old.system.leadership.leader).not.toBe(memberId);
+    expect(String(old.forKey(Buffer.from('k0')).store.current('k0')?.kv.value)).toBe('first');
     for (const name of ['n2', 'n3']) {
       cluster.retire(name);
       cluster.forget(name);
@@ -128,6 +82,78 @@ describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, l
       const values = (await scene.keys()).map(({ value }) => String(value));
       expect([values.length, new Set(values).size, cluster.failures]).toEqual([KEYS.length, 1, []]);
     }
+  });
+});
+
+describe('--force-new-cluster', { timeout: 120_000 }, () => {
+  it.each(['crash', 'full disk'])('completes after a %s at any write, and leaves no staged state', async (fault) => {
+    for (let write = 1, isHit = true; isHit; write++) {
+      const scene = await new Scene(2, { partitions: 2 }, 1).fill();
+      const { cluster } = scene;
+      const { disk } = cluster.machine('n1');
+      const before = await scene.keys();
+      scene.crashAll();
+      let writes = 0;
+      const isAt = (): boolean => ++writes === write;
+      if (fault === 'crash') disk.stop = { isAt, when: 'before', end: () => cluster.crash('n1') };
+      else {
+        cluster.sick.add('n1');
+        disk.onWrite = () => {
+          if (isAt()) disk.failure = new Error('ENOSPC: no space left on device');
+        };
+      }
+      scene.config.forceNewCluster = true;
+      let hasEnded = false;
+      void cluster.start('n1').then(() => {
+        hasEnded = true;
+      });
+      const hasCrashed = (): boolean => fault === 'crash' && writes >= write;
+      await cluster.world.until('the start ends', CALL_MS, () => hasEnded || hasCrashed(), 1);
+      isHit = writes >= write;
+      cluster.crash('n1');
+      Object.assign(disk, { stop: undefined, onWrite: undefined, failure: undefined });
+      cluster.sick.clear();
+      await scene.start('n1', true);
+      expect([await scene.keys(), cluster.failures], `write ${write}`).toEqual([before, []]);
+      scene.crashAll();
+      // A stored key starts with its group's number.
+      const stored = [...disk.contents('/n1/member/state')].filter(([, value]) => Buffer.from(value).includes('first'));
+      const groups = new Set(stored.map(([key]) => key.slice(0, 4)));
+      expect(groups.size, `write ${write}`).toBe(2);
+    }
+  });
+
+  it.each(LAYOUTS.slice(0, 2))('leaves a standby read-only at its position, with %s', async (_, layout) => {
+    const scene = new Scene(3, layout);
+    const { cluster } = scene;
+    const partition = () => cluster.node('n1')!.services.router.groups[0]!;
+    await cluster.startAll(CALL_MS);
+    await scene.wait(partition().propose(CommandKind.standbyBegin, encodeSource(9n)));
+    await cluster.world.advance(500);
+    scene.crashAll();
+    await scene.start('n1', true);
+    expect(partition().store.standby).toMatchObject({ phase: StandbyPhase.loading, source: 9n, isReadOnly: true });
+    scene.crashAll();
+    const copy = { dataDir: '/n1', original: 'n1' };
+    const runtime = cluster.machine('n1').runtime();
+    const report = await scene.wait(withStoppedMembers([copy], undefined, runtime, async (data) => data.report()));
+    expect(report.find(({ group }) => group === 1)?.mayBeLost).toContain('has not completed its first load');
+  });
+
+  it('remembers the promotion of a former standby when it rebuilds the partitions', async () => {
+    const scene = new Scene(3, { partitions: 0, grows: true });
+    const { cluster } = scene;
+    const partition = () => cluster.node('n1')!.services.router.groups[0]!;
+    await cluster.startAll(CALL_MS);
+    await scene.wait(partition().propose(CommandKind.standbyBegin, encodeSource(9n)));
+    for (const kind of [CommandKind.standbyLoaded, CommandKind.standbyPromote])
+      await scene.wait(partition().propose(kind, encodeStep(0, 1)));
+    await scene.fill();
+    await scene.wait(scene.client.call(PartitionsService.split, { from: 1, to: 2 }, 'write'));
+    const before = await scene.keys();
+    scene.crashAll();
+    await scene.start('n1', true);
+    expect([partition().store.standby.phase, await scene.keys()]).toEqual([StandbyPhase.promoted, before]);
   });
 });
 

@@ -291,7 +291,7 @@ export class SnapshotLoader {
     // With automatic partitioning only the first partition is written. The other groups are created when they get keys.
     const last = this.#options.grows === true ? FIRST_PARTITION : this.#options.partitions;
     for (let partition = FIRST_PARTITION; partition <= last; partition++) {
-      this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition)));
+      this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition), head.unconfirmed));
     }
     for await (const block of blocks) {
       this.#options.signal?.throwIfAborted();

@@ -114,7 +114,7 @@ describe('a snapshot file', () => {
         page.writeUInt32LE(0xed0cdaed, 16);
         return page;
       },
-      'a snapshot of etcd: use',
+      'a snapshot of etcd: load it',
     ],
     [
       'an earlier format',

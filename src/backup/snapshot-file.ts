@@ -136,7 +136,7 @@ export class SnapshotReader {
       const isEtcds = head.length === BBOLT_MAGIC_AT + 4 && head.readUInt32LE(BBOLT_MAGIC_AT) === BBOLT_MAGIC;
       throw new ConfigError(
         isEtcds
-          ? `${this.#path} is a snapshot of etcd: use etcd's own tools for it, and "etcdctl make-mirror" to copy its keys`
+          ? `${this.#path} is a snapshot of etcd: load it with "kvctl snapshot restore"`
           : `${this.#path} is not a snapshot`,
       );
     }

@@ -9,6 +9,7 @@ import { formsOf, LockedDirectory, type Places } from '../storage/locked-directo
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
 import { dataIn, type Identity, identify, identityFileIn, writeFormat } from './member-identity.js';
+import { readPasswordReset } from './password-reset-file.js';
 import { spoolIn } from './spool-folder.js';
 import { refuseUnfinishedRestore, restoreMarkerIn } from './unfinished-restore.js';
 
@@ -18,6 +19,8 @@ export interface DataDirectory {
   readonly keys: KeysInUse | undefined;
   readonly identity: Identity;
   readonly stores: Stores;
+  /** The hash that `kvctl reset-root-password` has left for this start, if any. */
+  readonly passwordReset: string | undefined;
   /** Bytes that the member's data occupies on disk. */
   usedBytes(): Promise<number>;
   /** Closes everything, also after a failure; each failure is passed to `onError`. */
@@ -36,7 +39,7 @@ export async function openDataDirectory(
   const { dataDir } = config;
   if (await isEtcdDataDir(config, given.disk)) {
     throw new ConfigError(
-      `data directory ${dataDir} belongs to etcd, whose files this server cannot read: choose another --data-dir, and copy the keys from the running etcd with "etcdctl make-mirror"`,
+      `data directory ${dataDir} belongs to etcd, whose data must be converted: save a snapshot with "etcdctl snapshot save FILE", run "kvctl snapshot restore FILE --data-dir NEW", and start with --data-dir NEW`,
     );
   }
   const directory = await LockedDirectory.lock(config, given.disk);
@@ -79,6 +82,7 @@ export async function openDataDirectory(
       keys,
       identity,
       stores,
+      passwordReset: await readPasswordReset(dataDir, runtime, isEncrypted ? given.disk : undefined),
       usedBytes: () => usedBytes(directory, isEncrypted),
       async close(onError) {
         await closeStores(stores, onError);

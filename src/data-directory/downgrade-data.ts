@@ -98,7 +98,7 @@ async function forgetNewerRecords(state: GroupState): Promise<void> {
 
 const refusal = (dataDir: string, format: number, obstacle: string): ConfigError =>
   new ConfigError(
-    `${dataDir} cannot be converted to data format ${format}: ${obstacle}. Nothing was changed. Stay on this release, or start a new cluster with the earlier one and copy the keys with "etcdctl make-mirror"`,
+    `${dataDir} cannot be converted to data format ${format}: ${obstacle}. Nothing was changed. Stay on this release, or start a new cluster with the earlier one and copy the keys with "kvctl make-mirror"`,
   );
 
 /**

@@ -45,7 +45,7 @@ export interface Identity {
    */
   readonly lineage?: Lineage | undefined;
   /** The phase of --force-new-cluster. `done` stays until the member starts without the flag. */
-  readonly forcing?: 'applying' | 'installing' | 'done' | undefined;
+  readonly forcing?: 'applying' | 'installing' | 'cleaning' | 'done' | undefined;
 }
 
 /** The settings that bootstrap a cluster. */
@@ -192,12 +192,15 @@ export async function readIdentity(dataDir: string, disk: Disk): Promise<Identit
 /** Path of the identity file. The file exists as soon as the data directory belongs to a member. */
 export const identityFileIn = (dataDir: string): string => `${dataDir}/member/identity.json`;
 
+/** Path of the password hash that `kvctl reset-root-password` leaves for the member's next start. */
+export const passwordResetIn = (dataDir: string): string => `${dataDir}/member/root-password`;
+
 /** The paths of a member's data, for the encrypting disk. */
 export const dataIn = (dataDir: string) => ({
   dataDir,
   stores: [`${dataDir}/member/state`],
   logs: [`${dataDir}/member/log`],
-  files: [identityFileIn(dataDir)],
+  files: [identityFileIn(dataDir), passwordResetIn(dataDir)],
 });
 
 export function writeIdentity(config: Founding, runtime: Runtime, identity: Identity): Promise<void> {
@@ -246,7 +249,7 @@ async function checkNotRefused(dataDir: string, { disk }: Runtime): Promise<void
 function checkPartitions({ partitions, dataDir }: NodeConfig, stored: Identity): void {
   if (partitions === 0 || (partitions === stored.partitions && !stored.grows)) return;
   throw new ConfigError(
-    `${dataDir} was created with --partitions ${stored.grows ? 'auto' : stored.partitions}, which cannot be changed: start it without --partitions ${partitions}, or copy the keys into a new cluster`,
+    `${dataDir} was created with --partitions ${stored.grows ? 'auto' : stored.partitions}, which cannot be changed: start it without --partitions ${partitions}, or create a new cluster with "kvctl snapshot restore --partitions ${partitions}"`,
   );
 }
 

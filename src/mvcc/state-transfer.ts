@@ -167,6 +167,7 @@ const BATCH_BYTES = 4 * 1024 * 1024;
  */
 export class HistoryWriter {
   readonly #state: GroupState;
+  readonly #mayHaveGaps: boolean;
   readonly #versions: Versions;
   readonly #counters = newCounters();
   #batch: StateBatch;
@@ -184,8 +185,10 @@ export class HistoryWriter {
     detach: (_: bigint, name: string): void => void this.leased.delete(name),
   };
 
-  constructor(state: GroupState) {
+  /** With `mayHaveGaps`, the deletion before a key's first version may be missing, because a replica ended before it. */
+  constructor(state: GroupState, mayHaveGaps = false) {
     this.#state = state;
+    this.#mayHaveGaps = mayHaveGaps;
     this.#versions = new Versions(state, false);
     this.#batch = state.batch();
   }
@@ -212,7 +215,8 @@ export class HistoryWriter {
     }
     if (came > 0) this.#movedIn.add(name);
     // A key's first version has no predecessor, so skip the lookup.
-    const old = !deleted && came === 0 && kv.version === 1 ? null : this.#versions.current(name);
+    const isFirst = !deleted && came === 0 && kv.version === 1 && !this.#mayHaveGaps;
+    const old = isFirst ? null : this.#versions.current(name);
     // Skip a moved key whose version is already written, because the snapshot also contained the original put from the
     // source partition.
     if (came > 0 && old?.kv.modRevision === kv.modRevision) return undefined;

@@ -3,6 +3,7 @@
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
 import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
+import { applyPasswordReset } from '../backup/offline/password-reset.js';
 import type { StandbySource } from '../backup/standby/follower.js';
 import { Standby } from '../backup/standby/standby.js';
 import { addressOf, type NodeConfig } from '../config.js';
@@ -280,6 +281,7 @@ class RunningNode implements Node {
     const groups = [...this.#host.groups];
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
     await checks.start();
+    if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();
     this.#clientAddresses = this.#server.clients.addresses;

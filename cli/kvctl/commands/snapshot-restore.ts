@@ -62,7 +62,8 @@ function bootstrapConfigOf(flags: RestoreFlags): ReturnType<typeof toNodeConfig>
   );
 }
 
-async function passwordIn(path: string): Promise<string> {
+/** Throws ConfigError if the first line, which holds the password, is empty. */
+export async function passwordIn(path: string): Promise<string> {
   const [password = ''] = decodeTextFile(await readFile(path)).split(/\r?\n/);
   if (password === '') throw new ConfigError(`--root-password-file: the first line of ${path} is empty`);
   return password;

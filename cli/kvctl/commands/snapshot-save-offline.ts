@@ -1,7 +1,7 @@
 // `snapshot save --data-dir`: writes a snapshot from the data directories of stopped members.
 
-import { existsSync } from 'node:fs';
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync, statSync } from 'node:fs';
+import { rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { type MemberCopy, withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
@@ -10,11 +10,13 @@ import { encodeSnapshot } from '../../../src/backup/snapshot-file.js';
 import { identityFileIn } from '../../../src/data-directory/member-identity.js';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
 import { copyStoppedFolder } from '../../../src/disk/os/member-copy.js';
+import { createScratchFolder, type ScratchFolder } from '../../../src/disk/os/scratch-folder.js';
 import { syncFolder } from '../../../src/disk/os/sync.js';
 import { ConfigError } from '../../../src/errors.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
 import { realRandom } from '../../../src/runtime/real.js';
 import type { Context } from '../context.js';
+import { withDataKeyFlag } from '../data-key-flag.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import type { Report } from '../printers/report.js';
 import { withProgress } from '../progress.js';
@@ -30,22 +32,21 @@ export interface OfflineFlags extends KeyFlag {
   readonly acceptDataLoss: boolean;
 }
 
-const KVD_KEY_FLAGS = '--encryption-key-file or --encryption-key-command';
-
 const reportOf = (groups: readonly GroupReport[]): Report => ({
   header: undefined,
   title: 'partitions',
-  records: groups.map(({ group, dataDir, revision, uncommittedEntries, mayBeLost }) => [
+  records: groups.map(({ group, dataDir, revision, uncommittedEntries, mayBreakTransactions, mayBeLost }) => [
     ['partition', group],
-    ['data_dir', dataDir],
+    ['data_dir', fromUtf8(dataDir)],
     ['revision', revision],
     ['uncommitted_entries', uncommittedEntries],
+    ['may_break_transactions', mayBreakTransactions],
     ['may_be_lost', mayBeLost],
   ]),
   picture: groups
     .map(({ group, dataDir, mayBeLost }) => {
       const name = group === 0 ? 'system group' : `partition ${group}`;
-      return `${name}: ${dataDir === '' ? 'in no directory' : `from ${dataDir}`}; may lose ${mayBeLost}\n`;
+      return `${name}: ${dataDir === '' ? 'in no directory' : `from ${fromUtf8(dataDir)}`}; may lose ${mayBeLost}\n`;
     })
     .join(''),
 });
@@ -85,13 +86,16 @@ export async function saveOffline(context: Context, path: string): Promise<void>
   const printer = await context.printer();
   const signal = untilInterrupted();
   const originals = new Map<string, string>();
-  let scratch: string | undefined;
+  let folder: ScratchFolder | undefined;
   try {
     const [key] = (await keysOf(flags)) ?? [];
     const keys = await keysOf({ encryptionKeyFile: flags.dataEncryptionKeyFile });
     const wrong = dataDirs.find((dataDir) => !existsSync(identityFileIn(dataDir)));
     if (wrong !== undefined) throw new ConfigError(`${wrong} is not the data directory of a member`);
-    scratch = await mkdtemp(`${path}.part-`);
+    if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
+      throw new ConfigError(`${path} is a directory: name the snapshot file to write`);
+    folder = await createScratchFolder(`${path}.part-`);
+    const scratch = folder.path;
     const copies: MemberCopy[] = [];
     for (const [i, original] of dataDirs.entries()) {
       const [dataDir, wal] = [join(scratch, `${i}-data`), walDirs[i] ?? ''];
@@ -114,6 +118,11 @@ export async function saveOffline(context: Context, path: string): Promise<void>
           `no directory has partition ${missing.join(', ')}: add the --data-dir of a member that has a replica, or pass --accept-data-loss to save the rest`,
         );
       }
+      if (data.isLoadingStandby && !flags.acceptDataLoss) {
+        throw new ConfigError(
+          'this standby has not completed its first load: save its source instead, or pass --accept-data-loss',
+        );
+      }
       if (flags.dryRun) return;
       await writeSnapshot(data, part, key, signal);
       await rename(part, path);
@@ -123,11 +132,8 @@ export async function saveOffline(context: Context, path: string): Promise<void>
   } catch (error) {
     if (signal.aborted && error === signal.reason)
       throw new ExitError(Exit.interrupted, 'interrupted; no snapshot was saved');
-    // The storage layer names kvd's flags for the key.
-    if (error instanceof ConfigError)
-      error.message = error.message.replace(KVD_KEY_FLAGS, '--data-encryption-key-file');
-    throw asExit(withOriginalPaths(error, originals));
+    throw asExit(withOriginalPaths(withDataKeyFlag(error), originals));
   } finally {
-    if (scratch !== undefined) await rm(scratch, { recursive: true, force: true });
+    await folder?.remove();
   }
 }

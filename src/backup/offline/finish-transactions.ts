@@ -1,9 +1,12 @@
 // Applies decided cross-partition transactions, including pages of key moves, to replicas that have not received them.
 
-import { TxnDecision, TxnName } from '../../../proto/gen/txn.js';
+import type { RoutingTable } from '../../../proto/gen/routing.js';
+import { TxnDecision, TxnName, TxnOutcome, type TxnPart } from '../../../proto/gen/txn.js';
+import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import { encodeCommand, stamp } from '../../mvcc/format/command.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { isLaterStepOf, rankOf } from '../../mvcc/tables/routing-record.js';
 import { nameIn, txnId } from '../../mvcc/tables/txn-table.js';
 import { EntryType, NO_NODE } from '../../raft/raft-types.js';
 import type { GroupLog } from '../../storage/storage-types.js';
@@ -36,30 +39,99 @@ function* decisionsOf(system: MvccStore, log: GroupLog): Generator<TxnDecision> 
 
 const command = (kind: CommandKind, payload: Uint8Array): Buffer => encodeCommand(kind, NO_NODE, 0, payload);
 
-/** The stores then have applied entries that are in no log, so they must never rejoin their Raft groups. */
+type Stores = ReadonlyMap<number, MvccStore>;
+
+/** What the partitions' logs say about transactions. */
+interface Outcomes {
+  /** The revisions of the logged commits of each partition, by transaction ID. */
+  readonly committed: Map<number, Map<string, number>>;
+  /** `GROUP TRANSACTION` for each transaction that a partition prepared and then aborted. */
+  readonly aborted: Set<string>;
+  /** For each partition, the revision up to which it may have commits that are no longer in its log. */
+  readonly unloggedUntil: Map<number, number>;
+}
+
+function outcomesIn(logs: ReadonlyMap<number, GroupLog>, stores: Stores): Outcomes {
+  const outcomes: Outcomes = { committed: new Map(), aborted: new Set(), unloggedUntil: new Map() };
+  for (const [group, log] of logs) {
+    const committed = new Map<string, number>();
+    let [prepared, firstRevision] = ['', 0];
+    for (const { kind, payload, revision } of commandsFrom(log, log.firstIndex)) {
+      firstRevision ||= revision;
+      if (kind === CommandKind.txnPrepare) prepared = txnId(TxnName.decode(payload));
+      if (kind === CommandKind.txnCommit) committed.set(txnId(nameIn(TxnOutcome.decode(payload))), revision);
+      if (kind === CommandKind.txnAbort && txnId(TxnName.decode(payload)) === prepared && !committed.has(prepared))
+        outcomes.aborted.add(`${group} ${prepared}`);
+    }
+    outcomes.committed.set(group, committed);
+    const store = stores.get(group) as MvccStore;
+    // A restored log starts at index 2, after a state that is complete.
+    if (log.firstIndex > 2 && store.txns.hasSeen(TxnName.empty()))
+      outcomes.unloggedUntil.set(group, firstRevision || store.revision);
+  }
+  return outcomes;
+}
+
+/** Applies one part of a decision. Returns false if the replica is too far behind to take it. */
+async function finishPart(
+  store: MvccStore,
+  decision: TxnDecision,
+  part: TxnPart,
+  table: RoutingTable,
+): Promise<boolean> {
+  const name = nameIn(decision);
+  const commands: Buffer[] = [];
+  if (!store.txns.isPrepared(name)) {
+    if (store.txns.hasSeen(name)) return true;
+    // This replica may lack keys that a page moves, or has moved to it. Its revision must stay below the move, because
+    // the snapshot then keeps the old partition's version of those keys.
+    if (decision.route !== undefined || isNewerTable(table, store.routing.table)) return false;
+    const { prepared } = store.txns;
+    if (prepared !== undefined) commands.push(command(CommandKind.txnAbort, TxnName.encode(prepared.name)));
+    commands.push(command(CommandKind.txnPrepare, TxnName.encode(name)));
+  }
+  commands.push(stamp(command(CommandKind.txnCommit, outcomeFor(decision, part)), decision.revision));
+  const first = store.appliedIndex + 1;
+  const term = store.appliedTerm;
+  await store.apply(commands.map((data, i) => ({ type: EntryType.normal, index: first + i, term, data })));
+  return true;
+}
+
+export const isNewerTable = (table: RoutingTable, than: RoutingTable): boolean =>
+  rankOf(table) > rankOf(than) || isLaterStepOf(table, than);
+
+/**
+ * Returns the partitions that may still lack their part of a transaction that another partition has. `table` is the
+ * newest routing table. The stores then have applied entries that are in no log, so they must never rejoin their Raft
+ * groups.
+ */
 export async function finishTransactions(
-  system: MvccStore,
-  systemLog: GroupLog,
-  partitions: ReadonlyMap<number, MvccStore>,
-): Promise<void> {
+  logs: ReadonlyMap<number, GroupLog>,
+  stores: Stores,
+  table: RoutingTable,
+): Promise<Set<number>> {
+  const incomplete = new Set<number>();
+  const [system, systemLog] = [stores.get(SYSTEM_GROUP), logs.get(SYSTEM_GROUP)];
+  if (system === undefined || systemLog === undefined) return incomplete;
+  const partitionLogs = new Map([...logs].filter(([group]) => group !== SYSTEM_GROUP));
+  const { committed, aborted, unloggedUntil } = outcomesIn(partitionLogs, stores);
+  const ends = new Map([...partitionLogs.keys()].map((group) => [group, (stores.get(group) as MvccStore).revision]));
   for (const decision of decisionsOf(system, systemLog)) {
-    const name = nameIn(decision);
+    const id = txnId(nameIn(decision));
+    // The decision is from the end of a deposed leader's log, and was never committed.
+    if (decision.parts.some(({ group }) => aborted.has(`${group} ${id}`))) continue;
+    for (const ofGroup of committed.values()) ofGroup.delete(id);
     for (const part of decision.parts) {
-      const store = partitions.get(part.group);
+      const store = stores.get(part.group);
       if (store === undefined || store.revision >= decision.revision) continue;
-      const commands: Buffer[] = [];
-      if (!store.txns.isPrepared(name)) {
-        // This replica may lack keys that the page moves. The snapshot keeps moved keys without its help.
-        if (decision.route !== undefined) continue;
-        const { prepared } = store.txns;
-        if (store.txns.hasSeen(name)) continue;
-        if (prepared !== undefined) commands.push(command(CommandKind.txnAbort, TxnName.encode(prepared.name)));
-        commands.push(command(CommandKind.txnPrepare, TxnName.encode(name)));
-      }
-      commands.push(stamp(command(CommandKind.txnCommit, outcomeFor(decision, part)), decision.revision));
-      const first = store.appliedIndex + 1;
-      const term = store.appliedTerm;
-      await store.apply(commands.map((data, i) => ({ type: EntryType.normal, index: first + i, term, data })));
+      if (!(await finishPart(store, decision, part, table))) incomplete.add(part.group);
     }
   }
+  // A commit does not name the other participants. Without its decision, any partition that ends earlier may be one.
+  for (const [group, undecided] of committed) {
+    let until = unloggedUntil.get(group) ?? 0;
+    for (const revision of undecided.values()) until = Math.max(until, revision);
+    for (const [other, end] of ends) if (other !== group && end < until) incomplete.add(other);
+  }
+  return incomplete;
 }

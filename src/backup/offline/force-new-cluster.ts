@@ -10,6 +10,7 @@ import { giveUp } from '../../multiraft/replica/reconcile.js';
 import { EARLIER_RELEASE, LEGACY_DIRECTORY } from '../../multiraft/transport/lineage.js';
 import { batches } from '../../mvcc/format/feed.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
+import { StandbyPhase, StandbyTable, type StandbyView } from '../../mvcc/tables/standby-table.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { NO_NODE } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
@@ -74,9 +75,17 @@ class Forcing {
     if (this.#identity.forcing === undefined) await this.#begin(replicas);
     if (this.#identity.forcing === 'done') return this.#identity;
     if (this.#identity.forcing === 'applying') await this.#apply(replicas);
-    if (this.#identity.forcing === 'installing') for (const replica of replicas) await this.#install(replica);
+    if (this.#identity.forcing === 'installing') {
+      for (const replica of replicas) await this.#install(replica);
+      await this.#record({ forcing: 'cleaning' });
+    }
+    if (this.#identity.forcing === 'cleaning') {
+      await this.#clearStaged();
+      // Replaced records are deleted in the background, and nothing opens these groups again. A second replacement
+      // waits for that deletion and syncs it.
+      await this.#clearStaged();
+    }
     await this.#record({ forcing: 'done' });
-    await this.#clearStaged();
     this.#runtime.logger.warn(
       {},
       'forced a new cluster with this member alone; add the others with "kvctl member add"',
@@ -125,7 +134,13 @@ class Forcing {
       for (const report of data.report()) {
         this.#runtime.logger.warn({ ...report }, `forcing a new cluster; this may lose ${report.mayBeLost}`);
       }
-      if (!isInPlace) await this.#stage(data);
+      if (!isInPlace) {
+        this.#runtime.logger.warn(
+          {},
+          'rebuilding the partitions; this drops idempotency records, alarms and auth tokens',
+        );
+        await this.#stage(data);
+      }
     } finally {
       await data.close();
     }
@@ -164,6 +179,16 @@ class Forcing {
     } finally {
       await blocks.return();
     }
+    for (const [group, { standby }] of data.stores)
+      await this.#keepStandby(this.#staged.get(group) as GroupState, standby);
+  }
+
+  /** A snapshot has no standby position. Without it, the cluster would not know whether it has been promoted. */
+  async #keepStandby(state: GroupState, { phase, source, step }: StandbyView): Promise<void> {
+    if (phase === StandbyPhase.none || state.appliedIndex === 0) return;
+    const batch = state.batch();
+    new StandbyTable().advance(batch, { phase, source, step });
+    await state.write(batch);
   }
 
   async #install(replica: StoppedReplica): Promise<void> {

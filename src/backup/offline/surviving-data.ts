@@ -6,10 +6,12 @@ import type { SnapshotBlock, SnapshotChange } from '../../../proto/gen/snapshot.
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { Identity } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
+import { hasCorruptAlarm } from '../../mvcc/apply/corrupt-alarm.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { stateAt } from '../../mvcc/state-transfer.js';
-import { firstTable, isLaterStepOf, rankOf, storedTable } from '../../mvcc/tables/routing-record.js';
+import { firstTable, storedTable } from '../../mvcc/tables/routing-record.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
 import { formatRule } from '../../placement/routing/routing-rules.js';
 import { RoutingView } from '../../placement/routing/routing-view.js';
@@ -17,7 +19,7 @@ import type { Runtime } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
 import { cut } from '../cluster-snapshot.js';
 import { SnapshotFormat } from '../snapshot-file.js';
-import { finishTransactions } from './finish-transactions.js';
+import { finishTransactions, isNewerTable } from './finish-transactions.js';
 import { commandsFrom, replay, type StoppedReplica, systemGroupOf } from './stopped-replica.js';
 
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
@@ -31,11 +33,13 @@ export interface GroupReport {
   readonly revision: number;
   /** Log entries beyond the replica's commit index. They are kept. */
   readonly uncommittedEntries: number;
+  /** Whether the partition may lack its part of a transaction that is kept in another partition. */
+  readonly mayBreakTransactions: boolean;
   readonly mayBeLost: string;
 }
 
 const newestTable = (tables: readonly RoutingTable[]): RoutingTable =>
-  tables.reduce((a, b) => (rankOf(b) > rankOf(a) || isLaterStepOf(b, a) ? b : a));
+  tables.reduce((a, b) => (isNewerTable(b, a) ? b : a));
 
 /** The partitions that hold current keys or leases under this table. */
 function partitionsInUse(partitions: number, table: RoutingTable): number[] {
@@ -62,6 +66,10 @@ export class SurvivingData {
   readonly #replicas: Replicas;
   readonly #identity: Identity;
   readonly #runtime: Runtime;
+  /** The partitions that may lack their part of a transaction that another partition has. */
+  #incomplete: ReadonlySet<number> = new Set();
+  /** Each group's revision at the end of its log. Finishing a later transaction does not close the gap after it. */
+  readonly #logEnds = new Map<number, number>();
   readonly stores = new Map<number, MvccStore>();
 
   private constructor(identity: Identity, replicas: Replicas, runtime: Runtime) {
@@ -77,7 +85,9 @@ export class SurvivingData {
     const data = new SurvivingData(identity, replicas, runtime);
     try {
       for (const [group, replica] of replicas) data.stores.set(group, await replay(replica, runtime));
-      await finishTransactions(data.system, system.log, data.stores);
+      for (const [group, { revision }] of data.stores) data.#logEnds.set(group, revision);
+      const logs = new Map([...replicas].map(([group, { log }]) => [group, log]));
+      data.#incomplete = await finishTransactions(logs, data.stores, data.table);
       return data;
     } catch (error) {
       await data.close().catch(() => {});
@@ -111,19 +121,32 @@ export class SurvivingData {
     return this.system.users.revision > 1 ? SnapshotFormat.withUsers : SnapshotFormat.plain;
   }
 
+  /** Whether this is a standby that has only a part of its source's keys. */
+  get isLoadingStandby(): boolean {
+    return [...this.stores.values()].some(({ standby }) => standby.phase === StandbyPhase.loading);
+  }
+
   report(): GroupReport[] {
-    const found = [...this.#replicas.values()].map(({ group, dataDir, log }) => {
-      const { revision, txns } = this.stores.get(group) as MvccStore;
+    const found = [...this.#replicas.values()].map((replica) => {
+      const { group, dataDir, log } = replica;
+      const revision = this.#logEnds.get(group) as number;
       const uncommittedEntries = log.lastIndex - Math.max(log.hardState.commit, log.firstIndex - 1);
-      const writes = `writes after revision ${revision}`;
-      const inDoubt = `${writes}, including its part of a cross-partition transaction whose outcome is unknown`;
-      const ofPartition = txns.prepared === undefined ? writes : inDoubt;
-      const mayBeLost = group === SYSTEM_GROUP ? 'the latest changes to users, limits and routing rules' : ofPartition;
-      return { group, dataDir, revision, uncommittedEntries, mayBeLost };
+      const mayBreakTransactions = this.#incomplete.has(group);
+      return { group, dataDir, revision, uncommittedEntries, mayBreakTransactions, mayBeLost: this.#lossOf(replica) };
     });
     const mayBeLost = 'all its keys and leases, and the keys attached to those leases';
-    const lost = this.missing.map((group) => ({ group, dataDir: '', revision: 0, uncommittedEntries: 0, mayBeLost }));
-    return [...found, ...lost].sort((a, b) => a.group - b.group);
+    const nothing = { dataDir: '', revision: 0, uncommittedEntries: 0, mayBreakTransactions: true, mayBeLost };
+    return [...found, ...this.missing.map((group) => ({ group, ...nothing }))].sort((a, b) => a.group - b.group);
+  }
+
+  #lossOf({ group, identity }: StoppedReplica): string {
+    const { standby } = this.stores.get(group) as MvccStore;
+    if (hasCorruptAlarm(this.system.alarms, identity.memberId))
+      return 'any data, because this member has a CORRUPT alarm; use another member if there is one';
+    if (group === SYSTEM_GROUP) return 'the latest changes to users, limits and routing rules';
+    if (standby.phase === StandbyPhase.loading) return 'any key, because this standby has not completed its first load';
+    const parts = this.#incomplete.has(group) ? ', including its part of transactions that other partitions keep' : '';
+    return `writes after revision ${this.#logEnds.get(group)}${parts}`;
   }
 
   /** Yields everything that the replicas have, as a snapshot. */

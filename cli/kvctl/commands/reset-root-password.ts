@@ -1,0 +1,43 @@
+// `reset-root-password`: makes a stopped member replace root's password at its next start.
+
+import { Passwords } from '../../../src/auth/passwords.js';
+import { writePasswordReset } from '../../../src/data-directory/password-reset-file.js';
+import { createRealRuntime } from '../../../src/node/real-runtime.js';
+import type { Run } from '../command-spec.js';
+import { withDataKeyFlag } from '../data-key-flag.js';
+import { refuse } from '../exit.js';
+import { asExit, keysOf } from '../snapshot-file.js';
+import { toUtf8 } from '../text.js';
+import { passwordIn } from './snapshot-restore.js';
+
+interface ResetFlags {
+  readonly dataDir: string;
+  readonly dataEncryptionKeyFile: string;
+  readonly rootPasswordFile: string;
+}
+
+export const resetRootPassword: Run = async (context, args) => {
+  const { dataDir, dataEncryptionKeyFile, rootPasswordFile } = context.options<ResetFlags>();
+  if (args.length > 0) refuse('reset-root-password takes no arguments');
+  if (dataDir === '' || rootPasswordFile === '')
+    refuse('reset-root-password requires --data-dir and --root-password-file');
+  const printer = await context.printer();
+  try {
+    const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr' });
+    const hash = await new Passwords(runtime).hash(await passwordIn(toUtf8(rootPasswordFile)));
+    await writePasswordReset(
+      toUtf8(dataDir),
+      hash,
+      await keysOf({ encryptionKeyFile: dataEncryptionKeyFile }),
+      runtime,
+    );
+  } catch (error) {
+    throw asExit(withDataKeyFlag(error));
+  }
+  printer.report({
+    header: undefined,
+    title: 'members',
+    records: [[['data_dir', dataDir]]],
+    picture: `Start the member of ${dataDir}: it then sets root's password for the whole cluster\n`,
+  });
+};
