@@ -111,7 +111,7 @@ export function invariant(condition: boolean, message: string): asserts conditio
  * acknowledged, so it must rejoin with a new ID.
  */
 export const DAMAGE_REMEDY =
-  'Nothing was served from it. If the other members have a quorum, replace this one: run "kvctl member remove" and "kvctl member add", then start it with an empty data directory. Otherwise make a new cluster from a snapshot: "kvctl snapshot restore".';
+  'Nothing was served from it. If the other members have a quorum, replace this one: run "kvctl member remove" and "kvctl member add", then start it with an empty data directory. Otherwise start an intact member with --force-new-cluster. If there is none, restore a backup: "kvctl snapshot restore" or "kvctl backup restore".';
 
 /**
  * Stored data is corrupt. `offset` is the byte position in `file`, or -1 if it is unknown. `remedy` tells the operator what
