@@ -284,6 +284,7 @@ export interface SnapshotLease {
   ending: boolean;
   owner: string;
   ownerRevision: number;
+  ttlMs: number;
 }
 
 /** SnapshotLease as input to the encoder: omitted fields have their zero value. */
@@ -293,13 +294,14 @@ export interface SnapshotLeaseInit {
   ending?: boolean | undefined;
   owner?: string | undefined;
   ownerRevision?: number | undefined;
+  ttlMs?: number | undefined;
 }
 
 export const SnapshotLease: Codec<SnapshotLease, SnapshotLeaseInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotLease',
-  fields: { ID: 'bigint', ttl: 'number', ending: 'bool', owner: 'string', ownerRevision: 'number' },
+  fields: { ID: 'bigint', ttl: 'number', ending: 'bool', owner: 'string', ownerRevision: 'number', ttlMs: 'number' },
   empty(): SnapshotLease {
-    return { ID: 0n, ttl: 0, ending: false, owner: '', ownerRevision: 0 };
+    return { ID: 0n, ttl: 0, ending: false, owner: '', ownerRevision: 0, ttlMs: 0 };
   },
   encodeTo(m: SnapshotLeaseInit, w: Writer): Writer {
     if (m.ID !== undefined && m.ID !== 0n) w.uint32(8).int64(fromSigned(m.ID));
@@ -307,6 +309,7 @@ export const SnapshotLease: Codec<SnapshotLease, SnapshotLeaseInit> = {
     if (m.ending === true) w.uint32(24).bool(m.ending);
     if (m.owner !== undefined && m.owner.length > 0) w.uint32(34).string(m.owner);
     if (m.ownerRevision !== undefined && m.ownerRevision !== 0) writeNumber(w.uint32(40), m.ownerRevision);
+    if (m.ttlMs !== undefined && m.ttlMs !== 0) writeNumber(w.uint32(48), m.ttlMs);
     return w;
   },
   encode(m: SnapshotLeaseInit): Uint8Array {
@@ -336,8 +339,11 @@ export const SnapshotLease: Codec<SnapshotLease, SnapshotLeaseInit> = {
         case 40:
           m.ownerRevision = readUint64(r);
           break;
+        case 48:
+          m.ttlMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotLease');

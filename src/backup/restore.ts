@@ -23,6 +23,7 @@ import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { firstConf } from '../multiraft/replica/open.js';
+import { ttlSecondsOf } from '../mvcc/format/snapshot-lease.js';
 import { ownerOf } from '../mvcc/state-machine-types.js';
 import { HistoryWriter } from '../mvcc/state-transfer.js';
 import { firstTable } from '../mvcc/tables/routing-record.js';
@@ -77,7 +78,7 @@ const INCARNATION = 1;
  * Placeholder for a lease that was revoked or expired while the snapshot was taken. It is revoked as soon as there is a
  * leader.
  */
-const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ending: true, owner: '', ownerRevision: 0 };
+const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ttlMs: 0, ending: true, owner: '', ownerRevision: 0 };
 
 /**
  * Added to the revision of the user table. A JWT contains the revision at which it was issued, and the original cluster
@@ -322,11 +323,17 @@ export class SnapshotLoader {
       }
     }
     for (const [id, all] of holders) {
-      const { ttl, ending, owner, ownerRevision } = this.#leases.get(id) ?? ENDED;
+      const { ending, owner, ownerRevision, ...ttl } = this.#leases.get(id) ?? ENDED;
       const home = homeOfLease(id, this.#table?.leaseHomes || this.#writers.length);
       const partitions = [...all].filter((partition) => partition !== home);
       const life = { id, incarnation: INCARNATION };
-      const lease = { ...life, ttlSeconds: ttl, revoking: ending, partitions, owner: ownerOf(owner, ownerRevision) };
+      const lease = {
+        ...life,
+        ttlSeconds: ttlSecondsOf(ttl),
+        revoking: ending,
+        partitions,
+        owner: ownerOf(owner, ownerRevision),
+      };
       await this.#writer(home).addLease(lease);
       for (const partition of partitions) await this.#writer(partition).addStub(life);
     }

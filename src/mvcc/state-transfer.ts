@@ -11,6 +11,7 @@ import { limits } from '../limits.js';
 import type { GroupState, StateBatch, StateSnapshot } from '../storage/storage-types.js';
 import { batches, type Entry } from './format/feed.js';
 import { splitHistoryRecord } from './format/key-history.js';
+import { toSnapshotLease } from './format/snapshot-lease.js';
 import {
   ALL_HISTORY,
   attachmentKey,
@@ -134,10 +135,7 @@ export async function* stateAt(view: StateSnapshot, revision: number): AsyncGene
   }
 }
 
-function toLease([key, value]: Entry): SnapshotLease {
-  const { id, ttlSeconds, revoking, owner } = decodeLease(leaseOfKey(key), value);
-  return { ID: id, ttl: ttlSeconds, ending: revoking, owner: owner?.name ?? '', ownerRevision: owner?.revision ?? 0 };
-}
+const toLease = ([key, value]: Entry): SnapshotLease => toSnapshotLease(decodeLease(leaseOfKey(key), value));
 
 function toEvent([key, value]: Entry): SnapshotChange {
   const revision = revisionOfChange(key);

@@ -1,5 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import { limits } from '../../limits.js';
+import { ttlSecondsOf } from '../../mvcc/format/snapshot-lease.js';
 import type { LeaseObserver, LeaseRecord } from '../../mvcc/state-machine-types.js';
 import { LeaseFollower } from './lease-follower.js';
 import { LeaseJournal } from './lease-journal.js';
@@ -45,7 +46,7 @@ async function scene() {
   const follower = new LeaseFollower([async (request) => journal.read(request)]);
   const poll = async () => {
     const { granted, ended, isComplete } = await follower.poll();
-    const texts = [...granted.values()].map(({ ID, ttl, owner }) => `${ID} ${ttl} ${owner}`);
+    const texts = [...granted.values()].map((lease) => `${lease.ID} ${ttlSecondsOf(lease)} ${lease.owner}`);
     return { granted: texts, ended: [...ended], isComplete };
   };
   expect(await poll()).toEqual({ granted: ['1 5 a'], ended: [], isComplete: true });

@@ -1,10 +1,10 @@
 // Leases have no revisions and no history. A replica therefore remembers recent grants and ends for change streams.
 
 import { LeaseChanges, ReadLeaseChanges } from '../../../proto/gen/changes.js';
-import type { SnapshotLease } from '../../../proto/gen/snapshot.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { fromOneReplica, localOrRemote, ReplicaView } from '../../multiraft/remote/replica-view.js';
+import { toSnapshotLease } from '../../mvcc/format/snapshot-lease.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { LeaseRecord } from '../../mvcc/state-machine-types.js';
 
@@ -17,14 +17,6 @@ interface Entry {
   /** Undefined if the lease ended. */
   readonly lease: LeaseRecord | undefined;
 }
-
-const toLease = ({ id, ttlSeconds, revoking, owner }: LeaseRecord): SnapshotLease => ({
-  ID: id,
-  ttl: ttlSeconds,
-  ending: revoking,
-  owner: owner?.name ?? '',
-  ownerRevision: owner?.revision ?? 0,
-});
 
 export class LeaseJournal {
   readonly #store: Store;
@@ -60,7 +52,7 @@ export class LeaseJournal {
     if (pages > 0) {
       const [modulus, rest] = [BigInt(pages), BigInt(page)];
       for (const lease of store.leases()) {
-        if (BigInt.asUintN(64, lease.id) % modulus === rest) found.leases.push(toLease(lease));
+        if (BigInt.asUintN(64, lease.id) % modulus === rest) found.leases.push(toSnapshotLease(lease));
       }
       return found;
     }
@@ -81,7 +73,7 @@ export class LeaseJournal {
       ended.delete(id);
     }
     const index = Math.max(afterIndex, found.index);
-    return { index, leases: [...granted.values()].map(toLease), endedLeases: [...ended], pages: 0 };
+    return { index, leases: [...granted.values()].map(toSnapshotLease), endedLeases: [...ended], pages: 0 };
   }
 }
 

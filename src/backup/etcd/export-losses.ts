@@ -40,7 +40,7 @@ export function lossesOf(head: SnapshotHead, leases: readonly SnapshotLease[], f
     head.limits?.limits.map(({ name }) => name),
   );
   named('etcd has no partitions, and ignores these routing rules', head.routing?.rules);
-  counted('TTLs are rounded up to whole seconds', ({ ttl }) => ttl < 1 || !Number.isInteger(ttl));
+  counted('TTLs are rounded up to whole seconds', ({ ttlMs }) => ttlMs > 0);
   counted('etcd does not record which user granted a lease', ({ owner }) => owner !== '');
   counted('a revocation was in progress, and etcd completes it after its minimum TTL', ({ ending }) => ending);
   counted('older releases of etcd do not load leases with negative IDs, and keep their keys', ({ ID }) => ID < 0n);

@@ -86,7 +86,7 @@ describe('an export', () => {
     const root = { ...User.empty(), name: 'root', password: 'scrypt:hash', roles: ['root'] };
     const users = { ...UserTable.empty(), revision: 4, enabled: true, users: [root] };
     const limits = { revision: 1, limits: [{ name: 'tenant', limit: Buffer.of(1) }] };
-    const owned = { ...plainLease(7n, 60), owner: 'root', ownerRevision: 2 };
+    const owned = { ...plainLease(7n, 2), ttlMs: 1_500, owner: 'root', ownerRevision: 2 };
     const events = [put('a', 2, { lease: 5n }), del('a', 3), put('b', 4, { lease: 9n })];
     const given = { revision: 4, users, limits, routing: { rules: ['cells/ +1'] } };
     const { summary, head, blocks } = await roundTrip(given, events, [owned]);
@@ -94,9 +94,14 @@ describe('an export', () => {
     expect(blocks[1]?.leases).toEqual([owned, { ...plainLease(9n, 1), ending: true }]);
     expect(summary.losses).toEqual([
       LOCKOUT,
-      ...[/scrypt.*"root"/, /limits: "tenant"/, /rules: "cells\/ \+1"/, /granted.*1 lease/, /revocation.*1 lease/].map(
-        (text) => expect.stringMatching(text),
-      ),
+      ...[
+        /scrypt.*"root"/,
+        /limits: "tenant"/,
+        /rules: "cells\/ \+1"/,
+        /rounded up.*1 lease/,
+        /granted.*1 lease/,
+        /revocation.*1 lease/,
+      ].map((text) => expect.stringMatching(text)),
     ]);
   });
 });

@@ -160,9 +160,9 @@ class Exporter {
   async #putLeasesAndHead(leases: readonly SnapshotLease[], head: SnapshotHead): Promise<void> {
     const own: [Buffer, Uint8Array][] = [[HEAD_KEY, SnapshotHead.encode(head)]];
     for (const [key, lease] of sorted(leases, ({ ID }) => leaseKey(ID))) {
-      const { ID, ttl, ending, owner } = lease;
-      this.#db.put(Bucket.lease, key, encodeLease(ID, ending ? 1 : Math.max(1, Math.ceil(ttl))));
-      if (ending || owner !== '' || !Number.isInteger(ttl)) own.push([key, SnapshotLease.encode(lease)]);
+      const { ID, ttl, ttlMs, ending, owner } = lease;
+      this.#db.put(Bucket.lease, key, encodeLease(ID, ending ? 1 : Math.max(1, ttl)));
+      if (ending || owner !== '' || ttlMs > 0) own.push([key, SnapshotLease.encode(lease)]);
       if (this.#db.pendingBytes >= limits.snapshotChunkBytes) await this.#flush();
     }
     for (const [key, [, value]] of sorted(own, ([name]) => name)) this.#db.put(Bucket.hexkeep, key, value);

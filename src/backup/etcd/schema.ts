@@ -70,6 +70,7 @@ export function leaseKey(id: bigint): Buffer {
 export const plainLease = (ID: bigint, ttl: number): SnapshotLease => ({
   ID,
   ttl,
+  ttlMs: 0,
   ending: false,
   owner: '',
   ownerRevision: 0,

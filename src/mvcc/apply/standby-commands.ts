@@ -9,6 +9,7 @@ import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
 import { isNumbered } from '../format/command.js';
+import { ttlSecondsOf } from '../format/snapshot-lease.js';
 import { addToChecksum, decodePiece, decodeSource, decodeStep, revisionOfEvent } from '../format/standby-commands.js';
 import type { Memory } from '../state/memory.js';
 import { type Command, CommandKind, own, ownerOf } from '../state-machine-types.js';
@@ -37,7 +38,7 @@ const ALSO_REFUSED: ReadonlySet<CommandKind> = new Set([
 ]);
 
 /** Stands in for a lease that has ended at the source while keys still refer to it. Promotion revokes it. */
-const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ending: true, owner: '', ownerRevision: 0 };
+const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ttlMs: 0, ending: true, owner: '', ownerRevision: 0 };
 
 /** Whether a command could make a standby differ from its source. */
 export function isRefusedByStandby({ kind, payload }: Command, routing: RoutingTable): boolean {
@@ -166,7 +167,8 @@ function applyBatch(state: StandbyState, changes: ChangeBatch): void {
 }
 
 function copyLease({ leases, batch, appliedIndex }: Memory, lease: SnapshotLease): void {
-  const { ID: id, ttl, ending, owner, ownerRevision } = lease;
+  const { ID: id, ending, owner, ownerRevision } = lease;
+  const ttl = ttlSecondsOf(lease);
   const known = leases.get(id);
   const isSame = known?.ttlSeconds === ttl && (known.owner?.name ?? '') === owner && (ending || !known.revoking);
   if (!isSame) {
