@@ -145,15 +145,17 @@ describe('--force-new-cluster', { timeout: 120_000 }, () => {
     const { cluster } = scene;
     const partition = () => cluster.node('n1')!.services.router.groups[0]!;
     await cluster.startAll(CALL_MS);
-    await scene.wait(partition().propose(CommandKind.standbyBegin, encodeSource(9n)));
+    await scene.wait(partition().propose(CommandKind.standbyBegin, encodeSource(9n, 5n)));
     for (const kind of [CommandKind.standbyLoaded, CommandKind.standbyPromote])
       await scene.wait(partition().propose(kind, encodeStep(0, 1)));
+    await cluster.world.advance(5_000);
     await scene.fill();
     await scene.wait(scene.client.call(PartitionsService.split, { from: 1, to: 2 }, 'write'));
     const before = await scene.keys();
     scene.crashAll();
     await scene.start('n1', true);
-    expect([partition().store.standby.phase, await scene.keys()]).toEqual([StandbyPhase.promoted, before]);
+    expect(partition().store.standby).toMatchObject({ phase: StandbyPhase.promoted, source: 9n, incarnation: 5n });
+    expect(await scene.keys()).toEqual(before);
   });
 });
 

@@ -184,10 +184,11 @@ class Forcing {
   }
 
   /** A snapshot has no standby position. Without it, the cluster would not know whether it has been promoted. */
-  async #keepStandby(state: GroupState, { phase, source, step }: StandbyView): Promise<void> {
+  async #keepStandby(state: GroupState, standby: StandbyView): Promise<void> {
+    const { phase, source, incarnation, step, timeMs, checksum } = standby;
     if (phase === StandbyPhase.none || state.appliedIndex === 0) return;
     const batch = state.batch();
-    new StandbyTable().advance(batch, { phase, source, step });
+    new StandbyTable().advance(batch, { phase, source, incarnation, step, timeMs, checksum });
     await state.write(batch);
   }
 

@@ -3,7 +3,7 @@
 import { EventType } from '../../../proto/gen/kv.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
 import type { SnapshotBlock, SnapshotChange } from '../../../proto/gen/snapshot.js';
-import { SYSTEM_GROUP } from '../../../proto/slots.js';
+import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { Identity } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
 import { hasCorruptAlarm } from '../../mvcc/apply/corrupt-alarm.js';
@@ -121,9 +121,9 @@ export class SurvivingData {
     return this.system.users.revision > 1 ? SnapshotFormat.withUsers : SnapshotFormat.plain;
   }
 
-  /** Whether this is a standby that has only a part of its source's keys. */
+  /** Whether this is a standby that has only a part of its source's keys. The system group's phase may lag. */
   get isLoadingStandby(): boolean {
-    return [...this.stores.values()].some(({ standby }) => standby.phase === StandbyPhase.loading);
+    return this.stores.get(FIRST_PARTITION)?.standby.phase === StandbyPhase.loading;
   }
 
   report(): GroupReport[] {
