@@ -4,7 +4,7 @@ import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { OnceWrite } from '../../proto/gen/answers.js';
 import { LimitTable } from '../../proto/gen/limits.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
-import { UserTable } from '../../proto/gen/users.js';
+import { User, UserChange, UserTable } from '../../proto/gen/users.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { putFirstLimits } from '../mvcc/tables/limit-table.js';
@@ -67,6 +67,9 @@ const writeOf = (user: string): Contents => ({
   command: [CommandKind.once, OnceWrite.encode({ id: { name: 'a', user, isolated: true } })],
 });
 
+const BCRYPT = { password: `$2a$10$${'a'.repeat(53)}` };
+const bcryptUsers = { ...users, users: [{ ...User.empty(), name: 'root', ...BCRYPT }] };
+
 describe.each([2, 4])('a downgrade to format %i', (format) => {
   it.each<[what: string, contents: Contents, reason: string, formats: readonly number[]]>([
     ['fixed partitions', {}, '', []],
@@ -75,6 +78,18 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
     ['a move in the log', { command: [CommandKind.route, RoutingTable.encode(MOVED)] }, 'keys have moved', [2, 4]],
     ['users', { state: (batch) => putFirstUsers(batch, users) }, 'users or roles', [2]],
     ['users in the log', { command: [CommandKind.changeUsers] }, 'users or roles', [2]],
+    [
+      'bcrypt passwords',
+      { state: (batch) => putFirstUsers(batch, bcryptUsers) },
+      format === 2 ? 'users' : 'bcrypt',
+      [2, 4],
+    ],
+    [
+      'a bcrypt password in the log',
+      { command: [CommandKind.changeUsers, UserChange.encode(BCRYPT)] },
+      'bcrypt',
+      [2, 4],
+    ],
     ['limits', { state: (batch) => putFirstLimits(batch, limits) }, 'has limits', [2]],
     ['limits in the log', { command: [CommandKind.changeLimits] }, 'has limits', [2]],
     ['an anonymous idempotency key in the log', writeOf(''), '', []],

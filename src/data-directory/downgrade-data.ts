@@ -2,6 +2,8 @@
 
 import { OnceWrite } from '../../proto/gen/answers.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
+import { UserChange } from '../../proto/gen/users.js';
+import { bcryptCostOf } from '../auth/passwords.js';
 import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { decodeCommand } from '../mvcc/format/command.js';
@@ -42,10 +44,12 @@ const COMMANDS_BY_FORMAT: ReadonlyMap<number, readonly number[]> = new Map([
 
 const MOVED = 'keys have moved between its partitions, by a split, a merge or a routing rule';
 const USERS = 'it has users or roles, which that release would not enforce';
+const BCRYPT = 'it has users with bcrypt passwords, which that release cannot verify (set their passwords again)';
 const LIMITS = 'it has limits, which that release would not enforce';
 const USER_WRITE =
   "its log has an unapplied write with a user's idempotency key, which that release would apply differently (start the member and stop it cleanly)";
 
+const hasBcrypt = ({ password }: { password: string }): boolean => bcryptCostOf(password) !== undefined;
 const isOfUserNamespace = ({ id }: OnceWrite): boolean => id?.isolated === true && id.user !== '';
 
 function obstacleInState(state: GroupState, commands: readonly number[]): string | undefined {
@@ -57,6 +61,7 @@ function obstacleInState(state: GroupState, commands: readonly number[]): string
   users.load(state);
   limits.load(state);
   if (!commands.includes(CommandKind.changeUsers) && users.users.size + users.roles.size > 0) return USERS;
+  if ([...users.users.values()].some(hasBcrypt)) return BCRYPT;
   if (!commands.includes(CommandKind.changeLimits) && limits.limits.length > 0) return LIMITS;
   return undefined;
 }
@@ -75,6 +80,7 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
         return 'its log has an unapplied write in a newer encoding: start the member, let it catch up, and stop it';
       if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
       if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
+      if (kind === CommandKind.changeUsers && hasBcrypt(UserChange.decode(payload))) return BCRYPT;
       if (commands.includes(kind)) continue;
       if (kind === CommandKind.recordTime)
         return 'its log has an unapplied time sample: start the member, let it catch up, and stop it while the cluster is idle';
