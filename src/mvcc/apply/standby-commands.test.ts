@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { ChangeBatchInit } from '../../../proto/gen/changes.js';
 import { EventType } from '../../../proto/gen/kv.js';
 import { CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest } from '../../../proto/gen/rpc.js';
+import { UserTable } from '../../../proto/gen/users.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { encodePieces, encodeSource, encodeStep } from '../format/standby-commands.js';
 import { CommandKind } from '../state-machine-types.js';
@@ -90,4 +91,52 @@ it('refuses a cluster with data, another source, and promotion during the first 
   await loading.run(CommandKind.standbyBegin, encodeSource(1n));
   expect(await errorOf(loading, CommandKind.standbyBegin, encodeSource(2n))).toMatch(/follows cluster 1, not 2/);
   expect(await errorOf(loading, CommandKind.standbyPromote, encodeStep(0, 0))).toMatch(/first load/);
+});
+
+it('keeps a lease that has ended for as long as keys refer to it', async () => {
+  const replica = await following();
+  await send(replica, { after: 1, revision: 2, events: [put('a', 2, { lease: 7n })] });
+  expect([replica.store.lease(7n)?.revoking, replica.store.leaseKeys(7n).length]).toEqual([true, 1]);
+  await send(replica, { after: 2, revision: 3, events: [deletion('a', 3)] });
+  expect(replica.store.lease(7n)).toBeUndefined();
+});
+
+it('applies a key migration only where the rest of the history is missing', async () => {
+  const replica = await following();
+  const [left, arrived] = [
+    (key: string) => ({ ...deletion(key, 5), came: 5 }),
+    (key: string, modRevision: number) => ({ ...put(key, modRevision), came: 5 }),
+  ];
+  const events = [put('both', 2), put('gone', 3), left('both'), left('gone'), arrived('both', 2), arrived('new', 4)];
+  expect(await send(replica, { after: 1, revision: 5, events })).toBeUndefined();
+  const { store } = replica;
+  expect(['both', 'gone', 'new'].map((key) => store.current(key)?.kv.modRevision)).toEqual([2, undefined, 4]);
+  expect((await store.history(1, 5, 100, true)).map(({ revision }) => revision)).toEqual([2, 3]);
+});
+
+it('keeps tokens valid when users are copied again, unless the password has changed', async () => {
+  const replica = await following();
+  const { users } = replica.store;
+  const copy = async (password: string, secret: string) => {
+    const table = {
+      revision: 5,
+      enabled: true,
+      secret: Buffer.from(secret),
+      users: [{ name: 'u', password, since: 5 }],
+    };
+    await send(replica, { after: 1, revision: 1, users: UserTable.decode(UserTable.encode(table)) });
+    return { revision: users.revision, since: users.users.get('u')?.since, secret: String(Buffer.from(users.secret)) };
+  };
+  const first = await copy('old', 'first');
+  expect(await copy('old', 'second')).toEqual(first);
+  const changed = await copy('new', 'third');
+  expect(changed).toEqual({ revision: first.revision + 1, since: first.revision + 1, secret: 'first' });
+  expect(await copy('new', 'fourth')).toEqual(changed);
+});
+
+it('refuses a source that has been recovered under the same cluster ID', async () => {
+  const replica = await Replica.on();
+  for (const payload of [encodeSource(0n), encodeSource(1n, 5n), encodeSource(0n)])
+    expect(await errorOf(replica, CommandKind.standbyBegin, payload)).toBeUndefined();
+  expect(await errorOf(replica, CommandKind.standbyBegin, encodeSource(1n, 6n))).toMatch(/recovered/);
 });

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { toNodeConfig } from './config.js';
+import { parseArguments } from './settings.js';
+import { standbySourceOf } from './standby-source.js';
+
+const OF = '--standby-of=http://127.0.0.1:1';
+
+function sourceOf(...args: string[]) {
+  const { settings } = parseArguments(args);
+  return standbySourceOf(settings, toNodeConfig(settings));
+}
+
+it.each([
+  [['--standby-user=root'], /--standby-user requires URLs/],
+  [['--standby-of=127.0.0.1:1'], /not a URL/],
+  [['--standby-of=http://localhost:2379'], /own URL/],
+  [[OF, '--standby-user=root'], /must be given together/],
+  [[OF, '--standby-trusted-ca-file=ca.pem'], /requires https/],
+  [[OF, '--partitions=4'], /--partitions auto or 1/],
+  [[OF, '--routing-rules=a/ +1'], /copies its source's rules/],
+])('refuses %j', (args, message) => {
+  expect(() => sourceOf(...args)).toThrow(message);
+});
+
+it('needs the password file only when it connects', async () => {
+  expect(sourceOf()).toBeUndefined();
+  const source = sourceOf(OF, '--partitions=1', '--standby-user=root', '--standby-password-file=no-such-file');
+  await expect(source?.open(new AbortController().signal)).rejects.toThrow(/^--standby-password-file: ENOENT/);
+});
