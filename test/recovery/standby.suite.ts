@@ -1,11 +1,13 @@
 // A standby of real processes follows Debian's etcd and Hexkeep, with authentication, and is promoted with kvctl.
 
 import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { KeyValue } from '../../proto/gen/kv.js';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { Client } from '../../src/client/index.js';
+import { TestAuthority } from '../fakes/certificates.js';
 import { Cluster } from '../harness/cluster.js';
 import { ROOT } from '../harness/paths.js';
 import { cleanEnvironment } from '../harness/programs.js';
@@ -92,4 +94,48 @@ it.each(['etcd', 'hexkeep'] as const)('follows %s and takes over from it', async
     if (resumed.push(...events.map(({ kv }) => String(Buffer.from(kv?.key ?? [])))) >= 2) break;
   }
   expect(resumed).toEqual(['unseen', 'own']);
+});
+
+it('loads etcd with a client certificate, reports its loss, and is promoted by force', async () => {
+  const authority = new TestAuthority();
+  onTestFinished(() => authority.remove());
+  const { certFile, keyFile } = authority.issue('member');
+  const tlsFlags = (prefix: string): string[] => [
+    `--${prefix}cert-file=${certFile}`,
+    `--${prefix}key-file=${keyFile}`,
+    `--${prefix}trusted-ca-file=${authority.caFile}`,
+  ];
+  const flags = [...tlsFlags(''), ...tlsFlags('peer-'), '--client-cert-auth'];
+  const source = await Cluster.start({ kind: 'etcd', size: 1, scheme: 'https', flags });
+  onTestFinished(() => source.close());
+  const url = `https://${source.endpoints[0]}`;
+  const tls = { ca: readFileSync(authority.caFile), cert: readFileSync(certFile), key: readFileSync(keyFile) };
+  const old = new Client({ endpoints: [url], tls });
+  onTestFinished(() => old.close());
+  // Many blocks, and one revision that is larger than a log entry.
+  for (let txn = 0; txn < 200; txn++) {
+    const value = Buffer.alloc(txn === 7 ? 12_000 : 100);
+    const success = Array.from({ length: 100 }, (_, i) => ({ requestPut: { key: Buffer.from(`${txn}/${i}`), value } }));
+    await old.call(KVService.txn, { success }, 'write');
+  }
+  const expected = Buffer.concat((await keysAt(old)).map((kv) => KeyValue.encode(kv)));
+
+  const standby = await Cluster.start({
+    kind: 'hexkeep',
+    size: 1,
+    flags: [`--standby-of=${url}`, ...tlsFlags('standby-')],
+  });
+  onTestFinished(() => standby.close());
+  const status = () => kvctl(standby, 'standby', 'status');
+  await expect.poll(async () => (await status()).stdout, POLL).toMatch(/following.*Revision: 201/s);
+  await source.close();
+  await expect.poll(async () => (await status()).code, POLL).toBe(1);
+  const metrics = await (await fetch(`http://${standby.endpoints[0]}/metrics`)).text();
+  expect(Number(/^hexkeep_standby_lag_seconds (.*)$/m.exec(metrics)?.[1])).toBeGreaterThan(1);
+  expect((await kvctl(standby, 'standby', 'promote')).stderr).toMatch(/cannot be checked.*--force/);
+  const forced = await kvctl(standby, 'standby', 'promote', '--force', '--bump-revision=1000', '--mark-compacted');
+  expect(forced.stdout).toMatch(/^Promoted at revision 1201\n.*after revision 201/);
+  const next = clientOf(standby);
+  expect(Buffer.concat((await keysAt(next)).map((kv) => KeyValue.encode(kv))).equals(expected)).toBe(true);
+  expect(await put(next, 'own')).toBe(1_202);
 });
