@@ -121,6 +121,24 @@ describe('a base and its replayed changes equal a later snapshot', () => {
 });
 
 describe('the change stream', () => {
+  it('dates changes that it reads from history to within a second', async () => {
+    const { cluster, services, put, follow } = await scene(1, { partitions: 1, recordsTimes: true });
+    const { clock } = services().runtime;
+    const written: { revision: number; atMs: number }[] = [];
+    for (let i = 0; i < 4; i++) {
+      await cluster.world.advance(3_000);
+      written.push({ atMs: clock.wallMs(), revision: await put('k') });
+    }
+    await cluster.world.advance(10_000);
+    const seen = follow(memberSource(services()), 1);
+    await cluster.world.advance(500);
+    for (const { revision, atMs } of written) {
+      const lateMs = (seen.batches.find((batch) => batch.revision >= revision)?.timeMs ?? 0) - atMs;
+      expect(lateMs).toBeGreaterThanOrEqual(0);
+      expect(lateMs).toBeLessThan(1_100);
+    }
+  });
+
   it('continues on another member, without gaps or repeats', async () => {
     const { cluster, put, follow } = await scene(3, { partitions: 1 });
     const seen = follow(remoteSource(cluster.connectionOptions('reader')), 1);

@@ -4,18 +4,20 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { WatchCreateRequest, WatchRequest, type WatchResponse } from '../../../proto/gen/rpc.js';
 import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { errors, type RpcError } from '../../errors.js';
+import { sampleOf } from '../../kv/time/lookup.js';
 import { limits } from '../../limits.js';
+import type { TimeTableView } from '../../mvcc/tables/time-table.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { WatchHub, WatchStream } from '../../watch/hub.js';
 import { eventBytes } from '../../watch/response.js';
 
-/** Events that arrived further apart get separate batches. This is the precision of a restore to a time. */
+/** Events whose times are further apart get separate batches. This is the precision of a restore to a time. */
 export const BATCH_SPAN_MS = 250;
 
 interface Queued {
   readonly revision: number;
   readonly events: SnapshotChange[];
-  readonly arrivedMs: number;
+  readonly timeMs: number;
   bytes: number;
 }
 
@@ -23,14 +25,15 @@ export interface Taken {
   readonly events: SnapshotChange[];
   /** The stream is complete up to this revision. */
   readonly revision: number;
-  /** The wall clock when the last event arrived. Undefined without events. */
-  readonly arrivedMs: number | undefined;
+  /** A time at which the last event had already happened. Undefined without events. */
+  readonly timeMs: number | undefined;
 }
 
 const ALL_KEYS = Buffer.of(0);
 
 export class EventQueue {
   readonly #runtime: Pick<Runtime, 'clock' | 'timers'>;
+  readonly #times: Pick<TimeTableView, 'samples'>;
   readonly #stream: WatchStream;
   readonly #queue: Queued[] = [];
   #bytes = 0;
@@ -40,8 +43,14 @@ export class EventQueue {
   #wake: (() => void) | undefined;
 
   /** The caller must close the queue. */
-  constructor(hub: Pick<WatchHub, 'open'>, runtime: Pick<Runtime, 'clock' | 'timers'>, after: number) {
+  constructor(
+    hub: Pick<WatchHub, 'open'>,
+    runtime: Pick<Runtime, 'clock' | 'timers'>,
+    times: Pick<TimeTableView, 'samples'>,
+    after: number,
+  ) {
     this.#runtime = runtime;
+    this.#times = times;
     this.#covered = after;
     this.#stream = hub.open({ send: (response) => this.#receive(response), fail: (error) => this.#fail(error) });
     const createRequest = {
@@ -58,10 +67,14 @@ export class EventQueue {
     if (canceled) this.#fail(errors.compacted());
     // Once the watch is cancelled, progress responses say nothing about it.
     if (created || this.#failure !== undefined) return true;
-    const arrivedMs = this.#runtime.clock.wallMs();
+    const nowMs = this.#runtime.clock.wallMs();
     for (const event of events) {
       const { modRevision: revision } = event.kv as KeyValue;
-      if (this.#queue.at(-1)?.revision !== revision) this.#queue.push({ revision, events: [], arrivedMs, bytes: 0 });
+      if (this.#queue.at(-1)?.revision !== revision) {
+        // Events from history are older than their arrival. The map from time to revision says by how much.
+        const timeMs = Math.min(nowMs, sampleOf(this.#times.samples, revision)?.latestMs ?? nowMs);
+        this.#queue.push({ revision, events: [], timeMs, bytes: 0 });
+      }
       const last = this.#queue.at(-1) as Queued;
       last.events.push({ type: event.type, kv: event.kv, sub: last.events.length, came: 0 });
       last.bytes += eventBytes(event);
@@ -101,10 +114,10 @@ export class EventQueue {
 
   /** Removes one batch of whole revisions up to `upTo`. Returns undefined if the watch must deliver more first. */
   take(upTo: number): Taken | undefined {
-    const firstMs = this.#queue[0]?.arrivedMs ?? 0;
+    const firstMs = this.#queue[0]?.timeMs ?? 0;
     let [count, bytes] = [0, 0];
     for (const next of this.#queue) {
-      if (next.revision > upTo || bytes >= limits.changeBatchBytes || next.arrivedMs > firstMs + BATCH_SPAN_MS) break;
+      if (next.revision > upTo || bytes >= limits.changeBatchBytes || next.timeMs > firstMs + BATCH_SPAN_MS) break;
       count++;
       bytes += next.bytes;
     }
@@ -115,7 +128,7 @@ export class EventQueue {
     if (revision === undefined) return undefined;
     this.#bytes -= bytes;
     if (this.#bytes < limits.changeQueueBytesMax) this.#stream.drained();
-    return { events: taken.flatMap(({ events }) => events), revision, arrivedMs: last?.arrivedMs };
+    return { events: taken.flatMap(({ events }) => events), revision, timeMs: last?.timeMs };
   }
 
   close(): void {

@@ -119,7 +119,7 @@ class Follower {
   }
 
   async *batches(): AsyncGenerator<ChangeBatch, void, void> {
-    const { watch, runtime } = this.#services;
+    const { watch, runtime, router } = this.#services;
     const signal = this.#signal;
     let queue: EventQueue | undefined;
     const close = (): void => queue?.close();
@@ -130,7 +130,7 @@ class Follower {
         const round = await this.#retrying(() => this.#readRound());
         if (signal.aborted) return;
         if (queue === undefined && round.revision < this.#revision) throw errors.futureRevision();
-        queue ??= new EventQueue(watch, runtime, this.#revision);
+        queue ??= new EventQueue(watch, runtime, router.system.store.times, this.#revision);
         yield* this.#send(round, previous, queue);
         previous = round.leases;
         await sleep(runtime.timers, ROUND_PAUSE_MS);
@@ -190,14 +190,14 @@ class Follower {
         queue.requestProgress();
         await queue.wait(IDLE_MS);
       }
-      const { events, revision, arrivedMs = round.timeMs } = taken;
-      const isLast = revision === upTo && (events.length === 0 || round.timeMs - arrivedMs <= BATCH_SPAN_MS);
+      const { events, revision, timeMs = round.timeMs } = taken;
+      const isLast = revision === upTo && (events.length === 0 || round.timeMs - timeMs <= BATCH_SPAN_MS);
       if (isLast) {
         const rest = { ...round.tables, ...closingLeases(previous, round.leases), ...this.#compaction(upTo) };
-        yield this.#batch(upTo, Math.max(arrivedMs, round.timeMs), { events, sourceRevision: upTo, ...rest });
+        yield this.#batch(upTo, Math.max(timeMs, round.timeMs), { events, sourceRevision: upTo, ...rest });
         return;
       }
-      yield this.#batch(revision, arrivedMs, { events, leases, sourceRevision: upTo });
+      yield this.#batch(revision, timeMs, { events, leases, sourceRevision: upTo });
       leases = [];
     }
   }
