@@ -23,6 +23,8 @@ export interface Plan {
   readonly routing?: boolean;
   /** Data on disk is encrypted; default: no. */
   readonly encrypted?: boolean;
+  /** The cluster keeps its map from time to revision, as in production; default: no, so that saved plans replay. */
+  readonly recordsTimes?: boolean;
   /** Server limits that are tighter than in production; default: none. */
   readonly limits?: TightLimits;
   /** The members get no settings beyond their addresses, and must tolerate the loss of any minority; default: no. */

@@ -103,6 +103,7 @@ function generalPlan(seed: number, options: PlanOptions): Plan {
     catchUpEntries: short ? catchUpEntries : 5_000,
     pipelining: new SimRandom(seed ^ PIPELINING_SEED).float() < 0.5,
     routing: new SimRandom(seed ^ STRAIGHT_SEED).float() < 0.5,
+    recordsTimes: true,
     ...(options.encrypted === true && { encrypted: true }),
     limits: {
       ...(options.encrypted === true ? smallTables(new SimRandom(seed ^ ENCRYPTION_SEED)) : {}),

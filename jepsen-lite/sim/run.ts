@@ -58,12 +58,14 @@ async function hashAt(client: Client, revision: number): Promise<string> {
 
 function configOf(plan: Plan): Partial<NodeConfig> {
   const encryption = plan.encrypted === true && { encryption: { keys: async () => [ENCRYPTION_KEY] } };
-  if (plan.defaults === true) return { partitions: 0, grows: true, ...encryption };
+  const { recordsTimes = false } = plan;
+  if (plan.defaults === true) return { partitions: 0, grows: true, recordsTimes, ...encryption };
   // Old stored plans have no `partitions` field, and use one partition.
   const { snapshotCount, catchUpEntries, partitions = 1 } = plan;
   return {
     snapshotCount,
     catchUpEntries,
+    recordsTimes,
     // A fixed replication factor leaves some of five members without a replica, so that replicas can move.
     ...(plan.grows === true ? { partitions: 0, grows: true } : { partitions, replicationFactor: REPLICATION_FACTOR }),
     // Members change faster than is advisable, because data safety must not depend on etcd's strict reconfiguration
