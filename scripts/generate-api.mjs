@@ -22,7 +22,7 @@ const SECTIONS = {
   ],
   'Leases and sessions': ['Leases Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
-  'Members and maintenance': ['Cluster Maintenance'],
+  'Members and maintenance': ['Cluster Maintenance Times'],
   'Users and roles': ['Users Roles PermissionKind KeysOfPermission Permission'],
   Errors: ['RpcError Code'],
   'Custom transports and timers': [
