@@ -4,6 +4,7 @@ import { afterEach, expect, it } from 'vitest';
 import { LimitsService, PartitionsService } from '../../proto/gen/hexkeep.js';
 import { RoutingEdit, type RoutingEditInit } from '../../proto/gen/routing.js';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { memberSource } from '../../src/backup/changes/member-source.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { Client } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
@@ -163,6 +164,8 @@ it.each([false, true])('hides an interrupted first load, and then continues it (
   expect(await scene.status()).toMatchObject({ state: 'loading', revision: 4 });
   await expect(scene.keysAt(scene.standbyClient({ callTimeoutMs: 500 }))).rejects.toThrow(/not loaded/);
   expect((await scene.wait(new Health(servicesOf(scene.nodes.get('s1'))).outage()))?.message).toMatch(/not loaded/);
+  const backup = memberSource(servicesOf(scene.nodes.get('s1'))).base(new AbortController().signal);
+  await expect(scene.wait(backup.next())).rejects.toSatisfy(errors.standbyLoading.is);
   await expect(scene.promote({ force: true })).rejects.toThrow(/first load is not complete/);
   await scene.wait(writer.call(KVService.deleteRange, { key: Buffer.from('k0') }, 'once'));
   const revision = await scene.put('k9');

@@ -5,6 +5,7 @@ import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js
 import { Code, errors, RpcError } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
 import { formatRule } from '../../placement/routing/routing-rules.js';
@@ -49,9 +50,15 @@ const newest = (services: Services): Promise<Moment> =>
     partitions: groups.map(({ id }) => id),
   }));
 
+/** A standby that is still loading has only a part of its history. Call it after a read of the system group. */
+function checkLoaded({ router }: Services): void {
+  if (router.system.store.standby.phase === StandbyPhase.loading) throw errors.standbyLoading();
+}
+
 async function status(services: Services): Promise<SourceStatus> {
   const { clusterId, router } = services;
   const [{ revision }] = await Promise.all([newest(services), router.system.readIndex()]);
+  checkLoaded(services);
   return { clusterId, incarnation: router.system.store.memberTable.incarnation, revision };
 }
 
@@ -61,6 +68,7 @@ const rulesOf = ({ router }: Services): string[] => router.system.store.routing.
 async function* base(services: Services, signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
   const { clusterId, memberId, router, runtime } = services;
   await router.system.readIndex();
+  checkLoaded(services);
   const { users, limits: named } = router.system.store;
   const rules = rulesOf(services);
   const cluster: Partial<SnapshotHead> = {
