@@ -2,6 +2,7 @@
 
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
+import { HISTORY_COMMANDS, TIME_FORMS } from './history-commands.js';
 import { DEL_FLAGS, GET_FLAGS, PUT_FLAGS, WATCH_FLAGS } from './kv-flags.js';
 
 export const KV_GROUPS: readonly GroupSpec[] = [
@@ -13,6 +14,7 @@ const RANGE = 'With <range end>, it selects the keys from <key> up to, but not i
 const lease = async () => import('./commands/lease.js');
 
 export const KV_COMMANDS: readonly CommandSpec[] = [
+  ...HISTORY_COMMANDS,
   {
     path: 'del',
     usage: 'del <key> [<range end>] [flags]',
@@ -35,9 +37,13 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
     path: 'get',
     usage: 'get <key> [<range end>] [flags]',
     summary: 'Prints keys and their values',
-    description: RANGE,
-    examples: ['kvctl get greeting --print-value-only', 'kvctl get jobs/ --prefix --keys-only --limit=10'],
-    flags: GET_FLAGS,
+    description: [RANGE, TIME_FORMS].join('\n'),
+    examples: [
+      'kvctl get greeting --print-value-only',
+      'kvctl get jobs/ --prefix --keys-only --limit=10',
+      "kvctl get greeting --at='10 minutes ago'",
+    ],
+    flags: [new Flag('at', 'string', '', 'read the keys as they were at this time or revision'), ...GET_FLAGS],
     load: async () => (await import('./commands/get.js')).get,
   },
   {

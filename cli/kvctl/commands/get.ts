@@ -6,8 +6,15 @@ import { type GetOptions, getRequest } from '../operations.js';
 import { warn, write } from '../text.js';
 
 export const get: Run = async (context, args) => {
-  const options = context.options<GetOptions>();
-  const request = getRequest(args, options, warn);
+  const options = context.options<GetOptions & { readonly at: string }>();
+  let request = getRequest(args, options, warn);
+  // An empty --at, as from an unset shell variable, must not read the present.
+  if ([...context.commandLine.given.keys()].some(({ title }) => title === 'at')) {
+    if (options.rev !== 0) refuse('give either --at or --rev');
+    const point = (await import('../point-in-time.js')).pointFlag('--at', options.at);
+    const { revisionAt } = await import('../revision-at.js');
+    request = { ...request, revision: 'revision' in point ? point.revision : await revisionAt(context, point.timeMs) };
+  }
   if (options.maxStaleness < 0) refuse('--max-staleness is negative');
   const metadata = stalenessMetadata({ maxStalenessMs: Math.floor(options.maxStaleness) });
   const response = await context.ask(KVService.range, request, 'read', { metadata });

@@ -1,0 +1,59 @@
+// Help and flags of the commands that read and restore earlier versions of keys.
+
+import { BACKUP_SOURCE_FLAGS } from './backup-commands.js';
+import type { CommandSpec } from './command-spec.js';
+import { Flag, switchFlag } from './flag.js';
+
+export const TIME_FORMS =
+  "A time is '10 minutes ago', '1h30m', '2026-03-14 08:15' in the local time zone, or RFC 3339.";
+
+export const HISTORY_COMMANDS: readonly CommandSpec[] = [
+  {
+    path: 'history',
+    usage: 'history <key> [flags]',
+    summary: 'Prints the puts and deletions of a key, newest first',
+    description: [
+      'Each line has the revision, a time by which it was written, the type, the lease and the value.',
+      TIME_FORMS,
+      'With etcd there are no times, and the list ends where the key was last created.',
+    ].join('\n'),
+    examples: ['kvctl history config', "kvctl history config --since='1 hour ago' --limit=0 -w json"],
+    flags: [
+      new Flag('limit', 'count', '20', 'print at most this many changes; 0 prints all'),
+      new Flag('since', 'string', '', 'leave out changes before this time or revision'),
+      new Flag('until', 'string', '', 'leave out changes after this time or revision'),
+    ],
+    refusesProtobuf: true,
+    load: async () => (await import('./commands/history.js')).history,
+  },
+  {
+    path: 'undo',
+    usage: 'undo --prefix=<prefix> --to=<time or revision> [flags]',
+    summary: 'Returns the keys under a prefix to an earlier state, after a preview',
+    description: [
+      'It prints what would change, and asks on a terminal. Elsewhere it changes nothing without --yes.',
+      'It stops if another client changes the keys meanwhile. Changes that fit one transaction are atomic; more are',
+      'applied in steps, and running the command again completes them. The old values are written as new revisions.',
+      'Locks, keys whose lease has ended and keys that were attached to a lease since are skipped.',
+      `${TIME_FORMS} With etcd, give a revision.`,
+    ].join('\n'),
+    examples: [
+      "kvctl undo --prefix=config/ --to='10 minutes ago'",
+      'kvctl undo --prefix=config/ --to=1200 --unchanged-since=1250 --yes',
+      "kvctl undo --prefix=config/ --to='2 days ago' --from-backup=/backups/prod",
+    ],
+    flags: [
+      ...BACKUP_SOURCE_FLAGS,
+      new Flag('from-backup', 'string', '', 'read the earlier state from this continuous backup'),
+      new Flag('from-snapshot', 'string', '', 'read it from this snapshot file; --to is then an optional revision'),
+      new Flag('max-txn-ops', 'count', '128', "the server's limit on the operations of one transaction"),
+      new Flag('prefix', 'string', '', 'the keys to restore; --prefix="" selects all'),
+      switchFlag('restore-leased', 'also recreate deleted keys whose lease is still alive'),
+      new Flag('to', 'string', '', 'the time or revision to return to'),
+      new Flag('unchanged-since', 'count', '0', 'fail if the keys have changed since the preview at this revision'),
+      switchFlag('yes', 'apply the changes without asking', 'y'),
+    ].sort((a, b) => (a.title < b.title ? -1 : 1)),
+    refusesProtobuf: true,
+    load: async () => (await import('./commands/undo.js')).undo,
+  },
+];

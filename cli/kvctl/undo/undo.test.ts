@@ -1,0 +1,79 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { EventType, KeyValue } from '../../../proto/gen/kv.js';
+import { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
+import type { Client } from '../../../src/client/index.js';
+import type { Context } from '../context.js';
+import { applyPlan, keysAt } from './apply.js';
+import { makePlan } from './plan.js';
+import { snapshotKeys } from './snapshot-keys.js';
+import { Spool } from './spool.js';
+
+const progress = { update: (): void => {} };
+let spool = new Spool();
+afterEach(async () => {
+  await spool.close();
+  spool = new Spool();
+});
+
+describe('the steps of an undo', () => {
+  it.each<[string, (client: Client) => Promise<unknown>]>([
+    ['a new key', ({ kv }) => kv.put('p/9', 'other')],
+    ['a put', ({ kv }) => kv.put('p/3', 'other')],
+    ['a deletion', ({ kv }) => kv.delete('p/3')],
+  ])('stop at %s after the last check, and say what was done', async (_, interfere) => {
+    const cluster = new SimCluster(1, 1, { partitions: 2 });
+    await cluster.startAll();
+    const client = cluster.client('operator');
+    const wait = <T>(promise: Promise<T>): Promise<T> => cluster.world.wait(promise, 10_000);
+    const context: Pick<Context, 'ask'> = { ask: (method, request, kind) => wait(client.call(method, request, kind)) };
+    const putAll = async (value: string): Promise<number> => {
+      for (const key of ['p/1', 'p/2']) await wait(client.kv.put(key, value));
+      return (await wait(client.kv.put('p/3', value))).revision;
+    };
+    const [to, previewed] = [await putAll('old'), await putAll('new')];
+    const range = { key: Buffer.from('p/'), rangeEnd: Buffer.from('p0') };
+    const plan = await makePlan({
+      range,
+      earlier: keysAt(context, range, to),
+      present: keysAt(context, range, previewed),
+      writesMax: 2,
+      restoresLeased: false,
+      spool,
+      isAlive: async () => false,
+      onDifference: async () => {},
+    });
+    await wait(interfere(client));
+    const { signal } = new AbortController();
+    await expect(applyPlan(context, plan, previewed, { signal, progress, rerun: '' })).rejects.toThrow(
+      /another client changed keys.*2 of 3 changes are confirmed.*before "p\/3"/,
+    );
+    const { kvs } = await wait(client.kv.prefix('p/'));
+    expect(kvs.filter(({ value }) => `${value}` === 'old').map(({ key }) => `${key}`)).toEqual(['p/1', 'p/2']);
+  });
+});
+
+describe('the keys of a snapshot', () => {
+  const changes = ['p/b=1', 'p/a=2', 'q=3', 'p/c=4', 'p/b=5', 'p/c', 'p/a moved', 'p/a=8'];
+  async function* blocks(): AsyncGenerator<SnapshotBlock, void, void> {
+    yield { ...SnapshotBlock.empty(), head: { ...SnapshotHead.empty(), revision: 8, compactRevision: 2 } };
+    for (const [i, change] of changes.entries()) {
+      const [key = '', value = ''] = change.split(/[= ]/);
+      const kv = { ...KeyValue.empty(), key: Buffer.from(key), value: Buffer.from(value), modRevision: i + 1 };
+      const type = change.includes('=') ? EventType.PUT : EventType.DELETE;
+      yield { ...SnapshotBlock.empty(), events: [{ type, kv, sub: 0, came: value === 'moved' ? i + 1 : 0 }] };
+    }
+  }
+  const prefix = Buffer.from('p/');
+
+  it.each([1, 500, 1e6])('are sorted and at the revision, with runs of %i bytes', async (runBytes) => {
+    const found: string[] = [];
+    const { keys } = await snapshotKeys({ blocks }, { prefix, revision: 7, runBytes }, spool, progress);
+    for await (const { key, value } of keys) found.push(`${key}=${value}`);
+    expect(found).toEqual(['p/a=2', 'p/b=5']);
+  });
+
+  it.each([1, 9])('are not available at revision %i', async (revision) => {
+    await expect(snapshotKeys({ blocks }, { prefix, revision }, spool, progress)).rejects.toThrow('revisions 2 to 8');
+  });
+});
