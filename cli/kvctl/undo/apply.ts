@@ -1,7 +1,13 @@
 // Applies the plan of an undo. Invariant: no change that another client made after the preview is overwritten.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { CompareResult, CompareTarget, KVService, type TxnRequestInit } from '../../../proto/gen/rpc.js';
+import {
+  CompareResult,
+  CompareTarget,
+  KVService,
+  type RangeResponse,
+  type TxnRequestInit,
+} from '../../../proto/gen/rpc.js';
 import { isBeyondMemoryBudget, readPages } from '../../../src/client/paged-range.js';
 import { Code } from '../../../src/errors.js';
 import type { KeyRange } from '../../../src/queue/candidate.js';
@@ -16,24 +22,41 @@ type Cluster = Pick<Context, 'ask'>;
 
 /** Small enough that a page of the largest values fits in memory. */
 const PAGE_KEYS = 256;
-const KEYS_ONLY_PAGE_KEYS = 4_096;
+const KEYS_ONLY_PAGE_KEYS = 65_536;
 const UNKNOWN_OUTCOMES: readonly Code[] = [Code.deadlineExceeded, Code.unavailable, Code.unknown, Code.canceled];
 
 const shown = (key: Uint8Array): string => `"${escapeBytes(fromBytes(key))}"`;
 
-/** Yields the keys of a range in order. Revision 0 is the newest. */
-export async function* keysAt(
+function pagesOf(
   cluster: Cluster,
   { key, rangeEnd }: KeyRange,
   revision: number,
-  keysOnly = false,
-): AsyncGenerator<KeyValue, undefined> {
-  const pages = readPages({ key, limit: keysOnly ? KEYS_ONLY_PAGE_KEYS : PAGE_KEYS, revision }, (page) =>
+  keysOnly: boolean,
+): AsyncGenerator<RangeResponse> {
+  return readPages({ key, limit: keysOnly ? KEYS_ONLY_PAGE_KEYS : PAGE_KEYS, revision }, (page) =>
     cluster.ask(KVService.range, { ...page, rangeEnd, keysOnly }, 'read').catch((error: unknown) => {
       throw page.limit > 1 && isBeyondMemoryBudget(rpcCause(error)) ? rpcCause(error) : error;
     }),
   );
-  for await (const { kvs } of pages) yield* kvs;
+}
+
+/**
+ * Yields the keys of a range at `revision`, in order. Every response counts all keys up to its range's end, so small
+ * pages of the whole range would take quadratic time. Large pages without values supply an end for each small page.
+ */
+export async function* keysAt(
+  cluster: Cluster,
+  range: KeyRange,
+  revision: number,
+): AsyncGenerator<KeyValue, undefined> {
+  for await (const { kvs: listed } of pagesOf(cluster, range, revision, true)) {
+    for (let from = 0; from < listed.length; from += PAGE_KEYS) {
+      const part = listed.slice(from, from + PAGE_KEYS);
+      const [first, last] = [part[0], part.at(-1)] as [KeyValue, KeyValue];
+      const bounds = { key: first.key, rangeEnd: Buffer.concat([last.key, Buffer.of(0)]) };
+      for await (const { kvs } of pagesOf(cluster, bounds, revision, false)) yield* kvs;
+    }
+  }
 }
 
 /** Throws ExitError unless the range still has the `count` keys that it had at `revision`, unmodified. */
@@ -46,9 +69,10 @@ export async function checkUnchanged(
   const changed = (what: string): ExitError =>
     new ExitError(Exit.error, `${what} after the preview at revision ${revision}; nothing was undone. Preview again`);
   let found = 0;
-  for await (const { key, modRevision } of keysAt(cluster, range, 0, true)) {
-    if (modRevision > revision) throw changed(`${shown(key)} was written`);
-    found++;
+  for await (const { kvs } of pagesOf(cluster, range, 0, true)) {
+    const written = kvs.find(({ modRevision }) => modRevision > revision);
+    if (written !== undefined) throw changed(`${shown(written.key)} was written`);
+    found += kvs.length;
   }
   if (found !== count) throw changed('keys were deleted');
 }
