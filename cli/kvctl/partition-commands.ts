@@ -67,6 +67,29 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
     load: async () => (await partition()).move,
   },
   {
+    path: 'partition recover',
+    usage: 'partition recover --lost <members> [--confirm <plan>] [flags]',
+    summary: 'Recovers the partitions that have lost their quorum for good',
+    description: [
+      'Without --confirm, it shows what may be lost and changes nothing. With --confirm, it removes the lost members',
+      'permanently and restarts each partition from its most up-to-date replica. Acknowledged writes that only the',
+      'lost members had are gone, and so is the history of these partitions. Other partitions keep serving.',
+      '',
+      'Switch the lost members off first. All other members must be running, and the system group needs a quorum.',
+      'If the command is interrupted, the recovery continues; run it again to wait for the result.',
+    ].join('\n'),
+    examples: [
+      'kvctl partition recover --lost=node4,node5',
+      'kvctl partition recover --lost=node4,node5 --confirm=5f0c1a9e37b2',
+    ],
+    flags: [
+      new Flag('lost', 'string', '', 'comma-separated names or IDs of all members that will not return'),
+      new Flag('confirm', 'string', '', 'the plan that the preview printed; starts the recovery'),
+    ],
+    refusesProtobuf: true,
+    load: async () => (await import('./commands/partition-recover.js')).recover,
+  },
+  {
     path: 'partition ring',
     usage: 'partition ring [flags]',
     summary: 'Draws the ring of partitions and the members that hold their replicas',

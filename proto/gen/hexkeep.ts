@@ -2,6 +2,14 @@
 import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readInt64, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
 import { ResponseHeader, type ResponseHeaderInit } from './rpc.js';
 
+export const RecoveryPhase = {
+  PLANNED: 0,
+  FENCED: 1,
+  CHOSEN: 2,
+  RECOVERED: 3,
+} as const;
+export type RecoveryPhase = (typeof RecoveryPhase)[keyof typeof RecoveryPhase];
+
 export const LockKind = {
   EXCLUSIVE: 0,
   SHARED: 1,
@@ -1091,6 +1099,329 @@ export const PartitionBalanceResponse: Codec<PartitionBalanceResponse, Partition
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PartitionBalanceResponse');
+    return m;
+  },
+};
+
+export interface PartitionRecoverRequest {
+  lost: string[];
+  confirm: string;
+}
+
+/** PartitionRecoverRequest as input to the encoder: omitted fields have their zero value. */
+export interface PartitionRecoverRequestInit {
+  lost?: readonly string[] | undefined;
+  confirm?: string | undefined;
+}
+
+export const PartitionRecoverRequest: Codec<PartitionRecoverRequest, PartitionRecoverRequestInit> = {
+  name: 'hexkeep.v1.PartitionRecoverRequest',
+  fields: { lost: ['string'], confirm: 'string' },
+  empty(): PartitionRecoverRequest {
+    return { lost: [], confirm: '' };
+  },
+  encodeTo(m: PartitionRecoverRequestInit, w: Writer): Writer {
+    if (m.lost !== undefined) for (const v of m.lost) w.uint32(10).string(v);
+    if (m.confirm !== undefined && m.confirm.length > 0) w.uint32(18).string(m.confirm);
+    return w;
+  },
+  encode(m: PartitionRecoverRequestInit): Uint8Array {
+    return encodeMessage(m, PartitionRecoverRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): PartitionRecoverRequest {
+    return PartitionRecoverRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PartitionRecoverRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PartitionRecoverRequest');
+    const m = PartitionRecoverRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.lost.push(r.string());
+          break;
+        case 18:
+          m.confirm = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PartitionRecoverRequest');
+    return m;
+  },
+};
+
+export interface RecoveryMember {
+  memberId: bigint;
+  name: string;
+}
+
+/** RecoveryMember as input to the encoder: omitted fields have their zero value. */
+export interface RecoveryMemberInit {
+  memberId?: bigint | undefined;
+  name?: string | undefined;
+}
+
+export const RecoveryMember: Codec<RecoveryMember, RecoveryMemberInit> = {
+  name: 'hexkeep.v1.RecoveryMember',
+  fields: { memberId: 'bigint', name: 'string' },
+  empty(): RecoveryMember {
+    return { memberId: 0n, name: '' };
+  },
+  encodeTo(m: RecoveryMemberInit, w: Writer): Writer {
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
+    if (m.name !== undefined && m.name.length > 0) w.uint32(18).string(m.name);
+    return w;
+  },
+  encode(m: RecoveryMemberInit): Uint8Array {
+    return encodeMessage(m, RecoveryMember.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecoveryMember {
+    return RecoveryMember.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecoveryMember {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.RecoveryMember');
+    const m = RecoveryMember.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 18:
+          m.name = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.RecoveryMember');
+    return m;
+  },
+};
+
+export interface SurvivingReplica {
+  memberId: bigint;
+  name: string;
+  lastTerm: number;
+  lastIndex: number;
+  revision: number;
+}
+
+/** SurvivingReplica as input to the encoder: omitted fields have their zero value. */
+export interface SurvivingReplicaInit {
+  memberId?: bigint | undefined;
+  name?: string | undefined;
+  lastTerm?: number | undefined;
+  lastIndex?: number | undefined;
+  revision?: number | undefined;
+}
+
+export const SurvivingReplica: Codec<SurvivingReplica, SurvivingReplicaInit> = {
+  name: 'hexkeep.v1.SurvivingReplica',
+  fields: { memberId: 'bigint', name: 'string', lastTerm: 'number', lastIndex: 'number', revision: 'number' },
+  empty(): SurvivingReplica {
+    return { memberId: 0n, name: '', lastTerm: 0, lastIndex: 0, revision: 0 };
+  },
+  encodeTo(m: SurvivingReplicaInit, w: Writer): Writer {
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
+    if (m.name !== undefined && m.name.length > 0) w.uint32(18).string(m.name);
+    if (m.lastTerm !== undefined && m.lastTerm !== 0) writeNumber(w.uint32(24), m.lastTerm);
+    if (m.lastIndex !== undefined && m.lastIndex !== 0) writeNumber(w.uint32(32), m.lastIndex);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(40), m.revision);
+    return w;
+  },
+  encode(m: SurvivingReplicaInit): Uint8Array {
+    return encodeMessage(m, SurvivingReplica.encodeTo);
+  },
+  decode(bytes: Uint8Array): SurvivingReplica {
+    return SurvivingReplica.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SurvivingReplica {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.SurvivingReplica');
+    const m = SurvivingReplica.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 18:
+          m.name = r.string();
+          break;
+        case 24:
+          m.lastTerm = readUint64(r);
+          break;
+        case 32:
+          m.lastIndex = readUint64(r);
+          break;
+        case 40:
+          m.revision = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.SurvivingReplica');
+    return m;
+  },
+};
+
+export interface RecoveredPartition {
+  partition: number;
+  voters: bigint[];
+  replicas: SurvivingReplica[];
+  slots: number[];
+}
+
+/** RecoveredPartition as input to the encoder: omitted fields have their zero value. */
+export interface RecoveredPartitionInit {
+  partition?: number | undefined;
+  voters?: readonly bigint[] | undefined;
+  replicas?: readonly SurvivingReplicaInit[] | undefined;
+  slots?: readonly number[] | undefined;
+}
+
+export const RecoveredPartition: Codec<RecoveredPartition, RecoveredPartitionInit> = {
+  name: 'hexkeep.v1.RecoveredPartition',
+  fields: { partition: 'number', voters: ['bigint'], replicas: [() => SurvivingReplica], slots: ['number'] },
+  empty(): RecoveredPartition {
+    return { partition: 0, voters: [], replicas: [], slots: [] };
+  },
+  encodeTo(m: RecoveredPartitionInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.voters !== undefined && m.voters.length > 0) {
+      w.uint32(18).fork();
+      for (const v of m.voters) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
+    if (m.replicas !== undefined) for (const v of m.replicas) SurvivingReplica.encodeTo(v, w.uint32(26).fork()).ldelim();
+    if (m.slots !== undefined && m.slots.length > 0) {
+      w.uint32(34).fork();
+      for (const v of m.slots) w.uint32(v);
+      w.ldelim();
+    }
+    return w;
+  },
+  encode(m: RecoveredPartitionInit): Uint8Array {
+    return encodeMessage(m, RecoveredPartition.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecoveredPartition {
+    return RecoveredPartition.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecoveredPartition {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.RecoveredPartition');
+    const m = RecoveredPartition.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 16:
+          m.voters.push(toUnsigned(r.uint64()));
+          break;
+        case 18: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.voters.push(toUnsigned(r.uint64()));
+          break;
+        }
+        case 26:
+          m.replicas.push(SurvivingReplica.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 32:
+          m.slots.push(r.uint32());
+          break;
+        case 34: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.slots.push(r.uint32());
+          break;
+        }
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.RecoveredPartition');
+    return m;
+  },
+};
+
+export interface PartitionRecoverResponse {
+  header: ResponseHeader | undefined;
+  phase: RecoveryPhase;
+  plan: string;
+  lost: RecoveryMember[];
+  partitions: RecoveredPartition[];
+  revision: number;
+  waitingFor: string;
+}
+
+/** PartitionRecoverResponse as input to the encoder: omitted fields have their zero value. */
+export interface PartitionRecoverResponseInit {
+  header?: ResponseHeaderInit | undefined;
+  phase?: RecoveryPhase | undefined;
+  plan?: string | undefined;
+  lost?: readonly RecoveryMemberInit[] | undefined;
+  partitions?: readonly RecoveredPartitionInit[] | undefined;
+  revision?: number | undefined;
+  waitingFor?: string | undefined;
+}
+
+export const PartitionRecoverResponse: Codec<PartitionRecoverResponse, PartitionRecoverResponseInit> = {
+  name: 'hexkeep.v1.PartitionRecoverResponse',
+  fields: { header: () => ResponseHeader, phase: RecoveryPhase, plan: 'string', lost: [() => RecoveryMember], partitions: [() => RecoveredPartition], revision: 'number', waitingFor: 'string' },
+  empty(): PartitionRecoverResponse {
+    return { header: undefined, phase: 0, plan: '', lost: [], partitions: [], revision: 0, waitingFor: '' };
+  },
+  encodeTo(m: PartitionRecoverResponseInit, w: Writer): Writer {
+    if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
+    if (m.phase !== undefined && m.phase !== 0) w.uint32(16).int32(m.phase);
+    if (m.plan !== undefined && m.plan.length > 0) w.uint32(26).string(m.plan);
+    if (m.lost !== undefined) for (const v of m.lost) RecoveryMember.encodeTo(v, w.uint32(34).fork()).ldelim();
+    if (m.partitions !== undefined) for (const v of m.partitions) RecoveredPartition.encodeTo(v, w.uint32(42).fork()).ldelim();
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(48), m.revision);
+    if (m.waitingFor !== undefined && m.waitingFor.length > 0) w.uint32(58).string(m.waitingFor);
+    return w;
+  },
+  encode(m: PartitionRecoverResponseInit): Uint8Array {
+    return encodeMessage(m, PartitionRecoverResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): PartitionRecoverResponse {
+    return PartitionRecoverResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PartitionRecoverResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PartitionRecoverResponse');
+    const m = PartitionRecoverResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.header = ResponseHeader.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 16:
+          m.phase = r.int32() as RecoveryPhase;
+          break;
+        case 26:
+          m.plan = r.string();
+          break;
+        case 34:
+          m.lost.push(RecoveryMember.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 42:
+          m.partitions.push(RecoveredPartition.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 48:
+          m.revision = readUint64(r);
+          break;
+        case 58:
+          m.waitingFor = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6,7]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PartitionRecoverResponse');
     return m;
   },
 };
@@ -3351,6 +3682,13 @@ export const PartitionsService = {
     path: '/hexkeep.v1.Partitions/Merge',
     request: PartitionMergeRequest,
     response: PartitionMergeResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  recover: {
+    path: '/hexkeep.v1.Partitions/Recover',
+    request: PartitionRecoverRequest,
+    response: PartitionRecoverResponse,
     requestStream: false,
     responseStream: false,
   },

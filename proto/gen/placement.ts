@@ -1,6 +1,9 @@
 // Generated from proto/placement.proto by scripts/generate-codec.mjs. Do not edit.
-import { type Codec, encodeMessage, fromUnsigned, Reader, skipField, toUnsigned, type Writer } from '../wire.js';
+import { type Codec, encodeMessage, fromUnsigned, Reader, readUint64, skipField, toUnsigned, type Writer, writeNumber } from '../wire.js';
 import { Member, type MemberInit } from './rpc.js';
+import { RecoveredPartition, RecoveryMember, RecoveryPhase, type RecoveredPartitionInit, type RecoveryMemberInit } from './hexkeep.js';
+import { RoutingStamp, RoutingTable, type RoutingStampInit, type RoutingTableInit } from './routing.js';
+import { ConfState, type ConfStateInit } from './peer.js';
 
 export const FactorSource = {
   UNRECORDED: 0,
@@ -322,6 +325,7 @@ export interface Placement {
   partitions: PartitionReplicas[];
   factorSource: FactorSource;
   created: GroupCreation[];
+  recovery: Recovery | undefined;
 }
 
 /** Placement as input to the encoder: omitted fields have their zero value. */
@@ -330,19 +334,21 @@ export interface PlacementInit {
   partitions?: readonly PartitionReplicasInit[] | undefined;
   factorSource?: FactorSource | undefined;
   created?: readonly GroupCreationInit[] | undefined;
+  recovery?: RecoveryInit | undefined;
 }
 
 export const Placement: Codec<Placement, PlacementInit> = {
   name: 'hexkeep.placement.v1.Placement',
-  fields: { replicationFactor: 'number', partitions: [() => PartitionReplicas], factorSource: FactorSource, created: [() => GroupCreation] },
+  fields: { replicationFactor: 'number', partitions: [() => PartitionReplicas], factorSource: FactorSource, created: [() => GroupCreation], recovery: () => Recovery },
   empty(): Placement {
-    return { replicationFactor: 0, partitions: [], factorSource: 0, created: [] };
+    return { replicationFactor: 0, partitions: [], factorSource: 0, created: [], recovery: undefined };
   },
   encodeTo(m: PlacementInit, w: Writer): Writer {
     if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(8).uint32(m.replicationFactor);
     if (m.partitions !== undefined) for (const v of m.partitions) PartitionReplicas.encodeTo(v, w.uint32(18).fork()).ldelim();
     if (m.factorSource !== undefined && m.factorSource !== 0) w.uint32(24).int32(m.factorSource);
     if (m.created !== undefined) for (const v of m.created) GroupCreation.encodeTo(v, w.uint32(34).fork()).ldelim();
+    if (m.recovery !== undefined) Recovery.encodeTo(m.recovery, w.uint32(42).fork()).ldelim();
     return w;
   },
   encode(m: PlacementInit): Uint8Array {
@@ -369,11 +375,300 @@ export const Placement: Codec<Placement, PlacementInit> = {
         case 34:
           m.created.push(GroupCreation.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 42:
+          m.recovery = Recovery.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.Placement');
+    return m;
+  },
+};
+
+export interface Recovery {
+  step: number;
+  phase: RecoveryPhase;
+  plan: string;
+  lost: RecoveryMember[];
+  survivors: RecoveryMember[];
+  partitions: RecoveredPartition[];
+  term: number;
+  revision: number;
+  plannedOn: RoutingStamp | undefined;
+}
+
+/** Recovery as input to the encoder: omitted fields have their zero value. */
+export interface RecoveryInit {
+  step?: number | undefined;
+  phase?: RecoveryPhase | undefined;
+  plan?: string | undefined;
+  lost?: readonly RecoveryMemberInit[] | undefined;
+  survivors?: readonly RecoveryMemberInit[] | undefined;
+  partitions?: readonly RecoveredPartitionInit[] | undefined;
+  term?: number | undefined;
+  revision?: number | undefined;
+  plannedOn?: RoutingStampInit | undefined;
+}
+
+export const Recovery: Codec<Recovery, RecoveryInit> = {
+  name: 'hexkeep.placement.v1.Recovery',
+  fields: { step: 'number', phase: RecoveryPhase, plan: 'string', lost: [() => RecoveryMember], survivors: [() => RecoveryMember], partitions: [() => RecoveredPartition], term: 'number', revision: 'number', plannedOn: () => RoutingStamp },
+  empty(): Recovery {
+    return { step: 0, phase: 0, plan: '', lost: [], survivors: [], partitions: [], term: 0, revision: 0, plannedOn: undefined };
+  },
+  encodeTo(m: RecoveryInit, w: Writer): Writer {
+    if (m.step !== undefined && m.step !== 0) writeNumber(w.uint32(8), m.step);
+    if (m.phase !== undefined && m.phase !== 0) w.uint32(16).int32(m.phase);
+    if (m.plan !== undefined && m.plan.length > 0) w.uint32(26).string(m.plan);
+    if (m.lost !== undefined) for (const v of m.lost) RecoveryMember.encodeTo(v, w.uint32(34).fork()).ldelim();
+    if (m.survivors !== undefined) for (const v of m.survivors) RecoveryMember.encodeTo(v, w.uint32(42).fork()).ldelim();
+    if (m.partitions !== undefined) for (const v of m.partitions) RecoveredPartition.encodeTo(v, w.uint32(50).fork()).ldelim();
+    if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(56), m.term);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(64), m.revision);
+    if (m.plannedOn !== undefined) RoutingStamp.encodeTo(m.plannedOn, w.uint32(74).fork()).ldelim();
+    return w;
+  },
+  encode(m: RecoveryInit): Uint8Array {
+    return encodeMessage(m, Recovery.encodeTo);
+  },
+  decode(bytes: Uint8Array): Recovery {
+    return Recovery.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Recovery {
+    if (end > r.len) throw new RangeError('truncated hexkeep.placement.v1.Recovery');
+    const m = Recovery.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.step = readUint64(r);
+          break;
+        case 16:
+          m.phase = r.int32() as RecoveryPhase;
+          break;
+        case 26:
+          m.plan = r.string();
+          break;
+        case 34:
+          m.lost.push(RecoveryMember.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 42:
+          m.survivors.push(RecoveryMember.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 50:
+          m.partitions.push(RecoveredPartition.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 56:
+          m.term = readUint64(r);
+          break;
+        case 64:
+          m.revision = readUint64(r);
+          break;
+        case 74:
+          m.plannedOn = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.Recovery');
+    return m;
+  },
+};
+
+export interface RecoveryRequest {
+  memberId: bigint;
+  step: number;
+  discard: boolean;
+}
+
+/** RecoveryRequest as input to the encoder: omitted fields have their zero value. */
+export interface RecoveryRequestInit {
+  memberId?: bigint | undefined;
+  step?: number | undefined;
+  discard?: boolean | undefined;
+}
+
+export const RecoveryRequest: Codec<RecoveryRequest, RecoveryRequestInit> = {
+  name: 'hexkeep.placement.v1.RecoveryRequest',
+  fields: { memberId: 'bigint', step: 'number', discard: 'bool' },
+  empty(): RecoveryRequest {
+    return { memberId: 0n, step: 0, discard: false };
+  },
+  encodeTo(m: RecoveryRequestInit, w: Writer): Writer {
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
+    if (m.step !== undefined && m.step !== 0) writeNumber(w.uint32(16), m.step);
+    if (m.discard === true) w.uint32(24).bool(m.discard);
+    return w;
+  },
+  encode(m: RecoveryRequestInit): Uint8Array {
+    return encodeMessage(m, RecoveryRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecoveryRequest {
+    return RecoveryRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecoveryRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.placement.v1.RecoveryRequest');
+    const m = RecoveryRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 16:
+          m.step = readUint64(r);
+          break;
+        case 24:
+          m.discard = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.RecoveryRequest');
+    return m;
+  },
+};
+
+export interface ReplicaReport {
+  partition: number;
+  term: number;
+  lastTerm: number;
+  lastIndex: number;
+  appliedIndex: number;
+  revision: number;
+  configuration: ConfState | undefined;
+  routing: RoutingTable | undefined;
+}
+
+/** ReplicaReport as input to the encoder: omitted fields have their zero value. */
+export interface ReplicaReportInit {
+  partition?: number | undefined;
+  term?: number | undefined;
+  lastTerm?: number | undefined;
+  lastIndex?: number | undefined;
+  appliedIndex?: number | undefined;
+  revision?: number | undefined;
+  configuration?: ConfStateInit | undefined;
+  routing?: RoutingTableInit | undefined;
+}
+
+export const ReplicaReport: Codec<ReplicaReport, ReplicaReportInit> = {
+  name: 'hexkeep.placement.v1.ReplicaReport',
+  fields: { partition: 'number', term: 'number', lastTerm: 'number', lastIndex: 'number', appliedIndex: 'number', revision: 'number', configuration: () => ConfState, routing: () => RoutingTable },
+  empty(): ReplicaReport {
+    return { partition: 0, term: 0, lastTerm: 0, lastIndex: 0, appliedIndex: 0, revision: 0, configuration: undefined, routing: undefined };
+  },
+  encodeTo(m: ReplicaReportInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(16), m.term);
+    if (m.lastTerm !== undefined && m.lastTerm !== 0) writeNumber(w.uint32(24), m.lastTerm);
+    if (m.lastIndex !== undefined && m.lastIndex !== 0) writeNumber(w.uint32(32), m.lastIndex);
+    if (m.appliedIndex !== undefined && m.appliedIndex !== 0) writeNumber(w.uint32(40), m.appliedIndex);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(48), m.revision);
+    if (m.configuration !== undefined) ConfState.encodeTo(m.configuration, w.uint32(58).fork()).ldelim();
+    if (m.routing !== undefined) RoutingTable.encodeTo(m.routing, w.uint32(66).fork()).ldelim();
+    return w;
+  },
+  encode(m: ReplicaReportInit): Uint8Array {
+    return encodeMessage(m, ReplicaReport.encodeTo);
+  },
+  decode(bytes: Uint8Array): ReplicaReport {
+    return ReplicaReport.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ReplicaReport {
+    if (end > r.len) throw new RangeError('truncated hexkeep.placement.v1.ReplicaReport');
+    const m = ReplicaReport.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 16:
+          m.term = readUint64(r);
+          break;
+        case 24:
+          m.lastTerm = readUint64(r);
+          break;
+        case 32:
+          m.lastIndex = readUint64(r);
+          break;
+        case 40:
+          m.appliedIndex = readUint64(r);
+          break;
+        case 48:
+          m.revision = readUint64(r);
+          break;
+        case 58:
+          m.configuration = ConfState.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 66:
+          m.routing = RoutingTable.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.ReplicaReport');
+    return m;
+  },
+};
+
+export interface RecoveryReport {
+  replicas: ReplicaReport[];
+  revision: number;
+  connected: RecoveryMember[];
+}
+
+/** RecoveryReport as input to the encoder: omitted fields have their zero value. */
+export interface RecoveryReportInit {
+  replicas?: readonly ReplicaReportInit[] | undefined;
+  revision?: number | undefined;
+  connected?: readonly RecoveryMemberInit[] | undefined;
+}
+
+export const RecoveryReport: Codec<RecoveryReport, RecoveryReportInit> = {
+  name: 'hexkeep.placement.v1.RecoveryReport',
+  fields: { replicas: [() => ReplicaReport], revision: 'number', connected: [() => RecoveryMember] },
+  empty(): RecoveryReport {
+    return { replicas: [], revision: 0, connected: [] };
+  },
+  encodeTo(m: RecoveryReportInit, w: Writer): Writer {
+    if (m.replicas !== undefined) for (const v of m.replicas) ReplicaReport.encodeTo(v, w.uint32(10).fork()).ldelim();
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(16), m.revision);
+    if (m.connected !== undefined) for (const v of m.connected) RecoveryMember.encodeTo(v, w.uint32(26).fork()).ldelim();
+    return w;
+  },
+  encode(m: RecoveryReportInit): Uint8Array {
+    return encodeMessage(m, RecoveryReport.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecoveryReport {
+    return RecoveryReport.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecoveryReport {
+    if (end > r.len) throw new RangeError('truncated hexkeep.placement.v1.RecoveryReport');
+    const m = RecoveryReport.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.replicas.push(ReplicaReport.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 16:
+          m.revision = readUint64(r);
+          break;
+        case 26:
+          m.connected.push(RecoveryMember.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.RecoveryReport');
     return m;
   },
 };

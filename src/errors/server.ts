@@ -268,6 +268,16 @@ export const errors = {
   ),
   /** The step had no effect. */
   membersChanged: define(Code.aborted, 'hexkeep: the membership changed after this step was planned; retry', true),
+  /** Internal. The member has not applied this step of a partition recovery, or is still working on it. */
+  recoveryNotReady: define(Code.aborted, 'hexkeep: the member is not ready for this step of the recovery; retry', true),
+  recoveryInProgress: define(
+    Code.failedPrecondition,
+    'hexkeep: partitions are being recovered: wait for "kvctl partition recover" to finish',
+  ),
+  recoveryPlanChanged: define(
+    Code.failedPrecondition,
+    'hexkeep: the recovery plan does not match the state of the cluster: preview it again, without --confirm',
+  ),
   onePartition: define(
     Code.failedPrecondition,
     'hexkeep: this cluster is fixed at one partition: to get more, restore a snapshot of it with "kvctl snapshot restore --partitions auto"',

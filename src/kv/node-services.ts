@@ -5,6 +5,7 @@ import type { NodeConfig } from '../config.js';
 import type { Lessor } from '../lease/lessor.js';
 import type { Membership } from '../placement/members/membership.js';
 import type { PlacementOperations } from '../placement/operator-requests.js';
+import type { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import type { Rerouting } from '../placement/routing/router.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -29,6 +30,7 @@ export interface NodeServices {
   /** Whether a member is known to support the log entries that set limits (`LogVersion.limits`). */
   understands(member: bigint): boolean;
   readonly placement: Pick<PlacementOperations, 'show' | 'ring' | 'move' | 'balance'>;
+  readonly recovery: Pick<PartitionRecovery, 'recover'>;
   /** Whether a partition has a Raft group, as far as this member knows. */
   hasGroup(partition: number): boolean;
   /** How many more members can fail before some request loses its quorum. */

@@ -108,6 +108,10 @@ export const placementLimits = {
   replicaKeepMs: 3_000,
   /** A replica ignores all messages for this long before it is deleted, so that none of its own messages are still in flight. */
   replicaDormantMs: 1_000,
+  /** How long a partition recovery waits for the system group, and for a member's response. */
+  recoveryCallTimeoutMs: 2_000,
+  /** The pause before a step of a partition recovery is retried. */
+  recoveryRetryMs: 100,
   /**
    * How long the system group's leader caches the status of a partition of which it has no replica: `partitionStatusChangingTtlMs` while the
    * status may be changing, otherwise `partitionStatusTtlMs`.

@@ -84,6 +84,12 @@ export const PeerMethod = {
   submitMany: 71,
   /** To a group: compare the state hashes of its replicas. */
   stateHash: 72,
+  /**
+   * Recovery of partitions without a quorum: an operator's request (to the system group), and one member's part of it
+   * (to any member).
+   */
+  recoverPartitions: 87,
+  recoverReplicas: 88,
   /** To a partition: get the grants and ends of its leases since a log index; see proto/changes.proto. */
   leaseChanges: 75,
   /** To a partition: find a key's last deletion (proto/time.proto). */

@@ -15,6 +15,7 @@ import { hasCaughtUp, votesWhereNeeded } from '../placement/members/joining.js';
 import { Membership } from '../placement/members/membership.js';
 import { followRules, RuleChanges } from '../placement/migration/rule-changes.js';
 import { Placement } from '../placement/placement.js';
+import { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import { failuresTolerated } from '../placement/replicas/failure-tolerance.js';
 import { createRouter, Rerouting } from '../placement/routing/router.js';
 import { Growth } from '../placement/splits/growth.js';
@@ -113,6 +114,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     votes: (id) => votesWhereNeeded(router, id),
     kick: () => placement.kick(),
   });
+  const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch }));
   const services: NodeServices = {
     clusterId,
     memberId: self,
@@ -128,6 +130,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     understands: (id) => versions.supports(id, LogVersion.limits),
     membership,
     placement: placement.operations,
+    recovery,
     hasGroup: (partition) => placement.existing.has(partition),
     failuresTolerated: () => failuresTolerated(router, (id) => id === self || isConnected(id)),
     diskBytes: () => data.usedBytes(),

@@ -5,6 +5,7 @@
 import { limits } from '../limits.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { encodeMemberChange, MemberAction } from '../mvcc/tables/member-table.js';
+import { isRecovering } from '../mvcc/tables/recovery-step.js';
 import { membersOf } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/raft-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
@@ -50,7 +51,7 @@ export class Placement {
   /** The partitions' groups, without the system group. */
   readonly #partitions: readonly PlacedGroup[];
   readonly #statuses: PartitionStatusCache;
-  readonly #lifecycle: ReplicaLifecycle;
+  readonly lifecycle: ReplicaLifecycle;
   readonly #departures: Departures;
   /** Undefined if the cluster has a single partition, which every member then holds. */
   readonly driver: PlacementDriver | undefined;
@@ -76,7 +77,7 @@ export class Placement {
     this.existing = existing;
     this.#departures = new Departures(system, () => existing.among(partitions));
     this.#statuses = new PartitionStatusCache(runtime.clock);
-    this.#lifecycle = new ReplicaLifecycle({ ...options, existing, groups: partitions });
+    this.lifecycle = new ReplicaLifecycle({ ...options, existing, groups: partitions });
     this.#driven = [system, ...this.#partitions].map((group) => ({
       group,
       reconfigurer: new Reconfigurer(group, self, runtime.logger),
@@ -92,7 +93,7 @@ export class Placement {
 
   close(): void {
     this.#timer.cancel();
-    this.#lifecycle.close();
+    this.lifecycle.close();
   }
 
   /** Reconciles at the end of this event-loop tick instead of at the next interval. */
@@ -115,14 +116,15 @@ export class Placement {
   }
 
   #driveAll(): void {
-    this.#lifecycle.poll();
+    this.lifecycle.poll();
     const { leadership, store } = this.#options.system;
     if (leadership.ready) this.#departures.poll();
     for (const driven of this.#driven) this.#drive(driven);
     if (!leadership.ready) return;
     const moving = store.memberTable.leaving.size > 0 || this.driver?.isIdle === false;
     for (const group of this.existing.among(this.#partitions)) this.#statuses.poll(group, moving);
-    this.driver?.poll();
+    // During a recovery, the configurations that the planner knows are about to be replaced.
+    if (!isRecovering(store.placement.recovery)) this.driver?.poll();
     this.#completeRemovals();
   }
 

@@ -248,6 +248,7 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(PartitionsService.ring, 'users', 'read'),
   row(PartitionsService.move, 'root', 'write'),
   row(PartitionsService.balance, 'root', 'write'),
+  row(PartitionsService.recover, 'root', 'write'),
   row(PartitionsService.split, 'root', 'write', { waits: true }),
   row(PartitionsService.merge, 'root', 'write', { waits: true }),
   row(RoutingService.list, 'users', 'read'),

@@ -50,7 +50,7 @@ export type Subscription = Pick<LocalSubscription, 'close'>;
 
 export type WatchHub = Pick<
   Hub,
-  'open' | 'subscribe' | 'streams' | 'watchers' | 'slowWatchers' | 'countBelow' | 'close'
+  'open' | 'subscribe' | 'streams' | 'watchers' | 'slowWatchers' | 'countBelow' | 'cancelBelow' | 'close'
 >;
 
 /**
@@ -149,6 +149,20 @@ export class Hub implements StreamHost, ReroutingHost {
       new Watcher(0, feed, subscription, { span, startRevision, prevKv: false, noPut: false, noDelete: false }),
     );
     return subscription;
+  }
+
+  /**
+   * Cancels, as compacted, the watches of a recovered partition that began below `revision`. They may have delivered
+   * writes that the partition has lost.
+   */
+  cancelBelow(partition: number, revision: number): void {
+    for (const watcher of [...this.allWatchers()]) {
+      const { feed, state, nextRevision } = watcher;
+      if (feed !== this.#feeds.get(partition) && feed !== this.#mergedFeed) continue;
+      if (state === 'closed' || nextRevision >= revision) continue;
+      feed.remove(watcher);
+      watcher.receiver.compacted(watcher, revision);
+    }
   }
 
   close(): void {

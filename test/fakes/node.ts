@@ -1,6 +1,7 @@
 // One node's services, over a real in-memory state machine and a group without Raft.
 
 import { simScrypt } from '../../jepsen-lite/runtime/sim-node.js';
+import { PartitionRecoverResponse } from '../../proto/gen/hexkeep.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { Auth } from '../../src/auth/auth.js';
 import type { NodeConfig } from '../../src/config.js';
@@ -135,6 +136,7 @@ export class FakeNode {
       }),
       understands: () => true,
       membership: this.membership,
+      recovery: { recover: async () => PartitionRecoverResponse.empty() },
       placement: new PlacementOperations({
         groups: [this.group],
         system: this.group,

@@ -75,6 +75,7 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/hexkeep.v1.Partitions/Show': ['users', {}, 'reads'],
   '/hexkeep.v1.Partitions/Ring': ['users', {}, 'reads'],
   '/hexkeep.v1.Partitions/Move': ['root', {}, 'writes'],
+  '/hexkeep.v1.Partitions/Recover': ['root', { lost: ['n9'] }, 'writes'],
   '/hexkeep.v1.Partitions/Balance': ['root', {}, 'writes'],
   '/hexkeep.v1.Partitions/Split': ['root', {}, 'writes'],
   '/hexkeep.v1.Partitions/Merge': ['root', {}, 'writes'],

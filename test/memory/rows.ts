@@ -173,6 +173,7 @@ export const ROWS: readonly Row[] = [
   row(PartitionsService.show, 'a', { partition: 1 }),
   row(PartitionsService.ring, 'a', {}),
   row(PartitionsService.move, 'root', { partition: 1, fromMember: 1n, toMember: 2n }),
+  row(PartitionsService.recover, 'root', { lost: ['n9'] }),
   row(PartitionsService.balance, 'root', {}),
   row(PartitionsService.split, 'root', { from: 1, to: 2 }),
   row(PartitionsService.merge, 'root', { from: 2, into: 1 }),

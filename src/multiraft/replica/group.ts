@@ -32,6 +32,7 @@ import { LeaderClient } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import type { GroupMessage } from '../transport/wire.js';
 import type { ClosedRevision } from './closed-revision.js';
+import { ForcedLog } from './forced-log.js';
 import type { GroupHost } from './group-host.js';
 import { Proposals, Proposer } from './propose.js';
 import { GroupReads } from './read.js';
@@ -60,6 +61,7 @@ export class Group implements GroupHandle {
   readonly #quiescence: Quiescence;
   readonly #leader: LeaderClient;
   readonly reader: ReplicaReader;
+  readonly forced: ForcedLog;
   /** Whether the local replica is active and serves this node's services. */
   #here = true;
   #dormant = false;
@@ -135,15 +137,13 @@ export class Group implements GroupHandle {
       stepped: () => this.#scheduleIfDue(),
       fail: (error) => host.fail(error),
     });
-    this.#installer = new Installer(parts, {
-      self: host.self,
-      timers: host.runtime.timers,
-      take: (message) => {
-        this.#step(message, 0);
-        this.turn();
-      },
-      drain: () => this.#applier.drain(),
-    });
+    const take = (message: Message): void => {
+      this.#step(message, 0);
+      this.turn();
+    };
+    const local = { self: host.self, timers: host.runtime.timers, take };
+    this.#installer = new Installer(parts, { ...local, drain: () => this.#applier.drain() });
+    this.forced = new ForcedLog(parts, { ...local, isClosed: () => this.#closed });
     this.#quiescence = new Quiescence({
       group: parts.id,
       raft: parts.raft,

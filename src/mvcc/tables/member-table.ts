@@ -127,6 +127,15 @@ export class MemberTable implements MemberTableView {
     this.#write(batch);
   }
 
+  /** P1: removes lost members in one step, although groups may still count them as voters. */
+  evict(batch: StateBatch, ids: readonly NodeId[]): void {
+    for (const id of ids) {
+      this.leaving.add(id);
+      this.#remove(id);
+    }
+    this.#write(batch);
+  }
+
   /** Sets the cluster's random incarnation ID, unless it already has one: the first committed proposal wins. */
   #setIncarnation(batch: StateBatch, incarnation: bigint): void {
     if (this.incarnation !== 0n) return;

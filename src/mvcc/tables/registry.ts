@@ -2,7 +2,13 @@
 // authoritative members, users and placement, which the other groups follow.
 
 import { LimitChange } from '../../../proto/gen/limits.js';
-import { FactorSource, type GroupCreation, MemberChange, Placement } from '../../../proto/gen/placement.js';
+import {
+  FactorSource,
+  type GroupCreation,
+  MemberChange,
+  Placement,
+  type Recovery,
+} from '../../../proto/gen/placement.js';
 import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../../proto/gen/rpc.js';
 import { TimeSample } from '../../../proto/gen/time.js';
 import { type Caller, UserChange } from '../../../proto/gen/users.js';
@@ -15,6 +21,7 @@ import { getConf, metaKey, pack, putConf, unpack } from '../format/state-records
 import { type Command, CommandKind } from '../state-machine-types.js';
 import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
+import { checkRecoveryStep } from './recovery-step.js';
 import { type KeyOwnershipOf, RoutingRecord } from './routing-record.js';
 import { StandbyTable } from './standby-table.js';
 import { TimeTable } from './time-table.js';
@@ -37,6 +44,8 @@ export interface PlacementView {
   readonly voters: ReadonlyMap<number, readonly NodeId[]>;
   /** Partitions that an operator has moved. Rebalancing leaves them in place. */
   readonly pinned: ReadonlySet<number>;
+  /** The latest recovery of partitions that had lost their quorum. */
+  readonly recovery?: Recovery | undefined;
   /** Increases whenever the placement may have changed. Restarts from 0 with the process. */
   readonly version: number;
 }
@@ -47,6 +56,7 @@ export class PlacementTable implements PlacementView {
   founders = new Map<number, readonly NodeId[]>();
   voters = new Map<number, readonly NodeId[]>();
   pinned = new Set<number>();
+  recovery: Recovery | undefined;
   version = 0;
 
   load(state: GroupState): void {
@@ -54,6 +64,7 @@ export class PlacementTable implements PlacementView {
     this.version++;
     this.replicationFactor = table.replicationFactor;
     this.factorSource = table.factorSource;
+    this.recovery = table.recovery;
     this.founders = new Map(table.created.map((c) => [c.partition, c.founders]));
     this.voters = new Map(table.partitions.map((p) => [p.partition, p.voters]));
     this.pinned = new Set(table.partitions.filter((p) => p.pinned).map((p) => p.partition));
@@ -63,6 +74,7 @@ export class PlacementTable implements PlacementView {
     this.version++;
     if (change.replicationFactor > 0) this.replicationFactor = change.replicationFactor;
     if (change.factorSource !== FactorSource.UNRECORDED) this.factorSource = change.factorSource;
+    if (change.recovery !== undefined) this.recovery = { ...change.recovery, plannedOn: undefined };
     for (const creation of change.created) this.#create(creation);
     for (const { partition, voters, pinned } of change.partitions) {
       this.voters.set(partition, voters);
@@ -75,8 +87,8 @@ export class PlacementTable implements PlacementView {
       pinned: this.pinned.has(partition),
     }));
     const created = [...this.founders].map(([partition, founders]) => ({ partition, founders: [...founders] }));
-    const { replicationFactor, factorSource } = this;
-    batch.put(PLACEMENT, Placement.encode({ replicationFactor, factorSource, partitions, created }));
+    const { replicationFactor, factorSource, recovery } = this;
+    batch.put(PLACEMENT, Placement.encode({ replicationFactor, factorSource, partitions, created, recovery }));
   }
 
   /**
@@ -176,6 +188,13 @@ export class Registry {
     const { members, leaving } = this.members;
     const stays = (id: NodeId): boolean => members.has(id) && !leaving.has(id);
     if (!change.created.every(({ founders }) => founders.every(stays))) throw errors.membersChanged();
+    if (change.recovery !== undefined) {
+      checkRecoveryStep(change.recovery, this.placement.recovery, this.members, this.routing.table);
+      this.members.evict(
+        batch,
+        change.recovery.lost.map(({ memberId }) => memberId),
+      );
+    }
     this.placement.change(batch, change);
   }
 

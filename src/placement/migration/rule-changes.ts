@@ -35,6 +35,7 @@ import { fromOneReplica, ReplicaView } from '../../multiraft/remote/replica-view
 import { packNumbers } from '../../multiraft/transport/wire.js';
 import { callerIn, checkAdministrator, withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import { isFirstTable, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
 import { checkStamp, stampForLog, stampOf } from '../../mvcc/tables/routing-stamp.js';
 import type { Runtime } from '../../runtime/ports.js';
@@ -140,6 +141,7 @@ export class RuleChanges {
     // U5: the entry that begins the change is authorized when it is applied. This early check only avoids wasted
     // preparation.
     if (caller !== undefined) checkAdministrator(system.store.users, caller);
+    if (isRecovering(system.store.placement.recovery)) throw errors.recoveryInProgress();
     const { slots } = edit;
     const supportsMoves = !edit.first && mover?.isPossible() === true;
     if (slots !== undefined && groups.length === 1) throw errors.onePartition();

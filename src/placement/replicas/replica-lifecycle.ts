@@ -3,9 +3,11 @@
 // and removes them.
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
+import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { MemberTableView } from '../../mvcc/tables/member-table.js';
+import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
 import { firstTable } from '../../mvcc/tables/routing-record.js';
 import { membersOf } from '../../raft/conf-change.js';
@@ -47,6 +49,8 @@ interface ReplicaState {
   isAbsent: boolean;
   /** The replica holds no data from before the group was created. */
   isOfCreation: boolean;
+  /** The replica takes no part in Raft, because its partition is being recovered (P2). */
+  isFrozen: boolean;
   /** Time since which the local replica has been unwanted. Undefined while it is wanted. */
   unwantedMs: number | undefined;
 }
@@ -70,11 +74,12 @@ export class ReplicaLifecycle {
   constructor(options: ReplicaLifecycleOptions) {
     this.#options = options;
     for (const group of options.groups) {
-      const state = { busy: false, isAbsent: false, isOfCreation: false, unwantedMs: undefined };
+      const state = { busy: false, isAbsent: false, isOfCreation: false, isFrozen: false, unwantedMs: undefined };
       this.#states.set(group.id, state);
       // Suspend or set up the replica now, before its Raft group handles its first message or tick.
       if (!options.existing.has(group.id)) void this.#withdraw(group, state);
       else this.#followCreation(group, state);
+      this.#followRecovery(group, state);
     }
   }
 
@@ -89,7 +94,8 @@ export class ReplicaLifecycle {
 
   #reconcile(group: MovableGroup, state: ReplicaState): void {
     this.#followCreation(group, state);
-    if (state.isAbsent) return;
+    this.#followRecovery(group, state);
+    if (state.isAbsent || state.isFrozen) return;
     const { system, self } = this.#options;
     const { memberTable, placement } = system.store;
     const wanted = isPlacedIn(group.id, self, memberTable, placement);
@@ -103,6 +109,32 @@ export class ReplicaLifecycle {
     const holders = placement.voters.get(group.id) ?? [...memberTable.members.keys()];
     group.setElsewhere(holders.filter((id) => id !== self));
     if (!wanted) this.#discardIfDue(group, state);
+  }
+
+  /** P2: a replica takes no part in Raft while its partition is being recovered. */
+  #followRecovery(group: MovableGroup, state: ReplicaState): void {
+    const isFrozen = isRecovering(this.#options.system.store.placement.recovery, group.id);
+    if (state.busy || state.isAbsent || state.isFrozen === isFrozen) return;
+    state.isFrozen = isFrozen;
+    this.#runExclusive(state, () => group.setDormant(isFrozen));
+  }
+
+  /**
+   * Runs `work` on a replica that is frozen for a recovery, and keeps it frozen meanwhile. Rejects with
+   * recoveryNotReady if the replica is not frozen yet or is busy. A failure of `work` stops the node.
+   */
+  whileFrozen(partition: number, work: () => Promise<void>): Promise<void> {
+    const state = this.#states.get(partition);
+    if (state?.isFrozen !== true || state.busy) return Promise.reject(errors.recoveryNotReady());
+    state.busy = true;
+    return work()
+      .catch((error: unknown) => {
+        if (!this.#closed) this.#options.fail(error);
+        throw error;
+      })
+      .finally(() => {
+        state.busy = false;
+      });
   }
 
   /** M15: a replica participates only after this member has applied the creation of its group. */
@@ -135,7 +167,8 @@ export class ReplicaLifecycle {
 
   #admit(group: MovableGroup, state: ReplicaState): void {
     state.isAbsent = false;
-    void group.setDormant(false);
+    if (!isRecovering(this.#options.system.store.placement.recovery, group.id)) void group.setDormant(false);
+    else state.isFrozen = true;
   }
 
   #runExclusive(state: ReplicaState, work: () => Promise<void>): void {

@@ -57,6 +57,7 @@ export const GATEWAY_PATHS: Readonly<Record<string, readonly string[]>> = {
   '/hexkeep.v1.Partitions/Show': ['hexkeep/partitions/show'],
   '/hexkeep.v1.Partitions/Ring': ['hexkeep/partitions/ring'],
   '/hexkeep.v1.Partitions/Move': ['hexkeep/partitions/move'],
+  '/hexkeep.v1.Partitions/Recover': ['hexkeep/partitions/recover'],
   '/hexkeep.v1.Partitions/Balance': ['hexkeep/partitions/balance'],
   '/hexkeep.v1.Partitions/Split': ['hexkeep/partitions/split'],
   '/hexkeep.v1.Partitions/Merge': ['hexkeep/partitions/merge'],

@@ -74,6 +74,10 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
       ...(await placement.balance(request, services.auth.callerOf(context))),
       header: answers.headerNow(),
     })),
+    interceptor.unary(PartitionsService.recover, async (request, context) => ({
+      ...(await services.recovery.recover(request, services.auth.callerOf(context))),
+      header: answers.headerNow(),
+    })),
     interceptor.unary(PartitionsService.list, async () => {
       const all = router.groups.includes(system) ? router.groups : [system, ...router.groups];
       const keyMove = currentKeyMove(router.routes.view);

@@ -1,0 +1,128 @@
+// `kvctl partition recover`: previews or runs the recovery of partitions that have lost their quorum.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type PartitionRecoverResponse,
+  PartitionsService,
+  type RecoveredPartition,
+  type RecoveryMember,
+  RecoveryPhase,
+} from '../../../proto/gen/hexkeep.js';
+import { escapeControlCharacters } from '../../../src/terminal-text.js';
+import type { Run } from '../command-spec.js';
+import type { Context } from '../context.js';
+import { ExitError, noArguments, refuse } from '../exit.js';
+import { fromUtf8, toUtf8, warn } from '../text.js';
+
+const POLL_MS = 200;
+const PHASES = ['planned', 'fenced', 'chosen', 'recovered'] as const;
+/** With authentication enabled, a member without a system quorum fails the request before it can explain this itself. */
+const NO_QUORUM_HINT =
+  'If most members are lost, use "kvctl snapshot save --data-dir" on the stopped members, or start one with --force-new-cluster.';
+
+export const recover: Run = async (context, args) => {
+  noArguments(args, 'partition recover');
+  const options = context.options<{ readonly lost: string; readonly confirm: string }>();
+  const lost = toUtf8(options.lost).split(',');
+  if (lost.includes('')) refuse('--lost needs the names or IDs of the lost members, as "member list" shows them');
+  const { confirm } = options;
+  const request = (): Promise<PartitionRecoverResponse> =>
+    context.ask(PartitionsService.recover, { lost, confirm }, 'write');
+  let response = await request().catch(withHint);
+  for (let reported = ''; confirm !== '' && response.phase !== RecoveryPhase.RECOVERED; ) {
+    if (response.waitingFor !== '' && response.waitingFor !== reported) warn(printable(response.waitingFor));
+    reported = response.waitingFor;
+    await sleep(POLL_MS);
+    response = await request().catch((error: unknown) => {
+      warn('the recovery continues in the cluster; run this command again to wait for it');
+      throw error;
+    });
+  }
+  await print(context, response);
+};
+
+function withHint(error: unknown): never {
+  if (error instanceof ExitError && /no leader|timed out|deadline exceeded/.test(error.message)) warn(NO_QUORUM_HINT);
+  throw error;
+}
+
+const printable = (text: string): string => fromUtf8(escapeControlCharacters(text));
+const label = ({ memberId, name }: RecoveryMember): string =>
+  name === '' ? memberId.toString(16) : `${escapeControlCharacters(name)} (${memberId.toString(16)})`;
+const slotRanges = ({ slots }: RecoveredPartition): string =>
+  slots.flatMap((first, i) => (i % 2 === 0 ? [`${first}-${slots[i + 1]}`] : [])).join(' ');
+
+async function print(context: Context, response: PartitionRecoverResponse): Promise<void> {
+  const { header, phase, plan, lost, partitions, revision, waitingFor } = response;
+  const lostIds = lost.map(({ memberId }) => memberId);
+  const summary = [
+    ['phase', PHASES[phase] ?? String(phase)],
+    ['plan', plan],
+    ['lost', lostIds],
+    ['compact_revision', revision],
+    ['waiting_for', waitingFor],
+  ] as const;
+  const partitionRecords = partitions.map(
+    (one) =>
+      [
+        ['partition', one.partition],
+        ['voters', one.voters],
+        ['lost_voters', one.voters.filter((id) => lostIds.includes(id))],
+        ['may_lose_after_revision', one.replicas[0]?.revision ?? 0],
+        ['slots', slotRanges(one)],
+      ] as const,
+  );
+  const replicaRecords = partitions.flatMap(({ partition, replicas }) =>
+    replicas.map(
+      (replica, i) =>
+        [
+          ['partition', partition],
+          ['member', replica.memberId],
+          ['name', replica.name],
+          ['last_term', replica.lastTerm],
+          ['last_index', replica.lastIndex],
+          ['revision', replica.revision],
+          ['kept', i === 0],
+        ] as const,
+    ),
+  );
+  const more = [
+    { title: 'partitions', records: partitionRecords },
+    { title: 'replicas', records: replicaRecords },
+  ];
+  (await context.printer()).report({
+    header,
+    title: 'recovery',
+    records: [summary],
+    more,
+    picture: describe(response),
+  });
+}
+
+function describe({ phase, plan, lost, partitions, revision, waitingFor }: PartitionRecoverResponse): string {
+  const lines = partitions.flatMap((one) => {
+    const lostVoters = lost.filter(({ memberId }) => one.voters.includes(memberId));
+    return [
+      `Partition ${one.partition} (slots: ${slotRanges(one) || 'none'})`,
+      `  lost voters: ${lostVoters.map(label).join(', ') || 'none'} of ${one.voters.length}`,
+      ...one.replicas.map(
+        (r, i) =>
+          `  ${i === 0 ? 'keep' : 'replace'} ${label(r)}: term ${r.lastTerm}, index ${r.lastIndex}, revision ${r.revision}`,
+      ),
+      `  writes after revision ${one.replicas[0]?.revision ?? 0} may be missing`,
+    ];
+  });
+  const members = lost.map(label).join(', ');
+  if (phase === RecoveryPhase.PLANNED) {
+    lines.push(
+      `The recovery removes ${members} permanently, and compacts the history of these partitions.`,
+      `Nothing has changed yet. To recover, run this command again with --confirm=${plan}`,
+    );
+  } else if (phase === RecoveryPhase.RECOVERED) {
+    lines.push(`Recovered without ${members}. These partitions are compacted at revision ${revision}.`);
+  } else {
+    lines.push(`The recovery is in progress. To wait for it, run this command again with --confirm=${plan}`);
+    if (waitingFor !== '') lines.push(escapeControlCharacters(waitingFor));
+  }
+  return `${lines.join('\n')}\n`;
+}

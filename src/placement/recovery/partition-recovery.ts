@@ -1,0 +1,280 @@
+// Recovers partitions that have lost their quorum for good; see docs/design/partition-recovery.md. The system group's
+// leader plans and drives a recovery. Its progress is in the placement table, so a new leader continues it.
+
+import {
+  PartitionRecoverRequest,
+  PartitionRecoverResponse,
+  type PartitionRecoverResponseInit,
+  type RecoveryMember,
+  RecoveryPhase,
+} from '../../../proto/gen/hexkeep.js';
+import { Placement, type Recovery, RecoveryReport, RecoveryRequest } from '../../../proto/gen/placement.js';
+import { RoutingFollow } from '../../../proto/gen/routing.js';
+import { AlarmType } from '../../../proto/gen/rpc.js';
+import type { Caller } from '../../../proto/gen/users.js';
+import { Code, errors } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { PeerMethod } from '../../multiraft/group-handle.js';
+import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
+import { packNumbers } from '../../multiraft/transport/wire.js';
+import { callerIn, withCaller } from '../../mvcc/apply/authorization.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { isRecovering } from '../../mvcc/tables/recovery-step.js';
+import { Numbering } from '../../mvcc/tables/routing-record.js';
+import { stampOf } from '../../mvcc/tables/routing-stamp.js';
+import { sleep } from '../../runtime/sleep.js';
+import { RoutingView } from '../routing/routing-view.js';
+import { LocalRecovery, type LocalRecoveryOptions } from './local-recovery.js';
+import { planId, planRecovery, rankReplicas, refuse, type Survivor } from './recovery-plan.js';
+
+export interface PartitionRecoveryOptions extends LocalRecoveryOptions {
+  /** The sequencer's client. Undefined with a single partition. */
+  readonly revisions: { take(count: number): Promise<number> } | undefined;
+  readonly watch: { cancelBelow(partition: number, revision: number): void };
+}
+
+/** The distance from the highest known term to that of a recovery. No replica campaigns this often before it is frozen. */
+const TERM_GAP = 1_000_000;
+/** The revisions that are skipped if the partition assigned its own, since no survivor knows the last one. */
+const REVISION_GAP = 1_000_000_000;
+
+const NO_SYSTEM_QUORUM =
+  'the system group has no quorum, so no partition can be recovered online: use "kvctl snapshot save --data-dir" on the stopped members, or start one with --force-new-cluster';
+
+/** The progress of a recovery in one leader term. */
+interface Driver {
+  readonly term: LeaderTerm;
+  isRunning: boolean;
+  /** The error of the last failed step; empty after a successful one. */
+  waitingFor: string;
+}
+
+const label = ({ memberId, name }: RecoveryMember): string => name || memberId.toString(16);
+const includes = (list: readonly RecoveryMember[], { memberId }: RecoveryMember): boolean =>
+  list.some((one) => one.memberId === memberId);
+
+export class PartitionRecovery {
+  readonly #options: PartitionRecoveryOptions;
+  readonly #leading: WhileLeading<Driver>;
+
+  constructor(options: PartitionRecoveryOptions) {
+    this.#options = options;
+    const { system } = options;
+    new LocalRecovery(options);
+    system.setLeaderHandler(PeerMethod.recoverPartitions, async (body) =>
+      PartitionRecoverResponse.encode(await this.#serve(PartitionRecoverRequest.decode(body), callerIn(body))),
+    );
+    this.#leading = new WhileLeading(system, (term) => ({ term, isRunning: false, waitingFor: '' }));
+    let seen = this.#recovery?.step;
+    const follow = (): void => {
+      const recovery = this.#recovery;
+      if (recovery === undefined) return;
+      const driver = this.#leading.now;
+      if (driver !== undefined && !driver.isRunning && isRecovering(recovery)) void this.#drive(driver);
+      if (recovery.step === seen || isRecovering(recovery)) return;
+      seen = recovery.step;
+      for (const { partition } of recovery.partitions) options.watch.cancelBelow(partition, recovery.revision);
+    };
+    system.onVisible(follow);
+    system.onLeadership(follow);
+  }
+
+  close(): void {
+    this.#leading.close();
+  }
+
+  /** Previews a recovery, starts it, or reports its progress. Rejects with RpcError. */
+  async recover(request: PartitionRecoverRequest, caller?: Caller): Promise<PartitionRecoverResponse> {
+    const { system } = this.#options;
+    if (request.lost.length === 0) throw errors.placementRejected(Code.invalidArgument, 'no lost member is named');
+    await system.readIndex(limits.recoveryCallTimeoutMs).catch(() => {
+      throw errors.placementRejected(Code.unavailable, NO_SYSTEM_QUORUM);
+    });
+    const body = withCaller(PartitionRecoverRequest.encode(request), caller);
+    return PartitionRecoverResponse.decode(await system.callLeader(PeerMethod.recoverPartitions, body));
+  }
+
+  get #recovery(): Recovery | undefined {
+    return this.#options.system.store.placement.recovery;
+  }
+
+  get #members(): RecoveryMember[] {
+    return [...this.#options.system.store.memberTable.members.values()].map(({ ID, name }) => ({ memberId: ID, name }));
+  }
+
+  // ---- planning ----
+
+  async #serve(request: PartitionRecoverRequest, caller: Caller | undefined): Promise<PartitionRecoverResponseInit> {
+    const driver = this.#leading.get();
+    const { system, groups } = this.#options;
+    if (groups.includes(system)) refuse('the only partition has a quorum: use "kvctl member remove" instead');
+    if (system.store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
+    const last = this.#recovery;
+    const progress = (): PartitionRecoverResponseInit => ({ ...this.#recovery, waitingFor: driver.waitingFor });
+    if (last !== undefined && request.confirm === last.plan) return progress();
+    const lost = this.#resolve(request.lost);
+    const isRepeated = last !== undefined && lost.every((member) => includes(last.lost, member));
+    if (isRepeated && isRecovering(last) && request.confirm === '') return progress();
+    const plan = await this.#plan(lost, driver.term);
+    if (plan.partitions.length === 0) {
+      if (isRepeated && request.confirm === '') return progress();
+      if (isRepeated) throw errors.recoveryPlanChanged();
+      refuse('every partition has a quorum without these members: use "kvctl member remove" instead');
+    }
+    if (request.confirm === '') return { ...plan, phase: RecoveryPhase.PLANNED };
+    if (request.confirm !== plan.plan) throw errors.recoveryPlanChanged();
+    await this.#log(plan, driver.term, caller);
+    const fields = { lost: lost.map(label), partitions: plan.partitions.map(({ partition }) => partition) };
+    this.#options.host.runtime.logger.warn(fields, 'removed the lost members; recovering partitions without a quorum');
+    return progress();
+  }
+
+  /** Finds members by name or ID, including those that the last recovery has removed. */
+  #resolve(names: readonly string[]): RecoveryMember[] {
+    const found = names.map((text) => {
+      const matches = (list: readonly RecoveryMember[]): RecoveryMember[] =>
+        list.filter(({ memberId, name }) => memberId.toString(16) === text || (name === text && name !== ''));
+      const current = matches(this.#members);
+      if (current.length > 1) refuse(`several members are named ${JSON.stringify(text)}: give their IDs`);
+      const member = current[0] ?? matches(this.#recovery?.lost ?? [])[0];
+      if (member !== undefined) return member;
+      throw errors.placementRejected(
+        Code.notFound,
+        `no member has the name or ID ${JSON.stringify(text.slice(0, 64))}`,
+      );
+    });
+    return [...new Set(found.map(({ memberId }) => memberId))].flatMap(
+      (id) => found.find(({ memberId }) => memberId === id) ?? [],
+    );
+  }
+
+  /** Returns the first step of a recovery without the members `lost`. It replaces an unfinished recovery. */
+  async #plan(lost: RecoveryMember[], term: LeaderTerm): Promise<Recovery> {
+    const { host, system, groups, placement } = this.#options;
+    const last = this.#recovery;
+    const { table } = system.store.routing;
+    const others = this.#members.filter((member) => !includes(lost, member));
+    const checkUnreachable = (isReachable: (member: RecoveryMember) => boolean): void => {
+      const reachable = lost.find(isReachable);
+      if (reachable !== undefined)
+        refuse(`member ${label(reachable)} is reachable: leave it out of the lost members, or switch it off`);
+    };
+    checkUnreachable(({ memberId }) => memberId === host.self || host.peer(memberId)?.up === true);
+    const survivors = await this.#callAll(others, 0);
+    checkUnreachable((member) => survivors.some(({ report }) => includes(report.connected, member)));
+    const partitions = planRecovery({
+      survivors,
+      existing: placement.existing.among(groups).map(({ id }) => id),
+      unfinished: groups.map(({ id }) => id).filter((id) => isRecovering(last, id)),
+      routes: new RoutingView(groups.length, table),
+      partitions: groups.length,
+    });
+    const step = (last?.step ?? 0) + 1;
+    const terms = survivors.flatMap(({ report }) => report.replicas.map((replica) => replica.term));
+    return {
+      step,
+      phase: RecoveryPhase.FENCED,
+      plan: planId(step, lost, partitions),
+      lost,
+      survivors: others,
+      partitions,
+      term: Math.max(last?.term ?? 0, ...terms) + TERM_GAP,
+      revision: 0,
+      plannedOn: stampOf(table, term.number),
+    };
+  }
+
+  /** Sends a request to each member. Rejects, naming them, if some do not respond. */
+  async #callAll(members: readonly RecoveryMember[], step: number, discard = false): Promise<Survivor[]> {
+    const { system } = this.#options;
+    const call = async (member: RecoveryMember): Promise<Survivor> => {
+      const { memberId } = member;
+      const body = RecoveryRequest.encode({ memberId, step, discard });
+      const timeoutMs = limits.recoveryCallTimeoutMs;
+      const response = await system.callLeader(PeerMethod.recoverReplicas, body, timeoutMs, true, memberId);
+      const isCorrupt = system.store.alarms.some((a) => a.alarm === AlarmType.CORRUPT && a.memberID === memberId);
+      return { ...member, isCorrupt, report: RecoveryReport.decode(response) };
+    };
+    const outcomes = await Promise.allSettled(members.map(call));
+    const errorOf = (i: number): unknown => (outcomes[i]?.status === 'rejected' ? outcomes[i].reason : undefined);
+    const silent = members.filter((_, i) => errorOf(i) !== undefined && !errors.recoveryNotReady.is(errorOf(i)));
+    if (silent.length > 0)
+      refuse(`no response from ${silent.map(label).join(', ')}: start each such member, or name it as lost too`);
+    return outcomes.map((outcome) => {
+      if (outcome.status === 'rejected') throw outcome.reason;
+      return outcome.value;
+    });
+  }
+
+  async #log(recovery: Recovery, term: LeaderTerm, caller?: Caller): Promise<void> {
+    await term.log(CommandKind.place, withCaller(Placement.encode({ recovery }), caller));
+  }
+
+  // ---- driving ----
+
+  async #drive(driver: Driver): Promise<void> {
+    const { term } = driver;
+    const { timers, logger } = this.#options.host.runtime;
+    driver.isRunning = true;
+    for (let now = this.#recovery; now !== undefined && isRecovering(now) && !term.isOver; now = this.#recovery) {
+      try {
+        await (now.phase === RecoveryPhase.FENCED ? this.#choose(now, term) : this.#finish(now, term));
+        driver.waitingFor = '';
+      } catch (error) {
+        const reason = errors.recoveryNotReady.is(error) || term.isOver ? '' : (error as Error).message;
+        if (reason !== '' && reason !== driver.waitingFor)
+          logger.warn({ error: reason }, 'partition recovery cannot continue; retrying');
+        driver.waitingFor = reason;
+        await sleep(timers, limits.recoveryRetryMs);
+      }
+    }
+    driver.isRunning = false;
+  }
+
+  /** P2: once all survivors have frozen their replicas, logs which ones are kept and the revision to continue from. */
+  async #choose(recovery: Recovery, term: LeaderTerm): Promise<void> {
+    const { system, revisions } = this.#options;
+    const survivors = await this.#callAll(recovery.survivors, recovery.step);
+    const partitions = recovery.partitions.map((one) => ({ ...one, replicas: rankReplicas(survivors, one.partition) }));
+    const { table } = system.store.routing;
+    let revision: number;
+    if (table.numbering === Numbering.settled && revisions !== undefined) {
+      // A watch resumes one above the last revision that it has seen, and that must be below the compaction revision.
+      revision = (await revisions.take(2)) + 1;
+    } else {
+      const seen = survivors.map(({ report }) => report.revision);
+      revision = Math.max(system.store.revisionBound, ...seen) + REVISION_GAP;
+      // I11: a handover to the sequencer may be under way, with a revision that the partition reported earlier.
+      await term.log(CommandKind.raiseBound, packNumbers(revision));
+    }
+    const next = { step: recovery.step + 1, phase: RecoveryPhase.CHOSEN, plannedOn: stampOf(table, term.number) };
+    await this.#log({ ...recovery, ...next, partitions, revision }, term);
+  }
+
+  /** P4: the other replicas are discarded only after the chosen ones have restarted, and none wakes before that. */
+  async #finish(recovery: Recovery, term: LeaderTerm): Promise<void> {
+    const { survivors, step, revision } = recovery;
+    await this.#callAll(survivors, step);
+    await this.#callAll(survivors, step, true);
+    await this.#log({ ...recovery, step: step + 1, phase: RecoveryPhase.RECOVERED }, term);
+    const partitions = recovery.partitions.map(({ partition }) => partition);
+    this.#options.host.runtime.logger.warn({ partitions, revision }, 'recovered the partitions');
+    for (const partition of partitions) void this.#sendRouting(partition, term);
+  }
+
+  /** The lost entries may include the newest routing table. A later leader sends it to all partitions anyway. */
+  async #sendRouting(partition: number, term: LeaderTerm): Promise<void> {
+    const { system, groups, host } = this.#options;
+    const group = groups.find(({ id }) => id === partition);
+    const { table } = system.store.routing;
+    if (table.version === 0 || table.pending) return;
+    while (!term.isOver) {
+      try {
+        await group?.callLeader(PeerMethod.routingFollow, RoutingFollow.encode({ table }));
+        return;
+      } catch {
+        await sleep(host.runtime.timers, limits.routingNotifyRetryMs);
+      }
+    }
+  }
+}
