@@ -96,7 +96,7 @@ export class Shell {
   }
 
   start(command: string): Job {
-    const line = withAddresses(command).replace(ADDRESS, (address) => this.#freeAddress(address));
+    const line = withAddresses(command).replace(ADDRESS, (address) => this.addressOf(address));
     const env = { ...cleanEnvironment(), PATH: `${this.folder}${delimiter}${process.env['PATH']}` };
     const job = new Job(
       spawn('sh', ['-c', `exec ${line}`], { cwd: this.folder, env, stdio: ['ignore', 'pipe', 'pipe'] }),
@@ -127,7 +127,8 @@ export class Shell {
     return until(`"${text}" from ${command}`, attempt, WAIT_MS, 250);
   }
 
-  #freeAddress(address: string): string {
+  /** The free loopback address that replaces an address of the guide. */
+  addressOf(address: string): string {
     const free = this.#addresses.get(address) ?? `127.0.0.1:${this.#ports.pop() ?? expect.fail('no port is left')}`;
     this.#addresses.set(address, free);
     return free;
@@ -140,7 +141,7 @@ function withAddresses(command: string): string {
   const name = /--name[= ](\S+)/.exec(command)?.[1] ?? 'default';
   const member = { 'initial-advertise-peer-urls': peer, 'initial-cluster': `${name}=${peer}` };
   const server = { ...member, 'listen-client-urls': client, 'advertise-client-urls': client, 'listen-peer-urls': peer };
-  const isServer = /^(kvd|etcd) /.test(command);
+  const isServer = /^(kvd|etcd)( |$)/.test(command);
   const defaults = isServer ? server : command.includes(' restore ') ? member : { endpoints: client };
   const missing = Object.entries(defaults).filter(([flag]) => !new RegExp(`--${flag}[= ]`).test(command));
   return [command, ...missing.map(([flag, value]) => `--${flag}=${value}`)].join(' ');

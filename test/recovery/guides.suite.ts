@@ -2,7 +2,9 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
+import { Caller } from '../harness/rpc.js';
 import { sleep, until } from '../harness/wait.js';
 import { Guide, type Job, Shell } from './guide.js';
 
@@ -56,7 +58,7 @@ describe('Backup and recovery', () => {
     const shell = await Shell.open();
     const server = await shell.serve(guide.take('kvd --backup-target'));
     const list = guide.take('backup list');
-    await shell.waitFor(list, 'full');
+    await shell.waitFor(list, 'restorable');
     const time = await makeMistake(shell);
     await shell.waitFor('kvctl backup restore backup --to-revision=3 --data-dir=probe 2>&1', 'restored');
     await server.stop();
@@ -73,7 +75,7 @@ describe('Backup and recovery', () => {
     const shell = await Shell.open();
     await shell.serve('kvd');
     shell.start(guide.take('backup run'));
-    await shell.waitFor('kvctl backup list backup', 'full');
+    await shell.waitFor('kvctl backup list backup', 'restorable');
     const time = await makeMistake(shell);
     expect(await shell.run(guide.take('kvctl history'))).toMatch(/\b20\b/);
     expect(await shell.run(withTime(guide.take('--at='), time))).toBe('config/limit\n20');
@@ -150,18 +152,17 @@ describe('Backup and recovery', () => {
   it('recovers partitions that have lost their quorum', async () => {
     const shell = await Shell.open();
     const members = await startCluster(shell, 5, '--partitions=3 --replication-factor=3');
-    const namesOfVoters = async (): Promise<string[] | undefined> => {
-      const text = await shell.run(at(1, 'kvctl partition ring -w json'));
-      // Member IDs do not fit a number.
-      const ring: Ring = JSON.parse(text.replace(/(?<=[:,[])(\d{10,})/g, '"$1"'));
-      if (!ring.partitions.every(({ voters, target }) => voters.length === 3 && voters.join() === target.join()))
-        return;
-      return ring.members
-        .filter((member) => ring.partitions[0]?.voters.includes(member.member_id))
-        .map(({ name }) => name);
+    const caller = new Caller(shell.addressOf('10.0.0.1:2379'));
+    onTestFinished(() => caller.close());
+    const placedRing = async (): Promise<PartitionRingResponse | false> => {
+      const now = await caller.unary(PartitionsService.ring, {}, 30_000);
+      return (
+        now.partitions.every(({ voters, target }) => voters.length === 3 && voters.join() === target.join()) && now
+      );
     };
-    const voters = await until('every partition to have three voters', namesOfVoters, 90_000, 500);
-    const lost = voters.filter((name) => name !== 'n1').slice(0, 2);
+    const ring = await until('every partition to have three voters', placedRing, 90_000, 500);
+    const voters = ring.members.filter(({ memberId }) => ring.partitions[0]?.voters.includes(memberId));
+    const lost = voters.flatMap(({ name }) => (name === 'n1' ? [] : [name])).slice(0, 2);
     const keys = [...'abcdef'];
     for (const key of keys) await shell.run(at(1, `kvctl put ${key} 1`));
     await Promise.all(lost.map((name) => members[Number(name.slice(1)) - 1]?.stop('SIGKILL')));
@@ -188,11 +189,6 @@ describe('Backup and recovery', () => {
 
   it('has no command that was not run', () => expect(guide.remaining).toEqual([]));
 });
-
-interface Ring {
-  readonly members: readonly { readonly member_id: string; readonly name: string }[];
-  readonly partitions: readonly { readonly voters: readonly string[]; readonly target: readonly string[] }[];
-}
 
 describe('Migrating from etcd', () => {
   const guide = new Guide('migrating.md');
