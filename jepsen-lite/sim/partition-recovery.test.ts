@@ -209,6 +209,30 @@ describe('partition recovery', { timeout: 120_000 }, () => {
     await scene.check();
   });
 
+  it('commits a prepared transaction whose decision had not reached the partition', async () => {
+    const scene = await new Scene(7, FIXED).start();
+    const { cluster } = scene;
+    const keys = [scene.keyIn(1), scene.keyIn(2)];
+    const { txns } = scene.services(scene.kept[0]).router.groups[0]!.store;
+    const isDecided = (name: string): boolean =>
+      [...scene.services(name).router.system.store.txns.decisions()].length > 0;
+    const puts = keys.map((key) => op.put(key, 'second'));
+    scene
+      .on(scene.kept)
+      .kv.txn()
+      .do(...puts)
+      .commit()
+      .catch(() => {});
+    await cluster.world.until('the decision is logged', CALL_MS, () => cluster.names.some(isDecided), 0.05);
+    await scene.lose();
+    expect(txns.prepared).toBeDefined();
+    await scene.begin();
+    await scene.finish();
+    const values = await scene.values();
+    expect(keys.map((key) => values.get(key))).toEqual(['second', 'second']);
+    await scene.check();
+  });
+
   it('refuses what is unnecessary or unsafe, and changes nothing', async () => {
     const scene = await new Scene(3, FIXED).start();
     const { cluster } = scene;
