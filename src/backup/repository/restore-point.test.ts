@@ -65,6 +65,8 @@ describe('opening a backup', () => {
     const { store, repository } = await backup();
     await writeLog(repository, 4, 4);
     await expect(read(repository, { revision: 6 })).rejects.toThrow(/gap after revision 4 .* objects are missing/);
+    await expect(read(repository, {})).rejects.toThrow(/revision 6 .* cannot be restored: .* gap .* choose revision 4/);
+    expect(await read(repository, { revision: 4 })).toEqual([2, 3, 4]);
     store.objects.set('v1-1-2/full/x', Buffer.alloc(0));
     await expect(read(repository, {})).rejects.toThrow('choose one of v1-1-1, v1-1-2');
     expect(await read(repository, { history: HISTORY, revision: 2 })).toEqual([2]);

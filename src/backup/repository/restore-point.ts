@@ -5,11 +5,11 @@ import { ConfigError } from '../../errors.js';
 import { MissingObjectError } from '../../runtime/object-store.js';
 import { replay } from '../changes/replay.js';
 import type { SnapshotSource } from '../snapshot-source.js';
-import type { Catalog, Point, Range, Slice } from './catalog.js';
+import { type Catalog, endOf, type Point, type Range, type Slice } from './catalog.js';
 import { fullId } from './names.js';
 import type { Repository } from './repository.js';
 
-/** Without `revision` and `timeMs`, it selects the end of the backup. */
+/** Without `revision` and `timeMs`, it selects the end of the backup, which must not lie behind a gap. */
 export interface BackupTarget {
   readonly revision?: number | undefined;
   readonly timeMs?: number | undefined;
@@ -61,28 +61,43 @@ export function chooseHistory(location: string, catalogs: readonly Catalog[], na
   throw new ConfigError(`${location} ${problem}: choose one of ${catalogs.map(({ history }) => history).join(', ')}`);
 }
 
-function chooseRange({ history, ranges: all, gaps }: Catalog, { revision, timeMs, snapshot }: BackupTarget): Range {
+function chooseRange(catalog: Catalog, { revision, timeMs, snapshot }: BackupTarget): Range {
+  const { history, ranges: all, log } = catalog;
   const ranges = all.filter(({ full }) => snapshot === undefined || fullId(full) === snapshot);
   const [oldest] = ranges;
   if (oldest === undefined) {
     throw new ConfigError(`${history} has no full snapshot ${snapshot ?? 'yet, so nothing can be restored'}`);
   }
   const wanted = revision ?? timeMs;
-  if (wanted === undefined) return ranges.at(-1) as Range;
+  if (wanted === undefined) {
+    const newest = ranges.at(-1) as Range;
+    const last = log.at(-1);
+    const end = newest.to === log.length || last === undefined ? newest.end : endOf(last);
+    if (end.revision <= newest.end.revision && end.timeMs <= newest.end.timeMs) return newest;
+    throw new ConfigError(
+      `the end of the backup, ${pointText(end)}, cannot be restored: ${gapAfter(catalog, newest)}; choose revision ${newest.end.revision} to restore without the later changes`,
+    );
+  }
   const at = (point: Point): number => (revision === undefined ? point.timeMs : point.revision);
   const found = ranges.findLast(({ full, end }) => at(full) <= wanted && wanted <= at(end));
   if (found !== undefined) return found;
   const what = `${revision === undefined ? timeText(wanted) : `revision ${wanted}`} cannot be restored`;
   const before = ranges.findLast(({ full }) => at(full) <= wanted);
-  if (before === undefined) throw new ConfigError(`${what}: the backup begins at ${pointText(oldest.full)}`);
-  const gap = gaps.find(({ from }) => from.revision >= before.end.revision);
-  const next = ranges.find(({ full }) => at(full) > wanted);
-  if (gap === undefined && next === undefined) {
+  if (before === undefined) {
+    const start = snapshot === undefined ? 'the backup begins' : `snapshot ${snapshot} is`;
+    throw new ConfigError(`${what}: ${start} at ${pointText(oldest.full)}`);
+  }
+  const next = all.find(({ full }) => at(full) > wanted);
+  if (before.to === log.length && next === undefined) {
     throw new ConfigError(`${what}: the backup ends at ${pointText(before.end)}`);
   }
-  const cause = GAP_CAUSES[gap?.cause ?? 'missing'];
   const resumes = next === undefined ? '' : `; the next full snapshot is at ${pointText(next.full)}`;
-  throw new ConfigError(`${what}: the change log has a gap after ${pointText(before.end)}, because ${cause}${resumes}`);
+  throw new ConfigError(`${what}: ${gapAfter(catalog, before)}${resumes}`);
+}
+
+function gapAfter({ gaps }: Catalog, { end }: Range): string {
+  const cause = gaps.find(({ to }) => to.revision >= end.revision && to.timeMs >= end.timeMs)?.cause ?? 'missing';
+  return `the change log has a gap after ${pointText(end)}, because ${GAP_CAUSES[cause]}`;
 }
 
 /** Yields encoded batches. If a writer has merged a segment since the listing, it reads them from the merged one. */
