@@ -1,8 +1,12 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findCredentials } from '../../src/net/s3/credentials.js';
+import { issue } from '../../src/net/tls/issue.js';
 import { backupOf } from './backup-settings.js';
 
 const ENV = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
@@ -33,6 +37,25 @@ describe('the backup settings', () => {
     [{ ...S3, 'backup-full-interval': '1s' }, 'write 1m or more'],
   ])('refuse %o', async (flags, message) => {
     await expect(read(flags)).rejects.toThrow(message);
+  });
+
+  it('verify the certificate of an S3 server, with AWS_CA_BUNDLE if it is set', async () => {
+    const valid = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) };
+    const ca = issue({ ...valid, commonName: 'CA', usages: ['ca'] });
+    const certificate = issue({ ...valid, commonName: 's3', hosts: ['127.0.0.1'], usages: ['server'] }, ca);
+    const server = createServer(certificate, (_, response) => response.end('<ListBucketResult></ListBucketResult>'));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => server.close().closeAllConnections());
+    const folder = mkdtempSync(join(tmpdir(), 'ca-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const flags = { ...S3, 'backup-s3-endpoint': `https://127.0.0.1:${(server.address() as AddressInfo).port}` };
+    const list = async (env: NodeJS.ProcessEnv) =>
+      (await read(flags, env))?.repository.catalogs(new AbortController().signal);
+    await expect(list(ENV)).rejects.toThrow('unable to verify the first certificate');
+    const env = { ...ENV, AWS_CA_BUNDLE: join(folder, 'ca.pem') };
+    await expect(list(env)).rejects.toThrow('AWS_CA_BUNDLE: cannot read');
+    writeFileSync(env.AWS_CA_BUNDLE, ca.cert);
+    expect(await list(env)).toEqual([]);
   });
 
   it("take credentials from the environment, or else from a file's profile", async () => {

@@ -1,5 +1,6 @@
 // Opens the target of a continuous backup, for kvd and for kvctl.
 
+import { readFile } from 'node:fs/promises';
 import { Repository } from '../../src/backup/repository/repository.js';
 import { DirectoryStore } from '../../src/disk/directory-store.js';
 import { ConfigError } from '../../src/errors.js';
@@ -45,6 +46,16 @@ async function openStore(
   const [, inHost] = /(?:^|\.)s3\.(?:dualstack\.)?([a-z]+(?:-[a-z]+)+-\d+)\./.exec(endpoint.hostname) ?? [];
   const region = inHost || env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1';
   await findCredentials(env);
+  const ca = await caBundleOf(env);
   const { S3Store } = await import('../../src/net/s3/s3-store.js');
-  return new S3Store({ endpoint, region, bucket, credentials: () => findCredentials(env) }, names.join('/'));
+  return new S3Store({ endpoint, region, bucket, ca, credentials: () => findCredentials(env) }, names.join('/'));
+}
+
+async function caBundleOf({ AWS_CA_BUNDLE: path }: Environment): Promise<string | undefined> {
+  if (!path) return undefined;
+  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    throw new ConfigError(`AWS_CA_BUNDLE: cannot read ${path} (${error.code})`);
+  });
+  if (!text.includes('BEGIN CERTIFICATE')) throw new ConfigError(`AWS_CA_BUNDLE: ${path} has no certificate in PEM`);
+  return text;
 }

@@ -14,6 +14,8 @@ export interface S3Options {
   readonly endpoint: URL;
   readonly region: string;
   readonly bucket: string;
+  /** CA certificates in PEM. They replace the default ones. */
+  readonly ca?: string | undefined;
   /** Called again every minute, because temporary credentials are replaced. */
   readonly credentials: () => Promise<S3Credentials>;
 }
@@ -79,6 +81,9 @@ export class S3Client {
         const xml = status >= 300 || request.method === 'POST' ? String(body) : '';
         if (status < 300 && !xml.includes('<Error>')) return response;
         const code = textOf(xml, 'Code');
+        // An empty object has no range, and some servers report the deletion of an absent object as an error.
+        const isHarmless = request.method === 'DELETE' ? /^NoSuch(Key|Upload)$/.test(code) : status === 416;
+        if (isHarmless) return { ...response, body: Buffer.alloc(0) };
         if (code === 'NoSuchKey') throw new MissingObjectError(`s3://${bucket}/${request.key} does not exist`);
         problem = withoutSecrets(`HTTP ${status} ${code} ${textOf(xml, 'Message')}`.trim(), credentials);
         const isTransient = status < 300 || status >= 500 || status === 429 || code === 'RequestTimeout';
@@ -99,7 +104,7 @@ export class S3Client {
   }
 
   async #attempt(request: S3Request, credentials: S3Credentials, signal: AbortSignal): Promise<S3Response> {
-    const { endpoint, bucket, region } = this.#options;
+    const { endpoint, bucket, region, ca } = this.#options;
     const { method, key, query = {}, body = Buffer.alloc(0) } = request;
     const path = [bucket, ...(key === '' ? [] : key.split('/'))].map(encodeURIComponent).join('/');
     const search = Object.entries(query).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
@@ -114,7 +119,7 @@ export class S3Client {
     });
     const send = endpoint.protocol === 'https:' ? httpsRequest : httpRequest;
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const outgoing = send(url, { method, headers, signal, timeout: SILENCE_MS_MAX }, resolve);
+      const outgoing = send(url, { method, headers, signal, timeout: SILENCE_MS_MAX, ...(ca && { ca }) }, resolve);
       outgoing.on('timeout', () => outgoing.destroy(new Error(`no response for ${SILENCE_MS_MAX / 1_000} s`)));
       outgoing.on('error', reject).end(body);
     });

@@ -43,6 +43,30 @@ describe('the S3 store', () => {
     await expect(store.remove('k', signal)).rejects.toThrow(/DELETE s3:\/\/b\/f\/k .* 403 Denied \*\*\*\\u001b\[2J$/);
   });
 
+  it('reads an empty object, and removes an absent one', async () => {
+    const error = (code: string): string => `<Error><Code>${code}</Code></Error>`;
+    const { store } = await scripted([416, error('InvalidRange')], [404, error('NoSuchKey')]);
+    expect((await store.get('truncated', signal).next()).value).toHaveLength(0);
+    await store.remove('absent', signal);
+  });
+
+  it('aborts only old uploads in its folder, even if another writer aborts one first', async () => {
+    const upload = (key: string, date: string): string =>
+      `<Upload><Key>${key}</Key><UploadId>u</UploadId><Initiated>${date}</Initiated></Upload>`;
+    const [old, recent] = ['2026-01-01T00:00:00.000Z', '2026-01-03T00:00:00.000Z'];
+    const uploads = [
+      upload('f/h/a', old),
+      upload('f/h/b', recent),
+      upload('f/h/c', ''),
+      upload('g', old),
+      upload('f/h/d', old),
+    ];
+    const gone = [404, '<Error><Code>NoSuchUpload</Code></Error>'] as const;
+    const { store, requests } = await scripted([200, uploads.join('')], gone, [204, '']);
+    await store.removeUnfinished('h/', Date.parse('2026-01-02'), signal);
+    expect(requests.slice(1)).toEqual(['DELETE /b/f/h/a?uploadId=u', 'DELETE /b/f/h/d?uploadId=u']);
+  });
+
   it('aborts an upload whose completion fails with status 200', async () => {
     const begun = '<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>';
     const failed = [200, '<Error><Code>InternalError</Code></Error>'] as const;
