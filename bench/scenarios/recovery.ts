@@ -14,6 +14,7 @@ import type { Member } from '../../test/harness/member.js';
 import { ROOT } from '../../test/harness/paths.js';
 import { sleep, until } from '../../test/harness/wait.js';
 import { WireClient } from '../load/wire-client.js';
+import { lagsOf, type StoredSample } from '../measure/backup-lag.js';
 import { percentiles } from '../measure/latencies.js';
 import { metricsOf, sum } from '../measure/member-metrics.js';
 
@@ -22,7 +23,9 @@ const PUTS_PER_TXN = 128;
 const LOADERS = 16;
 const PUTS_PER_SECOND = 1_000;
 const POLL_MS = 50;
-const FULL_BACKUP_MS_MAX = 900_000;
+/** With fewer writes, a period's p99 and largest lag say nothing. */
+const WRITES_MIN = 1_000;
+const BACKUP_MS_MAX = 900_000;
 /** Makes a Node.js process print its peak resident memory in KiB when it exits. */
 const REPORT_PEAK = `--import=data:text/javascript,process.on('exit',()=>console.error('peak',process.resourceUsage().maxRSS))`;
 
@@ -56,10 +59,7 @@ interface Write {
 }
 
 /** Sends puts at a fixed rate, however slow the responses are, until `phase` ends. */
-async function writeDuring(
-  client: WireClient,
-  phase: (writes: readonly Write[]) => Promise<unknown>,
-): Promise<Write[]> {
+async function writeDuring(client: WireClient, phase: () => Promise<unknown>): Promise<Write[]> {
   const writes: Write[] = [];
   const puts: Promise<unknown>[] = [];
   const failures: unknown[] = [];
@@ -74,7 +74,7 @@ async function writeDuring(
     const due = ((performance.now() - beganMs) * PUTS_PER_SECOND) / 1_000;
     while (puts.length < due) puts.push(put().catch((error: unknown) => failures.push(error)));
   }, 1);
-  await phase(writes).finally(() => clearInterval(timer));
+  await phase().finally(() => clearInterval(timer));
   await Promise.all(puts);
   if (failures.length > 0) throw failures[0];
   return writes;
@@ -116,39 +116,52 @@ async function measureBackup(cluster: Cluster, target: string): Promise<string> 
     `--endpoints=${follower.endpoint}`,
     `--listen-metrics-url=http://${metrics}`,
   );
-  await until('the backup to begin', () => existsSync(target), 60_000);
-  /** Samples the age of the oldest acknowledged write that the backup lacks, until `isOver`. */
-  const sampleLag = async (writes: readonly Write[], lagsMs: number[], isOver: () => boolean): Promise<void> => {
-    for (let oldest = 0; !isOver(); await sleep(POLL_MS)) {
-      const stored = sum(await metricsOf([metrics]), /^hexkeep_backup_revision (\d+)$/gm);
-      while ((writes[oldest]?.revision ?? Number.POSITIVE_INFINITY) <= stored) oldest++;
-      const nowMs = performance.now();
-      lagsMs.push(nowMs - (writes[oldest]?.acknowledgedMs ?? nowMs));
+  const samples: StoredSample[] = [];
+  const sampleUntil = async (isOver: (stored: number) => boolean): Promise<void> => {
+    for (; ; await sleep(POLL_MS)) {
+      const revision = sum(await metricsOf([metrics]), /^hexkeep_backup_revision (\d+)$/gm);
+      if (Number.isNaN(revision)) throw new Error('the backup does not report its revision');
+      samples.push({ revision, atMs: performance.now() });
+      if (isOver(revision)) return;
+      if (performance.now() - beganMs > BACKUP_MS_MAX) throw new Error('the backup did not finish');
     }
   };
-  const findFull = () =>
-    readdirSync(target, { recursive: true, encoding: 'utf8' }).find((name) => name.endsWith('.db'));
-  const [fullLagsMs, lagsMs]: [number[], number[]] = [[], []];
-  const beganMs = performance.now();
-  const isFullOver = (): boolean => findFull() !== undefined || performance.now() - beganMs > FULL_BACKUP_MS_MAX;
-  const duringFull = await writeDuring(client, (writes) => sampleLag(writes, fullLagsMs, isFullOver));
-  const fullSeconds = (performance.now() - beganMs) / 1_000;
-  const endMs = performance.now() + seconds * 1_000;
-  const duringLog = await writeDuring(client, (writes) => sampleLag(writes, lagsMs, () => performance.now() > endMs));
+  const findFull = (): string | undefined =>
+    readdirSync(target)
+      .flatMap((history) => {
+        const folder = join(target, history, 'full');
+        return existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : [];
+      })
+      .find((path) => path.endsWith('.db'));
+  // The writes begin before the snapshot is taken and do not pause after it, so both periods see their whole load.
+  let [beganMs, fullEndedMs] = [0, 0];
+  const writes = await writeDuring(client, async () => {
+    await until('the backup to begin', () => metricsOf([metrics]).catch(() => undefined), 60_000, POLL_MS);
+    beganMs = performance.now();
+    await sampleUntil(() => existsSync(target) && findFull() !== undefined);
+    fullEndedMs = performance.now();
+    await sampleUntil(() => performance.now() > fullEndedMs + seconds * 1_000);
+  });
+  const lastRevision = writes.reduce((most, { revision }) => Math.max(most, revision), 0);
+  await sampleUntil((stored) => stored >= lastRevision);
   backup.stop();
   await backup.ended;
   client.close();
-  const full = findFull();
-  if (full === undefined) throw new Error('the full backup did not finish');
 
-  const latency = (ms: number): string => `${ms.toFixed(1)} ms, ${(ms / normalMs).toFixed(2)} times normal`;
-  const largest = (all: number[]): string => `${(Math.max(...all) / 1_000).toFixed(2)} s in ${all.length} samples`;
+  const report = (period: string, fromMs: number, toMs: number, p99Target: string): void => {
+    const within = writes.filter(({ acknowledgedMs }) => acknowledgedMs >= fromMs && acknowledgedMs < toMs);
+    const measured = (text: () => string): string =>
+      within.length < WRITES_MIN ? `not measured: only ${within.length} writes` : `${text()}, ${within.length} writes`;
+    const p99 = (): string => `${p99Of(within).toFixed(1)} ms, ${(p99Of(within) / normalMs).toFixed(2)} times normal`;
+    const lag = (): string => `${(lagsOf(within, samples).reduce((a, b) => Math.max(a, b)) / 1_000).toFixed(2)} s`;
+    row(`write p99 ${period}`, measured(p99), p99Target);
+    row(`largest backup lag ${period}`, measured(lag), 'below 1 s');
+  };
   row('write p99 without a backup', `${normalMs.toFixed(1)} ms`, '');
-  row('write p99 with the change log', latency(p99Of(duringLog)), '');
-  row(`write p99 during a full backup of ${fullSeconds.toFixed(0)} s`, latency(p99Of(duringFull)), 'at most 1.5 times');
-  row('largest backup lag', largest(lagsMs), 'below 1 s');
-  row('largest backup lag during a full backup', largest(fullLagsMs), 'below 1 s');
-  return join(target, full);
+  report('with the change log', fullEndedMs, Number.POSITIVE_INFINITY, '');
+  const fullSeconds = ((fullEndedMs - beganMs) / 1_000).toFixed(1);
+  report(`during a full backup of ${fullSeconds} s`, beganMs, fullEndedMs, 'at most 1.5 times');
+  return findFull() as string;
 }
 
 async function measureCommand(name: string, ...args: string[]): Promise<void> {
