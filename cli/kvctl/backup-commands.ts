@@ -58,7 +58,8 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     summary: 'Writes full snapshots and a log of every change until it is interrupted',
     description: [
       'It continues an existing backup, and needs the root role. It exits if it cannot start, and retries failures after',
-      'that. If it runs twice, the older process waits until the newer one stops. kvd --backup-target does the same job.',
+      'that. It also exits if the cluster is restored or forced; a new run then starts a new history in the same target.',
+      'If it runs twice, the older process waits until the newer one stops. kvd --backup-target does the same job.',
       TARGET,
     ].join('\n'),
     examples: [

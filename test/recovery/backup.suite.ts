@@ -1,14 +1,15 @@
-// kvd's continuous backup in a directory, and a restore of all members from it, with real processes.
+// Continuous backups in a directory, by kvd and by kvctl, and restores from them, with real processes.
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { issue } from '../../src/net/tls/issue.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
 import type { Member } from '../harness/member.js';
 import { until } from '../harness/wait.js';
-import { failingKvctl, kvctl, metricAt } from './backup-programs.js';
+import { failingKvctl, kvctl, metricAt, startKvctl } from './backup-programs.js';
 
 it('survives the loss of its writer, and restores three members to a time before a mistake', async () => {
   const target = temporaryFolder('backup');
@@ -61,4 +62,51 @@ it('survives the loss of its writer, and restores three members to a time before
     const { kvs } = await restored.caller(member).unary(KVService.range, { key });
     expect(kvs).toMatchObject([{ value: key, modRevision: revision, lease }]);
   }
+});
+
+it('kvctl backs up with TLS and authentication, across a restart and a forced new cluster', async () => {
+  const folder = temporaryFolder('backup');
+  onTestFinished(() => removeFolder(folder));
+  const valid = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) };
+  const ca = issue({ ...valid, commonName: 'CA', usages: ['ca'] });
+  const own = issue({ ...valid, commonName: 'n1', hosts: ['127.0.0.1'], usages: ['server', 'client'] }, ca);
+  const [caFile, certFile, keyFile] = [ca.cert, own.cert, own.key].map((text, i) => {
+    writeFileSync(join(folder, `${i}.pem`), text);
+    return join(folder, `${i}.pem`);
+  });
+  const flags = ['', 'peer-'].flatMap((of) => [`--${of}cert-file=${certFile}`, `--${of}key-file=${keyFile}`]);
+  await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1, scheme: 'https', ca: ca.cert, flags });
+  const member = cluster.members[0] as Member;
+  const connect = [`--endpoints=https://${member.endpoint}`, `--cacert=${caFile}`];
+  const asRoot = [...connect, '--user=root:secret'];
+  for (const name of ['root', 'reader']) await kvctl([...connect, 'user', 'add', `${name}:secret`]);
+  await kvctl([...connect, 'auth', 'enable']);
+  const target = join(folder, 'target');
+  const run = ['backup', 'run', target];
+  expect(await failingKvctl([...run, ...connect, '--user=reader:secret'])).toContain('permission denied');
+  expect(existsSync(target)).toBe(false);
+
+  const hasCopied = (pattern: RegExp, count = 1): Promise<boolean> => {
+    const names = (): string[] => readdirSync(target, { recursive: true, encoding: 'utf8' });
+    const isThere = (): boolean => existsSync(target) && names().filter((name) => pattern.test(name)).length >= count;
+    return until(`an object like ${pattern}`, isThere, 60_000, 200);
+  };
+  const first = startKvctl([...run, ...asRoot]);
+  await hasCopied(/\.db$/);
+  await hasCopied(/\.log$/);
+  await member.kill();
+  await cluster.startAll();
+  await kvctl([...asRoot, 'put', 'key', 'after the restart']);
+  await hasCopied(/-1-2-\d+-\d+\.log$/);
+
+  await member.kill();
+  flags.push('--force-new-cluster');
+  await cluster.startAll();
+  expect(await first.ended).toMatchObject({ code: 1, stderr: expect.stringContaining('restored or recovered') });
+  const second = startKvctl([...run, ...asRoot]);
+  await hasCopied(/\.db$/, 2);
+  second.child.kill('SIGTERM');
+  expect((await second.ended).code).toBe(0);
+  const { histories } = JSON.parse(await kvctl(['backup', 'list', target, '-w', 'json']));
+  expect(histories).toMatchObject(Array(2).fill({ gaps: [], restorable: [{ to: { revision: 2 } }] }));
 });

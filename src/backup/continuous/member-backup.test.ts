@@ -1,12 +1,22 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { KVService } from '../../../proto/gen/rpc.js';
+import { encodePieces, encodeSource, encodeStep } from '../../mvcc/format/standby-commands.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { MemoryStore } from '../repository/memory-store.js';
 import { Repository } from '../repository/repository.js';
 import { openBackup } from '../repository/restore-point.js';
 import { MemberBackup } from './member-backup.js';
 
 const WAIT_MS = 120_000;
+
+async function restoredKeys(repository: Repository): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const { events } of (await openBackup(repository, {}, new AbortController().signal)).source.blocks()) {
+    keys.push(...events.map(({ kv }) => String(kv?.key)));
+  }
+  return keys;
+}
 
 it('one follower writes the backup, and another member takes over if it crashes or stops writing', async () => {
   const cluster = new SimCluster(1, 3, { partitions: 2 });
@@ -38,10 +48,50 @@ it('one follower writes the backup, and another member takes over if it crashes 
   const second = await putAndCopy('after a crash', 10_000);
   second.backup.close();
   await putAndCopy('by the backstop', 65_000);
+  expect(await restoredKeys(repository)).toEqual(keys);
+});
 
-  const restored: string[] = [];
-  for await (const { events } of (await openBackup(repository, {}, new AbortController().signal)).source.blocks()) {
-    restored.push(...events.map(({ kv }) => String(kv?.key)));
-  }
-  expect(restored).toEqual(keys);
+it('keeps a complete backup on every member if their targets are separate', async () => {
+  const cluster = new SimCluster(1, 3, {});
+  const { world } = cluster;
+  await cluster.startAll();
+  const repositories = cluster.names.map((name) => {
+    const repository = new Repository(new MemoryStore(), { random: world.randomOf(`backup ${name}`) });
+    new MemberBackup((cluster.node(name) ?? expect.unreachable()).services, { repository }, () => true).start();
+    return repository;
+  });
+  const client = cluster.client('writer');
+  await world.wait(client.kv.put('early', ''), WAIT_MS);
+  await world.advance(35_000);
+  await world.wait(client.kv.put('late', ''), WAIT_MS);
+  await world.advance(1_000);
+  for (const repository of repositories) expect(await restoredKeys(repository)).toEqual(['early', 'late']);
+});
+
+it('backs up a standby only after its first load, and continues after the promotion', async () => {
+  const cluster = new SimCluster(1, 1, {});
+  const { world } = cluster;
+  await cluster.startAll();
+  const { services } = cluster.node('n1') ?? expect.unreachable();
+  const apply = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
+    expect((await world.wait(services.router.system.propose(kind, payload), WAIT_MS)).error).toBeUndefined();
+    await world.advance(5_000);
+  };
+  const copy = async (step: number, after: number, revision: number, key: string): Promise<void> => {
+    const kv = { key: Buffer.from(key), createRevision: revision, modRevision: revision, version: 1 };
+    for (const piece of encodePieces(step, { after, revision, events: [{ kv }] }, 1_000))
+      await apply(CommandKind.standbyChanges, piece);
+  };
+  const store = new MemoryStore();
+  const repository = new Repository(store, { random: world.randomOf('backup') });
+  await apply(CommandKind.standbyBegin, encodeSource(1n));
+  new MemberBackup(services, { repository }, () => true).start();
+  await copy(0, 1, 9, 'loaded');
+  expect([...store.objects.keys()]).toEqual([]);
+  await apply(CommandKind.standbyLoaded, encodeStep(1, 0));
+  await copy(1, 9, 10, 'followed');
+  await apply(CommandKind.standbyPromote, encodeStep(2, 0));
+  await world.wait(cluster.client('writer').kv.put('own', ''), WAIT_MS);
+  await world.advance(2_000);
+  expect(await restoredKeys(repository)).toEqual(['loaded', 'followed', 'own']);
 });
