@@ -1,13 +1,14 @@
-import { existsSync } from 'node:fs';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { expandPaths } from './home-paths.js';
 
-vi.mock('node:fs', () => ({ existsSync: vi.fn() }));
-
 function expand(name: string, value: string, exists = false) {
-  vi.mocked(existsSync).mockReturnValue(exists);
   const warnings: string[] = [];
-  const expanded = expandPaths(new Map([[name, value]]), '/home/u', (message) => warnings.push(message));
+  const expanded = expandPaths(
+    new Map([[name, value]]),
+    '/home/u',
+    (message) => warnings.push(message),
+    () => exists,
+  );
   return { value: expanded.get(name), warnings };
 }
 

@@ -10,19 +10,25 @@ const isPathFlag = (name: string): boolean => /-(?:dir|file)$|^audit-log$/.test(
  * Replaces a leading `~` with `home`. etcd and earlier releases take it literally and create a directory named `~`. If
  * that literal path exists, it is still used, so that the member finds its data.
  */
-export function expandPath(flag: string, path: string, home: string | undefined, warn: Warn): string {
+export function expandPath(
+  flag: string,
+  path: string,
+  home: string | undefined,
+  warn: Warn,
+  exists = existsSync,
+): string {
   if (!/^(?:~|\$[{A-Za-z])/.test(path)) return path;
-  if (/^~(?:\/|$)/.test(path) && home !== undefined && home !== '' && !existsSync(path)) {
+  if (/^~(?:\/|$)/.test(path) && home !== undefined && home !== '' && !exists(path)) {
     return join(home, path.slice(1));
   }
   warn(`--${flag}: "${path}" is taken literally, as ${resolve(path)}: write an absolute path`);
   return path;
 }
 
-export function expandPaths(settings: Settings, home: string | undefined, warn: Warn): Settings {
+export function expandPaths(settings: Settings, home: string | undefined, warn: Warn, exists = existsSync): Settings {
   const expanded = new Map(settings);
   for (const [name, value] of settings) {
-    const expand = (path: string): string => expandPath(name, path, home, warn);
+    const expand = (path: string): string => expandPath(name, path, home, warn, exists);
     if (isPathFlag(name)) expanded.set(name, expand(value));
     else if (name === 'log-outputs')
       expanded.set(
