@@ -200,3 +200,18 @@ describe('the change stream', () => {
     expect(await wait(readUpTo(late, revision).catch((error: unknown) => error))).toSatisfy(errors.compacted.is);
   });
 });
+
+it('a base has the users that changed while it waited for its revision', async () => {
+  const { wait, services, client, put, signal } = await scene(1, { partitions: 1 });
+  const { rerouting } = services();
+  let revision = 0;
+  // A stream sends this user below the base's revision, in a batch that a replay skips.
+  const run: typeof rerouting.run = async (...args) => {
+    await client.users.add('alice', 'secret');
+    revision = (await client.kv.put('later', '')).revision;
+    return rerouting.run(...args);
+  };
+  await put('first');
+  const [first] = await wait(all(memberSource({ ...services(), rerouting: { run } }).base(signal)));
+  expect(first?.head).toMatchObject({ revision, users: { users: [{ name: 'alice' }] } });
+});

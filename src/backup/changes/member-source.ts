@@ -66,12 +66,26 @@ const rulesOf = ({ router }: Services): string[] => router.system.store.routing.
 
 /** Unlike Maintenance.Snapshot, this needs a quorum: a stream must not start from stale data. */
 async function* base(services: Services, signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
+  await services.router.system.readIndex();
+  checkLoaded(services);
+  for await (const block of cut({ readPart: partsOf(services), newest: () => newest(services) })) {
+    // Throw rather than return, so that the caller does not take a partial snapshot for a complete one.
+    if (signal.aborted) throw errors.contextCanceled();
+    yield block.head === undefined ? block : { ...block, head: await withCluster(services, block.head) };
+  }
+}
+
+/**
+ * Adds what the partitions do not know. The tables are read after the snapshot's revision was chosen, because a replay
+ * skips the batches below that revision, with any table in them.
+ */
+async function withCluster(services: Services, head: SnapshotHead): Promise<SnapshotHead> {
   const { clusterId, memberId, router, runtime } = services;
   await router.system.readIndex();
-  checkLoaded(services);
   const { users, limits: named } = router.system.store;
   const rules = rulesOf(services);
-  const cluster: Partial<SnapshotHead> = {
+  return {
+    ...head,
     clusterId,
     memberId,
     partitions: router.groups.length,
@@ -80,15 +94,8 @@ async function* base(services: Services, signal: AbortSignal): AsyncGenerator<Sn
     users: users.revision > 1 ? usersForSnapshot(users) : undefined,
     limits: named.revision > 0 ? { revision: named.revision, limits: [...named.limits] } : undefined,
     routing: rules.length > 0 ? { rules } : undefined,
+    timeMs: Math.ceil(runtime.clock.wallMs()),
   };
-  for await (const block of cut({ readPart: partsOf(services), newest: () => newest(services) })) {
-    // Throw rather than return, so that the caller does not take a partial snapshot for a complete one.
-    if (signal.aborted) throw errors.contextCanceled();
-    const { head } = block;
-    yield head === undefined
-      ? block
-      : { ...block, head: { ...head, ...cluster, timeMs: Math.ceil(runtime.clock.wallMs()) } };
-  }
 }
 
 /** The state of the cluster that one round sends. */

@@ -74,7 +74,7 @@ async function* replayed(
 
 const revisionOf = ({ kv }: SnapshotChange): number => kv?.modRevision ?? 0;
 const UTC = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC', dateStyle: 'short', timeStyle: 'medium' });
-const timeText = (ms: number): string => `${UTC.format(ms)} UTC`;
+export const timeText = (ms: number): string => `${UTC.format(ms)} UTC`;
 
 /** Yields the batches that reach the revision `from` or a later one. Throws ReplayError for a gap or a bad batch. */
 async function* contiguous(batches: Batches, from: number): AsyncGenerator<ChangeBatch & { readonly done: number }> {

@@ -3,7 +3,7 @@
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { ConfigError } from '../../errors.js';
 import { MissingObjectError } from '../../runtime/object-store.js';
-import { replay } from '../changes/replay.js';
+import { replay, timeText } from '../changes/replay.js';
 import type { SnapshotSource } from '../snapshot-source.js';
 import { type Catalog, endOf, type Point, type Range, type Slice } from './catalog.js';
 import { fullId } from './names.js';
@@ -31,8 +31,6 @@ export const GAP_CAUSES = {
   missing: 'objects are missing',
 } as const;
 
-const UTC = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC', dateStyle: 'short', timeStyle: 'medium' });
-const timeText = (ms: number): string => `${UTC.format(ms)} UTC`;
 const pointText = ({ revision, timeMs }: Point): string => `revision ${revision} (${timeText(timeMs)})`;
 
 /** Rejects with ConfigError if the backup does not cover `target`. Damage is reported while the source is read. */
