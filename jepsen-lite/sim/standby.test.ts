@@ -3,8 +3,9 @@
 import { afterEach, expect, it } from 'vitest';
 import { LimitsService, PartitionsService } from '../../proto/gen/hexkeep.js';
 import { RoutingEdit, type RoutingEditInit } from '../../proto/gen/routing.js';
-import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { ClusterService, KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { memberSource } from '../../src/backup/changes/member-source.js';
+import type { ChangeSource } from '../../src/backup/changes/source.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { Client } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
@@ -33,6 +34,20 @@ const grant = (scene: StandbyScene, ID: bigint, TTL: number) =>
   scene.wait(scene.writer.call(LeaseService.leaseGrant, { ID, TTL }, 'write'));
 const leasesOf = async (scene: StandbyScene, client: Client): Promise<bigint[]> =>
   (await scene.wait(client.call(LeaseService.leaseLeases, {}, 'read'))).leases.map(({ ID }) => ID).sort();
+
+/** A source whose snapshots fail after three blocks. */
+const interruptedLoad = (real: ChangeSource): ChangeSource => ({
+  status: (signal) => real.status(signal),
+  follow: (after, signal) => real.follow(after, signal),
+  close: () => real.close(),
+  async *base(signal) {
+    let blocks = 0;
+    for await (const block of real.base(signal)) {
+      if (++blocks > 3) throw errors.timeout();
+      yield block;
+    }
+  },
+});
 
 it.each(SEEDS)('equals its source at every revision, with faults on both (seed %i)', async (seed) => {
   Object.assign(limits, { snapshotBlockRecords: 3, snapshotChunkBytes: 200 });
@@ -147,18 +162,7 @@ it.each([false, true])('hides an interrupted first load, and then continues it (
   const scene = await started();
   const { source, writer, reader } = scene;
   for (let i = 0; i < 10; i++) await scene.put(`k${i}`);
-  scene.wrap = (real) => ({
-    status: (signal) => real.status(signal),
-    follow: (after, signal) => real.follow(after, signal),
-    close: () => real.close(),
-    async *base(signal) {
-      let blocks = 0;
-      for await (const block of real.base(signal)) {
-        if (++blocks > 3) throw errors.timeout();
-        yield block;
-      }
-    },
-  });
+  scene.wrap = interruptedLoad;
   await scene.startAll();
   await source.world.advance(3_000);
   expect(await scene.status()).toMatchObject({ state: 'loading', revision: 4 });
@@ -293,4 +297,70 @@ it('revokes a lease that was ending at the source only after promotion', async (
   await scene.promote({ force: true });
   await source.world.advance(500);
   expect([await scene.keysAt(reader), await leasesOf(scene, reader)]).toEqual([[], []]);
+});
+
+it.each([0, 1])("resolves the source's times to revisions (--partitions %i)", async (partitions) => {
+  const scene = await started(1, { partitions });
+  const { world } = scene.source;
+  await scene.startAll();
+  await scene.reaches(await scene.put('a'));
+  await world.advance(3_000);
+  // The last write of a burst is recorded too, although no other write follows it.
+  await scene.reaches(await scene.put('b'));
+  const revision = await scene.put('c');
+  await world.advance(4_000);
+  const timeMs = Math.floor(world.nowMs);
+  await world.advance(2_000);
+  await scene.reaches(await scene.put('d'));
+  await scene.promote();
+  expect(await scene.wait(scene.reader.time.revisionAt(timeMs))).toMatchObject({ revision });
+});
+
+it('does not resume after a source without an incarnation ID has gone back to an earlier revision', async () => {
+  const scene = await started();
+  let isBack = false;
+  // Like etcd, which keeps its cluster ID when it is restored from an older snapshot.
+  scene.wrap = (real) => ({
+    status: async (signal) => ({ ...(await real.status(signal)), incarnation: 0n }),
+    base: (signal) => real.base(signal),
+    close: () => real.close(),
+    async *follow(after, signal) {
+      for await (const batch of real.follow(after, signal)) {
+        if (isBack) throw errors.futureRevision();
+        yield batch;
+      }
+    },
+  });
+  await scene.startAll();
+  const revision = await scene.put('a');
+  await scene.reaches(revision);
+  isBack = true;
+  await scene.source.world.advance(3_000);
+  isBack = false;
+  await scene.put('of another history');
+  scene.crash(...STANDBYS);
+  await scene.startAll();
+  await scene.source.world.advance(5_000);
+  expect(await scene.status()).toMatchObject({ revision, problem: expect.stringMatching(/restored/) });
+  await expect(scene.promote()).rejects.toThrow(/restored/);
+  expect(await scene.promote({ force: true })).toMatchObject({ revision });
+});
+
+it("enforces the source's authentication before it holds any of its keys", async () => {
+  Object.assign(limits, { snapshotBlockRecords: 2 });
+  const scene = await started();
+  const { writer } = scene;
+  for (let i = 0; i < 10; i++) await scene.put(`k${i}`);
+  await scene.wait(writer.users.add('root', 'secret'));
+  await scene.wait(writer.users.grantRole('root', 'root'));
+  await scene.wait(writer.users.enable());
+  const credentials = { username: 'root', password: 'secret' };
+  scene.sourceOptions = { credentials };
+  scene.wrap = interruptedLoad;
+  await scene.startAll();
+  await scene.source.world.advance(3_000);
+  const learner = { peerURLs: ['http://s4:2380'], isLearner: true };
+  const added = scene.reader.call(ClusterService.memberAdd, learner, 'write');
+  await expect(scene.wait(added)).rejects.toSatisfy(errors.userEmpty.is);
+  expect(await scene.status(scene.standbyClient({ credentials }))).toMatchObject({ state: 'loading', revision: 4 });
 });

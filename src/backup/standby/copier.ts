@@ -1,9 +1,10 @@
-// Writes a source's changes to the standby's Raft logs: keys and leases to the first partition, and users, limits and
-// rules to the system group. With --partitions 1 these are one group.
+// Writes a source's changes to the standby's Raft logs: keys and leases to the first partition, and users, limits, rules
+// and times to the system group. With --partitions 1 these are one group.
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { TimeSample } from '../../../proto/gen/time.js';
 import { randomBytes } from '../../auth/passwords.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
@@ -18,6 +19,9 @@ import type { SourceStatus } from '../changes/source.js';
 export type StandbyServices = Pick<NodeServices, 'router' | 'runtime'>;
 
 const SECRET_BYTES = 32;
+const SAMPLE_INTERVAL_MS = 1_000;
+/** Replaces the unknown incarnation of a source that has been restored, so that `bind` rejects it from then on. */
+const RESTORED = 1n;
 
 export async function proposeTo(group: GroupHandle, kind: CommandKind, payload: Uint8Array): Promise<void> {
   const { error } = await group.propose(kind, payload);
@@ -31,6 +35,8 @@ export class Copier {
   readonly #services: StandbyServices;
   readonly #term: LeaderTerm;
   #last: Promise<unknown> = Promise.resolve();
+  /** The source's time in the last sample that this leader has proposed. */
+  #sampledMs = 0;
 
   constructor(services: StandbyServices, term: LeaderTerm) {
     this.partition = services.router.groups[0] as GroupHandle;
@@ -51,10 +57,19 @@ export class Copier {
   }
 
   /** Records the source's identity. Rejects if the standby follows another cluster or incarnation. */
-  async bind({ clusterId, incarnation = 0n }: SourceStatus): Promise<void> {
+  async bind({ clusterId, incarnation = 0n }: Pick<SourceStatus, 'clusterId' | 'incarnation'>): Promise<void> {
     const { standby } = this.partition.store;
     if (standby.source === clusterId && standby.incarnation === incarnation) return;
     await this.#enqueue(() => this.#term.log(CommandKind.standbyBegin, encodeSource(clusterId, incarnation)));
+  }
+
+  /**
+   * Records that the source has gone back to an earlier revision. A restored etcd may keep its cluster ID and has no
+   * incarnation, so once it passes the standby's revision again, nothing else shows that its history is another one.
+   */
+  async markRestored(): Promise<void> {
+    const { source, incarnation } = this.partition.store.standby;
+    if (incarnation === 0n) await this.bind({ clusterId: source, incarnation: RESTORED });
   }
 
   copy(batch: ChangeBatch): Promise<void> {
@@ -73,7 +88,18 @@ export class Copier {
       if (rest.compactRevision > Math.max(0, this.system.store.compactRevision))
         await this.#toSystem({ compactRevision: rest.compactRevision });
       if (routing !== undefined) await this.#copyRules(routing.rules);
+      this.#recordTime(batch);
     });
+  }
+
+  /** Records by when the source had reached a revision, at most once per second of the source's clock. */
+  #recordTime({ revision, timeMs }: ChangeBatch): void {
+    const { last } = this.system.store.times;
+    if (revision <= (last?.revision ?? 0)) return;
+    if (timeMs < Math.max(this.#sampledMs, last?.latestMs ?? 0) + SAMPLE_INTERVAL_MS) return;
+    this.#sampledMs = timeMs;
+    // After a failure the next sample covers these revisions too.
+    proposeTo(this.system, CommandKind.recordTime, TimeSample.encode({ revision, latestMs: timeMs })).catch(() => {});
   }
 
   async #toSystem(fields: Partial<ChangeBatch>): Promise<void> {

@@ -36,6 +36,8 @@ export async function firstLoad(
     head ??= block.head;
     if (head === undefined) break;
     if (head.revision < loaded.revision) throw errors.standbyRejected("the source's snapshot is out of date");
+    // Users come first: without them, anyone could add a member and receive the keys that are already loaded.
+    if (block.head !== undefined) await copy(after, { users: head.users });
     if (block.leases.length > 0) await copy(after, { leases: block.leases });
     for (const event of block.events) {
       if (revisionOfEvent(event) <= loaded.revision) checksum = addToChecksum(checksum, event);
@@ -49,7 +51,7 @@ export async function firstLoad(
   }
   if (head === undefined) throw errors.standbyRejected("the source's snapshot has no header");
   checkSameStart();
-  const { users, limits, routing, timeMs } = head;
-  await copy(head.revision, { events: pending, users, limits, routing, timeMs });
+  const { limits, routing, timeMs } = head;
+  await copy(head.revision, { events: pending, limits, routing, timeMs });
   await copier.finishLoad(head);
 }

@@ -125,9 +125,9 @@ export class Follower {
     } catch (error) {
       if (errors.compacted.is(error))
         throw errors.standbyDiverged(`the source has compacted the changes after revision ${store.revision}`);
-      if (errors.futureRevision.is(error))
-        throw errors.standbyDiverged(`the source has gone back to a revision before ${store.revision}`);
-      throw error;
+      if (!errors.futureRevision.is(error)) throw error;
+      await this.copier.markRestored();
+      throw errors.standbyDiverged(`the source has gone back to a revision before ${store.revision}`);
     }
     throw errors.contextCanceled();
   }

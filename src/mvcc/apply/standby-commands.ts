@@ -86,7 +86,8 @@ function begin({ registry, revision, leases, batch }: Memory, payload: Uint8Arra
   if (!standby.isReadOnly || source === 0n) return;
   if (![0n, source].includes(standby.source))
     throw errors.standbyRejected(`it follows cluster ${standby.source.toString(16)}, not ${source.toString(16)}`);
-  if (![0n, incarnation].includes(standby.incarnation)) throw errors.standbyDiverged('the source has been recovered');
+  if (![0n, incarnation].includes(standby.incarnation))
+    throw errors.standbyDiverged('the source has been restored or recovered');
   standby.advance(batch, { source, incarnation });
 }
 
@@ -154,7 +155,6 @@ function applyBatch(state: StandbyState, changes: ChangeBatch): void {
     state.commit({ revision, changes: made });
   }
   memory.counters.revision = changes.revision;
-  registry.times.follow(batch, changes);
   const unlisted = changes.hasAllLeases ? [...leases.all()].map(({ id }) => id).filter((id) => !listed.has(id)) : [];
   const ended = new Set([...changes.endedLeases, ...unlisted]);
   for (const id of new Set([...ended, ...touched])) {

@@ -13,7 +13,7 @@ function stored() {
     other.load({ getSync: (key) => records.get(`${key}`) });
     return other;
   };
-  return { table, batch, add, reloaded };
+  return { table, add, reloaded };
 }
 
 describe('the time table', () => {
@@ -32,12 +32,6 @@ describe('the time table', () => {
     }));
     expect(samples).toEqual(exact);
     expect(reloaded().samples).toEqual(samples);
-  });
-
-  it("follows a standby's source once a second, and ignores batches without a time", () => {
-    const { table, batch } = stored();
-    for (const [i, timeMs] of [0, 5_000, 5_500, 6_000, 100].entries()) table.follow(batch, { revision: i + 1, timeMs });
-    expect(table.samples.map(({ revision, latestMs }) => `${revision} ${latestMs}`)).toEqual(['2 5000', '4 6000']);
   });
 
   it('ignores old revisions, and drops samples from a clock that was ahead', () => {

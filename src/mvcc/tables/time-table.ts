@@ -12,7 +12,6 @@ import { metaKey } from '../format/state-records.js';
 const LEVELS = 13;
 const NEWEST_SAMPLES_MAX = 32;
 const LEVEL_SAMPLES_MAX = 2_048;
-const FOLLOW_MS = 1_000;
 
 const KEYS = Array.from({ length: LEVELS }, (_, level) => metaKey(`time/${level}`));
 
@@ -64,12 +63,6 @@ export class TimeTable implements TimeTableView {
       sinceMs = 0;
     }
     this.#append(batch, 0, [{ revision, earliestMs: Math.max(sinceMs, this.last?.latestMs ?? 0), latestMs }]);
-  }
-
-  /** On a standby: records by when the source had reached a revision, at most once per second of the source's clock. */
-  follow(batch: StateBatch, { revision, timeMs }: { readonly revision: number; readonly timeMs: number }): void {
-    if (timeMs >= (this.last?.latestMs ?? 0) + FOLLOW_MS)
-      this.add(batch, { revision, earliestMs: 0, latestMs: timeMs });
   }
 
   #append(batch: StateBatch, level: number, added: readonly TimeSample[]): void {
