@@ -18,6 +18,7 @@ function start() {
     store: {
       alarms,
       quotaBytes: 0,
+      standby: { isReadOnly: false },
       memberTable: { members: new Map([1n, 2n, 3n, 4n].map((ID) => [ID, { ID }])), leaving: new Set() },
       placement: {
         replicationFactor: 3,
