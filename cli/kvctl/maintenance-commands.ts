@@ -210,7 +210,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     usage: 'snapshot save <file> [flags]',
     summary: 'Downloads a backup of the whole cluster',
     description: [
-      '--endpoints must name exactly one member.',
+      '--endpoints must name exactly one member. An existing <file> is replaced once the download is complete.',
       'With --data-dir it reads stopped members instead, without changing them, and first shows what may be lost.',
       'That needs space for a temporary copy of the directories next to <file>.',
     ].join('\n'),

@@ -7,6 +7,7 @@ import { realRandom } from '../../../src/runtime/real.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { withProgress } from '../progress.js';
+import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, write, writeError } from '../text.js';
 import type { OfflineFlags } from './snapshot-save-offline.js';
@@ -20,6 +21,7 @@ const goReason = (error: NodeJS.ErrnoException): string =>
     ENOENT: 'no such file or directory',
     EACCES: 'permission denied',
     EISDIR: 'is a directory',
+    EFBIG: 'file too large',
     ENOSPC: 'no space left on device',
   })[error.code ?? ''] ?? error.message;
 
@@ -71,6 +73,9 @@ export const save: Run = async (context, args) => {
       throw asExit(error);
     })) ?? [];
   const path = toUtf8(name);
+  if (isDirectory(path))
+    throw new ExitError(Exit.interrupted, `${name} is a directory: name the snapshot file to write`);
+  const signal = untilInterrupted();
   const part = `${path}.part`;
   let file: number;
   try {
@@ -81,7 +86,7 @@ export const save: Run = async (context, args) => {
   }
   const checksum = new ChecksumVerifier();
   try {
-    const pieces = checksum.watch(client.maintenance.snapshot());
+    const pieces = checksum.watch(client.maintenance.snapshot({ signal }));
     await withProgress('Saving', 'bytes', async (progress) => {
       // The database size only estimates the file's size. Without it the bar still shows the bytes saved.
       const status = process.stderr.isTTY ? await client.maintenance.status().catch(() => undefined) : undefined;
@@ -99,7 +104,10 @@ export const save: Run = async (context, args) => {
     syncFolder(dirname(path));
   } catch (error) {
     if (statSync(part, { throwIfNoEntry: false }) !== undefined) unlinkSync(part);
-    throw new ExitError(Exit.interrupted, await context.reason(error));
+    if (signal.aborted) throw new ExitError(Exit.interrupted, 'the save was interrupted, and its file was removed');
+    const failure = error as NodeJS.ErrnoException;
+    if (failure.syscall === undefined) throw new ExitError(Exit.interrupted, await context.reason(error));
+    throw new ExitError(Exit.interrupted, `could not write ${name}: ${fromUtf8(goReason(failure))}`);
   }
   write(`Snapshot saved at ${fromUtf8(path)}\n`);
   const head = await headOf(name, flag);
@@ -109,6 +117,15 @@ export const save: Run = async (context, args) => {
     );
   }
 };
+
+/** Other problems with the path are reported when the file is opened. */
+function isDirectory(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}
 
 /** Syncs a directory, which makes a rename in it durable. */
 function syncFolder(path: string): void {
