@@ -8,6 +8,9 @@ export type View = Pick<StateSnapshot, 'iterate'>;
 
 export type Entry = readonly [key: Uint8Array, value: Uint8Array];
 
+/** Approximate bytes of values in a batch that is merged from several scans. Other work can run between batches. */
+export const BATCH_BYTES = 256 * 1024;
+
 /** Yields all entries of an iterator in batches, then closes it. */
 export async function* batches(
   iterator: StoreIterator,

@@ -6,7 +6,7 @@ import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StoreIterator } from '../../runtime/ports.js';
 import type { StateSnapshot } from '../../storage/storage-types.js';
-import { batches, Feed, type View } from './feed.js';
+import { BATCH_BYTES, batches, Feed, type View } from './feed.js';
 import { decodeHistory, type HistoryEntry, historyRecordBefore } from './key-history.js';
 import { isSingle, upperBound } from './key-range.js';
 import {
@@ -102,7 +102,7 @@ export async function* scanAt(
   try {
     for (;;) {
       const out: KeyValue[] = [];
-      for (let bytes = 0; bytes < PART_BYTES && out.length < limits.rangeBatchKeys; ) {
+      for (let bytes = 0; bytes < BATCH_BYTES && out.length < limits.rangeBatchKeys; ) {
         if (current.isEmpty) await current.more();
         if (history.isEmpty) await history.more();
         const now = current.next;
@@ -129,8 +129,6 @@ export async function* scanAt(
 }
 
 const COUNTED: KeyValue = KeyValue.empty();
-/** Approximate bytes of values per batch. Other work can run between batches. */
-const PART_BYTES = 256 * 1024;
 
 /** Consumes all history entries of the next key, and returns the newest one at or below `revision`. */
 async function newestOf(history: Feed<HistoryEntry>, revision: number): Promise<HistoryEntry | undefined> {

@@ -11,7 +11,7 @@
 import { asBuffer, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
-import { batches, type Entry, Feed, firstOf, type View } from './feed.js';
+import { BATCH_BYTES, batches, type Entry, Feed, firstOf, type View } from './feed.js';
 import { historyRecordBefore, putHistoryRecord } from './key-history.js';
 import {
   ALL_BLOCKS,
@@ -103,7 +103,7 @@ async function* scanBlocked(view: View, from: number, to: number): AsyncGenerato
 
 /**
  * Scans the changes of revisions [from, to] in order, including those in blocks, as individual records. Yields at most
- * `countMax` per batch.
+ * `countMax` per batch, and ends a batch once it has `BATCH_BYTES`.
  */
 export async function* scanChanges(
   view: View,
@@ -116,7 +116,7 @@ export async function* scanChanges(
   try {
     for (;;) {
       const out: Entry[] = [];
-      while (out.length < countMax) {
+      for (let bytes = 0; out.length < countMax && bytes < BATCH_BYTES; ) {
         if (single.isEmpty) await single.more();
         if (blocked.isEmpty) await blocked.more();
         const [one, other] = [single.next, blocked.next];
@@ -124,6 +124,7 @@ export async function* scanChanges(
         const next = isNext ? one : other;
         if (next === undefined) break;
         out.push(next);
+        bytes += next[1].length;
         (isNext ? single : blocked).skip();
       }
       if (out.length === 0) return;

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { CountingState } from '../../../test/fakes/counting-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { limits } from '../../limits.js';
-import type { StateSnapshot } from '../../storage/storage-types.js';
 import { CommandKind } from '../state-machine-types.js';
+import { stateAt } from '../state-transfer.js';
 import { weightOfAll } from './history.js';
 
 const VALUE_BYTES = 100_000;
@@ -41,25 +41,6 @@ it('a key that is deleted and put again in one revision has its version before t
   expect(shown).toEqual(['delete 0 after old', 'put 1 after old']);
 });
 
-/** Counts the records that are read from its views. */
-class CountingState extends MemoryState {
-  records = 0;
-
-  override snapshot(): StateSnapshot {
-    const view = super.snapshot();
-    const iterate: StateSnapshot['iterate'] = (range) => {
-      const iterator = view.iterate(range);
-      const nextMany = async (count: number) => {
-        const found = await iterator.nextMany(count);
-        this.records += found.length;
-        return found;
-      };
-      return { nextMany, close: iterator.close };
-    };
-    return { ...view, iterate };
-  }
-}
-
 it('reading the history of a frequently changed key costs no more than for other keys', async () => {
   const state = new CountingState();
   const replica = await Replica.on(state);
@@ -69,12 +50,32 @@ it('reading the history of a frequently changed key costs no more than for other
   for (let i = 0; i < CHANGES; i++) {
     await replica.run(CommandKind.put, PutRequest.encode({ key, value: Buffer.from(`${i}`) }));
   }
-  state.records = 0;
+  state.resetReads();
   const history = await store.history(11, store.revision, 1_000, true);
   const shown = history.map(({ events: [event] }) => `${event?.prev?.value} ${event?.kv.value}`);
   expect(shown).toEqual(Array.from({ length: CHANGES - 9 }, (_, i) => `${i + 8} ${i + 9}`));
-  expect(state.records).toBeLessThan(CHANGES);
-  state.records = 0;
+  expect(state.reads.records).toBeLessThan(CHANGES);
+  state.resetReads();
   const { kvs } = await store.range({ ...RangeRequest.empty(), key, revision: 50 });
-  expect([String(kvs[0]?.value), state.records]).toEqual(['48', 1]);
+  expect([String(kvs[0]?.value), state.reads.records]).toEqual(['48', 1]);
+});
+
+it('a watch that catches up and a snapshot read only a few large values ahead', async () => {
+  const state = new CountingState();
+  const replica = await Replica.on(state);
+  const { store } = replica;
+  for (let i = 0; i < 100; i++) {
+    const put = { key: Buffer.from(`k${i}`), value: Buffer.alloc(VALUE_BYTES) };
+    await replica.run(CommandKind.put, PutRequest.encode(put));
+  }
+  state.resetReads();
+  const { length } = await store.history(1, store.revision, limits.watchCatchUpEvents, false);
+  expect(state.reads.records).toBeLessThan(length + 6);
+  state.resetReads();
+  let exported = 0;
+  for await (const { events } of stateAt(await store.frozen(), store.revision)) {
+    expect(state.reads.records - exported).toBeLessThan(6);
+    exported += events.length;
+  }
+  expect(exported).toBe(100);
 });

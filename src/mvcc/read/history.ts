@@ -5,7 +5,7 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { StateSnapshot } from '../../storage/storage-types.js';
-import { rangeAt, readPrevious } from '../format/scan.js';
+import { readPrevious, scanAt } from '../format/scan.js';
 import { type Change, decodeChange, encodeChange, revisionOfChange, subOfChange } from '../format/state-records.js';
 import { scanChanges } from '../format/version-blocks.js';
 import type { MvccEvent, RevisionEvents } from '../state-machine-types.js';
@@ -112,9 +112,11 @@ const ALL_TO = Buffer.from([0]);
 export async function hashState(view: StateSnapshot, compactRevision: number, revision: number): Promise<number> {
   let hash = 0;
   if (compactRevision > 0) {
-    for (const kv of await rangeAt(view, ALL_FROM, ALL_TO, compactRevision)) {
-      hash = crc32(`${kv.modRevision}:`, hash);
-      hash = crc32(encodeChange({ type: 'put', kv }), hash);
+    for await (const kvs of scanAt(view, ALL_FROM, ALL_TO, compactRevision)) {
+      for (const kv of kvs) {
+        hash = crc32(`${kv.modRevision}:`, hash);
+        hash = crc32(encodeChange({ type: 'put', kv }), hash);
+      }
     }
   }
   for await (const entries of scanChanges(view, compactRevision + 1, revision)) {
