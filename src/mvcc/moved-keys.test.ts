@@ -35,24 +35,26 @@ const eventsShown = (all: readonly RevisionEvents[]): string[] =>
 
 const HISTORY = historyKey(latin1('a'), 0, 0)[0];
 
-/**
- * Counts history lookups, and whether backward ones find a record. In LevelDB, a failed backward lookup skips over all
- * deleted records.
- */
+/** Counts history lookups, and the backward ones that find no record. In LevelDB, those skip over all deleted records. */
 class CountingState extends MemoryState {
-  readonly looks = { all: 0, found: 0, inVain: 0 };
+  readonly looks = { all: 0, inVain: 0 };
+
+  override iterate(range: KeyRange): StoreIterator {
+    return this.#counted(range, () => super.iterate(range));
+  }
 
   override snapshot(): StateSnapshot {
     const view = super.snapshot();
-    const iterate = (range: KeyRange): StoreIterator => {
-      if (range.gte?.[0] === HISTORY) this.looks.all++;
-      if (range.reverse === true && range.gte?.[0] === HISTORY) {
-        const first = view.iterate(range).nextMany(1);
-        void first.then(({ length }) => this.looks[length === 0 ? 'inVain' : 'found']++);
-      }
-      return view.iterate(range);
-    };
-    return { ...view, iterate };
+    return { ...view, iterate: (range) => this.#counted(range, () => view.iterate(range)) };
+  }
+
+  #counted(range: KeyRange, open: () => StoreIterator): StoreIterator {
+    if (range.gte?.[0] === HISTORY) this.looks.all++;
+    if (range.reverse === true && range.gte?.[0] === HISTORY) {
+      const first = open().nextMany(1);
+      void first.then(({ length }) => length === 0 && this.looks.inVain++);
+    }
+    return open();
   }
 }
 
@@ -185,17 +187,17 @@ async function restore(parts: readonly Partition[], revision: number, compactRev
 
 describe('keys that move', () => {
   it('are compacted without a backward lookup of a missing version, as are new and deleted keys', async () => {
-    let found = 0;
+    let lookups = 0;
     for (let seed = 0; seed < 30; seed++) {
       const trial = new Trial(seed);
       await trial.run(100);
       for (const { store, state } of trial.parts) {
         await store.close();
         expect(state.looks.inVain, `seed ${seed}`).toBe(0);
-        found += state.looks.found;
+        lookups += state.looks.all;
       }
     }
-    expect(found).toBeGreaterThan(100);
+    expect(lookups).toBeGreaterThan(100);
   });
 
   it.each(Array.from({ length: 60 }, (_, seed) => seed))(

@@ -27,6 +27,36 @@ export async function* batches(
   }
 }
 
+/** Reads the first batch of a range, at most `countMax` entries. It is empty only if the range is. */
+export async function firstBatch(view: View, range: KeyRange, countMax: number): Promise<Entry[]> {
+  const iterator = view.iterate({ ...range, limit: countMax });
+  try {
+    return await iterator.nextMany(countMax);
+  } finally {
+    await iterator.close();
+  }
+}
+
+/** The smallest key that sorts after `key`. */
+export const keyAfter = (key: Uint8Array): Buffer => Buffer.concat([key, Buffer.of(0)]);
+
+/**
+ * Like `batches`, but keeps no iterator open between two batches, and so no tables on disk. Each batch shows the range
+ * as it is then.
+ */
+export async function* unpinnedBatches(
+  view: View,
+  range: { readonly gte: Uint8Array; readonly lt: Uint8Array },
+): AsyncGenerator<Entry[]> {
+  for (let { gte } = range; ; ) {
+    const entries = await firstBatch(view, { gte, lt: range.lt }, limits.rangeBatchKeys);
+    const last = entries.at(-1);
+    if (last === undefined) return;
+    gte = keyAfter(last[0]);
+    yield entries;
+  }
+}
+
 /** A cursor that steps through batched entries one at a time. */
 export class Feed<T> {
   readonly #batches: AsyncGenerator<readonly T[]>;
@@ -67,10 +97,5 @@ export class Feed<T> {
 
 /** The first record that a scan of the range would return. */
 export async function firstOf(view: View, range: KeyRange): Promise<Entry | undefined> {
-  const iterator = view.iterate({ ...range, limit: 1 });
-  try {
-    return (await iterator.nextMany(1))[0];
-  } finally {
-    await iterator.close();
-  }
+  return (await firstBatch(view, range, 1))[0];
 }

@@ -51,9 +51,15 @@ export function splitHistoryRecord(entry: readonly [Uint8Array, Uint8Array]): (r
   return decodeHistory(entry).map(({ key, revision, sub }) => [historyKey(key, revision, sub), HISTORY_PUT]);
 }
 
+/** Decodes only the first version that a history record lists. */
+export function firstInHistory([record, value]: readonly [Uint8Array, Uint8Array]): HistoryEntry {
+  const { key, revision, sub } = parseHistoryKey(record);
+  return { key, revision, sub, tombstone: value[0] === 1 };
+}
+
 /** Decodes the versions that a history record lists, in order. There is at least one. */
 export function decodeHistory([record, value]: readonly [Uint8Array, Uint8Array]): [HistoryEntry, ...HistoryEntry[]] {
-  const first = { ...parseHistoryKey(record), tombstone: value[0] === 1 };
+  const first = firstInHistory([record, value]);
   const all: [HistoryEntry, ...HistoryEntry[]] = [first];
   const bytes = asBuffer(value);
   for (let at = 1; at < bytes.length; at += POSITION_BYTES) {
@@ -80,18 +86,4 @@ export async function historyRecordBefore(
 ): Promise<ReturnType<typeof decodeHistory> | undefined> {
   const entry = await firstOf(view, { ...historyBefore(key, revision, sub), reverse: true });
   return entry && decodeHistory(entry);
-}
-
-/**
- * Whether `historyRecordBefore` would find a record. A backward seek that finds none makes LevelDB skip over all deleted records
- * of the preceding keys, until it has compacted its tables. This forward seek stops at the next record, which for a
- * deleted key is its tombstone.
- */
-export async function hasHistoryRecordBefore(
-  view: View,
-  key: Uint8Array,
-  revision: number,
-  sub: number,
-): Promise<boolean> {
-  return (await firstOf(view, historyBefore(key, revision, sub))) !== undefined;
 }

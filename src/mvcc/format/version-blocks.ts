@@ -11,7 +11,7 @@
 import { asBuffer, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
-import { BATCH_BYTES, batches, type Entry, Feed, firstOf, type View } from './feed.js';
+import { BATCH_BYTES, batches, type Entry, Feed, firstOf, unpinnedBatches, type View } from './feed.js';
 import { historyRecordBefore, putHistoryRecord } from './key-history.js';
 import {
   ALL_BLOCKS,
@@ -188,21 +188,26 @@ export async function separate(view: View, blocks: readonly Entry[]): Promise<(b
   };
 }
 
-/** The keys of all blocks that start at or before `revision`, and the total bytes of their changes. */
-export async function blocksUpTo(
-  view: View,
-  revision: number,
-): Promise<{ readonly keys: Uint8Array[]; readonly bytes: number }> {
-  const keys: Uint8Array[] = [];
-  let bytes = 0;
-  const range = { gte: blockKey(0, 0), lt: blockKey(revision + 1, 0) };
-  for await (const blocks of batches(view.iterate(range), BLOCKS)) {
-    for (const [key, block] of blocks) {
-      keys.push(key);
-      bytes += asBuffer(block).readDoubleLE(8);
-    }
+export interface BlockHead {
+  /** The position of the block's first change. */
+  readonly revision: number;
+  readonly sub: number;
+  /** The last revision of its window. */
+  readonly end: number;
+  /** Total bytes of its changes. */
+  readonly bytes: number;
+}
+
+/** Scans the blocks that start at or before `revision`, in order. See `unpinnedBatches`. */
+export async function* scanBlockHeads(view: View, revision: number): AsyncGenerator<BlockHead[]> {
+  for await (const blocks of unpinnedBatches(view, { gte: blockKey(0, 0), lt: blockKey(revision + 1, 0) })) {
+    yield blocks.map(([key, block]) => ({
+      revision: revisionOfChange(key),
+      sub: subOfChange(key),
+      end: endOf(block),
+      bytes: asBuffer(block).readDoubleLE(8),
+    }));
   }
-  return { keys, bytes };
 }
 
 /**

@@ -52,6 +52,11 @@ export class Memory implements BaseState {
     this.batch = state.batch();
   }
 
+  /** The records that have been flushed. Unlike a frozen view, they follow later flushes and replacements. */
+  get disk(): Pick<GroupState, 'getSync' | 'iterate'> {
+    return this.#state;
+  }
+
   get revision(): number {
     return this.counters.revision;
   }

@@ -126,6 +126,11 @@ export class WriteBehind {
     return this.#closed || this.#suspendedView !== undefined;
   }
 
+  /** Lets background work wait for the next event-loop tick. Without timers it does not wait. */
+  pause(): Promise<void> {
+    return new Promise((resolve) => (this.#timers === undefined ? resolve() : this.#timers.defer(resolve)));
+  }
+
   // ---- around applying ----
 
   /**
