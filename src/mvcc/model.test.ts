@@ -1,6 +1,6 @@
 // Compares random commands against a naive model of etcd's data: lists of versions, searched linearly.
 
-import { describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import {
@@ -18,6 +18,7 @@ import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { Timers } from '../runtime/ports.js';
 import { encodeCommand } from './format/command.js';
+import { keyLogLimits } from './state/key-log.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { type ApplyResult, CommandKind, type RevisionEvents } from './state-machine-types.js';
 
@@ -279,11 +280,20 @@ async function expectError(promise: Promise<unknown>, text: string): Promise<voi
 }
 
 describe('the state machine', () => {
+  const [{ rangeBatchKeys, rangeFastPathKeysMax }, { bytesMax }] = [limits, keyLogLimits];
+  afterEach(() => {
+    Object.assign(limits, { rangeBatchKeys, rangeFastPathKeysMax });
+    keyLogLimits.bytesMax = bytesMax;
+  });
+
   it('matches a naive model: 60 seeds', { timeout: 120_000 }, async () => {
     for (let seed = 1; seed <= 60; seed++) {
       const state = new MemoryState();
       // For half of the seeds, every range is read from disk.
       (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = seed % 2 === 0 ? 0 : 1_000;
+      // Old revisions are read in several batches, and for a third of the seeds the key log soon drops them.
+      (limits as { rangeBatchKeys: number }).rangeBatchKeys = [1, 2, 5, 1_000, 1_000][seed % 5] as number;
+      keyLogLimits.bytesMax = seed % 3 === 0 ? 1_000 : 1_000_000;
       const trial = new Trial(
         seed,
         new Driver(state, await Driver.open(state), await Driver.open(new MemoryState(), 2n)),

@@ -61,7 +61,7 @@ async function* currentAt(view: StateSnapshot, key: Uint8Array, end: Uint8Array)
 }
 
 /** Reads the change at (revision, sub), from its own record or from a block. */
-async function readChange(view: StateSnapshot, revision: number, sub: number): Promise<Change> {
+export async function readChange(view: StateSnapshot, revision: number, sub: number): Promise<Change> {
   const key = changeKey(revision, sub);
   // A change record is never modified, but a compaction may have removed it since the view was taken.
   const record = view.getLatest(key) ?? (await readFromBlock(view, revision, sub)) ?? (await view.get(key));

@@ -34,6 +34,7 @@ import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
 import { hashState, readHistory } from './history.js';
+import { scanPast } from './past-range.js';
 
 export interface MvccOptions {
   readonly self: NodeId;
@@ -286,11 +287,21 @@ export class MvccReads {
   }
 
   async #rangePast(r: RangeRequest, take: TakeKeys | undefined): Promise<RangeResponse> {
+    const { versions, counters } = this.memory;
+    const { key, rangeEnd: end } = r;
     const { view, revision, compactRevision } = await this.writes.frozen();
     try {
       if (r.revision > 0 && r.revision < compactRevision) throw errors.compacted();
-      const scan = scanAt(view, r.key, r.rangeEnd, r.revision || revision, versionsRead(r));
-      return withRevision(await shapeScan(scan, r, take), revision);
+      const [at, wanted] = [r.revision || revision, versionsRead(r)];
+      // The key index describes the view's history only until a snapshot replaces the state.
+      const isSameState = (): boolean => counters === this.memory.counters;
+      const count = !isSingle(end) && isSameState() ? versions.countAt(at, key, end) : undefined;
+      const namesFrom = (from: string) => (isSameState() ? versions.namesAt(at, from, end) : undefined);
+      const scan =
+        count === undefined
+          ? scanAt(view, key, end, at, wanted)
+          : scanPast(view, { key, end, revision: at, wanted: Math.min(wanted, count), namesFrom });
+      return withRevision(await shapeScan(scan, r, take, count), revision);
     } finally {
       await view.close();
     }

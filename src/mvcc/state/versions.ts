@@ -18,11 +18,12 @@ import {
   currentRange,
   decodeCurrent,
   keyOfCurrent,
+  sinceOf,
 } from '../format/state-records.js';
 import { own } from '../state-machine-types.js';
 import { CurrentCache } from './cache.js';
 import { DirtyKeys } from './dirty-keys.js';
-import { KeyIndex } from './key-index.js';
+import { KeyIndex, type PastNames } from './key-index.js';
 
 /** Notified when keys are attached to a lease or detached from it. */
 export interface Attachments {
@@ -190,6 +191,16 @@ export class Versions {
     return this.#index.count(toName(key), endOf(end));
   }
 
+  /** Like `count`, at an old revision. Also undefined if too many keys were created or deleted since. */
+  countAt(revision: number, key: Uint8Array, end: Uint8Array): number | undefined {
+    return this.#index.countAt(revision, toName(key), endOf(end));
+  }
+
+  /** The first names in [from, end) at an old revision. Undefined in the same cases as `countAt`. */
+  namesAt(revision: number, from: string, end: Uint8Array): PastNames | undefined {
+    return this.#index.namesAt(revision, from, endOf(end));
+  }
+
   /** Counts the keys in [key, end) with a keys-only scan. */
   async counted(key: Uint8Array, end: Uint8Array): Promise<number> {
     const unwritten = this.#namesUnwritten(key, end);
@@ -252,6 +263,7 @@ export class Versions {
    * number of keys differs from `counters`, otherwise to undefined.
    */
   async learnKeys(counters: Readonly<Counters>): Promise<string | undefined> {
+    this.#index.log.reset(counters.revision);
     const scan = scanNames(this.#disk, EMPTY, TO_LAST);
     const isWhole = await this.#index.fill(scan, this.#namesUnwritten(EMPTY, TO_LAST));
     if (!isWhole || this.#index.size === counters.keyCount) return undefined;
@@ -286,6 +298,7 @@ export class Versions {
         leases.detach(old.kv.lease, name);
       }
     }
+    if ((type === 'put') === (old === null)) this.#index.log.add(name, sinceOf(change), type === 'put');
     if (type === 'put') {
       counters.liveBytes += kv.key.length + kv.value.length;
       counters.keyCount++;

@@ -1,0 +1,116 @@
+import { afterEach, expect, it } from 'vitest';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { RangeRequest, type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
+import { CountingState } from '../../../test/fakes/counting-state.js';
+import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { RandomCommands } from '../../../test/fakes/random-commands.js';
+import { Replica } from '../../../test/fakes/replica.js';
+import { limits } from '../../limits.js';
+import { encodeCommand, takesRevision } from '../format/command.js';
+import { rangeAt } from '../format/scan.js';
+import { keyLogLimits } from '../state/key-log.js';
+import { CommandKind } from '../state-machine-types.js';
+
+const keyOf = (i: number): Buffer => Buffer.from(`k${String(i).padStart(5, '0')}`);
+const put = (i: number, value = 'old'): RequestOpInit => ({ requestPut: { key: keyOf(i), value: Buffer.from(value) } });
+const del = (from: number, to = from + 1): RequestOpInit => ({
+  requestDeleteRange: { key: keyOf(from), rangeEnd: keyOf(to) },
+});
+const numbers = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
+const txn = (replica: Replica, success: RequestOpInit[]) =>
+  replica.run(CommandKind.txn, TxnRequest.encode({ success }));
+const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+const shown = (kvs: readonly KeyValue[]): string[] => kvs.map(({ key, value }) => `${key}=${value}`);
+const old = (keys: number[]): string[] => keys.map((i) => `${keyOf(i)}=old`);
+
+const [{ rangeBatchKeys }, { bytesMax }] = [limits, keyLogLimits];
+afterEach(() => {
+  Object.assign(limits, { rangeBatchKeys });
+  keyLogLimits.bytesMax = bytesMax;
+});
+
+async function filled(keys: number): Promise<[Replica, CountingState]> {
+  const state = new CountingState();
+  const replica = await Replica.on(state);
+  for (let at = 0; at < keys; at += 100) {
+    const puts = numbers(at, at + 100).map((i) => put(i));
+    await txn(replica, puts);
+  }
+  return [replica, state];
+}
+
+it('a page at an old revision reads only the page, and a count reads nothing', async () => {
+  const [replica, state] = await filled(2_000);
+  const { revision } = replica.store;
+  await txn(replica, [put(3, 'new'), del(5), del(1_000, 1_200), put(5_000)]);
+  state.resetReads();
+  expect((await replica.store.range({ ...ALL, revision, countOnly: true })).count).toBe(2_000);
+  expect(state.reads.records).toBe(0);
+  const { kvs, count, more } = await replica.store.range({ ...ALL, revision, limit: 10 });
+  expect([shown(kvs), count, more]).toEqual([old(numbers(0, 10)), 2_000, true]);
+  expect(state.reads.records).toBeLessThan(15);
+});
+
+it('does not read the history of keys that were deleted before the revision', async () => {
+  const [replica, state] = await filled(2_000);
+  await txn(replica, [del(1, 1_996)]);
+  const { revision } = replica.store;
+  const left = [0, ...numbers(1_996, 2_000)];
+  const changes = left.map((i) => put(i, 'new'));
+  await txn(replica, changes);
+  state.resetReads();
+  expect(shown((await replica.store.range({ ...ALL, revision, limit: 1 })).kvs)).toEqual(old([0]));
+  expect(state.reads.records).toBeLessThan(5);
+  expect(shown((await replica.store.range({ ...ALL, revision })).kvs)).toEqual(old(left));
+  expect(state.reads.records).toBeLessThan(100);
+});
+
+it('finds many changed keys with one scan, and seeks within a long history', async () => {
+  const [replica, state] = await filled(100);
+  for (let i = 0; i < 300; i++) await txn(replica, [put(90, i < 299 ? 'older' : 'old')]);
+  const { revision } = replica.store;
+  await txn(replica, [del(0, 100)]);
+  Object.assign(limits, { rangeBatchKeys: 85 });
+  state.resetReads();
+  expect(shown((await replica.store.range({ ...ALL, revision })).kvs)).toEqual(old(numbers(0, 100)));
+  expect(state.reads.seeks).toBeLessThan(20);
+  expect(state.reads.records).toBeLessThan(350);
+});
+
+it('continues with a full scan if the key log drops the revision during a read', async () => {
+  const [replica] = await filled(100);
+  const { revision } = replica.store;
+  await txn(replica, [del(50)]);
+  Object.assign(limits, { rangeBatchKeys: 10 });
+  keyLogLimits.bytesMax = 1;
+  const kvs: KeyValue[] = [];
+  const { count } = await replica.store.range({ ...ALL, revision }, async (some) => {
+    kvs.push(...some);
+    await txn(replica, [del(kvs.length + 5), put(1_000 + kvs.length)]);
+  });
+  expect([shown(kvs), count]).toEqual([old(numbers(0, 100)), 100]);
+});
+
+it.each([false, true])('agrees with a full scan after random commands (several partitions: %s)', async (sequenced) => {
+  for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 6); seed++) {
+    const random = new SimRandom(seed);
+    Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : rangeBatchKeys });
+    keyLogLimits.bytesMax = seed % 3 === 0 ? 500 : bytesMax;
+    const replica = await Replica.on(new MemoryState(), sequenced);
+    const { store } = replica;
+    const commands = new RandomCommands(random, store);
+    for (let [i, stamp] = [0, 1]; i < 150; i++) {
+      const { kind, payload, revisions = 1 } = sequenced ? commands.nextOfPartition() : commands.next();
+      const isStamped = sequenced && takesRevision(encodeCommand(kind, 1n, 1, payload));
+      if (isStamped) stamp += revisions + random.below(3);
+      await replica.run(kind, payload, isStamped ? stamp : 0);
+      const revision = Math.max(1, store.compactRevision, store.revision - random.below(30));
+      if (revision >= store.revision) continue;
+      const limit = random.below(6);
+      const expected = await rangeAt(replica.state.snapshot(), ALL.key, ALL.rangeEnd, revision);
+      const { kvs, count } = await store.range({ ...ALL, revision, limit });
+      expect([kvs, count], `seed ${seed}`).toEqual([expected.slice(0, limit || undefined), expected.length]);
+    }
+  }
+});
