@@ -119,7 +119,13 @@ async function measureBackup(cluster: Cluster, target: string): Promise<string> 
   const samples: StoredSample[] = [];
   const sampleUntil = async (isOver: (stored: number) => boolean): Promise<void> => {
     for (; ; await sleep(POLL_MS)) {
-      const revision = sum(await metricsOf([metrics]), /^hexkeep_backup_revision (\d+)$/gm);
+      // If the backup has exited, its own error says why.
+      const text = await metricsOf([metrics]).catch(async (error: unknown) => {
+        backup.stop();
+        await backup.ended;
+        throw error;
+      });
+      const revision = sum(text, /^hexkeep_backup_revision (\d+)$/gm);
       if (Number.isNaN(revision)) throw new Error('the backup does not report its revision');
       samples.push({ revision, atMs: performance.now() });
       if (isOver(revision)) return;
