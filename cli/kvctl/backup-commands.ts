@@ -34,7 +34,8 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     usage: 'backup restore <target> --data-dir <dir> [flags]',
     summary: 'Creates the data directory for one member of a new cluster from a continuous backup',
     description: [
-      'Without --to-time and --to-revision it restores the end of the backup.',
+      'Without --to-time and --to-revision it restores the end of the backup, and fails if a gap precedes that.',
+      'The result has all history since the full snapshot. It may need a higher --quota-backend-bytes until it is compacted.',
       'Run it for every member, as with "snapshot restore". The backup may still grow, so a cluster of several members',
       'needs --from-snapshot and a fixed point. Without them, the command prints the flags to use and changes nothing.',
       TARGET,
