@@ -89,7 +89,12 @@ export async function openSnapshot(
 
 /** Opens the file only when the first chunk is requested. An earlier error would have no listener. */
 async function* piecesOf(path: string): AsyncGenerator<Uint8Array> {
-  yield* createReadStream(path, { highWaterMark: READ_BYTES });
+  try {
+    yield* createReadStream(path, { highWaterMark: READ_BYTES });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EISDIR') throw error;
+    throw new ConfigError(`${path} is a directory, not a snapshot: for a continuous backup, see "kvctl backup --help"`);
+  }
 }
 
 /** Converts a file, configuration or corruption error to an ExitError. Other errors are returned unchanged. */

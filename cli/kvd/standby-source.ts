@@ -5,6 +5,7 @@ import type { StandbySource } from '../../src/backup/standby/follower.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
+import { decodeTextFile } from '../../src/text-file.js';
 import type { Settings } from './settings.js';
 import { STANDBY_FLAGS } from './standby-flags.js';
 import { parseUrls } from './urls.js';
@@ -50,7 +51,7 @@ async function connectionOptions(settings: Settings, endpoints: readonly string[
   const read = async (name: string): Promise<string | undefined> => {
     const path = settings.get(name) ?? '';
     try {
-      return path === '' ? undefined : await readFile(path, 'utf8');
+      return path === '' ? undefined : decodeTextFile(await readFile(path));
     } catch (error) {
       throw new ConfigError(`--${name}: ${(error as Error).message}`);
     }

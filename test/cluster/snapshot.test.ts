@@ -212,7 +212,7 @@ describe('an invalid restore is refused', () => {
   it.each<[string, () => string[], number, RegExp]>([
     ['no file', () => [], 128, /^Error: snapshot restore requires exactly one argument\n$/],
     ['a missing file', () => [file('none')], 1, /^Error: open .*none: no such file or directory\n$/],
-    ['a folder', () => [folder], 1, /^Error: EISDIR/],
+    ['a folder', () => [folder], 1, /is a directory, not a snapshot/],
     [
       'a truncated file',
       () => [damaged('short', (b) => b.subarray(0, 600))],

@@ -58,7 +58,7 @@ it.each(['etcd', 'hexkeep'] as const)('follows %s and takes over from it', async
   await expect
     .poll(async () => (await kvctl(standby, 'standby', 'status')).stderr, POLL)
     .toMatch(/authentication failed/);
-  writeFileSync(passwordFile, 'secret\n');
+  writeFileSync(passwordFile, '\ufeffsecret\r\n');
   const asRoot = (...args: string[]) => kvctl(standby, '--user=root:secret', 'standby', ...args);
   await expect.poll(async () => (await asRoot('status', '-w', 'json')).stdout, POLL).toMatch(/"state":"following"/);
 

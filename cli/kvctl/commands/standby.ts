@@ -16,6 +16,13 @@ function wantsJson(...[context, args]: Parameters<Run>): boolean {
 
 const writeLine = (text: string): void => write(`${inline(fromUtf8(text))}\n`);
 
+/** The problem comes from the client library, which does not know kvd's flags. */
+export const withFlagNames = (problem: string): string =>
+  problem
+    .replace(/ tls\.ca\b/, " kvd's --standby-trusted-ca-file")
+    .replace(/ tls\.cert\b/, " kvd's --standby-cert-file")
+    .replace(/user name is empty$/, '$&: start kvd with --standby-user and --standby-password-file');
+
 export const status: Run = async (context, args) => {
   const isJson = wantsJson(context, args);
   const found = await context.ask(StandbyService.status, {}, 'read');
@@ -33,7 +40,8 @@ export const status: Run = async (context, args) => {
     if (sourceRevision > 0) writeLine(`Source revision: ${sourceRevision}`);
     if (state === 'following') writeLine(`Lag: ${(lagMs / 1_000).toFixed(1)} s`);
   }
-  if (problem !== '') throw new ExitError(Exit.error, fromUtf8(`the standby is not copying its source: ${problem}`));
+  if (problem === '') return;
+  throw new ExitError(Exit.error, fromUtf8(`the standby is not copying its source: ${withFlagNames(problem)}`));
 };
 
 interface PromoteOptions {
@@ -64,6 +72,7 @@ export const promote: Run = async (context, args) => {
       throw new ExitError(Exit.error, await context.reason(error));
     });
   if (isJson) return writeLine(JSON.stringify({ already_promoted: alreadyPromoted, revision, warning }));
-  writeLine(alreadyPromoted ? 'The cluster has already been promoted' : `Promoted at revision ${revision}`);
+  if (alreadyPromoted) writeLine('The cluster has already been promoted, so nothing was changed');
+  else writeLine(`Promoted at revision ${revision}`);
   if (warning !== '') writeLine(warning);
 };

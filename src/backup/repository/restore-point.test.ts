@@ -68,7 +68,7 @@ describe('opening a backup', () => {
     await expect(read(repository, {})).rejects.toThrow(/revision 6 .* cannot be restored: .* gap .* choose revision 4/);
     expect(await read(repository, { revision: 4 })).toEqual([2, 3, 4]);
     store.objects.set('v1-1-2/full/x', Buffer.alloc(0));
-    await expect(read(repository, {})).rejects.toThrow('choose one of v1-1-1, v1-1-2');
+    await expect(read(repository, {})).rejects.toThrow('choose one of v1-1-1, v1-1-2 with --history');
     expect(await read(repository, { history: HISTORY, revision: 2 })).toEqual([2]);
     store.objects.set('v2-1-2/x', Buffer.alloc(0));
     await expect(read(repository, {})).rejects.toThrow('has format 2');

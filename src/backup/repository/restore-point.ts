@@ -56,7 +56,8 @@ export function chooseHistory(location: string, catalogs: readonly Catalog[], na
   if (found !== undefined && other === undefined) return found;
   if (catalogs.length === 0) throw new ConfigError(`${location} holds no backup`);
   const problem = name === undefined ? 'holds backups of several clusters or restores' : `has no history ${name}`;
-  throw new ConfigError(`${location} ${problem}: choose one of ${catalogs.map(({ history }) => history).join(', ')}`);
+  const names = catalogs.map(({ history }) => history).join(', ');
+  throw new ConfigError(`${location} ${problem}: choose one of ${names} with --history; see "kvctl backup list"`);
 }
 
 function chooseRange(catalog: Catalog, { revision, timeMs, snapshot }: BackupTarget): Range {
