@@ -5,6 +5,8 @@ import { type PartitionRecoverResponse, PartitionsService, RecoveryPhase } from 
 import { memberSource } from '../../src/backup/changes/member-source.js';
 import { type Client, op } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
+import { encodeSource, encodeStep } from '../../src/mvcc/format/standby-commands.js';
+import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { SimCluster } from './cluster.js';
 
 const CALL_MS = 40_000;
@@ -50,11 +52,11 @@ class Scene {
     return KEYS.find((key) => this.services().router.forKey(Buffer.from(key)).id === partition) as string;
   }
 
-  async start(lostCount = 2): Promise<this> {
+  async start(lostCount = 2, keys = KEYS): Promise<this> {
     await this.cluster.startAll(CALL_MS);
     await this.cluster.world.advance(2_000);
     await this.until('the replicas are placed', () => this.cluster.isPlaced);
-    for (const key of KEYS) await this.wait(this.client.kv.put(key, 'first'));
+    for (const key of keys) await this.wait(this.client.kv.put(key, 'first'));
     await this.cluster.world.advance(500);
     const voters = this.votersOf(1);
     [this.lost, this.kept] = [voters.slice(0, lostCount), voters.slice(lostCount)];
@@ -257,6 +259,26 @@ describe('partition recovery', { timeout: 120_000 }, () => {
     cluster.crash(scene.kept[0] as string);
     await cluster.world.advance(5_000);
     await expect(scene.recover('', [a, b, ...scene.kept])).rejects.toThrow('--force-new-cluster');
+  });
+
+  it.each([false, true])('refuses a standby, and repeats a lost promotion (promoted: %s)', async (isPromoted) => {
+    const scene = await new Scene(1, GROWING).start(2, []);
+    const { cluster } = scene;
+    const partition = scene.services(scene.lost[0]).router.groups[0] ?? expect.unreachable();
+    await scene.wait(partition.propose(CommandKind.standbyBegin, encodeSource(1n)));
+    await cluster.world.advance(1_000);
+    cluster.crash(scene.kept[0] as string);
+    await cluster.world.advance(4_000);
+    for (const kind of isPromoted ? [CommandKind.standbyLoaded, CommandKind.standbyPromote] : [])
+      await scene.wait(partition.propose(kind, encodeStep(0, 0)));
+    await cluster.world.advance(10_000);
+    await scene.lose();
+    if (!isPromoted) return expect(scene.recover()).rejects.toThrow('a standby cannot be recovered online');
+    await scene.begin();
+    await scene.finish();
+    const { revision } = await scene.wait(scene.on(scene.survivors).kv.put('k0', 'own'));
+    expect(revision).toBeGreaterThan(1e9);
+    await scene.check();
   });
 
   it('refuses a partition without a surviving replica', async () => {

@@ -12,6 +12,7 @@ import { PeerMethod } from '../../multiraft/group-handle.js';
 import type { MultiRaft } from '../../multiraft/host.js';
 import type { Group } from '../../multiraft/replica/group.js';
 import { encodeCommand, stamp } from '../../mvcc/format/command.js';
+import { encodeStep } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { NO_NODE } from '../../raft/raft-types.js';
 import type { Placement } from '../placement.js';
@@ -88,6 +89,9 @@ export class LocalRecovery {
     }
     await forced.commit(term, EMPTY);
     if (store.txns.prepared !== undefined) await forced.commit(term, this.#outcome(group, store.txns.prepared.name));
+    // The cluster was a standby, and the lost entries include its promotion.
+    for (const kind of [CommandKind.standbyLoaded, CommandKind.standbyPromote])
+      if (store.standby.isReadOnly) await forced.commit(term, command(kind, encodeStep(store.standby.step, 0)));
     // I11: the lost entries may include the one with which the partition stopped assigning revisions.
     const { routing } = this.#options.system.store;
     if (store.routing.numbersItself && !routing.numbersItself)

@@ -41,6 +41,9 @@ const REVISION_GAP = 1_000_000_000;
 const NO_SYSTEM_QUORUM =
   'the system group has no quorum, so no partition can be recovered online: use "kvctl snapshot save --data-dir" on the stopped members, or start one with --force-new-cluster';
 
+const STANDBY =
+  'a standby cannot be recovered online: start a new one, or, if its source is lost too, use "kvctl snapshot save --data-dir" on the stopped members';
+
 /** The progress of a recovery in one leader term. */
 interface Driver {
   readonly term: LeaderTerm;
@@ -109,6 +112,8 @@ export class PartitionRecovery {
     const { system, groups } = this.#options;
     if (groups.includes(system)) refuse('the only partition has a quorum: use "kvctl member remove" instead');
     if (system.store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
+    // A recovery skips revisions, and a standby must have those of its source.
+    if (system.store.standby.isReadOnly) refuse(STANDBY);
     const last = this.#recovery;
     const progress = (): PartitionRecoverResponseInit => ({ ...this.#recovery, waitingFor: driver.waitingFor });
     if (last !== undefined && request.confirm === last.plan) return progress();
