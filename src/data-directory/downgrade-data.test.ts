@@ -23,13 +23,14 @@ const MOVED: RoutingTable = { ...RoutingTable.empty(), version: 3, hasMoved: tru
 
 interface Contents {
   readonly grows?: boolean;
-  /** An entry that is not applied yet. */
+  /** An entry that is not applied yet, unless `isApplied`. */
   readonly command?: readonly [kind: number, payload?: Uint8Array];
+  readonly isApplied?: boolean;
   readonly state?: (batch: StateBatch) => void;
 }
 
 /** A stopped member of data format 5. */
-async function memberWith({ grows = false, command = [CommandKind.put], state: fill }: Contents) {
+async function memberWith({ grows = false, command = [CommandKind.put], isApplied = false, state: fill }: Contents) {
   const world = new SimWorld(1);
   const disk = new SimDisk(world);
   const clock = { monotonicMs: () => world.nowMs, wallMs: () => 0 };
@@ -47,12 +48,19 @@ async function memberWith({ grows = false, command = [CommandKind.put], state: f
   const stored = await wait(state.openGroup(1));
   const batch = stored.batch();
   fill?.(batch);
-  await wait(stored.write(batch));
+  await wait(isApplied ? stored.commit(batch, { index: 2, term: 1 }) : stored.write(batch));
   await wait(log.close());
   await wait(state.close());
   return {
     disk,
     downgrade: (format?: number): Promise<void> => wait(writeEarlierFormat('/a', runtime, format)),
+    /** The log's last index, and the number of its commands. */
+    log: async (): Promise<[number, number]> => {
+      const reopened = await (await wait(openStores('/a/member', runtime))).log.openGroup(1);
+      const { firstIndex, lastIndex } = reopened;
+      const kept = firstIndex > lastIndex ? [] : reopened.entries(firstIndex, lastIndex + 1, 1_000);
+      return [lastIndex, kept.filter(({ data }) => data.length > 0).length];
+    },
     /** The recorded format, and whether the log is in a LevelDB. */
     found: async (): Promise<[number, boolean]> => [
       JSON.parse(Buffer.from((await disk.readFile(FILE)) ?? []).toString()).format,
@@ -94,6 +102,7 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
     ['limits in the log', { command: [CommandKind.changeLimits] }, 'has limits', [2]],
     ['an anonymous idempotency key in the log', writeOf(''), '', []],
     ["a user's idempotency key in the log", writeOf('anna'), 'stop it cleanly', [2, 4]],
+    ['a time sample in the log', { command: [CommandKind.recordTime] }, '', []],
     ['a newer command', { command: [63] }, 'command of kind 63', [2, 4]],
   ])('succeeds only if the target release can read the data: %s', async (_, contents, reason, refusedBy) => {
     const member = await memberWith(contents);
@@ -102,6 +111,16 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
     else for (let times = 0; times < 2; times++) await member.downgrade(format);
     expect(await member.found()).toEqual(isRefused ? [5, false] : [format, format === 2]);
   });
+});
+
+it.each([
+  [CommandKind.put, true, 1],
+  [CommandKind.recordTime, true, 0],
+  [CommandKind.recordTime, false, 0],
+])('a downgrade leaves no entry that would stop a member (kind %i, applied: %s)', async (kind, isApplied, commands) => {
+  const { downgrade, log } = await memberWith({ command: [kind], isApplied });
+  await downgrade(4);
+  expect(await log()).toEqual([2, commands]);
 });
 
 it('a downgrade is refused while a process of this release or an earlier one has the directory open', async () => {

@@ -3,12 +3,14 @@
 import { OnceWrite } from '../../proto/gen/answers.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { UserChange } from '../../proto/gen/users.js';
+import { EMPTY } from '../../proto/wire.js';
 import { bcryptCostOf } from '../auth/passwords.js';
 import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { decodeCommand } from '../mvcc/format/command.js';
+import { getConf } from '../mvcc/format/state-records.js';
 import { splitAllBlocks } from '../mvcc/format/version-blocks.js';
-import { CommandKind } from '../mvcc/state-machine-types.js';
+import { type Command, CommandKind } from '../mvcc/state-machine-types.js';
 import { forgetOwners } from '../mvcc/tables/lease-table.js';
 import { LimitTable } from '../mvcc/tables/limit-table.js';
 import { forgetIncarnation } from '../mvcc/tables/member-table.js';
@@ -16,12 +18,12 @@ import { storedTable } from '../mvcc/tables/routing-record.js';
 import { StandbyTable } from '../mvcc/tables/standby-table.js';
 import { forgetTimes } from '../mvcc/tables/time-table.js';
 import { forgetFence, UserTable } from '../mvcc/tables/user-table.js';
-import { EntryType, type LogReader } from '../raft/raft-types.js';
+import { type Entry, EntryType, type LogReader } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { LockedDirectory } from '../storage/locked-directory.js';
 import { giveBack } from '../storage/log-migration.js';
 import { Stamps } from '../storage/stamps.js';
-import type { GroupState } from '../storage/storage-types.js';
+import type { GroupLog, GroupState } from '../storage/storage-types.js';
 import { openStores } from '../storage/stores.js';
 import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from './member-identity.js';
 
@@ -66,30 +68,70 @@ function obstacleInState(state: GroupState, commands: readonly number[]): string
   return undefined;
 }
 
+function* commandsIn(log: LogReader, first: number): Generator<Command> {
+  for (let index = Math.max(log.firstIndex, first); index <= log.lastIndex; ) {
+    for (const { type, data } of log.entries(index, log.lastIndex + 1, READ_BYTES)) {
+      index++;
+      if (type === EntryType.normal && data.length > 0) yield decodeCommand(data);
+    }
+  }
+}
+
+/** Undefined if they are too large to be rewritten in one atomic write. */
+function unappliedEntries(log: LogReader, appliedIndex: number): readonly Entry[] | undefined {
+  const first = Math.max(log.firstIndex, appliedIndex + 1);
+  const entries = first > log.lastIndex ? [] : log.entries(first, log.lastIndex + 1, READ_BYTES);
+  return first + entries.length > log.lastIndex ? entries : undefined;
+}
+
 /**
  * Returns why the log prevents the conversion, if it does. The stored state lags the log, so the earlier release would
  * replay the entries after `appliedIndex`.
  */
 function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly number[]): string | undefined {
-  for (let index = Math.max(log.firstIndex, appliedIndex + 1); index <= log.lastIndex; ) {
-    for (const { type, data } of log.entries(index, log.lastIndex + 1, READ_BYTES)) {
-      index++;
-      if (type !== EntryType.normal || data.length === 0) continue;
-      const { kind, payload, fence = 0 } = decodeCommand(data);
-      if (fence > 0)
-        return 'its log has an unapplied write in a newer encoding: start the member, let it catch up, and stop it';
-      if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
-      if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
-      if (kind === CommandKind.changeUsers && hasBcrypt(UserChange.decode(payload))) return BCRYPT;
-      if (commands.includes(kind)) continue;
-      if (kind === CommandKind.recordTime)
-        return 'its log has an unapplied time sample: start the member, let it catch up, and stop it while the cluster is idle';
-      if (kind === CommandKind.changeUsers) return USERS;
-      if (kind === CommandKind.changeLimits) return LIMITS;
-      return `its log has an unapplied command of kind ${kind}, which that release does not know`;
-    }
+  const isRewritable = unappliedEntries(log, appliedIndex) !== undefined;
+  for (const { kind, payload, fence = 0 } of commandsIn(log, appliedIndex + 1)) {
+    if (fence > 0)
+      return 'its log has an unapplied write in a newer encoding: start the member, let it catch up, and stop it';
+    if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
+    if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
+    if (kind === CommandKind.changeUsers && hasBcrypt(UserChange.decode(payload))) return BCRYPT;
+    if (commands.includes(kind)) continue;
+    if (kind === CommandKind.recordTime && isRewritable) continue;
+    if (kind === CommandKind.recordTime)
+      return 'its log has an unapplied time sample: start the member, let it catch up, and stop it while the cluster is idle';
+    if (kind === CommandKind.changeUsers) return USERS;
+    if (kind === CommandKind.changeLimits) return LIMITS;
+    return `its log has an unapplied command of kind ${kind}, which that release does not know`;
   }
   return undefined;
+}
+
+/** Replaces unapplied time samples with empty entries. Any member that stops under load may have one. */
+async function blankTimeSamples(log: GroupLog, appliedIndex: number): Promise<void> {
+  const isSample = ({ type, data }: Entry): boolean =>
+    type === EntryType.normal && data.length > 0 && decodeCommand(data).kind === CommandKind.recordTime;
+  const unapplied = unappliedEntries(log, appliedIndex) ?? [];
+  if (!unapplied.some(isSample)) return;
+  const entries = unapplied.map((entry) => (isSample(entry) ? { ...entry, data: EMPTY } : entry));
+  await new Promise<void>((done) => log.submit({ entries, hardState: undefined, snapshot: undefined }, true, done));
+}
+
+/**
+ * Drops the applied entries if the earlier release cannot apply one of them, such as a time sample. As the leader, it
+ * would send that entry to a member that lags, which would stop. Now it sends a snapshot.
+ */
+async function dropNewerEntries(log: GroupLog, state: GroupState, commands: readonly number[]): Promise<void> {
+  const { appliedIndex: index, generation } = state;
+  const term = log.term(index);
+  if (term === undefined) return;
+  for (const { kind, fence = 0 } of commandsIn(log, 1)) {
+    if (fence === 0 && commands.includes(kind)) continue;
+    await state.sync();
+    log.truncatePrefix({ index, term, confState: getConf(state), id: 0, generation });
+    // This changes nothing, but resolves when the truncation is durable.
+    return log.continueFromGeneration(generation);
+  }
 }
 
 async function forgetNewerRecords(state: GroupState): Promise<void> {
@@ -177,7 +219,15 @@ async function convert(
         obstacleInState(group, commands) ?? obstacleInLog(logs[i] as LogReader, group.appliedIndex, commands);
       if (obstacle !== undefined) throw refusal(dataDir, format, obstacle);
     }
-    for (const group of groups) {
+    for (const [i, group] of groups.entries()) {
+      const groupLog = logs[i] as GroupLog;
+      // A write that fails never resolves.
+      await new Promise<void>((resolve, reject) => {
+        log.onFailure(reject);
+        blankTimeSamples(groupLog, group.appliedIndex)
+          .then(() => dropNewerEntries(groupLog, group, commands))
+          .then(resolve, reject);
+      });
       await forgetNewerRecords(group);
       await forgetIncarnation(group);
     }
