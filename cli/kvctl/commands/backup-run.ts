@@ -12,7 +12,7 @@ import { asBackupExit, openRepository, wantsJson } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
 import { untilInterrupted } from '../signals.js';
-import { write } from '../text.js';
+import { warn, write } from '../text.js';
 
 interface Flags {
   readonly fullInterval: number;
@@ -60,7 +60,8 @@ export const run: Run = async (context, args) => {
     await runner.run(AbortSignal.any([untilInterrupted(), failed.signal]));
     await source.close();
     failed.signal.throwIfAborted();
-    const { revision } = stats;
+    const { revision, lastFullMs } = stats;
+    if (lastFullMs === 0) warn('the backup may have no full snapshot to restore from: check with "kvctl backup list"');
     write(`${isJson ? JSON.stringify({ revision }) : `Stopped. The change log ends at revision ${revision}.`}\n`);
   } catch (error) {
     throw error instanceof RpcError ? new ExitError(Exit.error, await context.reason(error)) : asBackupExit(error);
