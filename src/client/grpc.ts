@@ -3,6 +3,7 @@
 
 import * as grpc from '@grpc/grpc-js';
 import { AuthService } from '../../proto/gen/auth.js';
+import { ChangesService } from '../../proto/gen/changes.js';
 import { HealthService } from '../../proto/gen/health.js';
 import {
   LimitsService,
@@ -21,6 +22,7 @@ import {
   type TxnRequestInit,
   WatchService,
 } from '../../proto/gen/rpc.js';
+import { StandbyService } from '../../proto/gen/standby.js';
 import { TimeService } from '../../proto/gen/time.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
@@ -129,5 +131,7 @@ export const Sessions = clientOf(SessionsService);
 export const Locks = clientOf(LocksService);
 export const Limits = clientOf(LimitsService);
 export const Time = clientOf(TimeService);
+export const Changes = clientOf(ChangesService);
+export const Standby = clientOf(StandbyService);
 export const Server = clientOf(ServerService);
 export const Pipeline = clientOf(PipelineService);
