@@ -139,7 +139,7 @@ describe('with authentication', () => {
     [/^(put|elect|user (grant|revoke)-role|role revoke-permission)$/, ' a b'],
     [/^role grant-permission$/, ' a read b'],
     [/^user add$/, ' a:b'],
-    [/^(get|del|watch|lock|(user|role|limit) (add|get|delete)|partition where)$/, ' a'],
+    [/^(get|del|history|watch|lock|(user|role|limit) (add|get|delete)|partition where)$/, ' a'],
     [/^(compaction|lease (keep-alive|revoke|timetolive)|partition (show|split))$/, ' 1'],
     [/^lease grant$/, ' 5'],
     [/^member (add|update)$/, ' n1 --peer-urls=http://{nobody}'],
@@ -150,12 +150,15 @@ describe('with authentication', () => {
     [/^partition move$/, ' 1 --from=n1 --to=n1'],
     [/^partition merge$/, ' 1 --into=2'],
     [/^snapshot save$/, ' {folder}/denied.db'],
+    [/^backup run$/, ' {folder}/denied'],
+    [/^partition recover$/, ' --lost=n1'],
+    [/^undo$/, ' --prefix=a --to=2'],
     [/^make-mirror$/, ' {endpoint} --dest-user=anna:pw'],
     [/^top$/, ' --prefixes --interval=100ms'],
   ];
   const STDIN: Readonly<Record<string, string>> = { txn: '\nget a\n\n\n', 'user passwd': 'secret\n' };
   const SENDS_NO_REQUEST =
-    /^(certs|cluster|completion|dashboard|dispatch|downgrade-data|snapshot (restore|status)|version)/;
+    /^(backup (list|restore|verify)|certs|cluster|completion|dashboard|dispatch|downgrade-data|reset-root-password|snapshot (export|restore|status)|version)/;
   const lines = COMMANDS.map(({ path }) => path)
     .filter((path) => !SENDS_NO_REQUEST.test(path) && STDIN[path] === undefined)
     .map((path) => path + (ARGUMENTS.find(([pattern]) => pattern.test(path))?.[1] ?? ''));
