@@ -69,7 +69,8 @@ it('concurrent compactions of several stores occupy one thread', async () => {
   const compact = vi.spyOn(ClassicLevel.prototype, 'compactRange').mockImplementation(() => gate.wait());
   const all = await Promise.all([open(true), open(true), open(true), open(false)]);
   const compacted = Promise.all(all.map((store) => store.compactRange(FIRST, LAST)));
-  for (let n = 1; n <= all.length; n++) {
+  // An empty store is flushed twice: before its tables are rewritten, and afterwards.
+  for (let n = 1; n <= 2 * all.length; n++) {
     await vi.waitFor(() => expect(compact).toHaveBeenCalledTimes(n));
     expect(gate.held).toHaveLength(1);
     await gate.release();
