@@ -216,8 +216,11 @@ async function fill(
   return restored;
 }
 
+/** Open tables are mapped into memory. Without this limit, a restore's resident memory would grow with the data. */
+const OPEN_TABLES_MAX = 90;
+
 async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Stores) => Promise<T>): Promise<T> {
-  const stores = await openStores(folder, runtime);
+  const stores = await openStores(folder, runtime, { openTablesMax: OPEN_TABLES_MAX });
   try {
     return await use(stores);
   } finally {

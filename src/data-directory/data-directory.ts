@@ -68,7 +68,7 @@ export async function openDataDirectory(
     let identity = await identify(config, runtime);
     stamps.checkOwner(identityFileIn(dataDir), identity);
     if (prepare !== undefined) identity = await prepare(identity, runtime);
-    const stores = await openStores(`${dataDir}/member`, runtime, () => writeFormat(dataDir, runtime));
+    const stores = await openStores(`${dataDir}/member`, runtime, { onLocked: () => writeFormat(dataDir, runtime) });
     opened = stores;
     // Left over from snapshots that were in progress when the member last stopped.
     for (const spool of spools) await directory.disk.clear(spool);

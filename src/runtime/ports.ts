@@ -100,6 +100,8 @@ export interface OrderedStore {
 export interface StoreOptions {
   readonly cacheBytes?: number;
   readonly writeBufferBytes?: number;
+  /** Tables that stay open, and so mapped into memory. LevelDB's default is 990, and its minimum 64. */
+  readonly openTablesMax?: number | undefined;
   /** Default true. Compression is not worth its cost for short-lived data. */
   readonly compression?: boolean;
   /**

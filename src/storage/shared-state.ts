@@ -14,11 +14,16 @@ const STATE_CACHE_BYTES = 64 * 1024 * 1024;
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 
 /** Rejects with CorruptionError or ConfigError if the folder is damaged or unusable. */
-export async function openStateStore(runtime: Pick<Runtime, 'disk'>, path: string): Promise<StateStore> {
+export async function openStateStore(
+  runtime: Pick<Runtime, 'disk'>,
+  path: string,
+  openTablesMax?: number,
+): Promise<StateStore> {
   let state: StateStore | undefined;
   const store = await runtime.disk.openStore(path, {
     cacheBytes: STATE_CACHE_BYTES,
     writeBufferBytes: STATE_WRITE_BUFFER_BYTES,
+    openTablesMax,
     patient: true,
     staggered: true,
     // `state` is set before this runs: the background checksum verification reports damage a minute after opening, or

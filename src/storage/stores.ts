@@ -9,13 +9,24 @@ export interface Stores {
   readonly state: StateStore;
 }
 
-/**
- * The caller holds the directory lock. `onLocked` runs when earlier releases, which do not know that lock, are excluded too,
- * and before the log of one of them is converted.
- */
-export async function openStores(folder: string, runtime: Runtime, onLocked?: () => Promise<void>): Promise<Stores> {
+export interface StoresOptions {
+  /**
+   * Runs when earlier releases, which do not know the directory lock, are excluded too, and before the log of one of them
+   * is converted.
+   */
+  readonly onLocked?: () => Promise<void>;
+  /** For the state; see `StoreOptions`. */
+  readonly openTablesMax?: number;
+}
+
+/** The caller holds the directory lock. */
+export async function openStores(
+  folder: string,
+  runtime: Runtime,
+  { onLocked, openTablesMax }: StoresOptions = {},
+): Promise<Stores> {
   // Open the state first: its LevelDB lock keeps earlier releases away from both stores.
-  const state = await openStateStore(runtime, `${folder}/state`);
+  const state = await openStateStore(runtime, `${folder}/state`, openTablesMax);
   try {
     await onLocked?.();
     const log = await openLogStore(runtime, `${folder}/log`);

@@ -28,6 +28,8 @@ import { StoreWrites } from './write-order.js';
 
 const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
 const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
+/** LevelDB reserves this many of its `maxOpenFiles` for files that are not tables. */
+const OTHER_FILES = 10;
 /** Bytes of tables that one slice of a manual compaction covers. */
 const SLICE_BYTES = 32 * 1024 * 1024;
 
@@ -58,6 +60,7 @@ export async function openLevel(path: string, options: StoreOptions = {}, sync =
     cacheSize: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
     compression: options.compression ?? true,
     writeBufferSize: writeBufferOf(options, Math.random()),
+    ...(options.openTablesMax === undefined ? {} : { maxOpenFiles: options.openTablesMax + OTHER_FILES }),
   });
   try {
     await db.open();
