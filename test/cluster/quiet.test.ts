@@ -19,6 +19,11 @@ const IDLE_CORE_MAX = 0.06;
 /** Allows for ten node heartbeats a second to each of two peers. */
 const IDLE_SENT_BYTES_PER_SECOND_MAX = 1_000;
 const TICK_MS = 10;
+/**
+ * Hashing pauses nine times as long as it has run, including its waits for the thread pool. So the first comparison of
+ * all groups is slow by design, and slower while other tests use the cores.
+ */
+const COMPARISONS_MS = 60_000;
 
 interface Figures {
   readonly quiet: number;
@@ -80,8 +85,10 @@ describe(`three nodes with ${PARTITIONS} partitions`, () => {
     const [first, second, third] = cluster.members as [Member, Member, Member];
     try {
       await write(cluster, first);
-      await until('every member to compare its replicas after the start', async () =>
-        (await Promise.all(cluster.members.map(figures))).every(({ matched }) => matched >= GROUPS),
+      await until(
+        'every member to compare its replicas after the start',
+        async () => (await Promise.all(cluster.members.map(figures))).every(({ matched }) => matched >= GROUPS),
+        COMPARISONS_MS,
       );
       const before = await allQuiet(cluster.members);
       expect(before.reduce((total, f) => total + f.leading, 0)).toBe(GROUPS);
