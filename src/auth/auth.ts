@@ -24,7 +24,8 @@ import { KnownTokens, SimpleTokens } from './tokens.js';
 
 /** The default of etcd's --auth-token-ttl. */
 const TOKEN_TTL_SECONDS = 300;
-const SECRET_BYTES = 32;
+/** Length of the secret that signs tokens. */
+export const SECRET_BYTES = 32;
 
 /** The credentials that a caller presents. */
 export interface Identity {

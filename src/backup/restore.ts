@@ -23,7 +23,7 @@ import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { firstConf } from '../multiraft/replica/open.js';
-import { ttlSecondsOf } from '../mvcc/format/snapshot-lease.js';
+import { ENDED_LEASE, ttlSecondsOf } from '../mvcc/format/snapshot-lease.js';
 import { ownerOf } from '../mvcc/state-machine-types.js';
 import { HistoryWriter } from '../mvcc/state-transfer.js';
 import { firstTable } from '../mvcc/tables/routing-record.js';
@@ -74,11 +74,6 @@ const BEGINNING = { index: 1, term: 1 };
  * because no grant can be at the first index of a log (F6).
  */
 const INCARNATION = 1;
-/**
- * Placeholder for a lease that was revoked or expired while the snapshot was taken. It is revoked as soon as there is a
- * leader.
- */
-const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ttlMs: 0, ending: true, owner: '', ownerRevision: 0 };
 
 /**
  * Added to the revision of the user table. A JWT contains the revision at which it was issued, and the original cluster
@@ -326,7 +321,7 @@ export class SnapshotLoader {
       }
     }
     for (const [id, all] of holders) {
-      const { ending, owner, ownerRevision, ...ttl } = this.#leases.get(id) ?? ENDED;
+      const { ending, owner, ownerRevision, ...ttl } = this.#leases.get(id) ?? ENDED_LEASE;
       const home = homeOfLease(id, this.#table?.leaseHomes || this.#writers.length);
       const partitions = [...all].filter((partition) => partition !== home);
       const life = { id, incarnation: INCARNATION };

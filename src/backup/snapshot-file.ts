@@ -21,7 +21,7 @@ export const SNAPSHOT_MAGIC = Buffer.from('HEXKEEP SNAPSHOT', 'latin1');
 export const SnapshotFormat = { plain: 2, withUsers: 3, withMovedKeys: 4 } as const;
 export type SnapshotFormat = (typeof SnapshotFormat)[keyof typeof SnapshotFormat];
 const PADDED_BYTES = 512;
-const FRAME_BYTES = 12;
+export const FRAME_BYTES = 12;
 const SHA256_BYTES = 32;
 /** Offset of the magic number in an etcd (bbolt) snapshot. */
 const BBOLT_MAGIC_AT = 16;
@@ -35,7 +35,8 @@ function u32(value: number): Buffer {
   return out;
 }
 
-function frameOf(body: Uint8Array): Buffer {
+/** The length of a block, its CRC-32, and the CRC-32 of these eight bytes. Backup segments use it too. */
+export function frameOf(body: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(FRAME_BYTES);
   frame.writeUInt32LE(body.length, 0);
   frame.writeUInt32LE(crc32(body), 4);

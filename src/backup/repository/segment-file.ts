@@ -10,23 +10,15 @@
 import { crc32 } from 'node:zlib';
 import { ConfigError, CorruptionError } from '../../errors.js';
 import type { Chunks } from '../../runtime/object-store.js';
+import { FRAME_BYTES, frameOf } from '../snapshot-file.js';
 
 const MAGIC = Buffer.from('HEXKEEP CHANGES ', 'latin1');
 const FORMAT = 1;
-const FRAME_BYTES = 12;
 /** Small batches are joined into chunks of this size, so that each does not cost a write or an encryption. */
 const CHUNK_BYTES = 64 * 1024;
 
 export const DAMAGE_ADVICE =
   'Restore to a point that does not need this object; "kvctl backup verify" checks them all.';
-
-function frameOf(body: Uint8Array): Buffer {
-  const frame = Buffer.allocUnsafe(FRAME_BYTES);
-  frame.writeUInt32LE(body.length, 0);
-  frame.writeUInt32LE(crc32(body), 4);
-  frame.writeUInt32LE(crc32(frame.subarray(0, 8)), 8);
-  return frame;
-}
 
 export async function* encodeSegment(key: string, batches: Chunks): AsyncGenerator<Uint8Array> {
   const format = Buffer.alloc(4);

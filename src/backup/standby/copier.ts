@@ -5,6 +5,7 @@ import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { TimeSample } from '../../../proto/gen/time.js';
+import { SECRET_BYTES } from '../../auth/auth.js';
 import { randomBytes } from '../../auth/passwords.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
@@ -18,7 +19,6 @@ import type { SourceStatus } from '../changes/source.js';
 
 export type StandbyServices = Pick<NodeServices, 'router' | 'runtime'>;
 
-const SECRET_BYTES = 32;
 const SAMPLE_INTERVAL_MS = 1_000;
 /** Replaces the unknown incarnation of a source that has been restored, so that `bind` rejects it from then on. */
 const RESTORED = 1n;

@@ -9,7 +9,7 @@ import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
 import { isNumbered } from '../format/command.js';
-import { ttlSecondsOf } from '../format/snapshot-lease.js';
+import { ENDED_LEASE, ttlSecondsOf } from '../format/snapshot-lease.js';
 import { addToChecksum, decodePiece, decodeSource, decodeStep, revisionOfEvent } from '../format/standby-commands.js';
 import type { Memory } from '../state/memory.js';
 import { type Command, CommandKind, own, ownerOf } from '../state-machine-types.js';
@@ -36,9 +36,6 @@ const ALSO_REFUSED: ReadonlySet<CommandKind> = new Set([
   CommandKind.changeLimits,
   CommandKind.txnPrepare,
 ]);
-
-/** Stands in for a lease that has ended at the source while keys still refer to it. Promotion revokes it. */
-const ENDED: Omit<SnapshotLease, 'ID'> = { ttl: 1, ttlMs: 0, ending: true, owner: '', ownerRevision: 0 };
 
 /** Whether a command could make a standby differ from its source. */
 export function isRefusedByStandby({ kind, payload }: Command, routing: RoutingTable): boolean {
@@ -149,7 +146,7 @@ function applyBatch(state: StandbyState, changes: ChangeBatch): void {
     while (revisions[to] === revision) to++;
     const made = changesOf(memory, events.slice(from, to));
     for (const { kv, old } of made) {
-      if (kv.lease !== 0n && leases.get(kv.lease) === undefined) copyLease(memory, { ID: kv.lease, ...ENDED });
+      if (kv.lease !== 0n && leases.get(kv.lease) === undefined) copyLease(memory, { ID: kv.lease, ...ENDED_LEASE });
       touched.add(old?.kv.lease ?? 0n);
     }
     state.commit({ revision, changes: made });

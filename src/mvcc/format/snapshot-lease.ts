@@ -14,3 +14,9 @@ export const toSnapshotLease = ({ id, ttlSeconds, revoking, owner }: LeaseRecord
 
 export const ttlSecondsOf = ({ ttl, ttlMs }: Pick<SnapshotLease, 'ttl' | 'ttlMs'>): number =>
   ttlMs > 0 ? ttlMs / 1_000 : ttl;
+
+/**
+ * Stands in for a lease that has ended while keys still refer to it. A restored cluster revokes it as soon as it has a
+ * leader, and a standby at promotion.
+ */
+export const ENDED_LEASE: Omit<SnapshotLease, 'ID'> = { ttl: 1, ttlMs: 0, ending: true, owner: '', ownerRevision: 0 };
