@@ -18,6 +18,8 @@ const PACKAGES = {
   openssl: 'openssl',
   curl: 'curl',
 };
+/** Programs that only slow suites need. */
+const SUITE_PACKAGES = { prometheus: 'prometheus', promtool: 'promtool' };
 
 const has = (program, path) => path.split(delimiter).some((folder) => existsSync(join(folder, program)));
 const works = (command, ...args) => spawnSync(command, args, { stdio: 'ignore' }).status === 0;
@@ -44,7 +46,7 @@ export function preparePrograms(path, programs = Object.keys(PACKAGES)) {
   return { missing: missing(), canInstall: true };
 }
 
-export const packagesOf = (programs) => programs.map((program) => PACKAGES[program]);
+export const packagesOf = (programs) => programs.map((program) => PACKAGES[program] ?? SUITE_PACKAGES[program]);
 
 /** Test files that need one of `programs`. */
 export function filesThatNeed(programs) {

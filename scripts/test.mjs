@@ -5,8 +5,8 @@
 // the last line ends with `, N skipped`. With CI set, skipping is a failure if apt-get was available to install the
 // program.
 //
-// With --procedures or --recovery as the first argument, it builds and runs that slow suite (test/procedures or
-// test/recovery) instead.
+// With --procedures, --recovery or --observability as the first argument, it builds and runs the slow suite in the
+// folder of that name in test/ instead.
 //
 // HEXKEEP_ALSO_NODE=24 also runs the demo under that version of Node.
 import { spawn, spawnSync } from 'node:child_process';
@@ -16,7 +16,9 @@ import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { filesThatNeed, packagesOf, preparePrograms } from './test-programs.mjs';
 
-const suite = ['procedures', 'recovery'].find((name) => process.argv[2] === `--${name}`);
+/** The slow suites, and the Debian programs that each needs. */
+const SUITES = { procedures: ['etcd'], recovery: ['etcd'], observability: ['prometheus', 'promtool'] };
+const suite = Object.keys(SUITES).find((name) => process.argv[2] === `--${name}`);
 const isSuite = suite !== undefined;
 const vitestArgs = isSuite
   ? ['--config', join('test', suite, 'vitest.config.ts'), ...process.argv.slice(3)]
@@ -149,7 +151,7 @@ function checkLeftovers() {
   for (const { pid } of processes) process.kill(pid, 'SIGKILL');
 }
 
-const programs = preparePrograms(PATH, isSuite ? ['etcd'] : undefined);
+const programs = preparePrograms(PATH, SUITES[suite]);
 if (!isSuite) {
   check('generated code is up to date', process.execPath, ['scripts/generate-codec.mjs', '--check']);
   check('format and lint', bin('biome'), ['check', '--error-on-warnings', '.']);
