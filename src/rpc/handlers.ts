@@ -5,6 +5,7 @@ import type { Codec } from '../../proto/wire.js';
 import type { TlsConfig } from '../config.js';
 import { errors } from '../errors.js';
 import type { Logger } from '../runtime/ports.js';
+import type { CallRecord } from './call-record.js';
 import type { MemoryBudget, MemoryHold } from './memory-budget.js';
 
 export interface CallContext {
@@ -23,6 +24,8 @@ export interface CallContext {
   readonly user?: string | undefined;
   /** The call's charge against the member's memory budget; undefined if the transport has no budget. */
   readonly memory?: MemoryHold | undefined;
+  /** The record of a unary call; undefined if the transport keeps none. */
+  readonly record?: CallRecord | undefined;
   /** Milliseconds left until the client's deadline; undefined if there is none. */
   readonly deadlineMs: number | undefined;
   /**
@@ -105,7 +108,11 @@ export interface RequestGate {
  * One RPC in a listener's method table. Without a gate, calls are charged to the client's address and are not rejected
  * early.
  */
-export type RpcMethod = { readonly gate?: RequestGate } & MethodOfKind;
+export type RpcMethod = {
+  readonly gate?: RequestGate;
+  /** Receives the record of each unary call that has ended. */
+  readonly completed?: (call: CallRecord) => void;
+} & MethodOfKind;
 
 type MethodOfKind =
   | {
@@ -212,6 +219,8 @@ export interface CallObserver {
   started(method: RpcMethod): void;
   /** The call has ended; `code` is the gRPC status sent to the client. */
   finished(method: RpcMethod, code: number): void;
+  /** A unary call took `durationMs`, including the sending of its response. `method` is the object passed to `started`. */
+  timed?(method: RpcMethod, durationMs: number): void;
   /** Counts message bytes, excluding framing. */
   received(bytes: number): void;
   sent(bytes: number): void;

@@ -25,6 +25,7 @@ import { LeaderlessStreams } from './leaderless-streams.js';
 import { CallLimits } from './limits/call-limits.js';
 import { isAuthMethod, isServedInQuarantine, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
+import type { RequestObserver } from './request-observer.js';
 import { checkServedByStandby } from './standby-admission.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
@@ -53,6 +54,7 @@ export class Interceptor {
   readonly #audit: Audit | undefined;
   readonly #leaderless: LeaderlessStreams;
   readonly #health: Health;
+  readonly #observers: RequestObserver[] = [];
 
   constructor(services: NodeServices, audit?: Audit, health = new Health(services)) {
     this.#health = health;
@@ -120,6 +122,11 @@ export class Interceptor {
     return response;
   };
 
+  /** Adds an observer of all unary requests. */
+  observe(observer: RequestObserver): void {
+    this.#observers.push(observer);
+  }
+
   get isLearner(): boolean {
     return isLearnerHere(this.#services);
   }
@@ -137,6 +144,11 @@ export class Interceptor {
     const trackAnonymous = isAwaited ? this.#access.trackAnonymousCall : <Res>(result: Res): Res => result;
     const serve = this.limits.reserving<Req, ResInit>((message, context) => {
       const who = this.admit(method, message, context);
+      const { record } = context;
+      if (record !== undefined) {
+        record.request = message;
+        record.user = who?.user.name;
+      }
       if (who === undefined && !method.waits) return trackAnonymous(handler(message, context));
       const result = this.#access.run(method, message, context, who, handler);
       return method.waits && result instanceof Promise ? result.then(this.#unlessQuarantined) : result;
@@ -145,6 +157,9 @@ export class Interceptor {
       kind: 'unary',
       ...descriptor,
       isBulk: method.isBulk,
+      completed: (call) => {
+        for (const observer of this.#observers) observer.completed(call, method as MethodInfo<unknown>);
+      },
       handler:
         audit === undefined
           ? serve

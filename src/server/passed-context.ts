@@ -22,6 +22,10 @@ export class DelegatingContext implements Omit<CallContext, 'onCancel'> {
     return this.context.memory;
   }
 
+  get record(): CallContext['record'] {
+    return this.context.record;
+  }
+
   get peer(): string {
     return this.context.peer;
   }

@@ -1,0 +1,13 @@
+// The one hook through which metrics, usage, the slow-request log and tracing see each request.
+
+import type { CallRecord } from '../rpc/call-record.js';
+import type { MethodInfo } from './method-info.js';
+
+export interface RequestObserver {
+  /**
+   * Called once for each unary request (gRPC, pipelined or JSON), after its response was sent or it was cancelled.
+   * `method.keys(call.request)` gives its key ranges, unless `call.request` is undefined. This runs for every put and get,
+   * so it must not allocate in the common case. It must not throw, and must copy any bytes that it retains.
+   */
+  completed(call: CallRecord, method: MethodInfo<unknown>): void;
+}
