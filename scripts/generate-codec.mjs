@@ -31,6 +31,7 @@ const FILES = [
   'changes',
   'time',
   'standby',
+  'diagnostics',
 ];
 const ID_FIELDS = new Set([
   'cluster_id',
@@ -38,6 +39,7 @@ const ID_FIELDS = new Set([
   'incarnation_id',
   'directory_id',
   'member_id',
+  'member_ids',
   'to_member_id',
   'leader_member_id',
   'memberID',

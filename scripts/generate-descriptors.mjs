@@ -23,6 +23,7 @@ const FILES = [
   'changes',
   'time',
   'standby',
+  'diagnostics',
 ];
 
 const google = protobuf.Root.fromJSON(

@@ -3,6 +3,7 @@
 import type { Auth } from '../auth/auth.js';
 import type { NodeConfig } from '../config.js';
 import type { Lessor } from '../lease/lessor.js';
+import type { Peer } from '../multiraft/transport/peer.js';
 import type { Membership } from '../placement/members/membership.js';
 import type { PlacementOperations } from '../placement/operator-requests.js';
 import type { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
@@ -35,6 +36,8 @@ export interface NodeServices {
   hasGroup(partition: number): boolean;
   /** How many more members can fail before some request loses its quorum. */
   failuresTolerated(): number;
+  /** The connection to another member. */
+  peer(member: bigint): Pick<Peer, 'up' | 'call'> | undefined;
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
   /** Bytes that the data directory occupies on disk. */
   diskBytes(): Promise<number>;

@@ -96,6 +96,13 @@ export const PeerMethod = {
   lastDeletion: 85,
   /** To the leader of a standby: report its status, or promote it (proto/standby.proto). */
   standby: 86,
+  /** To any member: measure the round trip; get its report, samples, events, slow requests or logs (proto/diagnostics.proto). */
+  ping: 90,
+  memberReport: 91,
+  memberSamples: 92,
+  memberEvents: 93,
+  memberSlowRequests: 94,
+  memberLogs: 95,
 } as const;
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
 

@@ -133,6 +133,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     recovery,
     hasGroup: (partition) => placement.existing.has(partition),
     failuresTolerated: () => failuresTolerated(router, (id) => id === self || isConnected(id)),
+    peer: (id) => host.peer(id),
     diskBytes: () => data.usedBytes(),
   };
   if (config.recordsTimes !== false) register(startTimeRecorder(services));

@@ -150,6 +150,7 @@ export class FakeNode {
       }),
       hasGroup: () => true,
       failuresTolerated: () => 0,
+      peer: () => undefined,
       diskBytes: async () => 4_096,
     };
   }
