@@ -15,7 +15,7 @@ const round = (n: number | undefined): string => (n === undefined ? '-' : n.toFi
 
 function describe(m: Measurement): string {
   const figures = `${round(m.perSecond)} ops/s, p50 ${round(m.p50Ms)} ms, p99 ${round(m.p99Ms)} ms`;
-  return `${figures}, ${round(m.cpuUs)} µs CPU/op, others ${m.otherCores.toFixed(2)} cores`;
+  return `${figures}, ${round(m.cpuUs)} µs CPU/op, generator ${round(m.generatorUs)} µs/op, others ${m.otherCores.toFixed(2)} cores`;
 }
 
 /**
@@ -42,7 +42,7 @@ async function main(): Promise<void> {
     const measureTogether = async (some: readonly Server[], found: OnMeasurement, into?: string): Promise<void> => {
       const subjects: Subject[] = [];
       try {
-        for (const server of some) subjects.push(await start(row, server, options.seconds, into));
+        for (const server of some) subjects.push(await start(row, server, options, into));
         await alternate(subjects, turns, found);
       } finally {
         await Promise.all(subjects.map((subject) => subject.close()));
@@ -53,9 +53,6 @@ async function main(): Promise<void> {
       note(`${row.name} ${server.name}: ${describe(measurement)}`);
     };
     const all = [...results.keys()];
-    // Warm up the load generator, or its JIT compilation would count against the first server. Errors are ignored here
-    // because they recur below.
-    if (row.hasInProcessLoad === true && turns === 1) await measureTogether(all.slice(0, 1), () => {}).catch(() => {});
     for (let i = 0; i < repeat; i++)
       for (const some of turns > 1 ? [all] : all.map((server) => [server]))
         await measureTogether(some, keep, profiles).catch((error: Error) => {

@@ -10,6 +10,12 @@ export interface BenchOptions {
   /** The workloads to measure, each a row of the results table; all by default. */
   readonly rows: readonly Row[];
   readonly seconds: number;
+  /** Seconds of load before the first measurement. */
+  readonly warmUp: number;
+  /** Number of keys that the rows fill and choose from. */
+  readonly keys: number;
+  /** How often a measurement is tried while other processes disturb it. */
+  readonly attempts: number;
   /** Measurements per workload; the median is reported. */
   readonly repeat: number;
   /**
@@ -42,7 +48,7 @@ export function positive(text: string): number {
 
 const isWhole = (text: string): boolean => /^[1-9]\d*$/.test(text);
 
-function whole(text: string): number {
+export function whole(text: string): number {
   if (!isWhole(text)) throw new InvalidArgumentError('must be a whole number above 0');
   return Number(text);
 }
@@ -81,6 +87,9 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     .description('Measures three-node clusters of Hexkeep and etcd under the same load.')
     .option('--rows <names>', 'rows to measure, separated by commas (all)', rowsNamed)
     .option('--seconds <n>', 'length of a measurement', positive, 5)
+    .option('--warm-up <seconds>', 'length of the load before the first measurement', positive, 4)
+    .option('--keys <n>', 'number of keys to fill and choose from', whole, 100_000)
+    .option('--attempts <n>', 'how often to try a measurement that other processes disturb', whole, 4)
     .option('--repeat <n>', 'measurements per row; the median is reported', positive, 3)
     .option('--turns <n>', 'run the clusters of a row together and alternate between them n times', whole, 1)
     .option('--partitions <counts>', 'partition counts to measure Hexkeep with (default: automatic)', partitionings, [])

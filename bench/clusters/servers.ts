@@ -34,16 +34,13 @@ function servers({ peer, peerOnly, partitions, against, encrypted }: BenchOption
   return peer === 'etcd' ? [...ours, theirs] : ours;
 }
 
-/** Whether the load generator of this workload (a row of the results table) supports TLS. */
-const canEncrypt = ({ name }: Row): boolean => /^s?(put|get)\d/.test(name);
-
 /**
  * The server configurations to measure for a workload. With `--tls`, each is followed by its TLS variants, if the
  * workload supports TLS.
  */
 export const serversFor = (row: Row, options: BenchOptions): Server[] =>
   servers(options).flatMap((server) => {
-    if (!options.tls || !canEncrypt(row)) return [server];
+    if (!options.tls || row.supportsTls !== true) return [server];
     const encrypted = { ...server, name: `${server.name}, TLS`, isEncrypted: true };
     const guarded = { ...encrypted, name: `${encrypted.name}, users, limits, audit`, isGuarded: true };
     return options.guarded && server.kind === 'hexkeep' ? [server, encrypted, guarded] : [server, encrypted];

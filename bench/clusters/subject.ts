@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { TestAuthority } from '../../test/fakes/certificates.js';
 import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
 import { Cluster, type ClusterOptions } from '../../test/harness/cluster.js';
-import { measure, warmUp } from '../measure/measure.js';
+import { type Load, measure, warmUp } from '../measure/measure.js';
 import { profilingOptions } from '../measure/profile.js';
 import type { Measurement } from '../measure/result-table.js';
 import type { Row } from '../rows/row.js';
@@ -39,7 +39,7 @@ export interface Subject {
 }
 
 /** Starts a fresh cluster for each workload, so that the revisions written by one do not slow down the next. */
-export async function start(row: Row, server: Server, seconds: number, profiles: string | undefined): Promise<Subject> {
+export async function start(row: Row, server: Server, load: Load, profiles: string | undefined): Promise<Subject> {
   const { name, kind, flags, kvd, isEncrypted = false, isGuarded = false } = server;
   const into = kind === 'hexkeep' && profiles !== undefined ? join(profiles, row.name) : undefined;
   if (into !== undefined) mkdirSync(into, { recursive: true });
@@ -54,15 +54,16 @@ export async function start(row: Row, server: Server, seconds: number, profiles:
     await cluster.close();
     if (audit !== undefined) removeFolder(audit);
   };
+  const target = { cluster, ca: isEncrypted ? authority?.ca.cert : undefined };
   const explained = (error: unknown): Error =>
     new Error(`${row.name} on ${name}: ${(error as Error).message}\n${cluster.logs(1_500)}`, { cause: error });
   try {
     if (isGuarded) await guard(cluster);
-    await warmUp(row, cluster, seconds);
+    await warmUp(row, target, load);
   } catch (error) {
     const failure = explained(error);
     await close();
     throw failure;
   }
-  return { server, close, measure: () => measure(row, cluster, seconds).catch((e) => Promise.reject(explained(e))) };
+  return { server, close, measure: () => measure(row, target, load).catch((e) => Promise.reject(explained(e))) };
 }

@@ -42,6 +42,8 @@ export interface CpuUse {
   readonly seconds: number;
   /** Total CPU time of the servers, in µs. */
   readonly serversUs: number;
+  /** CPU time of this process, the load generator, in µs. */
+  readonly generatorUs: number;
   /** Cores used by everything other than the servers and the load generator. */
   readonly otherCores: number;
 }
@@ -53,8 +55,9 @@ export function measureCpu(pids: readonly number[]): () => CpuUse {
   return () => {
     const seconds = (performance.now() - start) / 1_000;
     const serversUs = sum() - servers;
-    const otherUs = machineCpuUs() - machine - serversUs - (ownCpuUs() - own);
-    return { seconds, serversUs, otherCores: Math.max(0, otherUs / 1e6 / seconds) };
+    const generatorUs = ownCpuUs() - own;
+    const otherUs = machineCpuUs() - machine - serversUs - generatorUs;
+    return { seconds, serversUs, generatorUs, otherCores: Math.max(0, otherUs / 1e6 / seconds) };
   };
 }
 

@@ -30,6 +30,7 @@ describe('the table', () => {
     p50Ms: 2,
     p99Ms: 4,
     cpuUs,
+    generatorUs: cpuUs && 5,
     otherCores,
   });
 
@@ -42,8 +43,8 @@ describe('the table', () => {
       .split('\n')
       .slice(2);
     expect(lines).toEqual([
-      '| put | hexkeep (noisy: 0.5 cores) | 200 | 2.00 | 4.00 | 20.0 | 2.00× ops, 0.50× CPU |',
-      '| put | etcd | 100 | 2.00 | 4.00 | 40.0 |  |',
+      '| put | hexkeep (noisy: 0.5 cores) | 200 | 2.00 | 4.00 | 20.0 | 5.00 | 2.00× ops, 0.50× CPU |',
+      '| put | etcd | 100 | 2.00 | 4.00 | 40.0 | 5.00 |  |',
     ]);
   });
 
@@ -55,8 +56,8 @@ describe('the table', () => {
     const [head, , ours, other] = formatTable([{ title: 'put', results }]).split('\n');
     expect(head).toContain('| hexkeep : the other build |');
     expect([ours, other]).toEqual([
-      '| put | hexkeep, 1 partition | 150 | 2.00 | 4.00 | 10.0 | 1.50× ops, 0.50× CPU |',
-      '| put | the other build | 100 | 2.00 | 4.00 | 20.0 |  |',
+      '| put | hexkeep, 1 partition | 150 | 2.00 | 4.00 | 10.0 | 5.00 | 1.50× ops, 0.50× CPU |',
+      '| put | the other build | 100 | 2.00 | 4.00 | 20.0 | 5.00 |  |',
     ]);
   });
 
@@ -66,7 +67,7 @@ describe('the table', () => {
       ['etcd', [{ ...measured(undefined, undefined), p50Ms: 8 }]],
     ] as const);
     expect(formatTable([{ title: 'gap', results }])).toContain(
-      '| gap | hexkeep | – | 2.00 | 4.00 | – | 4.00× sooner |',
+      '| gap | hexkeep | – | 2.00 | 4.00 | – | – | 4.00× sooner |',
     );
   });
 });

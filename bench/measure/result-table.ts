@@ -7,6 +7,8 @@ export interface Measurement {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly cpuUs: number | undefined;
+  /** CPU time of the load generator per operation. */
+  readonly generatorUs?: number | undefined;
   readonly otherCores: number;
 }
 
@@ -31,6 +33,7 @@ function middle(all: readonly Measurement[]): Measurement {
     p50Ms: of((m) => m.p50Ms) ?? Number.NaN,
     p99Ms: of((m) => m.p99Ms) ?? Number.NaN,
     cpuUs: of((m) => m.cpuUs),
+    generatorUs: of((m) => m.generatorUs),
     otherCores: Math.max(...all.map((m) => m.otherCores)),
   };
 }
@@ -65,15 +68,15 @@ export function formatTable(rows: readonly RowResult[]): string {
   const isPeerThere = rows.some(({ results }) => results.has(PEER));
   const base = isPeerThere || !rows.some(({ results }) => results.has(OTHER_BUILD)) ? PEER : OTHER_BUILD;
   const lines = [
-    `| work | server | ops/s | p50 ms | p99 ms | server CPU µs/op | hexkeep : ${base} |`,
-    '| --- | --- | ---: | ---: | ---: | ---: | --- |',
+    `| work | server | ops/s | p50 ms | p99 ms | server CPU µs/op | generator µs/op | hexkeep : ${base} |`,
+    '| --- | --- | ---: | ---: | ---: | ---: | ---: | --- |',
   ];
   for (const { title, results } of rows) {
     const of = new Map([...results].flatMap(([server, all]) => (all.length > 0 ? [[server, middle(all)]] : [])));
     for (const [server, m] of of) {
       const noisy = m.otherCores > NOISE ? ` (noisy: ${m.otherCores.toFixed(1)} cores)` : '';
       const last = server === base ? '' : ratio(m, of.get(base));
-      const figures = [number(m.perSecond), number(m.p50Ms), number(m.p99Ms), number(m.cpuUs)].join(' | ');
+      const figures = [m.perSecond, m.p50Ms, m.p99Ms, m.cpuUs, m.generatorUs].map(number).join(' | ');
       lines.push(`| ${title} | ${server}${noisy} | ${figures} | ${last} |`);
     }
   }

@@ -9,11 +9,7 @@ import type { Row } from './row.js';
 import { takeoverRows } from './takeover.js';
 import { watchRow } from './watch-latency.js';
 
-const inProcessRows = [...dependentRows, ...clientRows, watchRow].map(
-  (row): Row => ({ ...row, hasInProcessLoad: true }),
-);
-
-export const rows: readonly Row[] = [...simpleRows, ...inProcessRows, gapRow, ...takeoverRows];
+export const rows: readonly Row[] = [...simpleRows, ...dependentRows, ...clientRows, watchRow, gapRow, ...takeoverRows];
 
 /**
  * Looks up rows by comma-separated names. Throws InvalidArgumentError, listing the valid names, for an unknown name.

@@ -6,9 +6,11 @@ export interface RowContext {
   readonly cluster: Cluster;
   /** The cluster's endpoints, with `https://` under TLS. The leader is first, so a single connection goes to it. */
   readonly endpoints: readonly string[];
+  /** The CA certificate under TLS, in PEM. */
+  readonly ca: string | undefined;
   readonly seconds: number;
-  /** Directory for the run's temporary files. */
-  readonly folder: string;
+  /** Number of keys that the row fills and chooses from. */
+  readonly keys: number;
   /** Unique number of this run, for building keys that were never used before. */
   readonly run: number;
 }
@@ -30,8 +32,8 @@ export interface Row {
    * processes.
    */
   readonly disruptive?: boolean;
-  /** The load comes from this process, which therefore needs a warm-up too. */
-  readonly hasInProcessLoad?: boolean;
+  /** Whether `--tls` measures this row. */
+  readonly supportsTls?: boolean;
   /** Untimed setup before the load, such as writing keys. */
   readonly prepare?: (context: RowContext) => Promise<void>;
   readonly run: (context: RowContext) => Promise<Sample>;
