@@ -389,8 +389,10 @@ export interface MemberReport {
   backup: BackupReport | undefined;
   certificates: CertificateReport[];
   slowRequests: SlowRequest[];
-  readers: Reader[];
+  readers: RangeReader[];
   elections: number;
+  disks: DiskReport[];
+  syncPendingMs: number;
 }
 
 /** MemberReport as input to the encoder: omitted fields have their zero value. */
@@ -411,15 +413,17 @@ export interface MemberReportInit {
   backup?: BackupReportInit | undefined;
   certificates?: readonly CertificateReportInit[] | undefined;
   slowRequests?: readonly SlowRequestInit[] | undefined;
-  readers?: readonly ReaderInit[] | undefined;
+  readers?: readonly RangeReaderInit[] | undefined;
   elections?: number | undefined;
+  disks?: readonly DiskReportInit[] | undefined;
+  syncPendingMs?: number | undefined;
 }
 
 export const MemberReport: Codec<MemberReport, MemberReportInit> = {
   name: 'hexkeep.diagnostics.v1.MemberReport',
-  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => Reader], elections: 'number' },
+  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number' },
   empty(): MemberReport {
-    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0 };
+    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0 };
   },
   encodeTo(m: MemberReportInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -438,8 +442,10 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
     if (m.backup !== undefined) BackupReport.encodeTo(m.backup, w.uint32(114).fork()).ldelim();
     if (m.certificates !== undefined) for (const v of m.certificates) CertificateReport.encodeTo(v, w.uint32(122).fork()).ldelim();
     if (m.slowRequests !== undefined) for (const v of m.slowRequests) SlowRequest.encodeTo(v, w.uint32(130).fork()).ldelim();
-    if (m.readers !== undefined) for (const v of m.readers) Reader.encodeTo(v, w.uint32(138).fork()).ldelim();
+    if (m.readers !== undefined) for (const v of m.readers) RangeReader.encodeTo(v, w.uint32(138).fork()).ldelim();
     if (m.elections !== undefined && m.elections !== 0) w.uint32(144).uint32(m.elections);
+    if (m.disks !== undefined) for (const v of m.disks) DiskReport.encodeTo(v, w.uint32(154).fork()).ldelim();
+    if (m.syncPendingMs !== undefined && m.syncPendingMs !== 0) writeNumber(w.uint32(160), m.syncPendingMs);
     return w;
   },
   encode(m: MemberReportInit): Uint8Array {
@@ -503,13 +509,19 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
           m.slowRequests.push(SlowRequest.decodeFrom(r, r.uint32() + r.pos));
           break;
         case 138:
-          m.readers.push(Reader.decodeFrom(r, r.uint32() + r.pos));
+          m.readers.push(RangeReader.decodeFrom(r, r.uint32() + r.pos));
           break;
         case 144:
           m.elections = r.uint32();
           break;
+        case 154:
+          m.disks.push(DiskReport.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 160:
+          m.syncPendingMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.MemberReport');
@@ -635,6 +647,7 @@ export interface GroupReport {
   appliedIndex: number;
   voters: bigint[];
   votersOutgoing: bigint[];
+  isHere: boolean;
 }
 
 /** GroupReport as input to the encoder: omitted fields have their zero value. */
@@ -646,13 +659,14 @@ export interface GroupReportInit {
   appliedIndex?: number | undefined;
   voters?: readonly bigint[] | undefined;
   votersOutgoing?: readonly bigint[] | undefined;
+  isHere?: boolean | undefined;
 }
 
 export const GroupReport: Codec<GroupReport, GroupReportInit> = {
   name: 'hexkeep.diagnostics.v1.GroupReport',
-  fields: { group: 'number', leaderMemberId: 'bigint', term: 'number', commitIndex: 'number', appliedIndex: 'number', voters: ['bigint'], votersOutgoing: ['bigint'] },
+  fields: { group: 'number', leaderMemberId: 'bigint', term: 'number', commitIndex: 'number', appliedIndex: 'number', voters: ['bigint'], votersOutgoing: ['bigint'], isHere: 'bool' },
   empty(): GroupReport {
-    return { group: 0, leaderMemberId: 0n, term: 0, commitIndex: 0, appliedIndex: 0, voters: [], votersOutgoing: [] };
+    return { group: 0, leaderMemberId: 0n, term: 0, commitIndex: 0, appliedIndex: 0, voters: [], votersOutgoing: [], isHere: false };
   },
   encodeTo(m: GroupReportInit, w: Writer): Writer {
     if (m.group !== undefined && m.group !== 0) w.uint32(8).uint32(m.group);
@@ -670,6 +684,7 @@ export const GroupReport: Codec<GroupReport, GroupReportInit> = {
       for (const v of m.votersOutgoing) w.uint64(fromUnsigned(v));
       w.ldelim();
     }
+    if (m.isHere === true) w.uint32(64).bool(m.isHere);
     return w;
   },
   encode(m: GroupReportInit): Uint8Array {
@@ -715,8 +730,11 @@ export const GroupReport: Codec<GroupReport, GroupReportInit> = {
           while (r.pos < stop) m.votersOutgoing.push(toUnsigned(r.uint64()));
           break;
         }
+        case 64:
+          m.isHere = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.GroupReport');
@@ -732,6 +750,8 @@ export interface StoreReport {
   revision: number;
   compactRevision: number;
   hasAutoCompaction: boolean;
+  growthBytes: number;
+  growthMs: number;
 }
 
 /** StoreReport as input to the encoder: omitted fields have their zero value. */
@@ -743,13 +763,15 @@ export interface StoreReportInit {
   revision?: number | undefined;
   compactRevision?: number | undefined;
   hasAutoCompaction?: boolean | undefined;
+  growthBytes?: number | undefined;
+  growthMs?: number | undefined;
 }
 
 export const StoreReport: Codec<StoreReport, StoreReportInit> = {
   name: 'hexkeep.diagnostics.v1.StoreReport',
-  fields: { sizeBytes: 'number', inUseBytes: 'number', quotaBytes: 'number', keys: 'number', revision: 'number', compactRevision: 'number', hasAutoCompaction: 'bool' },
+  fields: { sizeBytes: 'number', inUseBytes: 'number', quotaBytes: 'number', keys: 'number', revision: 'number', compactRevision: 'number', hasAutoCompaction: 'bool', growthBytes: 'number', growthMs: 'number' },
   empty(): StoreReport {
-    return { sizeBytes: 0, inUseBytes: 0, quotaBytes: 0, keys: 0, revision: 0, compactRevision: 0, hasAutoCompaction: false };
+    return { sizeBytes: 0, inUseBytes: 0, quotaBytes: 0, keys: 0, revision: 0, compactRevision: 0, hasAutoCompaction: false, growthBytes: 0, growthMs: 0 };
   },
   encodeTo(m: StoreReportInit, w: Writer): Writer {
     if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(8), m.sizeBytes);
@@ -759,6 +781,8 @@ export const StoreReport: Codec<StoreReport, StoreReportInit> = {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(40), m.revision);
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(48), m.compactRevision);
     if (m.hasAutoCompaction === true) w.uint32(56).bool(m.hasAutoCompaction);
+    if (m.growthBytes !== undefined && m.growthBytes !== 0) writeNumber(w.uint32(64), m.growthBytes);
+    if (m.growthMs !== undefined && m.growthMs !== 0) writeNumber(w.uint32(72), m.growthMs);
     return w;
   },
   encode(m: StoreReportInit): Uint8Array {
@@ -794,11 +818,72 @@ export const StoreReport: Codec<StoreReport, StoreReportInit> = {
         case 56:
           m.hasAutoCompaction = r.bool();
           break;
+        case 64:
+          m.growthBytes = readUint64(r);
+          break;
+        case 72:
+          m.growthMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.StoreReport');
+    return m;
+  },
+};
+
+export interface DiskReport {
+  directory: string;
+  availableBytes: number;
+  sizeBytes: number;
+}
+
+/** DiskReport as input to the encoder: omitted fields have their zero value. */
+export interface DiskReportInit {
+  directory?: string | undefined;
+  availableBytes?: number | undefined;
+  sizeBytes?: number | undefined;
+}
+
+export const DiskReport: Codec<DiskReport, DiskReportInit> = {
+  name: 'hexkeep.diagnostics.v1.DiskReport',
+  fields: { directory: 'string', availableBytes: 'number', sizeBytes: 'number' },
+  empty(): DiskReport {
+    return { directory: '', availableBytes: 0, sizeBytes: 0 };
+  },
+  encodeTo(m: DiskReportInit, w: Writer): Writer {
+    if (m.directory !== undefined && m.directory.length > 0) w.uint32(10).string(m.directory);
+    if (m.availableBytes !== undefined && m.availableBytes !== 0) writeNumber(w.uint32(16), m.availableBytes);
+    if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(24), m.sizeBytes);
+    return w;
+  },
+  encode(m: DiskReportInit): Uint8Array {
+    return encodeMessage(m, DiskReport.encodeTo);
+  },
+  decode(bytes: Uint8Array): DiskReport {
+    return DiskReport.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): DiskReport {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.DiskReport');
+    const m = DiskReport.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.directory = r.string();
+          break;
+        case 16:
+          m.availableBytes = readUint64(r);
+          break;
+        case 24:
+          m.sizeBytes = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.DiskReport');
     return m;
   },
 };
@@ -936,7 +1021,7 @@ export interface BackupReport {
   lagMs: number;
   lastFullMs: number;
   failures: number;
-  gaps: number;
+  fullIntervalMs: number;
 }
 
 /** BackupReport as input to the encoder: omitted fields have their zero value. */
@@ -945,21 +1030,21 @@ export interface BackupReportInit {
   lagMs?: number | undefined;
   lastFullMs?: number | undefined;
   failures?: number | undefined;
-  gaps?: number | undefined;
+  fullIntervalMs?: number | undefined;
 }
 
 export const BackupReport: Codec<BackupReport, BackupReportInit> = {
   name: 'hexkeep.diagnostics.v1.BackupReport',
-  fields: { isActive: 'bool', lagMs: 'number', lastFullMs: 'number', failures: 'number', gaps: 'number' },
+  fields: { isActive: 'bool', lagMs: 'number', lastFullMs: 'number', failures: 'number', fullIntervalMs: 'number' },
   empty(): BackupReport {
-    return { isActive: false, lagMs: 0, lastFullMs: 0, failures: 0, gaps: 0 };
+    return { isActive: false, lagMs: 0, lastFullMs: 0, failures: 0, fullIntervalMs: 0 };
   },
   encodeTo(m: BackupReportInit, w: Writer): Writer {
     if (m.isActive === true) w.uint32(8).bool(m.isActive);
     if (m.lagMs !== undefined && m.lagMs !== 0) writeNumber(w.uint32(16), m.lagMs);
     if (m.lastFullMs !== undefined && m.lastFullMs !== 0) writeNumber(w.uint32(24), m.lastFullMs);
     if (m.failures !== undefined && m.failures !== 0) writeNumber(w.uint32(32), m.failures);
-    if (m.gaps !== undefined && m.gaps !== 0) writeNumber(w.uint32(40), m.gaps);
+    if (m.fullIntervalMs !== undefined && m.fullIntervalMs !== 0) writeNumber(w.uint32(40), m.fullIntervalMs);
     return w;
   },
   encode(m: BackupReportInit): Uint8Array {
@@ -987,7 +1072,7 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
           m.failures = readUint64(r);
           break;
         case 40:
-          m.gaps = readUint64(r);
+          m.fullIntervalMs = readUint64(r);
           break;
         default:
           skipField(r, tag, [1,2,3,4,5]);
@@ -1000,27 +1085,24 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
 
 export interface CertificateReport {
   use: string;
-  file: string;
   expiresMs: number;
 }
 
 /** CertificateReport as input to the encoder: omitted fields have their zero value. */
 export interface CertificateReportInit {
   use?: string | undefined;
-  file?: string | undefined;
   expiresMs?: number | undefined;
 }
 
 export const CertificateReport: Codec<CertificateReport, CertificateReportInit> = {
   name: 'hexkeep.diagnostics.v1.CertificateReport',
-  fields: { use: 'string', file: 'string', expiresMs: 'number' },
+  fields: { use: 'string', expiresMs: 'number' },
   empty(): CertificateReport {
-    return { use: '', file: '', expiresMs: 0 };
+    return { use: '', expiresMs: 0 };
   },
   encodeTo(m: CertificateReportInit, w: Writer): Writer {
     if (m.use !== undefined && m.use.length > 0) w.uint32(10).string(m.use);
-    if (m.file !== undefined && m.file.length > 0) w.uint32(18).string(m.file);
-    if (m.expiresMs !== undefined && m.expiresMs !== 0) writeNumber(w.uint32(24), m.expiresMs);
+    if (m.expiresMs !== undefined && m.expiresMs !== 0) writeNumber(w.uint32(16), m.expiresMs);
     return w;
   },
   encode(m: CertificateReportInit): Uint8Array {
@@ -1038,14 +1120,11 @@ export const CertificateReport: Codec<CertificateReport, CertificateReportInit> 
         case 10:
           m.use = r.string();
           break;
-        case 18:
-          m.file = r.string();
-          break;
-        case 24:
+        case 16:
           m.expiresMs = readUint64(r);
           break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.CertificateReport');
@@ -1053,54 +1132,57 @@ export const CertificateReport: Codec<CertificateReport, CertificateReportInit> 
   },
 };
 
-export interface Reader {
-  caller: string;
+export interface RangeReader {
+  user: string;
   key: Uint8Array;
   rangeEnd: Uint8Array;
   ranges: number;
   bytes: number;
   largestBytes: number;
+  address: string;
 }
 
-/** Reader as input to the encoder: omitted fields have their zero value. */
-export interface ReaderInit {
-  caller?: string | undefined;
+/** RangeReader as input to the encoder: omitted fields have their zero value. */
+export interface RangeReaderInit {
+  user?: string | undefined;
   key?: Uint8Array | undefined;
   rangeEnd?: Uint8Array | undefined;
   ranges?: number | undefined;
   bytes?: number | undefined;
   largestBytes?: number | undefined;
+  address?: string | undefined;
 }
 
-export const Reader: Codec<Reader, ReaderInit> = {
-  name: 'hexkeep.diagnostics.v1.Reader',
-  fields: { caller: 'string', key: 'bytes', rangeEnd: 'bytes', ranges: 'number', bytes: 'number', largestBytes: 'number' },
-  empty(): Reader {
-    return { caller: '', key: EMPTY, rangeEnd: EMPTY, ranges: 0, bytes: 0, largestBytes: 0 };
+export const RangeReader: Codec<RangeReader, RangeReaderInit> = {
+  name: 'hexkeep.diagnostics.v1.RangeReader',
+  fields: { user: 'string', key: 'bytes', rangeEnd: 'bytes', ranges: 'number', bytes: 'number', largestBytes: 'number', address: 'string' },
+  empty(): RangeReader {
+    return { user: '', key: EMPTY, rangeEnd: EMPTY, ranges: 0, bytes: 0, largestBytes: 0, address: '' };
   },
-  encodeTo(m: ReaderInit, w: Writer): Writer {
-    if (m.caller !== undefined && m.caller.length > 0) w.uint32(10).string(m.caller);
+  encodeTo(m: RangeReaderInit, w: Writer): Writer {
+    if (m.user !== undefined && m.user.length > 0) w.uint32(10).string(m.user);
     if (m.key !== undefined && m.key.length > 0) w.uint32(18).bytes(m.key);
     if (m.rangeEnd !== undefined && m.rangeEnd.length > 0) w.uint32(26).bytes(m.rangeEnd);
     if (m.ranges !== undefined && m.ranges !== 0) writeNumber(w.uint32(32), m.ranges);
     if (m.bytes !== undefined && m.bytes !== 0) writeNumber(w.uint32(40), m.bytes);
     if (m.largestBytes !== undefined && m.largestBytes !== 0) writeNumber(w.uint32(48), m.largestBytes);
+    if (m.address !== undefined && m.address.length > 0) w.uint32(58).string(m.address);
     return w;
   },
-  encode(m: ReaderInit): Uint8Array {
-    return encodeMessage(m, Reader.encodeTo);
+  encode(m: RangeReaderInit): Uint8Array {
+    return encodeMessage(m, RangeReader.encodeTo);
   },
-  decode(bytes: Uint8Array): Reader {
-    return Reader.decodeFrom(Reader.create(bytes), bytes.length);
+  decode(bytes: Uint8Array): RangeReader {
+    return RangeReader.decodeFrom(Reader.create(bytes), bytes.length);
   },
-  decodeFrom(r: Reader, end: number): Reader {
-    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.Reader');
-    const m = Reader.empty();
+  decodeFrom(r: Reader, end: number): RangeReader {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.RangeReader');
+    const m = RangeReader.empty();
     while (r.pos < end) {
       const tag = r.uint32();
       switch (tag) {
         case 10:
-          m.caller = r.string();
+          m.user = r.string();
           break;
         case 18:
           m.key = r.bytes();
@@ -1117,11 +1199,14 @@ export const Reader: Codec<Reader, ReaderInit> = {
         case 48:
           m.largestBytes = readUint64(r);
           break;
+        case 58:
+          m.address = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
-    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.Reader');
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.RangeReader');
     return m;
   },
 };
@@ -1421,6 +1506,7 @@ export interface Sample {
   syncP50Micros: number;
   syncP99Micros: number;
   loopDelayP99Micros: number;
+  loopDelayP50Micros: number;
   busyPercent: number;
   memoryBytes: number;
   sizeBytes: number;
@@ -1449,6 +1535,7 @@ export interface SampleInit {
   syncP50Micros?: number | undefined;
   syncP99Micros?: number | undefined;
   loopDelayP99Micros?: number | undefined;
+  loopDelayP50Micros?: number | undefined;
   busyPercent?: number | undefined;
   memoryBytes?: number | undefined;
   sizeBytes?: number | undefined;
@@ -1464,9 +1551,9 @@ export interface SampleInit {
 
 export const Sample: Codec<Sample, SampleInit> = {
   name: 'hexkeep.diagnostics.v1.Sample',
-  fields: { timeMs: 'number', durationMs: 'number', reads: 'number', writes: 'number', failures: 'number', readP50Micros: 'number', readP99Micros: 'number', writeP50Micros: 'number', writeP99Micros: 'number', syncs: 'number', syncP50Micros: 'number', syncP99Micros: 'number', loopDelayP99Micros: 'number', busyPercent: 'number', memoryBytes: 'number', sizeBytes: 'number', inUseBytes: 'number', keys: 'number', revision: 'number', watchers: 'number', slowWatchers: 'number', leases: 'bigint', quotaBytes: 'number', peerRoundTripMicros: 'number' },
+  fields: { timeMs: 'number', durationMs: 'number', reads: 'number', writes: 'number', failures: 'number', readP50Micros: 'number', readP99Micros: 'number', writeP50Micros: 'number', writeP99Micros: 'number', syncs: 'number', syncP50Micros: 'number', syncP99Micros: 'number', loopDelayP99Micros: 'number', loopDelayP50Micros: 'number', busyPercent: 'number', memoryBytes: 'number', sizeBytes: 'number', inUseBytes: 'number', keys: 'number', revision: 'number', watchers: 'number', slowWatchers: 'number', leases: 'bigint', quotaBytes: 'number', peerRoundTripMicros: 'number' },
   empty(): Sample {
-    return { timeMs: 0, durationMs: 0, reads: 0, writes: 0, failures: 0, readP50Micros: 0, readP99Micros: 0, writeP50Micros: 0, writeP99Micros: 0, syncs: 0, syncP50Micros: 0, syncP99Micros: 0, loopDelayP99Micros: 0, busyPercent: 0, memoryBytes: 0, sizeBytes: 0, inUseBytes: 0, keys: 0, revision: 0, watchers: 0, slowWatchers: 0, leases: 0n, quotaBytes: 0, peerRoundTripMicros: 0 };
+    return { timeMs: 0, durationMs: 0, reads: 0, writes: 0, failures: 0, readP50Micros: 0, readP99Micros: 0, writeP50Micros: 0, writeP99Micros: 0, syncs: 0, syncP50Micros: 0, syncP99Micros: 0, loopDelayP99Micros: 0, loopDelayP50Micros: 0, busyPercent: 0, memoryBytes: 0, sizeBytes: 0, inUseBytes: 0, keys: 0, revision: 0, watchers: 0, slowWatchers: 0, leases: 0n, quotaBytes: 0, peerRoundTripMicros: 0 };
   },
   encodeTo(m: SampleInit, w: Writer): Writer {
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(8), m.timeMs);
@@ -1482,6 +1569,7 @@ export const Sample: Codec<Sample, SampleInit> = {
     if (m.syncP50Micros !== undefined && m.syncP50Micros !== 0) writeNumber(w.uint32(88), m.syncP50Micros);
     if (m.syncP99Micros !== undefined && m.syncP99Micros !== 0) writeNumber(w.uint32(96), m.syncP99Micros);
     if (m.loopDelayP99Micros !== undefined && m.loopDelayP99Micros !== 0) writeNumber(w.uint32(104), m.loopDelayP99Micros);
+    if (m.loopDelayP50Micros !== undefined && m.loopDelayP50Micros !== 0) writeNumber(w.uint32(200), m.loopDelayP50Micros);
     if (m.busyPercent !== undefined && m.busyPercent !== 0) w.uint32(112).uint32(m.busyPercent);
     if (m.memoryBytes !== undefined && m.memoryBytes !== 0) writeNumber(w.uint32(120), m.memoryBytes);
     if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(128), m.sizeBytes);
@@ -1546,6 +1634,9 @@ export const Sample: Codec<Sample, SampleInit> = {
         case 104:
           m.loopDelayP99Micros = readUint64(r);
           break;
+        case 200:
+          m.loopDelayP50Micros = readUint64(r);
+          break;
         case 112:
           m.busyPercent = r.uint32();
           break;
@@ -1580,7 +1671,7 @@ export const Sample: Codec<Sample, SampleInit> = {
           m.peerRoundTripMicros = readUint64(r);
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22,23,24]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,25,14,15,16,17,18,19,20,21,22,23,24]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.Sample');
