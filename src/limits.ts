@@ -219,6 +219,14 @@ export const limits = {
 
   /** Named limits (rate limits and quotas) in a cluster. */
   callLimitsMax: 256,
+  /** Metrics: how often each peer is probed, and after what time without a response each interval counts as a failure. */
+  peerProbeIntervalMs: 1_000,
+  peerProbeOverdueMs: 3_000,
+  /** Metrics: the most lock candidates whose waits a member measures at once, and the longest key of one. */
+  lockCandidatesMeasuredMax: 32_768,
+  lockKeyMeasuredBytesMax: 256,
+  /** Metrics: a response of this size or more counts as large. */
+  largeResponseBytes: 1 * MiB,
   /**
    * A lock or election request reserves quota until this member applies the write of its key, and at most for this
    * long.

@@ -9,6 +9,7 @@ import { limits } from '../../src/limits.js';
 import { createFront } from '../../src/net/listener/listener.js';
 import { TlsIdentity } from '../../src/net/tls/credentials.js';
 import { type Node, startNode } from '../../src/node/node.js';
+import { realMachine } from '../../src/node/real-machine.js';
 import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
 import { backupOf } from './backup-settings.js';
@@ -106,7 +107,8 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
     logger.info({ signal }, 'received signal; shutting down');
     await node?.stop();
   });
-  node = await startNode(config, runtime, { createFront, pages: pages(), auditFile, backup, standbyOf });
+  const machine = realMachine(config);
+  node = await startNode(config, runtime, { createFront, machine, pages: pages(), auditFile, backup, standbyOf });
   // If the node never becomes ready, `stopped` reports why.
   node.ready.then(
     () => notifyReady(env, logger),

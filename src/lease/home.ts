@@ -20,6 +20,8 @@ const NOTHING = Buffer.alloc(0);
 
 export interface LeaseHomeOptions extends RevocationsOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  /** Called on the leader when an expired lease is gone, with the time since its deadline. */
+  readonly onExpired?: (lateMs: number) => void;
 }
 
 /** State that lasts for one leader term. */
@@ -58,6 +60,7 @@ export class LeaseHome {
       },
       revoked: (id) => {
         this.#count--;
+        this.#reportExpiry(id);
         this.#leading.now?.deadlines.remove(id);
         this.#leading.now?.revocations.ended(id);
       },
@@ -83,6 +86,14 @@ export class LeaseHome {
 
   close(): void {
     this.#leading.close();
+  }
+
+  #reportExpiry(id: bigint): void {
+    const lease = this.#leading.now?.deadlines.get(id);
+    if (lease?.ending !== true) return;
+    const lateMs = this.#clock.monotonicMs() - lease.deadlineMs;
+    // Before its deadline, a lease is `ending` only because a client revokes it.
+    if (lateMs >= 0) this.#options.onExpired?.(lateMs);
   }
 
   #recount(): void {

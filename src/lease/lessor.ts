@@ -87,6 +87,7 @@ class NodeLessor {
   readonly inspectHere: LeasePermissions['inspectHere'];
   readonly #permissions: LeasePermissions;
   readonly #partitions: readonly LeasePartition[];
+  #onExpired: ((lateMs: number) => void) | undefined;
   #closed = false;
 
   constructor({ router, runtime, minTtlSeconds, transactions = NO_TRANSACTIONS, revisions }: LessorOptions) {
@@ -103,9 +104,10 @@ class NodeLessor {
     this.#permissions = new LeasePermissions({ router, runtime, partition, attempt });
     this.inspect = this.#permissions.inspect;
     this.inspectHere = this.#permissions.inspectHere;
+    const onExpired = (lateMs: number): void => this.#onExpired?.(lateMs);
     const homeIn = (group: GroupHandle): Home => ({
       group,
-      home: new LeaseHome({ home: group, partition, runtime, transactions }),
+      home: new LeaseHome({ home: group, partition, runtime, transactions, onExpired }),
       keepAlives: new LeaderCalls(group, PeerMethod.leaseKeepAlive, KEEP_ALIVE_FIGURES, timers),
       timesToLive: new LeaderCalls(group, PeerMethod.leaseTimeToLive, TIME_TO_LIVE_FIGURES, timers),
     });
@@ -114,6 +116,11 @@ class NodeLessor {
     // With a single partition, no lease has keys outside the partition that stores it, so no LeasePartition is needed.
     const others = router.groups.length > 1 ? router.groups : [];
     this.#partitions = others.map((group) => new LeasePartition(group, router, runtime));
+  }
+
+  /** Sets the listener for leases that this node has expired. It receives the time from deadline to deletion. */
+  onExpired(fn: (lateMs: number) => void): void {
+    this.#onExpired = fn;
   }
 
   /**

@@ -20,6 +20,8 @@ import { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { openGroup } from '../multiraft/replica/open.js';
 import { firstTable } from '../mvcc/tables/routing-record.js';
+import type { Machine } from '../observability/metrics/figures.js';
+import { PeerProbes } from '../observability/metrics/peer-probes.js';
 import { createMetrics } from '../observability/metrics.js';
 import { publishSelf } from '../placement/members/join.js';
 import { waitUntilVoting } from '../placement/members/joining.js';
@@ -45,6 +47,8 @@ const REMOVED_GRACE_MS = 1_000;
 export interface NodeDeps extends ListenerDeps {
   /** Whether to export `process_*` metrics. Disable it if several nodes share a process. Default true. */
   readonly processMetrics?: boolean;
+  /** Enables the metrics of disk space and certificate expiry, and the probes of peers. Simulated members have none. */
+  readonly machine?: Machine;
   /** Makes the member take part in a continuous backup. */
   readonly backup?: MemberBackupSettings | undefined;
   /** Makes a new cluster a standby of this source. It has no effect after promotion. */
@@ -246,7 +250,12 @@ class RunningNode implements Node {
 
   /** Opens the client and metrics listeners, so that probes and scrapes work while the member waits for a quorum. */
   async #listen(services: NodeServices, health: Health, checks: DivergenceChecker): Promise<void> {
+    const { machine } = this.#deps;
+    const probes = machine && new PeerProbes(this.#host.transport.peers, this.#runtime);
+    if (probes !== undefined) this.#components.push(probes);
     const metrics = createMetrics(services, {
+      machine,
+      probed: probes?.figures,
       health,
       checks,
       backup: this.#backup?.stats,
@@ -254,6 +263,7 @@ class RunningNode implements Node {
       groups: [...this.#host.groups],
       transport: this.#host.transport,
       log: this.#data.stores.log,
+      state: this.#data.stores.state,
       ticks: this.#host,
       process: this.#deps.processMetrics ?? true,
       auditFile: this.#deps.auditFile,

@@ -1,22 +1,61 @@
 // Counters of the gRPC server, named as in Go's gRPC interceptors because etcd's dashboards use those names.
 
-import { Counter } from 'prom-client';
-import { CODE_NAMES } from '../errors.js';
+import { CODE_NAMES, Code } from '../errors.js';
+import { limits } from '../limits.js';
 import type { CallObserver, ConnectionCounts, RpcMethod } from '../rpc/handlers.js';
 import type { MemoryBudget } from '../rpc/memory-budget.js';
 import { HIDDEN_NAME } from '../server/limits/visibility.js';
-import type { Sources } from './sources.js';
+import { BUCKETS, Distribution } from './metrics/distribution.js';
+import type { MethodFigures } from './metrics/figures.js';
+import type { Series, Sources } from './sources.js';
 
 const TYPE_NAMES = { unary: 'unary', serverStream: 'server_stream', bidi: 'bidi_stream' } as const;
 
-interface Counts {
-  started: number;
-  readonly finished: number[];
+const METHOD_LABELS = ['grpc_type', 'grpc_service', 'grpc_method'] as const;
+
+// Prometheus cannot see the increase of a series that first appears with a value above zero, and etcd's dashboard
+// subtracts series that must exist. So the common methods, and the codes that etcd's alerts count, start at zero.
+const COMMON_METHODS: readonly Pick<RpcMethod, 'kind' | 'path'>[] = [
+  ...['KV/Range', 'KV/Put', 'KV/DeleteRange', 'KV/Txn', 'Lease/LeaseGrant', 'Lease/LeaseRevoke'].map(
+    (name) => ({ kind: 'unary', path: `/etcdserverpb.${name}` }) as const,
+  ),
+  { kind: 'bidi', path: '/etcdserverpb.Watch/Watch' },
+  { kind: 'bidi', path: '/etcdserverpb.Lease/LeaseKeepAlive' },
+];
+const COMMON_CODES: ReadonlySet<number> = new Set([
+  Code.ok,
+  Code.unknown,
+  Code.deadlineExceeded,
+  Code.resourceExhausted,
+  Code.failedPrecondition,
+  Code.internal,
+  Code.unavailable,
+  Code.dataLoss,
+]);
+
+class Counts implements MethodFigures {
+  readonly labels: readonly string[];
+  readonly isUnary: boolean;
+  started = 0;
+  readonly finished = new Float64Array(CODE_NAMES.length);
+  readonly latency = new Distribution(BUCKETS.request);
+  largeBytes = 0;
+
+  constructor({ kind, path }: Pick<RpcMethod, 'kind' | 'path'>) {
+    const [, service = '', name = ''] = path.split('/');
+    this.labels = [TYPE_NAMES[kind], service, name];
+    this.isUnary = kind === 'unary';
+  }
+
+  *byCode(): Generator<Series> {
+    for (const [code, count] of this.finished.entries())
+      if (count > 0 || COMMON_CODES.has(code)) yield [[...this.labels, CODE_NAMES[code] as string], count];
+  }
 }
 
-/** Counts RPCs in plain fields, which are copied into the registry on each scrape. */
+/** Counts RPCs in plain fields, which are read on each scrape. */
 export class CallMetrics implements CallObserver {
-  readonly #counts = new Map<RpcMethod, Counts>();
+  readonly #counts = new Map(COMMON_METHODS.map((method) => [method.path, new Counts(method)]));
   readonly #sources: Sources;
   readonly #hidesLimitNames: () => boolean;
   #receivedBytes = 0;
@@ -25,38 +64,40 @@ export class CallMetrics implements CallObserver {
   constructor(sources: Sources, hidesLimitNames: () => boolean = () => false) {
     this.#hidesLimitNames = hidesLimitNames;
     this.#sources = sources;
-    const registers = [sources.registry];
-    const labelNames = ['grpc_type', 'grpc_service', 'grpc_method'] as const;
-    const each = (fn: (labels: Record<(typeof labelNames)[number], string>, counts: Counts) => void): void => {
-      for (const [method, counts] of this.#counts) {
-        const [, service = '', name = ''] = method.path.split('/');
-        fn({ grpc_type: TYPE_NAMES[method.kind], grpc_service: service, grpc_method: name }, counts);
-      }
-    };
-    new Counter({
-      name: 'grpc_server_started_total',
-      help: 'Total number of RPCs started on the server.',
-      labelNames,
-      registers,
-      collect() {
-        this.reset();
-        each((labels, counts) => this.inc(labels, counts.started));
+    const all = (): Counts[] => [...this.#counts.values()];
+    const unary = (): Counts[] => all().filter(({ isUnary }) => isUnary);
+    const labels = METHOD_LABELS;
+    sources.add({ name: 'grpc_server_started_total', help: 'RPCs started.', type: 'counter', labels }, () =>
+      all().map((counts) => [counts.labels, counts.started]),
+    );
+    sources.add(
+      {
+        name: 'grpc_server_handled_total',
+        help: 'RPCs completed, whether they succeeded or failed.',
+        type: 'counter',
+        labels: [...labels, 'grpc_code'],
       },
-    });
-    new Counter({
-      name: 'grpc_server_handled_total',
-      help: 'Total number of RPCs completed on the server, regardless of success or failure.',
-      labelNames: [...labelNames, 'grpc_code'],
-      registers,
-      collect() {
-        this.reset();
-        each((labels, counts) => {
-          for (const [code, count] of counts.finished.entries()) {
-            if (count > 0) this.inc({ ...labels, grpc_code: CODE_NAMES[code] ?? String(code) }, count);
-          }
-        });
+      () => all().flatMap((counts) => [...counts.byCode()]),
+    );
+    sources.add(
+      {
+        name: 'grpc_server_handling_seconds',
+        help: 'Time from the arrival of a unary request until its response is sent.',
+        type: 'histogram',
+        labels,
+        buckets: BUCKETS.request,
       },
-    });
+      () => unary().map((counts) => [counts.labels, counts.latency]),
+    );
+    sources.add(
+      {
+        name: 'hexkeep_large_response_bytes_total',
+        help: 'Bytes sent in unary responses of 1 MiB or more.',
+        type: 'counter',
+        labels,
+      },
+      () => unary().map((counts) => [counts.labels, counts.largeBytes]),
+    );
     sources.counter(
       'etcd_network_client_grpc_received_bytes_total',
       'The total number of bytes received by grpc clients.',
@@ -67,6 +108,10 @@ export class CallMetrics implements CallObserver {
       'The total number of bytes sent to grpc clients.',
       () => this.#sentBytes,
     );
+  }
+
+  get figures(): ReadonlyMap<string, MethodFigures> {
+    return this.#counts;
   }
 
   connections(counts: ConnectionCounts): void {
@@ -112,14 +157,26 @@ export class CallMetrics implements CallObserver {
   }
 
   started(method: RpcMethod): void {
-    const counts = this.#counts.get(method);
-    if (counts !== undefined) counts.started++;
-    else this.#counts.set(method, { started: 1, finished: new Array<number>(CODE_NAMES.length).fill(0) });
+    this.#countsOf(method).started++;
   }
 
   finished(method: RpcMethod, code: number): void {
-    const counts = this.#counts.get(method);
-    if (counts !== undefined) counts.finished[code] = (counts.finished[code] ?? 0) + 1;
+    (this.#countsOf(method).finished[code] as number)++;
+  }
+
+  timed(method: RpcMethod, durationMs: number, responseBytes = 0): void {
+    const counts = this.#countsOf(method);
+    counts.latency.observeMs(durationMs);
+    if (responseBytes >= limits.largeResponseBytes) counts.largeBytes += responseBytes;
+  }
+
+  #countsOf(method: RpcMethod): Counts {
+    let counts = this.#counts.get(method.path);
+    if (counts === undefined) {
+      counts = new Counts(method);
+      this.#counts.set(method.path, counts);
+    }
+    return counts;
   }
 
   received(bytes: number): void {

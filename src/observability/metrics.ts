@@ -1,7 +1,8 @@
 // A node's metrics. They have etcd's names where the meaning is the same, and `hexkeep_*` names otherwise. Values that
 // are always available are read at scrape time, so they cost nothing on the request path.
 
-import { Histogram, Registry } from 'prom-client';
+import { Registry } from 'prom-client';
+import { AlarmType } from '../../proto/gen/rpc.js';
 import type { BackupStats } from '../backup/continuous/settings.js';
 import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { CheckCounters } from '../divergence/checker.js';
@@ -15,21 +16,24 @@ import { minorOf, reportedBy, VERSION } from '../version.js';
 import { addBackupMetrics } from './backup-metrics.js';
 import { CallMetrics } from './call-metrics.js';
 import { addDivergenceMetrics } from './divergence-metrics.js';
+import { addDiskLatency, addDiskSpace, type StateWrites, type SyncTimes } from './metrics/disk-metrics.js';
+import type { Figures, Machine } from './metrics/figures.js';
+import { addLeaderless } from './metrics/leaderless.js';
+import { addLeaseMetrics } from './metrics/lease-metrics.js';
+import { addLockMetrics } from './metrics/lock-queues.js';
+import { addWatchMetrics } from './metrics/watch-metrics.js';
 import { addGroupCounters, addPeerCounters, type GroupCounters, type TransportCounters } from './multiraft-metrics.js';
 import { addPartitionMetrics } from './partition-metrics.js';
 import { addProcessMetrics, addTickDelay, type TickTimes } from './process-metrics.js';
-import { Sources } from './sources.js';
+import { type Definition, Sources } from './sources.js';
 import { addStandbyMetrics, type StandbyLag } from './standby-metrics.js';
-
-/** A log that reports the duration of its synced writes. */
-export interface SyncTimes {
-  /** Registers a callback that receives the duration of each synced write in milliseconds. */
-  onSynced?(fn: (ms: number) => void): void;
-}
 
 export interface Metrics {
   /** For RpcListenerOptions.observer. */
   readonly observer: CallObserver;
+  readonly figures: Figures;
+  /** Every metric except `process_*` and `nodejs_*`. */
+  readonly definitions: readonly Definition[];
   readonly contentType: string;
   /** Returns all metrics in the Prometheus text format. */
   text(): Promise<string>;
@@ -46,15 +50,16 @@ export interface MetricsOptions {
   readonly backup?: BackupStats | undefined;
   readonly groups?: readonly GroupCounters[];
   readonly transport?: TransportCounters;
+  /** The results of PeerProbes. */
+  readonly probed?: Figures['peers'] | undefined;
+  readonly machine?: Machine | undefined;
   readonly log?: SyncTimes;
+  readonly state?: StateWrites;
   readonly ticks?: TickTimes;
   readonly auditFile?: Pick<RecordFile, 'written' | 'lost'> | undefined;
   /** Undefined if encryption at rest is off. */
   readonly encryption?: KeysInUse | undefined;
 }
-
-/** etcd's buckets: 1 ms, doubled up to 8.192 s. */
-const FSYNC_BUCKETS_SECONDS = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i);
 
 function addServer(sources: Sources, services: NodeServices): void {
   const { system } = services.router;
@@ -164,31 +169,37 @@ function addMvcc(sources: Sources, services: NodeServices): void {
   );
 }
 
-function addWatchAndLease(sources: Sources, services: NodeServices): void {
-  const { watch, router } = services;
-  sources.gauge('etcd_debugging_mvcc_watch_stream_total', 'Total number of watch streams.', () => watch.streams);
-  sources.gauge('etcd_debugging_mvcc_watcher_total', 'Total number of watchers.', () => watch.watchers);
-  sources.gauge(
-    'etcd_debugging_mvcc_slow_watcher_total',
-    'Total number of unsynced slow watchers.',
-    () => watch.slowWatchers,
+function addAlarms(sources: Sources, { router }: NodeServices): void {
+  sources.gauges('hexkeep_alarm_active', 'Whether any member of the cluster has this alarm.', 'alarm', () =>
+    (['NOSPACE', 'CORRUPT'] as const).map((name) => [
+      name,
+      Number(router.system.store.alarms.some(({ alarm }) => alarm === AlarmType[name])),
+    ]),
   );
-  sources.gauge('hexkeep_leases', 'Leases that are granted and not yet revoked.', () => {
-    let count = 0;
-    for (const group of router.groups) for (const _ of group.store.leases()) count++;
-    return count;
-  });
+}
+
+function addCertificates(sources: Sources, machine: Machine): void {
+  sources.gauges(
+    'hexkeep_certificate_expiry_timestamp_seconds',
+    'When a certificate in use expires, in seconds since the epoch.',
+    'certificate',
+    async () => (await machine.certificates()).map(({ use, expiresMs }) => [use, expiresMs / 1_000] as const),
+  );
 }
 
 /** Creates a separate registry for each node. */
 export function createMetrics(services: NodeServices, options: MetricsOptions = {}): Metrics {
   const registry = new Registry();
   const sources = new Sources(registry);
+  const { router, runtime } = services;
+  const { machine, probed = new Map() } = options;
   let healthy = 0;
   let unhealthy = 0;
   addServer(sources, services);
   const { health = new Health(services) } = options;
   addLeaders(sources, health);
+  addLeaderless(sources, new Set([router.system, ...router.groups]), runtime.clock);
+  addAlarms(sources, services);
   sources.gauge('hexkeep_member_corrupt', 'Whether a CORRUPT alarm affects the clients of this member.', () =>
     Number(health.isCorrupt),
   );
@@ -196,23 +207,23 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   if (options.checks !== undefined) addDivergenceMetrics(sources, options.checks);
   if (options.backup !== undefined) addBackupMetrics(sources, options.backup, services.runtime.clock);
   addMvcc(sources, services);
-  addWatchAndLease(sources, services);
-  addPartitionMetrics(sources, services.router);
+  addWatchMetrics(sources, services.watch, runtime.clock);
+  addLeaseMetrics(sources, services);
+  addLockMetrics(sources, router.groups, runtime.clock);
+  addPartitionMetrics(sources, router, () => services.revisions?.known ?? 0);
   sources.counter('etcd_server_health_success', 'The total number of successful health checks', () => healthy);
   sources.counter('etcd_server_health_failures', 'The total number of failed health checks', () => unhealthy);
   sources.gauge('hexkeep_data_dir_bytes', 'Bytes that the data directory occupies on disk.', () =>
     services.diskBytes(),
   );
-  const fsync = new Histogram({
-    name: 'etcd_disk_wal_fsync_duration_seconds',
-    help: 'The latency distributions of synced writes of the log.',
-    buckets: FSYNC_BUCKETS_SECONDS,
-    registers: [registry],
-  });
-  options.log?.onSynced?.((ms) => fsync.observe(ms / 1000));
+  const disk = addDiskLatency(sources, options, runtime.clock);
+  if (machine !== undefined) {
+    addDiskSpace(sources, machine);
+    addCertificates(sources, machine);
+  }
   if (options.groups !== undefined) addGroupCounters(sources, options.groups);
-  if (options.transport !== undefined) addPeerCounters(sources, options.transport);
-  if (options.ticks !== undefined) addTickDelay(registry, options.ticks);
+  if (options.transport !== undefined) addPeerCounters(sources, options.transport, probed);
+  const tickDelay = addTickDelay(sources, options.ticks);
   const { auditFile } = options;
   if (auditFile !== undefined) {
     sources.counter('hexkeep_audit_records_total', 'Records written to the audit log.', () => auditFile.written);
@@ -232,9 +243,17 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
     );
   }
   if (options.process ?? true) addProcessMetrics(registry);
+  sources.counter(
+    'hexkeep_metric_series_dropped_total',
+    'Series left out of scrapes because a label had more values than its bound.',
+    () => sources.dropped,
+  );
+  const observer = new CallMetrics(sources, () => hidesTenantNames(services));
 
   return {
-    observer: new CallMetrics(sources, () => hidesTenantNames(services)),
+    observer,
+    figures: { ...disk, tickDelay, calls: observer.figures, peers: probed, machine },
+    definitions: sources.definitions,
     contentType: registry.contentType,
     text: () => registry.metrics(),
     healthChecked(ok) {

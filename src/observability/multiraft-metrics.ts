@@ -1,5 +1,7 @@
 // Metrics of Raft groups and peer streams, read from counters that multiraft/ already maintains.
 
+import { BUCKETS } from './metrics/distribution.js';
+import type { Figures } from './metrics/figures.js';
 import type { Sources } from './sources.js';
 
 export interface GroupCounters {
@@ -15,6 +17,7 @@ export interface PeerCounters {
   readonly pendingCalls: number;
   readonly sentFrames: number;
   readonly sentBytes: number;
+  readonly droppedMessages?: number;
   readonly receivedBytes: number;
 }
 
@@ -55,7 +58,7 @@ export function addGroupCounters(sources: Sources, groups: readonly GroupCounter
   );
 }
 
-export function addPeerCounters(sources: Sources, { peers }: TransportCounters): void {
+export function addPeerCounters(sources: Sources, { peers }: TransportCounters, probed: Figures['peers']): void {
   const each = (value: (peer: PeerCounters) => number) => () =>
     Array.from(peers, ([id, peer]) => [id.toString(16), value(peer)] as const);
   sources.gauges(
@@ -87,5 +90,25 @@ export function addPeerCounters(sources: Sources, { peers }: TransportCounters):
     'The total number of bytes received from peers.',
     'From',
     each((peer) => peer.receivedBytes),
+  );
+  sources.counters(
+    'etcd_network_peer_sent_failures_total',
+    'Raft messages to a peer that were dropped, and probes that failed or whose response is overdue.',
+    'To',
+    () =>
+      Array.from(peers, ([id, { droppedMessages = 0 }]) => [
+        id.toString(16),
+        droppedMessages + (probed.get(id)?.failures ?? 0),
+      ]),
+  );
+  sources.add(
+    {
+      name: 'etcd_network_peer_round_trip_time_seconds',
+      help: 'Round-trip time of a probe on the stream to a peer, including the event-loop delay of both members.',
+      type: 'histogram',
+      labels: ['To'],
+      buckets: BUCKETS.roundTrip,
+    },
+    () => Array.from(probed, ([id, { roundTrip }]) => [[id.toString(16)], roundTrip]),
   );
 }

@@ -7,12 +7,13 @@ import { currentKeyMove } from '../placement/migration/key-move.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { Sources } from './sources.js';
 
-export function addPartitionMetrics(sources: Sources, router: Router): void {
-  addGroups(sources, router);
+/** `known` returns the newest revision that this node knows to be assigned, or 0 without a sequencer. */
+export function addPartitionMetrics(sources: Sources, router: Router, known: () => number): void {
+  addGroups(sources, router, known);
   addKeyMoves(sources, router);
 }
 
-function addGroups(sources: Sources, router: Router): void {
+function addGroups(sources: Sources, router: Router, known: () => number): void {
   const owners = () => router.groups.filter((_, i) => router.routes.view.owners.includes(i + FIRST_PARTITION));
   const perGroup = (name: string, help: string, value: (group: GroupHandle) => number): void =>
     sources.gauges(name, help, 'group', () => owners().map((group) => [String(group.id), value(group)]));
@@ -29,6 +30,11 @@ function addGroups(sources: Sources, router: Router): void {
   perGroup('hexkeep_group_applied_index', 'Applied index of a group.', (group) => group.store.appliedIndex);
   perGroup('hexkeep_group_is_leader', 'Whether this node leads a group.', (group) =>
     group.leadership.isLeader ? 1 : 0,
+  );
+  perGroup(
+    'hexkeep_group_closed_revision_lag',
+    "How far a replica's closed revision is behind the newest known revision; 0 without a local replica. Reads and watches over several partitions wait for it.",
+    (group) => (group.isHere ? Math.max(0, known() - group.closed.revision) : 0),
   );
 }
 

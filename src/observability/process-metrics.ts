@@ -1,6 +1,8 @@
 // Process metrics: memory, CPU, garbage collection and event-loop delay.
 
-import { collectDefaultMetrics, Histogram, type Registry } from 'prom-client';
+import { Counter, collectDefaultMetrics, type Registry } from 'prom-client';
+import { BUCKETS, Distribution } from './metrics/distribution.js';
+import type { Sources } from './sources.js';
 
 /** A source of Raft ticks that reports how late each tick fires. */
 export interface TickTimes {
@@ -16,22 +18,23 @@ const LAG_STATISTICS = ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'];
 const NEVER_MS = 2 ** 31 - 1;
 
 export function addProcessMetrics(registry: Registry): void {
+  preventLateDeoptimization();
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: NEVER_MS });
   for (const name of LAG_STATISTICS) registry.removeSingleMetric(`nodejs_eventloop_lag_${name}_seconds`);
 }
 
 /**
- * 1 ms, doubled up to 2.048 s. That covers the default election timeout of one second, after which a follower starts an
- * election.
+ * V8 optimizes iteration on the assumption that the `value` of objects shaped like `{ value, done }` never changes, and
+ * discards all such code when one does. The metrics library changes one on the first scrape of a counter, which may be
+ * hours after startup. This function triggers that change early, before any code is optimized.
  */
-const DELAY_BUCKETS_SECONDS = Array.from({ length: 12 }, (_, i) => 0.001 * 2 ** i);
+function preventLateDeoptimization(): void {
+  new Counter({ name: 'first', help: 'first', registers: [] }).inc();
+}
 
-export function addTickDelay(registry: Registry, ticks: TickTimes): void {
-  const delay = new Histogram({
-    name: 'hexkeep_tick_delay_seconds',
-    help: 'How late Raft ticks fire, which shows how long the event loop was blocked.',
-    buckets: DELAY_BUCKETS_SECONDS,
-    registers: [registry],
-  });
-  ticks.onTick((lateMs) => delay.observe(lateMs / 1_000));
+export function addTickDelay(sources: Sources, ticks: TickTimes | undefined): Distribution {
+  const delay = new Distribution(BUCKETS.eventLoop);
+  sources.histogram('hexkeep_tick_delay_seconds', 'Event-loop delay: how late the timer for Raft ticks fires.', delay);
+  ticks?.onTick((lateMs) => delay.observeMs(lateMs));
+  return delay;
 }

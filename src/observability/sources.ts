@@ -1,79 +1,108 @@
-// Metrics whose values are computed at scrape time and cost nothing in between.
+// Metrics whose values are read at scrape time and cost nothing in between.
 
-import { Counter, Gauge, type Registry } from 'prom-client';
+import type { Metric, Registry } from 'prom-client';
+import type { Distribution } from './metrics/distribution.js';
+import { LABELS, type LabelName } from './metrics/labels.js';
 
 /** Pairs of label value and metric value. */
 type Labelled = Iterable<readonly [label: string, value: number]>;
+type Eventually<T> = T | Promise<T>;
+
+/** One series: its label values, in the order of the definition's labels, and its value. */
+export type Series = readonly [labels: readonly string[], value: number | Distribution];
+
+export interface Definition {
+  readonly name: string;
+  readonly help: string;
+  readonly type: 'counter' | 'gauge' | 'histogram';
+  readonly labels: readonly LabelName[];
+  /** The upper bounds of a histogram. */
+  readonly buckets?: readonly number[];
+}
+
+/** One line of the text format, as the registry takes it. */
+interface Sample {
+  readonly metricName: string;
+  readonly labels: Record<string, string | number>;
+  readonly value: number;
+}
 
 export class Sources {
   readonly registry: Registry;
+  /** In order of registration. */
+  readonly definitions: Definition[] = [];
+  /** Series left out of scrapes because a label had too many values. */
+  dropped = 0;
 
   constructor(registry: Registry) {
     this.registry = registry;
-    preventLateDeoptimization();
   }
 
-  gauge(name: string, help: string, value: () => number | Promise<number>): void {
-    new Gauge({
-      name,
-      help,
-      registers: [this.registry],
-      async collect() {
-        this.set(await value());
-      },
-    });
+  /** Registers a metric. Series whose labels exceed the bounds in `LABELS` are dropped. */
+  add(definition: Definition, read: () => Eventually<Iterable<Series>>): void {
+    const { name, help, type } = definition;
+    this.definitions.push(definition);
+    const get = async () => ({ name, help, type, values: this.#samples(definition, await read()) });
+    // The registry needs only these members. The library's own classes would hash every label set on every scrape.
+    this.registry.registerMetric({ name, help, type, get } as unknown as Metric);
   }
 
-  gauges(name: string, help: string, label: string, values: () => Labelled | Promise<Labelled>): void {
-    new Gauge({
-      name,
-      help,
-      labelNames: [label],
-      registers: [this.registry],
-      async collect() {
-        const all = await values();
-        this.reset();
-        for (const [at, value] of all) this.set({ [label]: at }, value);
-      },
-    });
+  gauge(name: string, help: string, value: () => Eventually<number>): void {
+    this.add({ name, help, type: 'gauge', labels: [] }, async () => [[[], await value()]]);
+  }
+
+  gauges(name: string, help: string, label: LabelName, values: () => Eventually<Labelled>): void {
+    this.add({ name, help, type: 'gauge', labels: [label] }, async () => seriesOf(await values()));
   }
 
   counter(name: string, help: string, value: () => number): void {
-    new Counter({
-      name,
-      help,
-      registers: [this.registry],
-      collect() {
-        this.reset();
-        this.inc(value());
-      },
-    });
+    this.add({ name, help, type: 'counter', labels: [] }, () => [[[], value()]]);
   }
 
-  counters(name: string, help: string, label: string, values: () => Labelled): void {
-    new Counter({
-      name,
-      help,
-      labelNames: [label],
-      registers: [this.registry],
-      collect() {
-        this.reset();
-        for (const [at, value] of values()) this.inc({ [label]: at }, value);
-      },
-    });
+  counters(name: string, help: string, label: LabelName, values: () => Labelled): void {
+    this.add({ name, help, type: 'counter', labels: [label] }, () => seriesOf(values()));
+  }
+
+  histogram(name: string, help: string, distribution: Distribution): void {
+    this.add({ name, help, type: 'histogram', labels: [], buckets: distribution.bounds }, () => [[[], distribution]]);
   }
 
   /** An info metric: a gauge that is always 1 and carries its text in a label. */
-  info(name: string, help: string, label: string, value: string): void {
-    new Gauge({ name, help, labelNames: [label], registers: [this.registry] }).set({ [label]: value }, 1);
+  info(name: string, help: string, label: LabelName, value: string): void {
+    this.gauges(name, help, label, () => [[value, 1]]);
+  }
+
+  #samples({ name, labels: names }: Definition, all: Iterable<Series>): Sample[] {
+    const samples: Sample[] = [];
+    const seen = names.map((label) => ({ label, values: new Set<string>() }));
+    for (const [values, value] of all) {
+      const isWithinBounds = seen.every(
+        (each, i) => each.values.size < LABELS[each.label].valuesMax || each.values.has(values[i] as string),
+      );
+      if (!isWithinBounds) {
+        this.dropped++;
+        continue;
+      }
+      const labels: Sample['labels'] = {};
+      for (const [i, each] of seen.entries()) {
+        each.values.add(values[i] as string);
+        labels[each.label] = values[i] as string;
+      }
+      if (typeof value === 'number') samples.push({ metricName: name, labels, value });
+      else samples.push(...histogramSamples(name, labels, value));
+    }
+    return samples;
   }
 }
 
-/**
- * V8 optimizes iteration on the assumption that the `value` of objects shaped like `{ value, done }` never changes, and
- * discards all such code when one does. The metrics library changes one on the first scrape of a counter, which may be
- * hours after startup. This function triggers that change early, before any code is optimized.
- */
-function preventLateDeoptimization(): void {
-  new Counter({ name: 'first', help: 'first', registers: [] }).inc();
+const seriesOf = (pairs: Labelled): Series[] => Array.from(pairs, ([label, value]) => [[label], value]);
+
+function* histogramSamples(name: string, labels: Sample['labels'], distribution: Distribution): Generator<Sample> {
+  let total = 0;
+  for (const [i, count] of distribution.counts.entries()) {
+    total += count;
+    yield { metricName: `${name}_bucket`, labels: { ...labels, le: distribution.bounds[i] ?? '+Inf' }, value: total };
+  }
+  yield { metricName: `${name}_sum`, labels, value: distribution.sum };
+  yield { metricName: `${name}_count`, labels, value: total };
 }

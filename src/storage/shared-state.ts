@@ -44,6 +44,7 @@ export class StateStore {
   readonly #open: StoredGroupState[] = [];
   #onFailure: ((error: Error) => void) | undefined;
   #onCompact: (() => Promise<void>) | undefined;
+  #onWrite: ((written: Promise<void>) => void) | undefined;
 
   constructor(store: OrderedStore) {
     this.#store = store;
@@ -57,6 +58,11 @@ export class StateStore {
   /** `fn` runs as a part of every group's `compact`. */
   onCompact(fn: () => Promise<void>): void {
     this.#onCompact = fn;
+  }
+
+  /** `fn` receives each batch write when it starts, for metrics. */
+  onWrite(fn: (written: Promise<void>) => void): void {
+    this.#onWrite = fn;
   }
 
   /** Compacts a key range, and then runs the `onCompact` listener. For use by group states. */
@@ -81,7 +87,9 @@ export class StateStore {
 
   /** Writes a batch and reports a failure. Like `clear`, it is for use by group states. */
   write(batch: StoreBatch, options: { readonly sync: boolean }): Promise<void> {
-    return batch.write(options).catch((error) => this.#failed(error));
+    const written = batch.write(options);
+    this.#onWrite?.(written);
+    return written.catch((error) => this.#failed(error));
   }
 
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {

@@ -50,7 +50,15 @@ export type Subscription = Pick<LocalSubscription, 'close'>;
 
 export type WatchHub = Pick<
   Hub,
-  'open' | 'subscribe' | 'streams' | 'watchers' | 'slowWatchers' | 'countBelow' | 'cancelBelow' | 'close'
+  | 'open'
+  | 'subscribe'
+  | 'streams'
+  | 'watchers'
+  | 'slowWatchers'
+  | 'allWatchers'
+  | 'countBelow'
+  | 'cancelBelow'
+  | 'close'
 >;
 
 /**

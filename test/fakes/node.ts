@@ -171,6 +171,7 @@ export class FakeNode {
       owner: undefined,
     });
     return {
+      onExpired: () => {},
       minTtlSeconds: 2,
       propose: (group, kind, payload, _leases, timeoutMs, fence = 0) =>
         group.propose(kind, payload, timeoutMs, 0, { fence }),

@@ -83,6 +83,8 @@ export class Peer {
   snapshotsSending = 0;
   sentFrames = 0;
   sentBytes = 0;
+  /** Raft messages that `sendRaft` refused. */
+  droppedMessages = 0;
   receivedBytes = 0;
 
   /** Quiescent groups wake after `silentTicksMax` ticks without a node heartbeat that confirms them. */
@@ -144,7 +146,10 @@ export class Peer {
    * quiescence offer number.
    */
   sendRaft(group: number, m: Message, quiet: number): boolean {
-    if (this.#link === undefined || this.#queuedBytes > limits.peerQueueBytesMax) return false;
+    if (this.#link === undefined || this.#queuedBytes > limits.peerQueueBytesMax) {
+      this.droppedMessages++;
+      return false;
+    }
     if (m.type === MessageType.heartbeat) this.#heartbeats.push(group, m.term, m.commit, m.context, quiet);
     else if (m.type === MessageType.heartbeatResponse) this.#heartbeatAcks.push(group, m.term, m.context, quiet);
     else this.#raft.push(toWire(group, m));

@@ -1,0 +1,38 @@
+// Every label of the metrics, with its meaning and the most values that it may have. No label holds a key, a user or a
+// client address, so clients cannot create series.
+
+export interface Label {
+  readonly meaning: string;
+  readonly valuesMax: number;
+}
+
+const MEMBERS_MAX = 256;
+
+export const LABELS = {
+  From: { meaning: 'The member ID of the sender, in hexadecimal.', valuesMax: MEMBERS_MAX },
+  To: { meaning: 'The member ID of the recipient, in hexadecimal.', valuesMax: MEMBERS_MAX },
+  alarm: { meaning: '`NOSPACE` or `CORRUPT`.', valuesMax: 2 },
+  certificate: {
+    meaning:
+      "`client` or `peer` for a listener's certificate; with `-outgoing` for a separate certificate for outgoing connections, and with `-ca` for the trusted CA.",
+    valuesMax: 6,
+  },
+  cluster_version: { meaning: 'The minor version of etcd that the cluster reports.', valuesMax: 1 },
+  directory: { meaning: '`data`, or `log` for `--wal-dir`.', valuesMax: 2 },
+  group: { meaning: 'The ID of a Raft group: 0 for the system group, otherwise a partition.', valuesMax: 1_025 },
+  grpc_code: { meaning: 'The gRPC status, such as `OK` or `Unavailable`.', valuesMax: 17 },
+  grpc_method: { meaning: 'A method that the server implements. Unknown methods are not counted.', valuesMax: 160 },
+  grpc_service: { meaning: 'The service of the method.', valuesMax: 32 },
+  grpc_type: { meaning: '`unary`, `server_stream` or `bidi_stream`.', valuesMax: 3 },
+  key: { meaning: 'The name of the encryption key.', valuesMax: 1 },
+  kind: { meaning: 'The kind of event; see the metric.', valuesMax: 8 },
+  limit: { meaning: 'The name of a limit that an operator has set.', valuesMax: 260 },
+  peer: { meaning: 'The member ID of a peer, in hexadecimal.', valuesMax: MEMBERS_MAX },
+  result: { meaning: 'The outcome of a comparison.', valuesMax: 8 },
+  server_id: { meaning: "This member's ID, in hexadecimal.", valuesMax: 1 },
+  server_version: { meaning: 'The version of etcd that the member reports.', valuesMax: 1 },
+  task: { meaning: 'The backup task, such as `log` or `full`.', valuesMax: 8 },
+  version: { meaning: 'The version of Hexkeep.', valuesMax: 1 },
+} as const satisfies Record<string, Label>;
+
+export type LabelName = keyof typeof LABELS;
