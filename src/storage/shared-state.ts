@@ -2,16 +2,20 @@
 // key [group u32][0xffffffff] holds the active generation. A snapshot from another node is written to a new generation,
 // which one synced record then activates.
 
-import { crc32 } from 'node:zlib';
 import { asBuffer } from '../bytes.js';
-import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
+import { CorruptionError, invariant } from '../errors.js';
+import { limits } from '../limits.js';
 import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
+import { KeySpace, PREFIX_BYTES, prefixOf } from './key-space.js';
 import { OpenViews } from './open-views.js';
+import { SpareMemory } from './spare-memory.js';
 import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from './storage-types.js';
 
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
+/** The memory that the groups' caches of current values may borrow, as a multiple of one group's own. */
+const SPARE_CACHES = 2;
 
 /** Rejects with CorruptionError or ConfigError if the folder is damaged or unusable. */
 export async function openStateStore(
@@ -42,6 +46,7 @@ export async function openStateStore(
 export class StateStore {
   readonly #store: OrderedStore;
   readonly #open: StoredGroupState[] = [];
+  readonly spareCache = new SpareMemory(SPARE_CACHES * limits.mvccCacheBytesMax);
   #onFailure: ((error: Error) => void) | undefined;
   #onCompact: (() => Promise<void>) | undefined;
   #onWrite: ((written: Promise<void>) => void) | undefined;
@@ -115,11 +120,10 @@ export class StateStore {
   }
 }
 
-type Owner = Pick<StateStore, 'write' | 'clear' | 'compact' | 'readFailed'>;
+type Owner = Pick<StateStore, 'write' | 'clear' | 'compact' | 'readFailed' | 'spareCache'>;
 /** What readers need: the path for errors, and where to report them. */
 type Source = Pick<OrderedStore, 'path'> & Pick<StateStore, 'readFailed'>;
 
-const PREFIX_BYTES = 8;
 const POINTER_GENERATION = 0xffffffff;
 /** The key of the applied position within a generation. Keys that start with 0xff are reserved for the store. */
 const APPLIED_KEY = Buffer.from([0xff, 0x01]);
@@ -130,62 +134,6 @@ const UPGRADE_BATCH_RECORDS = 1_000;
 interface Position {
   readonly index: number;
   readonly term: number;
-}
-
-function prefixOf(group: number, generation: number): Buffer {
-  const out = Buffer.allocUnsafe(PREFIX_BYTES);
-  out.writeUInt32BE(group, 0);
-  out.writeUInt32BE(generation, 4);
-  return out;
-}
-
-/** Bytes of the checksum that precedes each stored value. */
-const CHECKSUM_BYTES = 4;
-
-/**
- * The key space of one generation of one group. A record's checksum covers its value and its full key, including group
- * and generation. All groups use the same key names, so this is needed to detect a misplaced record.
- */
-class KeySpace {
-  readonly prefix: Buffer;
-  readonly #sum: number;
-
-  /** `sum` is the checksum's initial value. Early releases used 0; see `#upgradeChecksums`. */
-  constructor(group: number, generation: number, sum?: number) {
-    this.prefix = prefixOf(group, generation);
-    this.#sum = sum ?? crc32(this.prefix);
-  }
-
-  key(name: Uint8Array): Buffer {
-    const out = Buffer.allocUnsafe(PREFIX_BYTES + name.length);
-    out.set(this.prefix, 0);
-    out.set(name, PREFIX_BYTES);
-    return out;
-  }
-
-  /** Returns the stored form of a value: its checksum, then the value. */
-  seal(name: Uint8Array, value: Uint8Array): Buffer {
-    const out = Buffer.allocUnsafe(CHECKSUM_BYTES + value.length);
-    out.writeUInt32LE(crc32(value, crc32(name, this.#sum)), 0);
-    out.set(value, CHECKSUM_BYTES);
-    return out;
-  }
-
-  /** Whether a stored record's checksum is valid for this name. */
-  fits(name: Uint8Array, stored: Buffer): boolean {
-    if (stored.length < CHECKSUM_BYTES) return false;
-    return stored.readUInt32LE(0) === crc32(stored.subarray(CHECKSUM_BYTES), crc32(name, this.#sum));
-  }
-
-  /** Returns the value of a stored record. Throws CorruptionError if its checksum is not valid for this name. */
-  unseal(path: string, name: Uint8Array, stored: Uint8Array): Buffer {
-    const bytes = asBuffer(stored);
-    if (!this.fits(name, bytes)) {
-      const shown = JSON.stringify(Buffer.from(name).toString('latin1'));
-      throw new CorruptionError(path, -1, `the record ${shown} is damaged (checksum does not match)`, DAMAGE_REMEDY);
-    }
-    return bytes.subarray(CHECKSUM_BYTES);
-  }
 }
 
 function encodePosition(at: Position): Buffer {
@@ -246,7 +194,7 @@ class StoredGroupState implements GroupState {
     const { path } = this.#store;
     const old = new KeySpace(this.group, this.#generation, 0);
     const position = this.#store.getSync(old.key(APPLIED_KEY));
-    if (position === undefined || !old.fits(APPLIED_KEY, asBuffer(position))) return;
+    if (position === undefined || old.verified(APPLIED_KEY, position) === undefined) return;
     const replacement = this.replace();
     const iterator = new PrefixIterator(this.#source, this.#store.iterate(withPrefix(old.prefix, {})), old);
     for (let pairs = await iterator.nextMany(UPGRADE_BATCH_RECORDS); pairs.length > 0; ) {
@@ -255,6 +203,10 @@ class StoredGroupState implements GroupState {
     }
     await iterator.close();
     await replacement.finish(decodePosition(old.unseal(path, APPLIED_KEY, position)));
+  }
+
+  get spareCache(): SpareMemory {
+    return this.#writer.spareCache;
   }
 
   get generation(): number {
@@ -340,7 +292,7 @@ class StoredGroupState implements GroupState {
     const batch = this.#store.batch();
     const pointer = Buffer.allocUnsafe(4);
     pointer.writeUInt32LE(this.#generation);
-    batch.put(this.#pointer.prefix, this.#pointer.seal(NO_NAME, pointer));
+    this.#pointer.put(batch, NO_NAME, pointer);
     await this.#writer.write(batch, { sync: true });
   }
 
@@ -435,11 +387,11 @@ class PrefixBatch implements StateBatch {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    this.inner.put(this.#space.key(key), this.#space.seal(key, value));
+    this.#space.put(this.inner, key, value);
   }
 
   del(key: Uint8Array): void {
-    this.inner.del(this.#space.key(key));
+    this.#space.del(this.inner, key);
   }
 }
 

@@ -3,6 +3,7 @@
 
 import type { Entry, HardState, LogReader, SnapshotMeta } from '../raft/raft-types.js';
 import type { KeyRange, StoreIterator } from '../runtime/ports.js';
+import type { SpareMemory } from './spare-memory.js';
 
 /** A snapshot point: the log starts after this entry, whose effect is in the applied state. */
 export interface LogPoint extends SnapshotMeta {
@@ -44,7 +45,7 @@ export interface GroupLog extends LogReader {
   continueFromGeneration(generation: number): Promise<void>;
 }
 
-/** A batch of changes to one group's applied state. */
+/** A batch of changes to one group's applied state. It copies keys and values, so callers may reuse their buffers. */
 export interface StateBatch {
   put(key: Uint8Array, value: Uint8Array): void;
   del(key: Uint8Array): void;
@@ -77,6 +78,8 @@ export interface GroupState {
   /** Index and term of the last entry whose effect is in the store. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
+  /** Memory that the group's cache of current values may borrow. All groups of the member share it. */
+  readonly spareCache?: SpareMemory;
   getSync(key: Uint8Array): Uint8Array | undefined;
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   iterate(range: KeyRange): StoreIterator;

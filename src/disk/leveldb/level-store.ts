@@ -16,12 +16,12 @@ import type {
   StoreOptions,
   StoreSnapshot,
 } from '../../runtime/ports.js';
-import { flushDriveCache, syncFolder, syncOlderLogs } from '../os/sync.js';
+import { syncFolder, syncOlderLogs } from '../os/sync.js';
 import { backgroundWrites, longWork } from '../os/thread-pool.js';
 import { LevelFiles } from './background-io.js';
 import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './defragment.js';
 import { FrozenView } from './frozen-view.js';
-import { SYNC_MARK } from './log-format.js';
+import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
 import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
 import { LevelScrub } from './scrub.js';
 import { StoreWrites } from './write-order.js';
@@ -117,9 +117,6 @@ const NO_KEY = Buffer.alloc(0);
 /** Appending this byte to a key gives its immediate successor. */
 const ZERO = Buffer.alloc(1);
 
-/** Schedules a write on the thread pool, either immediately or through a queue with limited concurrency. */
-type Pace = (write: () => Promise<void>) => Promise<void>;
-
 const IMMEDIATELY: Pace = (write) => write();
 const PATIENTLY: Pace = (write) => backgroundWrites.run(write);
 
@@ -128,6 +125,7 @@ class LevelStore implements OrderedStore {
   readonly #db: Db;
   readonly #sync: boolean;
   readonly #writes: StoreWrites;
+  readonly #batches: NativeBatches;
   readonly #files: LevelFiles;
   readonly #scrub: LevelScrub;
   readonly #isPatient: boolean;
@@ -139,6 +137,7 @@ class LevelStore implements OrderedStore {
     this.path = path;
     this.#db = db;
     this.#sync = sync;
+    this.#batches = new NativeBatches(db);
     this.#isPatient = patient;
     this.#scrub = new LevelScrub({
       folder: path,
@@ -181,7 +180,7 @@ class LevelStore implements OrderedStore {
 
   batch(): StoreBatch {
     this.#files.written();
-    return new LevelBatch(this.#db, this.#writes, this.#sync, this.#isPatient ? PATIENTLY : IMMEDIATELY);
+    return new LevelBatch(this.#batches, this.#writes, this.#sync, this.#isPatient ? PATIENTLY : IMMEDIATELY);
   }
 
   iterate(range: KeyRange): StoreIterator {
@@ -247,7 +246,7 @@ class LevelStore implements OrderedStore {
   #delete(keys: readonly Buffer[]): Promise<void> {
     this.#refuseIfClosing();
     this.#files.written();
-    const batch = new LevelBatch(this.#db, this.#writes, this.#sync, IMMEDIATELY);
+    const batch = new LevelBatch(this.#batches, this.#writes, this.#sync, IMMEDIATELY);
     for (const key of keys) batch.del(key);
     return batch.write({ sync: false });
   }
@@ -275,52 +274,6 @@ class LevelStore implements OrderedStore {
       .then(() => {})
       .finally(() => this.#scrub.close());
     return this.#closing;
-  }
-}
-
-class LevelBatch implements StoreBatch {
-  readonly #db: Db;
-  /**
-   * Created at the first operation. The binding frees its native memory, which V8 does not see, only on garbage
-   * collection, and a batch that was created early would reach the old generation and be kept for long.
-   */
-  #lazyBatch: ReturnType<Db['batch']> | undefined;
-  readonly #writes: StoreWrites;
-  readonly #sync: boolean;
-  readonly #pace: Pace;
-
-  constructor(db: Db, writes: StoreWrites, sync: boolean, pace: Pace) {
-    this.#db = db;
-    this.#writes = writes;
-    this.#sync = sync;
-    this.#pace = pace;
-  }
-
-  get #batch(): ReturnType<Db['batch']> {
-    this.#lazyBatch ??= this.#db.batch();
-    return this.#lazyBatch;
-  }
-
-  put(key: Uint8Array, value: Uint8Array): void {
-    this.#batch.put(asBuffer(key), asBuffer(value));
-  }
-
-  del(key: Uint8Array): void {
-    this.#batch.del(asBuffer(key));
-  }
-
-  get length(): number {
-    return this.#lazyBatch?.length ?? 0;
-  }
-
-  write(options: { readonly sync: boolean }): Promise<void> {
-    if (!options.sync || !this.#sync) return this.#pace(() => this.#writes.unsynced(() => this.#batch.write()));
-    this.#batch.del(SYNC_MARK);
-    return this.#pace(() =>
-      this.#writes.synced(() =>
-        this.#batch.write({ sync: true } as never).then(() => flushDriveCache(this.#db.location)),
-      ),
-    );
   }
 }
 

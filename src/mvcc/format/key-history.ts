@@ -1,6 +1,7 @@
 // History records, which list a key's old versions and tombstones: their encoding, and lookups for a single key.
 
 import { asBuffer } from '../../bytes.js';
+import { Scratch } from '../../storage/scratch.js';
 import type { StateBatch } from '../../storage/storage-types.js';
 import { firstOf, type View } from './feed.js';
 import { historyKey, POSITION_BYTES, readRevision, writeRevision } from './state-records.js';
@@ -19,6 +20,7 @@ function parseHistoryKey(record: Uint8Array): { key: Buffer; revision: number; s
 
 export const HISTORY_TOMBSTONE = Buffer.from([1]);
 const HISTORY_PUT = Buffer.from([0]);
+const KEYS = new Scratch();
 
 /**
  * Writes one history record for consecutive versions of a key. `places` holds their (revision, sub) pairs in order. All
@@ -34,7 +36,7 @@ export function putHistoryRecord(batch: StateBatch, key: Uint8Array, places: rea
       writeRevision(value, at, places[i] as number, places[i + 1] as number);
     }
   }
-  batch.put(historyKey(key, revision, sub), value);
+  batch.put(historyKey(key, revision, sub, KEYS), value);
 }
 
 /** A version that is no longer current, or a tombstone. */

@@ -16,6 +16,7 @@ import { EMPTY } from '../../../proto/wire.js';
 import { asBuffer } from '../../bytes.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState } from '../../raft/raft-types.js';
+import type { Scratch } from '../../storage/scratch.js';
 import type { GroupState, StateBatch, StateSnapshot } from '../../storage/storage-types.js';
 import { type LeaseRecord, ownerOf } from '../state-machine-types.js';
 
@@ -51,6 +52,13 @@ function tagged(tag: number, key: Uint8Array): Buffer {
 }
 
 export const currentKey = (key: Uint8Array): Buffer => tagged(K, key);
+/** Like `currentKey`, from the key's name and in reused memory. */
+export function currentKeyIn(scratch: Scratch, name: string): Buffer {
+  const out = scratch.take(1 + name.length);
+  out[0] = K;
+  for (let at = 0; at < name.length; at++) out[1 + at] = name.charCodeAt(at);
+  return out;
+}
 export const keyOfCurrent = (record: Uint8Array): Buffer => asBuffer(record).subarray(1);
 /** Record bounds for the current versions in [key, end). An undefined `end` means unbounded. */
 export const currentRange = (key: Uint8Array, end: Uint8Array | undefined): { gte: Buffer; lt: Buffer } => ({
@@ -96,21 +104,21 @@ export const subOfChange = (key: Uint8Array): number => asBuffer(key).readUInt32
  * Escapes 0x00 as 0x00 0xff, so that 0x00 0x01 can terminate the key and byte order is preserved. Reserves `tail` more
  * bytes.
  */
-function escaped(tag: number, key: Uint8Array, tail: number): Buffer {
-  let zeros = 0;
-  for (const byte of key) if (byte === 0) zeros++;
-  const out = Buffer.allocUnsafe(1 + key.length + zeros + tail);
+function escaped(tag: number, key: Uint8Array, tail: number, scratch?: Scratch): Buffer {
+  let length = 1 + key.length + tail;
+  for (let i = 0; i < key.length; i++) if (key[i] === 0) length++;
+  const out = scratch?.take(length) ?? Buffer.allocUnsafe(length);
   let at = 0;
   out[at++] = tag;
-  for (const byte of key) {
-    out[at++] = byte;
-    if (byte === 0) out[at++] = 0xff;
+  for (let i = 0; i < key.length; i++) {
+    out[at++] = key[i] as number;
+    if (key[i] === 0) out[at++] = 0xff;
   }
   return out;
 }
 
-export function historyKey(key: Uint8Array, revision: number, sub: number): Buffer {
-  const out = escaped(H, key, 14);
+export function historyKey(key: Uint8Array, revision: number, sub: number, scratch?: Scratch): Buffer {
+  const out = escaped(H, key, 14, scratch);
   const at = out.length - 14;
   out[at] = 0;
   out[at + 1] = 1;
@@ -172,6 +180,15 @@ export const changeRange = (from: number, to: number): { gte: Buffer; lt: Buffer
   lt: changeKey(to + 1, 0),
 });
 
+/** Most keys have no lease, and converting a bigint allocates several others. */
+function writeLease(out: Buffer, at: number, lease: bigint): void {
+  if (lease === 0n) out.writeDoubleLE(0, at);
+  else out.writeBigInt64LE(lease, at);
+}
+
+const readLease = (bytes: Buffer, at: number): bigint =>
+  (bytes.readInt32LE(at) | bytes.readInt32LE(at + 4)) === 0 ? 0n : bytes.readBigInt64LE(at);
+
 const CURRENT_HEAD_BYTES = 36;
 const MOVE_REVISION_BYTES = 8;
 
@@ -195,7 +212,7 @@ export function writeCurrent(out: Buffer, at: number, { kv, sub, came }: Current
   out.writeDoubleLE(kv.modRevision, at + 8);
   out.writeUInt32LE(sub, at + 16);
   out.writeDoubleLE(kv.version, at + 20);
-  out.writeBigInt64LE(kv.lease, at + 28);
+  writeLease(out, at + 28, kv.lease);
   out.set(kv.value, at + CURRENT_HEAD_BYTES);
 }
 
@@ -211,7 +228,7 @@ export function decodeCurrent(key: Uint8Array, record: Uint8Array, at = 0, end =
     modRevision: bytes.readDoubleLE(at + 8),
     version: bytes.readDoubleLE(at + 20),
     value: valueEnd > at + CURRENT_HEAD_BYTES ? bytes.subarray(at + CURRENT_HEAD_BYTES, valueEnd) : EMPTY,
-    lease: bytes.readBigInt64LE(at + 28),
+    lease: readLease(bytes, at + 28),
   };
   const sub = bytes.readUInt32LE(at + 16);
   return isMovedIn ? { kv, sub, came: bytes.readDoubleLE(valueEnd) } : { kv, sub };
@@ -252,7 +269,7 @@ export function writeChange(out: Buffer, start: number, { type, kv, moved = fals
   out[at] = type === 'put' ? PUT : moved ? MOVED_OUT : DELETE;
   out.writeDoubleLE(kv.createRevision, at + 1);
   out.writeDoubleLE(kv.version, at + 9);
-  out.writeBigInt64LE(kv.lease, at + 17);
+  writeLease(out, at + 17, kv.lease);
   out.writeUInt32LE(kv.key.length, at + 25);
   out.set(kv.key, at + CHANGE_HEAD_BYTES);
   out.set(kv.value, at + CHANGE_HEAD_BYTES + kv.key.length);
@@ -274,7 +291,7 @@ export function decodeChange(revision: number, record: Uint8Array): Change {
     modRevision: revision,
     version: bytes.readDoubleLE(9),
     value: bytes.length > keyEnd ? bytes.subarray(keyEnd) : EMPTY,
-    lease: bytes.readBigInt64LE(17),
+    lease: readLease(bytes, 17),
   };
   if (bytes[0] === MOVED_OUT) return { type: 'delete', kv, moved: true };
   return { type: bytes[0] === PUT ? 'put' : 'delete', kv };

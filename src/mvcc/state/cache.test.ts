@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { SpareMemory } from '../../storage/spare-memory.js';
 import type { Current } from '../format/state-records.js';
 import { CurrentCache } from './cache.js';
 
@@ -17,11 +18,15 @@ const shown = (current: Current | null | undefined) =>
     kv: { ...current.kv, key: String(current.kv.key), value: Buffer.from(current.kv.value).toString('latin1') },
   };
 
-it.each([1, 2, 3])(
+it.each([
+  [1, 256 * KiB],
+  [2, 4096 * KiB],
+  [3, 200 * KiB],
+])(
   'returns the version that was set last or a miss, and never mutates a returned version: seed %i',
-  (seed) => {
+  (seed, bytesMax) => {
     const random = new SimRandom(seed);
-    const cache = new CurrentCache(256 * KiB);
+    const cache = new CurrentCache(bytesMax);
     const newest = new Map<string, Current | null>();
     const told: (readonly [Current | null, Current | null | undefined])[] = [];
     for (let revision = 3; revision < 2_000; revision++) {
@@ -46,25 +51,63 @@ it.each([1, 2, 3])(
   },
 );
 
-it('is empty after `clear`, including recently read entries', () => {
+it('is empty after `clear`', () => {
   const cache = new CurrentCache(256 * KiB);
   cache.set('a', version('a', 3, 1));
-  expect(cache.get('a')).toBe(cache.get('a'));
+  expect(cache.get('a')).toBeDefined();
   cache.clear();
   expect(cache.get('a')).toBeUndefined();
 });
 
-it('retains no more memory than its limit, even if values are slices of larger buffers', () => {
-  const bytesMax = 1024 * KiB;
-  const cache = new CurrentCache(bytesMax);
-  const names = Array.from({ length: 10_000 }, (_, i) => `key/${i}`);
-  for (const name of names) {
-    const { kv, sub } = version(name, 5, 0);
-    cache.set(name, { kv: { ...kv, value: Buffer.alloc(8 * KiB).subarray(0, 256) }, sub });
+const namesOf = (count: number, prefix = 'key'): string[] => Array.from({ length: count }, (_, i) => `${prefix}/${i}`);
+const hits = (cache: CurrentCache, names: readonly string[]): number =>
+  names.filter((name) => cache.get(name, true) !== undefined).length;
+
+function fill(cache: CurrentCache, names: readonly string[], revision = 5, valueBytes = 256): void {
+  for (const name of names) cache.set(name, version(name, revision, valueBytes));
+}
+
+it.each([0, 256, 3_000])('stays within its limit and evicts the oldest entries: values of %i bytes', (valueBytes) => {
+  const cache = new CurrentCache(1024 * KiB);
+  const names = namesOf(30_000);
+  fill(cache, names, 5, valueBytes);
+  expect(cache.bytes).toBeLessThanOrEqual(1024 * KiB);
+  expect([hits(cache, names.slice(0, 10_000)), hits(cache, names.slice(-200))]).toEqual([0, 200]);
+});
+
+it('does not grow when keys are overwritten with values of about the same size', () => {
+  const cache = new CurrentCache(4096 * KiB);
+  const names = namesOf(8_000);
+  fill(cache, names);
+  fill(cache, names);
+  const { bytes } = cache;
+  for (let revision = 6; revision < 16; revision++) fill(cache, names, revision, 250 + revision);
+  expect(cache.bytes).toBeLessThan(1.1 * bytes);
+  expect(hits(cache, names)).toBeGreaterThan(0.99 * names.length);
+});
+
+it('keeps keys that are read while many others pass through', () => {
+  const cache = new CurrentCache(1024 * KiB);
+  const read = namesOf(50);
+  // Entries count as old only once the cache has been full.
+  fill(cache, namesOf(5_000, 'first'));
+  fill(cache, read);
+  for (let round = 0; round < 100; round++) {
+    fill(cache, namesOf(200, `round-${round}`));
+    for (const name of read) cache.get(name);
   }
-  // Read no more keys than one half holds, because a hit in the old half allocates space in the young one.
-  const held = names.slice(-1_000).flatMap((name) => cache.get(name)?.kv.value.buffer ?? []);
-  expect(held).toHaveLength(1_000);
-  expect([...new Set(held)].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(bytesMax);
-  expect(names.slice(0, 7_000).filter((name) => cache.get(name) !== undefined)).toEqual([]);
+  expect(hits(cache, read)).toBe(read.length);
+});
+
+it('borrows memory only for a state that needs it, and gives it back', () => {
+  const spare = new SpareMemory(2048 * KiB);
+  const kibAfterFilling = (cache: CurrentCache): number => {
+    fill(cache, namesOf(20_000));
+    return Math.ceil(cache.bytes / (1024 * KiB)) * 1024;
+  };
+  const cacheFor = (neededBytes: number): CurrentCache => new CurrentCache(1024 * KiB, spare, () => neededBytes);
+  const [small, first, second] = [cacheFor(100 * KiB), cacheFor(9_000 * KiB), cacheFor(9_000 * KiB)] as const;
+  expect([small, first, second].map(kibAfterFilling)).toEqual([1024, 3072, 1024]);
+  first.clear();
+  expect(kibAfterFilling(second)).toBe(3072);
 });

@@ -2,18 +2,21 @@
 // cheaper: it needs no current-version record, and goes into a block instead of its own records (version-blocks.ts).
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { fromName } from '../../bytes.js';
+import { Scratch } from '../../storage/scratch.js';
 import type { StateBatch } from '../../storage/storage-types.js';
 import { HISTORY_TOMBSTONE, putHistoryRecord } from '../format/key-history.js';
 import {
+  CHANGE_KEY_BYTES,
   type Change,
   type Current,
-  changeKey,
-  currentKey,
-  encodeChange,
-  encodeCurrent,
+  changeBytes,
+  currentBytes,
+  currentKeyIn,
   historyKey,
   sinceOf,
+  writeChange,
+  writeChangeKey,
+  writeCurrent,
 } from '../format/state-records.js';
 import { putBlocks } from '../format/version-blocks.js';
 
@@ -42,6 +45,8 @@ interface Changed {
 const HOT_SHARE = 0.04;
 
 const NO_PLACES: number[] = [];
+const KEYS = new Scratch();
+const VALUES = new Scratch();
 
 export class DirtyKeys {
   /** True if each flush covers whole revisions (a window), so overwritten versions may go into blocks. */
@@ -91,8 +96,8 @@ export class DirtyKeys {
     const changed = this.#change(name, old, kv.modRevision, batch);
     writeHistory(changed, kv.key, batch);
     changed.current = null;
-    batch.put(changeKey(kv.modRevision, sub), encodeChange(change));
-    batch.put(historyKey(kv.key, kv.modRevision, sub), HISTORY_TOMBSTONE);
+    putChange(batch, kv.modRevision, sub, change);
+    batch.put(historyKey(kv.key, kv.modRevision, sub, KEYS), HISTORY_TOMBSTONE);
   }
 
   #change(name: string, old: Current | null, revision: number, batch: StateBatch): Changed {
@@ -106,12 +111,11 @@ export class DirtyKeys {
     const { current } = changed;
     if (this.#hasWindows && current !== null && current.came === undefined && current.kv.modRevision < revision) {
       current.isPast = true;
-      if (changed.past === NO_PLACES) changed.past = [];
     } else {
       writeHistory(changed, old.kv.key, batch);
-      changed.past = [];
     }
-    changed.past.push(sinceOf(old), old.sub);
+    if (changed.past === NO_PLACES) changed.past = [sinceOf(old), old.sub];
+    else changed.past.push(sinceOf(old), old.sub);
     return changed;
   }
 
@@ -120,18 +124,30 @@ export class DirtyKeys {
     for (const put of this.#puts) {
       const { kv, sub, came, isPast } = put;
       if (isPast) past.push(put);
-      else batch.put(changeKey(sinceOf(put), sub), encodeChange({ type: 'put', kv, moved: came !== undefined }));
+      else putChange(batch, sinceOf(put), sub, { type: 'put', kv, moved: came !== undefined });
     }
     putBlocks(batch, past, this.#lastRevision);
     for (const [name, changed] of this.#keys) {
       const { current, isNew } = changed;
-      const key = fromName(name);
-      writeHistory(changed, key, batch);
-      if (current !== null) batch.put(currentKey(key), encodeCurrent(current));
-      // A key that was created and deleted between two flushes was never on disk.
-      else if (!isNew) batch.del(currentKey(key));
+      if (current !== null) {
+        writeHistory(changed, current.kv.key, batch);
+        const record = VALUES.take(currentBytes(current));
+        writeCurrent(record, 0, current);
+        batch.put(currentKeyIn(KEYS, name), record);
+      } else if (!isNew) {
+        // The deletion has written the history. A key that was created and deleted between two flushes was never on disk.
+        batch.del(currentKeyIn(KEYS, name));
+      }
     }
   }
+}
+
+function putChange(batch: StateBatch, revision: number, sub: number, change: Change): void {
+  const key = KEYS.take(CHANGE_KEY_BYTES);
+  const record = VALUES.take(changeBytes(change));
+  writeChangeKey(key, 0, revision, sub);
+  writeChange(record, 0, change);
+  batch.put(key, record);
 }
 
 function writeHistory(changed: Changed, key: Uint8Array, batch: StateBatch): void {

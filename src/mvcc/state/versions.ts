@@ -18,10 +18,11 @@ import {
   currentRange,
   decodeCurrent,
   keyOfCurrent,
+  newCounters,
   sinceOf,
 } from '../format/state-records.js';
 import { own } from '../state-machine-types.js';
-import { CurrentCache } from './cache.js';
+import { CurrentCache, cachedBytes } from './cache.js';
 import { DirtyKeys } from './dirty-keys.js';
 import { KeyIndex, type PastNames } from './key-index.js';
 
@@ -70,7 +71,9 @@ function add(out: KeyValue[], [, current]: Change): void {
 export class Versions {
   /** Invariant: every change missing from the disk is in `#unwritten` or `#beingWritten`. */
   #disk: Disk;
-  readonly #cache = new CurrentCache(limits.mvccCacheBytesMax);
+  readonly #cache: CurrentCache;
+  /** The state's counters, once `learnKeys` has passed them. */
+  #counters: Readonly<Counters> = newCounters();
   readonly #index = new KeyIndex();
   readonly #hasWindows: boolean;
   #unwritten: DirtyKeys;
@@ -78,8 +81,9 @@ export class Versions {
   #beingWritten: DirtyKeys | undefined;
 
   /** `hasWindows` is true if no revision is ever split across flushes. */
-  constructor(disk: Disk, hasWindows: boolean) {
+  constructor(disk: Disk & Pick<GroupState, 'spareCache'>, hasWindows: boolean) {
     this.#disk = disk;
+    this.#cache = new CurrentCache(limits.mvccCacheBytesMax, disk.spareCache, () => cachedBytes(this.#counters));
     this.#hasWindows = hasWindows;
     this.#unwritten = new DirtyKeys(hasWindows);
   }
@@ -263,6 +267,7 @@ export class Versions {
    * number of keys differs from `counters`, otherwise to undefined.
    */
   async learnKeys(counters: Readonly<Counters>): Promise<string | undefined> {
+    this.#counters = counters;
     this.#index.log.reset(counters.revision);
     const scan = scanNames(this.#disk, EMPTY, TO_LAST);
     const isWhole = await this.#index.fill(scan, this.#namesUnwritten(EMPTY, TO_LAST));
