@@ -135,3 +135,9 @@ export class CorruptionError extends Error {
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
 }
+
+/** Whether a member refused a request because the response can never fit its memory budget. */
+export const isBeyondMemoryBudget = (error: unknown): boolean =>
+  error instanceof RpcError &&
+  error.code === Code.resourceExhausted &&
+  error.message.includes("needs more than the member's memory budget");

@@ -299,6 +299,49 @@ export const RangeResponse: Codec<RangeResponse, RangeResponseInit> = {
   },
 };
 
+export interface RangeStreamResponse {
+  rangeResponse: RangeResponse | undefined;
+}
+
+/** RangeStreamResponse as input to the encoder: omitted fields have their zero value. */
+export interface RangeStreamResponseInit {
+  rangeResponse?: RangeResponseInit | undefined;
+}
+
+export const RangeStreamResponse: Codec<RangeStreamResponse, RangeStreamResponseInit> = {
+  name: 'etcdserverpb.RangeStreamResponse',
+  fields: { rangeResponse: () => RangeResponse },
+  empty(): RangeStreamResponse {
+    return { rangeResponse: undefined };
+  },
+  encodeTo(m: RangeStreamResponseInit, w: Writer): Writer {
+    if (m.rangeResponse !== undefined) RangeResponse.encodeTo(m.rangeResponse, w.uint32(10).fork()).ldelim();
+    return w;
+  },
+  encode(m: RangeStreamResponseInit): Uint8Array {
+    return encodeMessage(m, RangeStreamResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): RangeStreamResponse {
+    return RangeStreamResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RangeStreamResponse {
+    if (end > r.len) throw new RangeError('truncated etcdserverpb.RangeStreamResponse');
+    const m = RangeStreamResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.rangeResponse = RangeResponse.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed etcdserverpb.RangeStreamResponse');
+    return m;
+  },
+};
+
 export interface PutRequest {
   key: Uint8Array;
   value: Uint8Array;
@@ -3308,6 +3351,13 @@ export const KVService = {
     response: RangeResponse,
     requestStream: false,
     responseStream: false,
+  },
+  rangeStream: {
+    path: '/etcdserverpb.KV/RangeStream',
+    request: RangeRequest,
+    response: RangeStreamResponse,
+    requestStream: false,
+    responseStream: true,
   },
   put: {
     path: '/etcdserverpb.KV/Put',

@@ -14,8 +14,9 @@ import {
   writeOptions,
 } from './connection/options.js';
 import { putExpiring } from './lease/expiring.js';
-import { PAGE_KEYS_DEFAULT, readPages } from './paged-range.js';
+import { PAGE_KEYS_DEFAULT } from './paged-range.js';
 import { type GetOptions, keySelection, type RangeOptions, rangeRequest, rangeSelection } from './range-options.js';
+import { scanRange } from './scan.js';
 import { Txn } from './txn.js';
 
 export type { GetOptions, RangeOptions };
@@ -114,16 +115,20 @@ export class Kv {
   }
 
   /**
-   * Iterates in key order over all keys that start with `prefix`. It reads them in pages, all at the same revision:
-   * `options.revision`, or else the revision that is current when the scan starts. Pages that exceed the member's memory
-   * budget are retried with fewer keys.
+   * Iterates in key order over all keys that start with `prefix`. It reads all of them at the same revision:
+   * `options.revision`, or else the revision that is current when the scan starts. The first `pageKeys` keys come in one
+   * request and the others in a stream. If the server cannot stream or the stream breaks, the scan continues in pages.
    */
   async *scan(prefix: Bytes, options: GetOptions & { readonly pageKeys?: number } = {}): AsyncGenerator<KeyValue> {
     checkOptions(options, scanOptions);
     const { rangeEnd, key } = prefixRange(prefix);
     const first = { key, limit: options.pageKeys ?? PAGE_KEYS_DEFAULT, revision: options.revision ?? 0 };
-    const pages = readPages(first, ({ key, ...page }) => this.#range({ key, rangeEnd }, { ...options, ...page }));
-    for await (const { kvs } of pages) yield* kvs;
+    yield* scanRange(this.#connection, {
+      first,
+      options,
+      request: ({ key, ...page }) => rangeRequest({ key, rangeEnd }, { ...options, ...page }),
+      read: ({ key, ...page }) => this.#range({ key, rangeEnd }, { ...options, ...page }),
+    });
   }
 
   async #range(range: RangeRequestInit, options: RangeOptions): Promise<RangeResponse> {

@@ -6,15 +6,13 @@ import {
   AlarmMember,
   type HashKVResponse,
   MaintenanceService,
-  type SnapshotResponse,
   type StatusResponse,
 } from '../../proto/gen/rpc.js';
-import { clientErrors, type RpcError } from '../errors.js';
+import { clientErrors } from '../errors.js';
 import { signal as abortSignal, check, checkMessage, checkOptions, id, wholeNumber } from './arguments.js';
-import { withCallerStack } from './caller-stack.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
-import { whenAborted } from './connection/timing.js';
+import { responsesOf } from './connection/responses.js';
 
 export class Maintenance {
   readonly #connection: Connection;
@@ -64,41 +62,7 @@ export class Maintenance {
   /** Streams a snapshot of the member in chunks. The last 32 bytes are the SHA-256 hash of the preceding bytes. */
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array> {
     checkOptions(options, { signal: abortSignal });
-    const { signal } = options;
-    const queue: Uint8Array[] = [];
-    let end: RpcError | 'complete' | undefined;
-    let wake: (() => void) | undefined;
-    const finish = (reason: RpcError | 'complete'): void => {
-      end ??= reason;
-      wake?.();
-    };
-    const onMessage = (response: SnapshotResponse): void => {
-      queue.push(response.blob);
-      // Pauses after each chunk, because the consumer may be slower than the network.
-      stream.pause();
-      wake?.();
-    };
-    const handlers = { onMessage, onEnd: (error?: RpcError) => finish(error ?? 'complete') };
-    const stream = await this.#connection.stream(MaintenanceService.snapshot, handlers, signal);
-    const stopListening = whenAborted(signal, () => finish(clientErrors.snapshotCanceled()));
-    try {
-      stream.send({});
-      stream.finish();
-      for (;;) {
-        const chunk = queue.shift();
-        if (chunk !== undefined) {
-          yield chunk;
-          stream.resume();
-        } else if (end === 'complete') return;
-        else if (end !== undefined) throw withCallerStack(end);
-        else
-          await new Promise<void>((resolve) => {
-            wake = resolve;
-          });
-      }
-    } finally {
-      stopListening();
-      stream.close();
-    }
+    const waiting = { signal: options.signal, interrupted: clientErrors.snapshotCanceled };
+    for await (const { blob } of responsesOf(this.#connection, MaintenanceService.snapshot, {}, waiting)) yield blob;
   }
 }

@@ -10,6 +10,7 @@ import {
   type LeaseTimeToLiveResponse,
   type PutResponse,
   type RangeResponse,
+  type RangeStreamResponse,
   type RequestOpInit,
   type ResponseOp,
   type TxnRequestInit,
@@ -82,6 +83,9 @@ class Prefix {
   #stripOptional = (kv: KeyValue | undefined): KeyValue | undefined => kv && this.stripKey(kv);
 
   rangeResponse = (r: RangeResponse): RangeResponse => ({ ...r, kvs: r.kvs.map(this.stripKey) });
+  rangeChunk = ({ rangeResponse: r }: RangeStreamResponse): RangeStreamResponse => ({
+    rangeResponse: r && this.rangeResponse(r),
+  });
   put = (r: PutResponse): PutResponse => ({ ...r, prevKv: this.#stripOptional(r.prevKv) });
   deleteResponse = (r: DeleteRangeResponse): DeleteRangeResponse => ({ ...r, prevKvs: r.prevKvs.map(this.stripKey) });
   txnResponse = (r: TxnResponse): TxnResponse => ({ ...r, responses: r.responses.map((one) => this.#opResponse(one)) });
@@ -126,6 +130,7 @@ function translations(prefix: Prefix): ReadonlyMap<string, Translation> {
   const range = (request: RangeInit): RangeInit => prefix.range(request);
   return new Map<string, Translation>([
     [KVService.range.path, { toServer: range, fromServer: prefix.rangeResponse }],
+    [KVService.rangeStream.path, { toServer: range, fromServer: prefix.rangeChunk }],
     [KVService.put.path, { toServer: range, fromServer: prefix.put }],
     [KVService.deleteRange.path, { toServer: range, fromServer: prefix.deleteResponse }],
     [KVService.txn.path, { toServer: (request) => prefix.txn(request), fromServer: prefix.txnResponse }],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { type RangeRequestInit, RangeResponse, ResponseHeader } from '../../proto/gen/rpc.js';
-import { errors, type RpcError } from '../errors.js';
+import { Code, errors, RpcError } from '../errors.js';
 import { textOf } from './bytes.js';
 import type { Connection } from './connection/connection.js';
 import { Kv } from './kv.js';
@@ -26,7 +26,9 @@ function member(keysMax: number, refusal: RpcError = errors.beyondMemoryBudget(1
       more: keys.length < rest.length,
     };
   };
-  return { kv: new Kv({ unary } as unknown as Connection), served, refused };
+  // Like etcd before 3.7.
+  const stream = () => Promise.reject(new RpcError(Code.unimplemented, 'unknown method RangeStream'));
+  return { kv: new Kv({ unary, stream } as unknown as Connection), served, refused };
 }
 
 async function scanned(kv: Kv): Promise<string[]> {

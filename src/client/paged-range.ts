@@ -2,7 +2,7 @@
 // in bytes, which the client cannot know in advance. A page that is refused as too large is therefore retried with fewer keys.
 
 import type { RangeResponse } from '../../proto/gen/rpc.js';
-import { Code, RpcError } from '../errors.js';
+import { isBeyondMemoryBudget } from '../errors.js';
 import { FROM_KEY } from './bytes.js';
 
 export const PAGE_KEYS_DEFAULT = 1_000;
@@ -17,12 +17,6 @@ export interface Page {
   /** 0 and below mean the latest revision. */
   readonly revision: number;
 }
-
-/** Whether a member refused a request because the response can never fit its memory budget. */
-export const isBeyondMemoryBudget = (error: unknown): boolean =>
-  error instanceof RpcError &&
-  error.code === Code.resourceExhausted &&
-  error.message.includes("needs more than the member's memory budget");
 
 /** Yields at least one response. All are read at `first.revision`, or else at the revision of the first response. */
 export async function* readPages(

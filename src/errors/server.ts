@@ -172,6 +172,8 @@ export const errors = {
     Code.resourceExhausted,
     'hexkeep: the transaction reads too much data because it reads the same keys repeatedly: split the transaction',
   ),
+  rangeStreamSorted: define(Code.unimplemented, 'RangeStream does not support custom sort orders'),
+  rangeStreamFiltered: define(Code.unimplemented, 'RangeStream does not support revision filters'),
   badStaleness: define(
     Code.invalidArgument,
     'hexkeep: hexkeep-max-staleness-ms must be a whole number of milliseconds, such as 500',

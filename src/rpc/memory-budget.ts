@@ -313,6 +313,12 @@ export class MemoryHold {
     this.account = account;
   }
 
+  /** Opens another hold on the same account, for a part of the call whose memory is freed earlier. */
+  fork(): MemoryHold {
+    this.account.holds++;
+    return new MemoryHold(this.budget, this.account);
+  }
+
   /**
    * Charges `bytes` without waiting, for allocations that are small or cannot wait. Returns false, charging nothing, if
    * they do not fit; the request should then fail with `budget.refusal()`.

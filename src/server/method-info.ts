@@ -191,6 +191,7 @@ export const reflectionAlpha = { ...reflection, path: reflection.path.replace('.
 
 const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(KVService.range, 'users', 'read', { keys: readOf, learnerServes: ({ serializable }) => serializable }),
+  row(KVService.rangeStream, 'users', 'read', { keys: readOf, learnerServes: ({ serializable }) => serializable }),
   row(KVService.put, 'users', 'write', { keys: writeOf, leases: leaseOf }),
   row(KVService.deleteRange, 'users', 'write', { keys: writeOf }),
   row(KVService.txn, 'users', 'read', { keys: (request) => keysOfTxn(request), leases: leasesOfTxn }),

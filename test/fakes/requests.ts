@@ -17,6 +17,7 @@ type Sample = readonly [
  * accesses.
  */
 export const REQUESTS: Readonly<Record<string, Sample>> = {
+  '/etcdserverpb.KV/RangeStream': ['users', { key, rangeEnd: b('m') }, 'reads', 'read k..m'],
   '/etcdserverpb.KV/Range': ['users', { key, rangeEnd: b('m') }, 'reads', 'read k..m'],
   '/etcdserverpb.KV/Put': ['users', { key }, 'writes', 'write k'],
   '/etcdserverpb.KV/DeleteRange': [

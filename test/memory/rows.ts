@@ -114,6 +114,8 @@ export const ROWS: readonly Row[] = [
   row(KVService.range, 'a', data, ofData('never read', false)),
   row(KVService.range, 'a', { key: b('a/data/0') }, ofData('one value')),
   row(KVService.range, 'a', { ...data, sortTarget: SortTarget.MOD, sortOrder: SortOrder.DESCEND }, ofData('sorted')),
+  row(KVService.rangeStream, 'a', data, ofData('all data')),
+  row(KVService.rangeStream, 'a', data, ofData('never read', false)),
   row(KVService.put, 'a', { key: b('a/k'), value, prevKv: true }),
   row(KVService.put, 'nobody', { key: b('a/k'), value }, { variant: 'without a login' }),
   row(KVService.deleteRange, 'a', { key, prevKv: true }),

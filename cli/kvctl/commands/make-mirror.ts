@@ -2,7 +2,8 @@
 
 import { type Event, EventType } from '../../../proto/gen/kv.js';
 import { KVService, type RequestOpInit } from '../../../proto/gen/rpc.js';
-import { isBeyondMemoryBudget, PAGE_KEYS_DEFAULT, readPages } from '../../../src/client/paged-range.js';
+import { PAGE_KEYS_DEFAULT, readPages } from '../../../src/client/paged-range.js';
+import { isBeyondMemoryBudget } from '../../../src/errors.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';

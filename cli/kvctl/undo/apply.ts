@@ -8,8 +8,8 @@ import {
   type RangeResponse,
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
-import { isBeyondMemoryBudget, readPages } from '../../../src/client/paged-range.js';
-import { Code } from '../../../src/errors.js';
+import { readPages } from '../../../src/client/paged-range.js';
+import { Code, isBeyondMemoryBudget } from '../../../src/errors.js';
 import type { KeyRange } from '../../../src/queue/candidate.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError } from '../exit.js';

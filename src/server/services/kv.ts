@@ -7,9 +7,11 @@ import { withCaller } from '../../mvcc/apply/authorization.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { untilCancelled } from '../streams.js';
+import { serveRangeStream } from './range-stream.js';
 
 export const createKvMethods = ({ interceptor, services, answers, reads, writes }: Api): RpcMethod[] => [
   interceptor.unary(KVService.range, rerouted(services, reads.range)),
+  interceptor.serverStream(KVService.rangeStream, serveRangeStream(services, rerouted(services, reads.range))),
   interceptor.unary(KVService.put, rerouted(services, writes.put)),
   interceptor.unary(KVService.deleteRange, rerouted(services, writes.deleteRange)),
   interceptor.unary(KVService.txn, rerouted(services, writes.txn)),
