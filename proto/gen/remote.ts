@@ -991,6 +991,7 @@ export interface LeaseKeys {
   version: number;
   owner: string;
   ownerRevision: number;
+  isElsewhere: boolean;
 }
 
 /** LeaseKeys as input to the encoder: omitted fields have their zero value. */
@@ -1002,13 +1003,14 @@ export interface LeaseKeysInit {
   version?: number | undefined;
   owner?: string | undefined;
   ownerRevision?: number | undefined;
+  isElsewhere?: boolean | undefined;
 }
 
 export const LeaseKeys: Codec<LeaseKeys, LeaseKeysInit> = {
   name: 'hexkeep.remote.v1.LeaseKeys',
-  fields: { exists: 'bool', incarnation: 'number', partitions: ['number'], keys: ['bytes'], version: 'number', owner: 'string', ownerRevision: 'number' },
+  fields: { exists: 'bool', incarnation: 'number', partitions: ['number'], keys: ['bytes'], version: 'number', owner: 'string', ownerRevision: 'number', isElsewhere: 'bool' },
   empty(): LeaseKeys {
-    return { exists: false, incarnation: 0, partitions: [], keys: [], version: 0, owner: '', ownerRevision: 0 };
+    return { exists: false, incarnation: 0, partitions: [], keys: [], version: 0, owner: '', ownerRevision: 0, isElsewhere: false };
   },
   encodeTo(m: LeaseKeysInit, w: Writer): Writer {
     if (m.exists === true) w.uint32(8).bool(m.exists);
@@ -1022,6 +1024,7 @@ export const LeaseKeys: Codec<LeaseKeys, LeaseKeysInit> = {
     if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(40), m.version);
     if (m.owner !== undefined && m.owner.length > 0) w.uint32(50).string(m.owner);
     if (m.ownerRevision !== undefined && m.ownerRevision !== 0) writeNumber(w.uint32(56), m.ownerRevision);
+    if (m.isElsewhere === true) w.uint32(64).bool(m.isElsewhere);
     return w;
   },
   encode(m: LeaseKeysInit): Uint8Array {
@@ -1062,8 +1065,11 @@ export const LeaseKeys: Codec<LeaseKeys, LeaseKeysInit> = {
         case 56:
           m.ownerRevision = readUint64(r);
           break;
+        case 64:
+          m.isElsewhere = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.LeaseKeys');

@@ -21,6 +21,7 @@ export interface RoutingTable {
   throttled: boolean;
   numbering: number;
   leaseHomes: number;
+  leaseRanges: LeaseRange[];
 }
 
 /** RoutingTable as input to the encoder: omitted fields have their zero value. */
@@ -43,13 +44,14 @@ export interface RoutingTableInit {
   throttled?: boolean | undefined;
   numbering?: number | undefined;
   leaseHomes?: number | undefined;
+  leaseRanges?: readonly LeaseRangeInit[] | undefined;
 }
 
 export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
   name: 'hexkeep.routing.v1.RoutingTable',
-  fields: { version: 'number', pending: 'bool', rules: [() => RoutingRule], next: [() => RoutingRule], past: [() => RoutingPast], first: [() => RoutingRule], slots: [() => SlotRun], nextSlots: [() => SlotRun], moving: 'bool', step: 'number', moved: 'bytes', keysMoved: 'number', hasMoved: 'bool', holdersKnown: 'bool', plannedOn: () => RoutingStamp, throttled: 'bool', numbering: 'number', leaseHomes: 'number' },
+  fields: { version: 'number', pending: 'bool', rules: [() => RoutingRule], next: [() => RoutingRule], past: [() => RoutingPast], first: [() => RoutingRule], slots: [() => SlotRun], nextSlots: [() => SlotRun], moving: 'bool', step: 'number', moved: 'bytes', keysMoved: 'number', hasMoved: 'bool', holdersKnown: 'bool', plannedOn: () => RoutingStamp, throttled: 'bool', numbering: 'number', leaseHomes: 'number', leaseRanges: [() => LeaseRange] },
   empty(): RoutingTable {
-    return { version: 0, pending: false, rules: [], next: [], past: [], first: [], slots: [], nextSlots: [], moving: false, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: false, holdersKnown: false, plannedOn: undefined, throttled: false, numbering: 0, leaseHomes: 0 };
+    return { version: 0, pending: false, rules: [], next: [], past: [], first: [], slots: [], nextSlots: [], moving: false, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: false, holdersKnown: false, plannedOn: undefined, throttled: false, numbering: 0, leaseHomes: 0, leaseRanges: [] };
   },
   encodeTo(m: RoutingTableInit, w: Writer): Writer {
     if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(8), m.version);
@@ -70,6 +72,7 @@ export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
     if (m.throttled === true) w.uint32(128).bool(m.throttled);
     if (m.numbering !== undefined && m.numbering !== 0) w.uint32(160).uint32(m.numbering);
     if (m.leaseHomes !== undefined && m.leaseHomes !== 0) w.uint32(168).uint32(m.leaseHomes);
+    if (m.leaseRanges !== undefined) for (const v of m.leaseRanges) LeaseRange.encodeTo(v, w.uint32(178).fork()).ldelim();
     return w;
   },
   encode(m: RoutingTableInit): Uint8Array {
@@ -138,11 +141,69 @@ export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
         case 168:
           m.leaseHomes = r.uint32();
           break;
+        case 178:
+          m.leaseRanges.push(LeaseRange.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,20,21]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,20,21,22]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingTable');
+    return m;
+  },
+};
+
+export interface LeaseRange {
+  prefix: number;
+  partition: number;
+  active: boolean;
+}
+
+/** LeaseRange as input to the encoder: omitted fields have their zero value. */
+export interface LeaseRangeInit {
+  prefix?: number | undefined;
+  partition?: number | undefined;
+  active?: boolean | undefined;
+}
+
+export const LeaseRange: Codec<LeaseRange, LeaseRangeInit> = {
+  name: 'hexkeep.routing.v1.LeaseRange',
+  fields: { prefix: 'number', partition: 'number', active: 'bool' },
+  empty(): LeaseRange {
+    return { prefix: 0, partition: 0, active: false };
+  },
+  encodeTo(m: LeaseRangeInit, w: Writer): Writer {
+    if (m.prefix !== undefined && m.prefix !== 0) w.uint32(8).uint32(m.prefix);
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(16).uint32(m.partition);
+    if (m.active === true) w.uint32(24).bool(m.active);
+    return w;
+  },
+  encode(m: LeaseRangeInit): Uint8Array {
+    return encodeMessage(m, LeaseRange.encodeTo);
+  },
+  decode(bytes: Uint8Array): LeaseRange {
+    return LeaseRange.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): LeaseRange {
+    if (end > r.len) throw new RangeError('truncated hexkeep.routing.v1.LeaseRange');
+    const m = LeaseRange.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.prefix = r.uint32();
+          break;
+        case 16:
+          m.partition = r.uint32();
+          break;
+        case 24:
+          m.active = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.LeaseRange');
     return m;
   },
 };
@@ -291,6 +352,7 @@ export interface RoutingFollow {
   table: RoutingTable | undefined;
   countsOnly: boolean;
   page: boolean;
+  checksLeases: boolean;
 }
 
 /** RoutingFollow as input to the encoder: omitted fields have their zero value. */
@@ -298,18 +360,20 @@ export interface RoutingFollowInit {
   table?: RoutingTableInit | undefined;
   countsOnly?: boolean | undefined;
   page?: boolean | undefined;
+  checksLeases?: boolean | undefined;
 }
 
 export const RoutingFollow: Codec<RoutingFollow, RoutingFollowInit> = {
   name: 'hexkeep.routing.v1.RoutingFollow',
-  fields: { table: () => RoutingTable, countsOnly: 'bool', page: 'bool' },
+  fields: { table: () => RoutingTable, countsOnly: 'bool', page: 'bool', checksLeases: 'bool' },
   empty(): RoutingFollow {
-    return { table: undefined, countsOnly: false, page: false };
+    return { table: undefined, countsOnly: false, page: false, checksLeases: false };
   },
   encodeTo(m: RoutingFollowInit, w: Writer): Writer {
     if (m.table !== undefined) RoutingTable.encodeTo(m.table, w.uint32(10).fork()).ldelim();
     if (m.countsOnly === true) w.uint32(16).bool(m.countsOnly);
     if (m.page === true) w.uint32(24).bool(m.page);
+    if (m.checksLeases === true) w.uint32(32).bool(m.checksLeases);
     return w;
   },
   encode(m: RoutingFollowInit): Uint8Array {
@@ -333,8 +397,11 @@ export const RoutingFollow: Codec<RoutingFollow, RoutingFollowInit> = {
         case 24:
           m.page = r.bool();
           break;
+        case 32:
+          m.checksLeases = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingFollow');
@@ -349,6 +416,7 @@ export interface RoutingFollowed {
   compactRevision: number;
   moreFrom: Uint8Array;
   stamp: RoutingStamp | undefined;
+  leasePrefixes: number[];
 }
 
 /** RoutingFollowed as input to the encoder: omitted fields have their zero value. */
@@ -359,13 +427,14 @@ export interface RoutingFollowedInit {
   compactRevision?: number | undefined;
   moreFrom?: Uint8Array | undefined;
   stamp?: RoutingStampInit | undefined;
+  leasePrefixes?: readonly number[] | undefined;
 }
 
 export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
   name: 'hexkeep.routing.v1.RoutingFollowed',
-  fields: { keys: 'number', example: 'bytes', revision: 'number', compactRevision: 'number', moreFrom: 'bytes', stamp: () => RoutingStamp },
+  fields: { keys: 'number', example: 'bytes', revision: 'number', compactRevision: 'number', moreFrom: 'bytes', stamp: () => RoutingStamp, leasePrefixes: ['number'] },
   empty(): RoutingFollowed {
-    return { keys: 0, example: EMPTY, revision: 0, compactRevision: 0, moreFrom: EMPTY, stamp: undefined };
+    return { keys: 0, example: EMPTY, revision: 0, compactRevision: 0, moreFrom: EMPTY, stamp: undefined, leasePrefixes: [] };
   },
   encodeTo(m: RoutingFollowedInit, w: Writer): Writer {
     if (m.keys !== undefined && m.keys !== 0) writeNumber(w.uint32(8), m.keys);
@@ -374,6 +443,11 @@ export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(32), m.compactRevision);
     if (m.moreFrom !== undefined && m.moreFrom.length > 0) w.uint32(42).bytes(m.moreFrom);
     if (m.stamp !== undefined) RoutingStamp.encodeTo(m.stamp, w.uint32(50).fork()).ldelim();
+    if (m.leasePrefixes !== undefined && m.leasePrefixes.length > 0) {
+      w.uint32(58).fork();
+      for (const v of m.leasePrefixes) w.uint32(v);
+      w.ldelim();
+    }
     return w;
   },
   encode(m: RoutingFollowedInit): Uint8Array {
@@ -406,8 +480,16 @@ export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
         case 50:
           m.stamp = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 56:
+          m.leasePrefixes.push(r.uint32());
+          break;
+        case 58: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.leasePrefixes.push(r.uint32());
+          break;
+        }
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingFollowed');

@@ -73,7 +73,9 @@ export class Attacher {
 
   async #isGoneAtHome(group: GroupHandle, id: bigint): Promise<boolean> {
     if (this.#router.forLease(id) !== group) return false;
-    return (group.isHere ? group.store.lease(id) : await group.reader.lease(id))?.incarnation === undefined;
+    if (group.isHere) return group.store.lease(id) === undefined && !group.store.routing.refusesLease(id);
+    const { incarnation, isElsewhere } = await group.reader.lease(id);
+    return incarnation === undefined && isElsewhere !== true;
   }
 
   /** Resolves when the group accepts keys with these leases, or to false if any of them does not exist. */
@@ -83,7 +85,7 @@ export class Attacher {
   }
 
   async #attachOne(group: GroupHandle, id: bigint, deadlineMs: number): Promise<boolean> {
-    const home = this.#router.forLease(id);
+    let home = this.#router.forLease(id);
     // Loop until the partition has a stub (its record of a lease that is stored elsewhere). The stub may be removed
     // right after this check. That is safe, because the write is checked again when it is applied.
     while (home !== group && (!group.isHere || !group.store.acceptsLease(id))) {
@@ -91,6 +93,7 @@ export class Attacher {
       if (status === ATTACHED) return true;
       if (status === GONE) return false;
       await waitBeforeRetry(this.#runtime, deadlineMs);
+      home = this.#router.forLease(id);
     }
     return true;
   }

@@ -101,6 +101,11 @@ export class LeaseHome {
     for (const _ of this.#group.store.leases()) this.#count++;
   }
 
+  /** The response for a lease that is not here. A sender with an older routing table must ask again (F10). */
+  #absent(id: bigint): number {
+    return this.#group.store.routing.refusesLease(id) ? UNDECIDED : GONE;
+  }
+
   /** F8: a new leader gives every lease a full TTL, because only the previous leader knew the remaining time. */
   #begin(term: LeaderTerm): HomeTerm {
     const { runtime } = this.#options;
@@ -144,11 +149,12 @@ export class LeaseHome {
     }
     term.check();
     const nowMs = this.#clock.monotonicMs();
-    return packNumbers(...ids.flatMap((id) => this.#renew(deadlines, deadlines.get(id), arrivedMs, nowMs)));
+    return packNumbers(...ids.flatMap((id) => this.#renew(deadlines, id, arrivedMs, nowMs)));
   }
 
-  #renew(deadlines: Deadlines, lease: LeaseDeadline | undefined, arrivedMs: number, nowMs: number): number[] {
-    if (lease === undefined) return [GONE, 0];
+  #renew(deadlines: Deadlines, id: bigint, arrivedMs: number, nowMs: number): number[] {
+    const lease = deadlines.get(id);
+    if (lease === undefined) return [this.#absent(id), 0];
     // Once the lease's revocation is proposed, the lease must not be renewed (F7), but must not be reported as gone
     // until it is deleted (F5). UNDECIDED makes the caller retry.
     if (lease.ending) return [UNDECIDED, 0];
@@ -191,7 +197,7 @@ export class LeaseHome {
         (lease === undefined) === (this.#group.store.lease(id) === undefined),
         `lease ${id.toString(16)}: the leader's clock and the applied state disagree`,
       );
-      if (lease === undefined) numbers.push(-1, 0);
+      if (lease === undefined) numbers.push(-1, this.#absent(id));
       // A standby does not know the source's deadline. The lease would get its full TTL at promotion.
       else if (this.#group.store.standby.isReadOnly) numbers.push(lease.ttlMs / 1000, lease.ttlMs / 1000);
       // F5: a lease that is being revoked has no time left, but still exists.
@@ -220,13 +226,14 @@ export class LeaseHome {
     if (fresh.length > 0) steps.push(term.log(CommandKind.leaseRegister, encodeRegistration(partition, fresh)));
     await Promise.all(steps);
     term.check();
-    const outcome = (lease: LeaseRecord | undefined): number => {
-      if (lease === undefined) return GONE;
+    const outcome = (id: bigint): number => {
+      const lease = store.lease(id);
+      if (lease === undefined) return this.#absent(id);
       // F5: a lease that is being revoked is not reported as GONE until it is deleted.
       return isOpen(lease) && lease.partitions.includes(partition) ? lease.incarnation : UNDECIDED;
     };
     // F1: respond from the applied state, because the registration is checked when it is applied.
-    return packNumbers(...ids.map((id) => outcome(store.lease(id))));
+    return packNumbers(...ids.map(outcome));
   }
 
   /**
@@ -239,16 +246,17 @@ export class LeaseHome {
     const { id, incarnation } = decodeCheck(body);
     await term.log(CommandKind.leaseRaiseVersion, body);
     const lease = this.#group.store.lease(id);
-    if (lease?.incarnation !== incarnation) return packNumbers(GONE);
+    if (lease === undefined) return packNumbers(this.#absent(id));
+    if (lease.incarnation !== incarnation) return packNumbers(GONE);
     return packNumbers(lease.revoking ? UNDECIDED : versionOf(lease));
   }
 
-  /** Returns per lease ID its incarnation (the log index of its grant), or GONE. The read is linearizable. */
+  /** Returns per lease ID its incarnation (the log index of its grant), GONE or UNDECIDED. The read is linearizable. */
   async #incarnations(body: Uint8Array): Promise<Uint8Array> {
     const { term } = this.#leading.get();
     const ids = decodeLeaseIds(body);
     await this.#group.confirmState();
     term.check();
-    return packNumbers(...ids.map((id) => this.#group.store.lease(id)?.incarnation ?? GONE));
+    return packNumbers(...ids.map((id) => this.#group.store.lease(id)?.incarnation ?? this.#absent(id)));
   }
 }

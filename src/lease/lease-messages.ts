@@ -12,7 +12,7 @@ import { decodeLeaseIds, encodeLeaseIds } from '../mvcc/format/command.js';
 export const KEEP_ALIVE_FIGURES = 2;
 /** The lease does not exist. */
 export const GONE = 0;
-/** The lease is being revoked, or the result is too old to be trusted. The caller should retry. */
+/** The lease is being revoked or has another home, or the result is too old to be trusted. The caller should retry. */
 export const UNDECIDED = -1;
 
 /**
@@ -23,7 +23,7 @@ export const ATTACHED = 1;
 
 /**
  * Numbers per ID in a time-to-live response: the remaining seconds (-1 if the lease does not exist), and the granted
- * TTL in seconds.
+ * TTL in seconds (or GONE or UNDECIDED).
  */
 export const TIME_TO_LIVE_FIGURES = 2;
 

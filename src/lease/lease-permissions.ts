@@ -66,10 +66,22 @@ export class LeasePermissions {
   }
 
   async #readOnce(id: bigint, permitted: readonly Interval[] | undefined): Promise<readonly LeaseAttachments[]> {
-    const { router, partition } = this.#parts;
-    const home = await router.forLease(id).reader.lease(id, permitted);
+    const { partition } = this.#parts;
+    const [, home] = await this.#readAtHome(id, permitted);
     const others = await Promise.all(home.partitions.map((p) => partition(p).reader.lease(id, permitted)));
     return [home, ...others.filter(({ incarnation }) => incarnation === home.incarnation)];
+  }
+
+  /** Returns the lease's home and its record there. Waits if this member's routing table names the wrong one (F10). */
+  async #readAtHome(id: bigint, permitted: readonly Interval[] | undefined): Promise<[GroupHandle, LeaseAttachments]> {
+    const { router, runtime } = this.#parts;
+    const deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs;
+    for (;;) {
+      const home = router.forLease(id);
+      const found = await home.reader.lease(id, permitted);
+      if (found.isElsewhere !== true) return [home, found];
+      await waitBeforeRetry(runtime, deadlineMs);
+    }
   }
 
   /** Checks the lease's keys against `permitted`. Sees every key whose write was acknowledged before this call. */
@@ -98,11 +110,10 @@ export class LeasePermissions {
    * the home partition's entry, or of the entry that rejected the revocation.
    */
   async revoke(id: bigint, permitted: readonly Interval[], fence: number): Promise<ApplyResult> {
-    const { router, runtime, partition } = this.#parts;
-    const home = router.forLease(id);
+    const { runtime, partition } = this.#parts;
     const deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs;
     for (;;) {
-      const { incarnation = 0, version, partitions } = await home.reader.lease(id, permitted);
+      const [home, { incarnation = 0, version, partitions }] = await this.#readAtHome(id, permitted);
       const check = encodeCheck({ id, incarnation, version, permitted });
       const closed = await Promise.all(partitions.map((p) => this.#closeStub(partition(p), id, check, fence)));
       const refused = closed.find(({ error }) => error !== undefined && !errors.leaseNotFound.is(error));

@@ -9,7 +9,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { authorized, type Requester, SERVER } from '../multiraft/requester.js';
 import { encodeGrant, encodeOwnedGrant } from '../mvcc/format/command.js';
-import { CommandKind, type LeaseLife, type LeaseOwner } from '../mvcc/state-machine-types.js';
+import { type ApplyResult, CommandKind, type LeaseLife, type LeaseOwner } from '../mvcc/state-machine-types.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
 import type { Transactions } from '../txn/coordinator.js';
@@ -25,6 +25,7 @@ import {
   UNDECIDED,
 } from './lease-messages.js';
 import { asOwner, LeasePermissions } from './lease-permissions.js';
+import { pickLeaseId } from './new-ids.js';
 import { LeasePartition } from './partition.js';
 
 export interface LessorOptions {
@@ -51,7 +52,6 @@ export function createLessor(options: LessorOptions): Lessor {
 
 /** Polling interval while waiting for a revocation to complete. */
 const UNDECIDED_RETRY_MS = 20;
-const POSITIVE = (1n << 63n) - 1n;
 
 export interface LeaseTimes {
   /** Remaining time, or -1 if the lease does not exist. */
@@ -155,8 +155,9 @@ class NodeLessor {
     requester: Requester,
   ): Promise<{ id: bigint; revision: number }> {
     const encode = kind === CommandKind.leaseGrant ? LeaseGrantRequest.encode : encodeGrant;
+    const deadlineMs = this.#deadlineMs();
     for (;;) {
-      const ID = id === 0n ? this.#pickId() : id;
+      const ID = id === 0n ? pickLeaseId(this.#router, this.#runtime.random) : id;
       const { group, home } = this.#homeOf(ID);
       if (home.count >= limits.leasesMax) throw errors.tooManyRequests();
       const result = await authorized(this.#router.system, requester, (fence, who) =>
@@ -169,8 +170,13 @@ class NodeLessor {
       if (result.error === undefined) return { id: ID, revision: result.revision };
       // Another member picked the same ID a moment before.
       if (id === 0n && errors.leaseExists.is(result.error)) continue;
-      throw result.error;
+      if (!errors.misrouted.is(result.error)) throw result.error;
+      await waitBeforeRetry(this.#runtime, deadlineMs);
     }
+  }
+
+  #deadlineMs(): number {
+    return this.#runtime.clock.monotonicMs() + limits.requestTimeoutMs;
   }
 
   /** Undefined: the lease has no owner, or no replica on this member knows the lease. */
@@ -188,20 +194,29 @@ class NodeLessor {
 
   /** Rejects with permissionDenied unless the requester may write all attached keys. */
   async revoke(id: bigint, requester = SERVER): Promise<{ revision: number }> {
+    const deadlineMs = this.#deadlineMs();
+    let result = await this.#proposeRevocation(id, requester);
+    while (errors.misrouted.is(result.error)) {
+      await waitBeforeRetry(this.#runtime, deadlineMs);
+      result = await this.#proposeRevocation(id, requester);
+    }
+    if (result.error !== undefined) throw result.error;
+    const { response } = result;
+    invariant(response.kind === 'leaseRevoke', 'expected a leaseRevoke response');
+    if (response.revoking === undefined) return { revision: result.revision };
+    await this.#waitUntilDeleted(this.#router.forLease(id), response.revoking, result.index);
+    return { revision: await this.#newest(result.revision) };
+  }
+
+  #proposeRevocation(id: bigint, requester: Requester): Promise<ApplyResult> {
     const { group } = this.#homeOf(id);
-    const result = await authorized(this.#router.system, requester, async (fence, who) => {
+    return authorized(this.#router.system, requester, async (fence, who) => {
       if (who !== undefined && !who.isRoot) {
         if (this.#knowsOwners) return this.#permissions.revoke(id, who.intervals('write'), fence);
         if (!(await this.inspect(id, who.intervals('write'))).isPermitted) throw errors.permissionDenied();
       }
       return group.propose(CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: id }), undefined, 0, { fence });
     });
-    if (result.error !== undefined) throw result.error;
-    const { response } = result;
-    invariant(response.kind === 'leaseRevoke', 'expected a leaseRevoke response');
-    if (response.revoking === undefined) return { revision: result.revision };
-    await this.#waitUntilDeleted(group, response.revoking, result.index);
-    return { revision: await this.#newest(result.revision) };
   }
 
   /**
@@ -221,7 +236,7 @@ class NodeLessor {
    * used, as it may not know the lease yet.
    */
   async #waitUntilDeleted(group: GroupHandle, { id, incarnation }: LeaseLife, index: number): Promise<void> {
-    const deadlineMs = this.#runtime.clock.monotonicMs() + limits.requestTimeoutMs;
+    const deadlineMs = this.#deadlineMs();
     const now = async () => {
       const replica = ReplicaView.of(group, { index });
       return replica === undefined ? group.reader.lease(id) : replica.store.lease(id);
@@ -241,11 +256,9 @@ class NodeLessor {
 
   /** Like `keepAlive`, but also returns the renewal's sequence number. */
   async renew(id: bigint): Promise<Renewal> {
-    const { keepAlives } = this.#homeOf(id);
-    const deadlineMs = this.#runtime.clock.monotonicMs() + limits.requestTimeoutMs;
+    const deadlineMs = this.#deadlineMs();
     for (;;) {
-      if (this.#closed) throw errors.stopped();
-      const [ttlSeconds = 0, renewal = 0] = await keepAlives.ask(id);
+      const [ttlSeconds = 0, renewal = 0] = await this.#homeOf(id).keepAlives.ask(id);
       if (ttlSeconds !== UNDECIDED) return { ttlSeconds, renewal };
       await waitBeforeRetry(this.#runtime, deadlineMs);
     }
@@ -264,8 +277,13 @@ class NodeLessor {
   }
 
   async timeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimes> {
-    const { timesToLive } = this.#homeOf(id);
-    const [left = -1, granted = 0] = await timesToLive.ask(id);
+    const deadlineMs = this.#deadlineMs();
+    let figures = await this.#homeOf(id).timesToLive.ask(id);
+    while (figures[1] === UNDECIDED) {
+      await waitBeforeRetry(this.#runtime, deadlineMs);
+      figures = await this.#homeOf(id).timesToLive.ask(id);
+    }
+    const [left = -1, granted = 0] = figures;
     if (left < 0) return { ttlSeconds: -1, grantedTtlSeconds: 0, keys: [] };
     // Rounded down to whole seconds, as in etcd.
     const times = { ttlSeconds: Math.floor(left), grantedTtlSeconds: granted };
@@ -283,8 +301,17 @@ class NodeLessor {
   async list(owner?: string): Promise<bigint[]> {
     // No lease has an owner yet, and a leader of an earlier release would list all of them.
     if (owner !== undefined && !this.#knowsOwners) return [];
-    const ids = await Promise.all(this.#router.inUse.map((group) => group.reader.leaseIds(owner)));
-    return ids.flat();
+    const router = this.#router;
+    const deadlineMs = this.#deadlineMs();
+    for (;;) {
+      const { routes, inUse } = router;
+      const ids = await Promise.all(inUse.map((group) => group.reader.leaseIds(owner)));
+      // F10: the first partition knows of every other home. This read tells this member if its table is older.
+      const [first] = inUse;
+      if (routes.view.table.leaseHomes > 0 && first?.isHere === false) await first.reader.closedRevision();
+      if (router.isCurrent(routes)) return ids.flat();
+      await waitBeforeRetry(this.#runtime, deadlineMs);
+    }
   }
 
   close(): void {
@@ -302,14 +329,6 @@ class NodeLessor {
     const home = this.#homes.get(id);
     invariant(home !== undefined, `leases: there is no partition ${id}`);
     return home;
-  }
-
-  /** A positive ID of 63 bits that is not in use here. */
-  #pickId(): bigint {
-    for (;;) {
-      const id = this.#runtime.random.uint64() & POSITIVE;
-      if (id !== 0n && this.#router.forLease(id).store.lease(id) === undefined) return id;
-    }
   }
 }
 

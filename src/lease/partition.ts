@@ -94,6 +94,8 @@ export class LeasePartition {
   #attachOne({ term, byLease }: Attempts, id: bigint): Promise<number> {
     const { store } = this.#group;
     if (store.acceptsLease(id)) return Promise.resolve(ATTACHED);
+    // F10: the sender has an older routing table, in which this partition is not the home.
+    if (this.#router.forLease(id) === this.#group) return Promise.resolve(UNDECIDED);
     const inFlight = byLease.get(id);
     if (inFlight !== undefined) return inFlight.outcome;
     if (store.leaseStubCount + byLease.size >= limits.leaseStubsMax) return Promise.reject(errors.tooManyRequests());
@@ -206,7 +208,7 @@ export class LeasePartition {
   async #checkHome(attempts: Attempts, home: GroupHandle, lives: readonly LeaseLife[]): Promise<void> {
     const body = await home.callLeader(PeerMethod.leaseIncarnation, encodeLeaseIds(lives.map(({ id }) => id)));
     const now = unpackNumbers(body, lives.length);
-    const gone = lives.filter(({ incarnation }, i) => now[i] !== incarnation);
+    const gone = lives.filter(({ incarnation }, i) => now[i] !== incarnation && now[i] !== UNDECIDED);
     if (gone.length > 0 && !attempts.term.isOver) await this.#cut(attempts, gone);
     // A revocation that was denied or abandoned leaves stubs that refuse new keys, so reopen them (U7).
     const { store } = this.#group;

@@ -216,7 +216,7 @@ describe('revocation and expiry', () => {
     const { groups } = world.nodes[0]!.router;
     const known = (steps: readonly number[]): boolean | undefined => {
       for (const [i, step] of steps.entries())
-        Object.assign(groups[i]!.store, { routing: { table: { ...table, step } } });
+        Object.assign(groups[i]!.store, { routing: { table: { ...table, step }, refusesLease: () => false } });
       return lessors[0]!.inspectHere(LEASE, [{ start: '1', end: '3' }])?.isPermitted;
     };
     expect(known([1, 1, 1])).toBe(false);

@@ -72,6 +72,7 @@ export class FakeStore {
   readonly #leaseState: LeaseState = {
     table: this.#leases,
     batch: () => NO_BATCH,
+    refuses: () => false,
     deleteKeysOf: (ids) => this.#deleteKeysOf(ids),
   };
   readonly #events: ((e: RevisionEvents) => void)[] = [];

@@ -15,13 +15,18 @@ export interface LeaseDelta {
 export type ReadJournal = (request: ReadLeaseChanges) => Promise<LeaseChanges>;
 
 export class LeaseFollower {
-  readonly #homes: readonly ReadJournal[];
+  readonly #homes: ReadJournal[];
   /** For each home partition, the log index up to which its changes have been returned. */
   #indexes: readonly number[];
 
   constructor(homes: readonly ReadJournal[]) {
-    this.#homes = homes;
+    this.#homes = [...homes];
     this.#indexes = homes.map(() => 0);
+  }
+
+  /** Follows one more partition. The next call of `poll` lists all leases. */
+  add(home: ReadJournal): void {
+    this.#homes.push(home);
   }
 
   /**

@@ -5,6 +5,7 @@ import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js
 import { Code, errors, RpcError } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
@@ -117,7 +118,9 @@ const NO_LEASES: LeaseDelta = { granted: new Map(), ended: new Set(), isComplete
 class Follower {
   readonly #services: Services;
   readonly #signal: AbortSignal;
-  readonly #leases: LeaseFollower;
+  readonly #leases = new LeaseFollower([]);
+  /** The partitions that `#leases` follows. */
+  readonly #homes = new Set<GroupHandle>();
   /** The revision and time of the last batch. */
   #revision: number;
   #timeMs = 0;
@@ -128,9 +131,6 @@ class Follower {
     this.#services = services;
     this.#signal = signal;
     this.#revision = after;
-    const { groups, routes } = services.router;
-    const homes = groups.slice(0, routes.view.table.leaseHomes || groups.length);
-    this.#leases = new LeaseFollower(homes.map((group) => (request) => readLeaseChanges(group, request)));
   }
 
   async *batches(): AsyncGenerator<ChangeBatch, void, void> {
@@ -188,6 +188,11 @@ class Follower {
     };
     const { revision } = await newest(this.#services);
     const timeMs = runtime.clock.wallMs();
+    // A partition is in use before it gets its first lease, so this includes the homes of all keys up to `revision`.
+    for (const group of router.inUse) {
+      if (!this.#homes.has(group)) this.#leases.add((request) => readLeaseChanges(group, request));
+      this.#homes.add(group);
+    }
     const leases = await this.#leases.poll();
     Object.assign(sent, versions);
     return { tables, revision, timeMs, leases };

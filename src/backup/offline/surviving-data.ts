@@ -44,8 +44,7 @@ const newestTable = (tables: readonly RoutingTable[]): RoutingTable =>
 /** The partitions that hold current keys or leases under this table. */
 function partitionsInUse(partitions: number, table: RoutingTable): number[] {
   const view = new RoutingView(partitions, table);
-  const homes = Array.from({ length: table.leaseHomes || partitions }, (_, i) => i + 1);
-  return [...new Set([...homes, ...(table.moving ? view.owners : view.slots.owners)])].sort((a, b) => a - b);
+  return [...new Set([...view.leaseHomes, ...(table.moving ? view.owners : view.slots.owners)])].sort((a, b) => a - b);
 }
 
 /** The partitions that may be in use but have no replica. Changes nothing, so it assumes that every logged table applies. */

@@ -22,6 +22,8 @@ export interface LeaseAttachments {
   /** Only in the partition that stores the lease: the lease's version (see versionOf). Otherwise 0. */
   readonly version: number;
   readonly owner: LeaseOwner | undefined;
+  /** The partition is not the lease's home, although an older routing table says so (F10). */
+  readonly isElsewhere?: boolean;
 }
 
 export interface GroupReader {

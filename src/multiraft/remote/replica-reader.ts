@@ -136,13 +136,14 @@ export class ReplicaReader implements GroupReader {
         const check = permitted === undefined ? NOTHING : encodeCheck({ id, incarnation: 1, version: 0, permitted });
         const body = Buffer.concat([encodeLeaseIds([id]), check]);
         const found = LeaseKeys.decode(await this.#group.callLeader(PeerMethod.leaseKeys, body));
-        const { exists, incarnation, partitions, keys, version, owner, ownerRevision } = found;
+        const { exists, incarnation, partitions, keys, version, owner, ownerRevision, isElsewhere } = found;
         return {
           incarnation: exists ? incarnation : undefined,
           partitions,
           keys,
           version,
           owner: ownerOf(owner, ownerRevision),
+          ...(isElsewhere && { isElsewhere }),
         };
       },
     );
@@ -179,6 +180,7 @@ export function attachmentsIn({ store }: GroupHandle, id: bigint, permitted?: re
     keys: permitted === undefined ? store.leaseKeys(id) : sample,
     version: lease === undefined ? 0 : versionOf(lease),
     owner: lease?.owner,
+    ...(lease === undefined && store.routing.refusesLease(id) && { isElsewhere: true }),
   };
 }
 

@@ -107,6 +107,7 @@ export class Executor {
     this.#memory = memory;
     this.#leaseState = {
       table: memory.leases,
+      refuses: (id) => memory.registry.routing.refusesLease(id),
       batch: () => memory.batch,
       deleteKeysOf: (ids, revision) => this.#deleteKeysOf(ids, revision),
     };
@@ -468,6 +469,7 @@ export class Executor {
     const { leases, batch } = this.#memory;
     this.#checkAlarms();
     if (leases.get(ID) !== undefined) throw errors.leaseExists();
+    if (this.#leaseState.refuses(ID)) throw errors.misrouted();
     if (leases.size >= limits.leasesMax) throw errors.tooManyRequests();
     // F6: the grant's log index is the lease incarnation, which distinguishes it from other grants of the same ID.
     leases.grant(batch, ID, TTL, this.#index, owner);

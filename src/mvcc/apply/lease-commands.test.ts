@@ -14,7 +14,12 @@ function stateWith(partitions: readonly number[]): { state: LeaseState; table: L
   const deleted: bigint[] = [];
   table.grant(batch, ID, 5, PRESENT);
   for (const partition of partitions) table.register(batch, partition, { id: ID, incarnation: PRESENT });
-  const state = { table, batch: () => batch, deleteKeysOf: (ids: readonly bigint[]) => void deleted.push(...ids) };
+  const state = {
+    table,
+    refuses: () => false,
+    batch: () => batch,
+    deleteKeysOf: (ids: readonly bigint[]) => void deleted.push(...ids),
+  };
   return { state, table, deleted };
 }
 

@@ -18,6 +18,8 @@ import { type Check, decodeCheck } from './authorization.js';
 export interface LeaseState {
   readonly table: LeaseTable;
   batch(): StateBatch;
+  /** Whether the ID belongs to another partition, or is reserved for one (F10). */
+  refuses(id: bigint): boolean;
   /** Deletes all keys of this group that are attached to these leases, in one revision (0: the next one). */
   deleteKeysOf(ids: readonly bigint[], revision: number): void;
 }
@@ -92,7 +94,7 @@ const needsStagedRevocation = ({ partitions, revoking }: LeaseRecord): boolean =
 
 function revoke(state: LeaseState, id: bigint, revision: number): Response {
   const lease = state.table.get(id);
-  if (lease === undefined) throw errors.leaseNotFound();
+  if (lease === undefined) throw state.refuses(id) ? errors.misrouted() : errors.leaseNotFound();
   if (!needsStagedRevocation(lease)) {
     end(state, [id], revision);
     return { kind: 'leaseRevoke', revoking: undefined };
@@ -111,7 +113,7 @@ function checkKeys({ table }: LeaseState, { id, permitted }: Check): void {
  */
 function revokeChecked(state: LeaseState, check: Check, revision: number): Response {
   const lease = state.table.get(check.id);
-  if (lease === undefined) throw errors.leaseNotFound();
+  if (lease === undefined) throw state.refuses(check.id) ? errors.misrouted() : errors.leaseNotFound();
   if (lease.incarnation !== check.incarnation || versionOf(lease) !== check.version) throw errors.leaseChanged();
   checkKeys(state, check);
   return revoke(state, check.id, revision);

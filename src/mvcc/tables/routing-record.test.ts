@@ -22,6 +22,7 @@ const keyOwnershipOf = ({ version }: RoutingTable): KeyOwnership | undefined =>
     : {
         isOwner: true,
         isAsked: true,
+        refusesLease: () => false,
         mayPut: (key) => key[0] === 0x6d && version < 2,
         holds: (key, rangeEnd, revision) =>
           key[0] === 0x6d && rangeEnd.length === 0 && (revision === 0 || revision > 5),

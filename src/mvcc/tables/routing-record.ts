@@ -23,6 +23,8 @@ export interface KeyOwnership {
   readonly isAsked: boolean;
   /** Whether the key may be put into the group. */
   mayPut(key: Uint8Array): boolean;
+  /** Whether the ID is in a range that the group has given up, or is giving up, to another partition (F10). */
+  refusesLease(id: bigint): boolean;
   /**
    * Whether all keys of [key, rangeEnd) are in the group, and have been since `revision` (0 checks only the present).
    */
@@ -47,7 +49,7 @@ export const Numbering = {
 export type KeyOwnershipOf = (table: RoutingTable) => KeyOwnership | undefined;
 
 export type RoutingRecordView = Readonly<
-  Pick<RoutingRecord, 'table' | 'onChange' | 'numbersItself' | 'isInReserve' | 'ownsKeys'>
+  Pick<RoutingRecord, 'table' | 'onChange' | 'numbersItself' | 'isInReserve' | 'ownsKeys' | 'refusesLease'>
 >;
 
 /** A number that orders routing tables. A version's pending table comes before its final one. */
@@ -62,7 +64,8 @@ const ROUTING = metaKey('routing');
 
 /**
  * The initial routing table of a cluster; undefined if it needs none. If the cluster adds partitions automatically
- * (`grows`), the first partition starts with all keys and assigns revisions, and stores all leases permanently.
+ * (`grows`), the first partition starts with all keys and assigns revisions, and is the home of all leases
+ * outside the table's lease ranges.
  */
 export function firstTable(rules: readonly RoutingRule[], grows: boolean): RoutingTable | undefined {
   if (rules.length === 0 && !grows) return undefined;
@@ -123,6 +126,11 @@ export class RoutingRecord extends Followed {
   /** Whether the group may own keys, according to this replica's table. */
   get ownsKeys(): boolean {
     return this.#belonging?.isOwner !== false;
+  }
+
+  /** F10: whether the group must neither grant this lease ID nor report that it does not exist. */
+  refusesLease(id: bigint): boolean {
+    return this.#belonging?.refusesLease(id) === true;
   }
 
   // ---- H1: checked at apply time, because the sender may have used other rules. These throw misrouted. ----

@@ -21,7 +21,8 @@ import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js
 import { firstTable, Numbering } from '../../mvcc/tables/routing-record.js';
 import { formatRule, parseRule } from '../routing/routing-rules.js';
 import { RoutingView } from '../routing/routing-view.js';
-import { followRules, RuleChanges } from './rule-changes.js';
+import { followRules } from './follow-rules.js';
+import { RuleChanges } from './rule-changes.js';
 
 const P = 3;
 const RULE = parseRule('cells/ +1');

@@ -17,7 +17,6 @@ import {
   type RoutingEditedInit,
   RoutingFollow,
   RoutingFollowed,
-  type RoutingFollowedInit,
   type RoutingFollowInit,
   type RoutingPast,
   RoutingTable,
@@ -31,7 +30,6 @@ import { errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
-import { fromOneReplica, ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { packNumbers } from '../../multiraft/transport/wire.js';
 import { callerIn, checkAdministrator, withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
@@ -44,8 +42,8 @@ import { within } from '../../runtime/within.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { editedRules, formatRules, sameRules } from '../routing/routing-rules.js';
 import { RoutingView } from '../routing/routing-view.js';
-import { findConflictingKeys } from './conflicting-keys.js';
 import { movedSlots, type PageOutcome, type PagePlan, pastOf, tableAfterChange } from './key-move.js';
+import { LeaseSpreading } from './lease-spreading.js';
 import { MovePace } from './move-pace.js';
 
 export interface RuleChangesOptions {
@@ -79,11 +77,13 @@ interface PartitionsReport {
   readonly revision: number;
   /** History below this revision is compacted in all partitions. */
   readonly compactRevision: number;
+  readonly leasePrefixes: readonly number[];
 }
 
 /** Serializes the routing changes of one leader term. */
 interface ChangeQueue {
   readonly term: LeaderTerm;
+  readonly leases: LeaseSpreading;
   last: Promise<unknown>;
   waiting: number;
 }
@@ -105,6 +105,7 @@ export class RuleChanges {
       return RoutingEdited.encode(await this.#enqueue(this.#leading.get(), change));
     });
     this.#leading = new WhileLeading(system, (term) => this.#begin(term));
+    system.store.routing.onChange(() => this.#leading.now?.leases.wake());
   }
 
   close(): void {
@@ -112,12 +113,20 @@ export class RuleChanges {
   }
 
   #begin(term: LeaderTerm): ChangeQueue {
-    const queue: ChangeQueue = { term, last: Promise.resolve(), waiting: 0 };
-    const { table } = this.#options.system.store.routing;
+    const { groups, system, runtime } = this.#options;
+    const leases = new LeaseSpreading(system, term, runtime, {
+      exclusively: (work) => this.#enqueue(queue, work),
+      publish: (before, table) => this.#write(before, table, term).then(() => this.#broadcast(table, term)),
+      usedPrefixes: async (table) =>
+        (await this.#query({ table, checksLeases: true }, groups.slice(0, 1))).leasePrefixes,
+    });
+    const queue: ChangeQueue = { term, leases, last: Promise.resolve(), waiting: 0 };
+    const { table } = system.store.routing;
     if (table.numbering === Numbering.passing) this.#enqueue(queue, () => this.#settle(term)).catch(() => {});
     else if (table.moving) this.#enqueue(queue, () => this.#follow(table, term)).catch(() => {});
     else if (table.pending) this.#enqueue(queue, () => this.#decide(table, term)).catch(() => {});
     else if (table.version > 0 && !isFirstTable(table)) this.#broadcast(table, term);
+    leases.wake();
     return queue;
   }
 
@@ -348,6 +357,7 @@ export class RuleChanges {
       example: responses.find(({ keys }) => keys > 0)?.example ?? Buffer.alloc(0),
       revision: Math.max(...responses.map(({ revision }) => revision)),
       compactRevision: Math.min(...responses.map(({ compactRevision }) => compactRevision)),
+      leasePrefixes: responses.flatMap(({ leasePrefixes }) => leasePrefixes),
     };
   }
 
@@ -446,40 +456,3 @@ function retainedPast({ past, holdersKnown }: RoutingTable, { compactRevision }:
   if (!holdersKnown || partitions.length === 0) return rest;
   return [{ prefix: EMPTY, until: Math.max(...gone.map(({ until }) => until)), slots: [], partitions }, ...rest];
 }
-
-/**
- * Registers the handler with which a partition's leader follows routing changes. `partitions` is the number of
- * partitions.
- */
-export function followRules(group: GroupHandle, partitions: number): void {
-  const respond = async (body: Uint8Array): Promise<Uint8Array> => {
-    const { table, countsOnly, page } = RoutingFollow.decode(body);
-    invariant(table !== undefined, 'routing request without a routing table');
-    if (!countsOnly) await follow(group, table);
-    if (!table.pending) return EMPTY;
-    // H2, I11: another leader may have applied the table instead of this replica. The request must then go to that
-    // leader.
-    const replica = ReplicaView.of(group, { routingRank: countsOnly ? 0 : rankOf(table) });
-    if (replica === undefined) throw errors.leaderChanged();
-    const found = table.moving ? undefined : await findConflictingKeys(group, partitions, table, page);
-    const stamp = stampOf(replica.store.routing.table, group.leadership.term);
-    return RoutingFollowed.encode({ ...found, ...revisionsOf(replica), stamp });
-  };
-  group.setLeaderHandler(PeerMethod.routingFollow, fromOneReplica(group, respond));
-}
-
-/**
- * Resolves when the table, or a newer one, is applied. It is applied locally unless this replica was discarded
- * meanwhile.
- */
-async function follow(group: GroupHandle, table: RoutingTable): Promise<void> {
-  if (rankOf(group.store.routing.table) >= rankOf(table)) return;
-  const payload = RoutingTable.encode(table);
-  const { error } = await group.propose(CommandKind.route, payload, limits.routingNotifyTimeoutMs);
-  if (error !== undefined) throw error;
-}
-
-const revisionsOf = ({ store }: Pick<GroupHandle, 'store'>): RoutingFollowedInit => ({
-  revision: store.revision,
-  compactRevision: Math.max(0, store.compactRevision),
-});

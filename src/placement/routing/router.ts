@@ -9,6 +9,7 @@ import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { SeenRevision } from '../../multiraft/seen-revision.js';
 import { spansOf } from '../../mvcc/eval/request-checks.js';
+import { leaseRangeOf } from '../../mvcc/tables/lease-ranges.js';
 import { isLaterStepOf, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { Router, Routes } from './router-types.js';
@@ -83,6 +84,8 @@ class NodeRouter implements Router {
   readonly system: GroupHandle;
   readonly #known: RulesKnown;
   routes: ViewRoutes;
+  /** Derived from `routes` on first use. */
+  #inUse: readonly GroupHandle[] | undefined;
   readonly #listeners: (() => void)[] = [];
 
   constructor(groups: readonly GroupHandle[], system: GroupHandle, known: RulesKnown) {
@@ -99,6 +102,7 @@ class NodeRouter implements Router {
   #follow(table: RoutingTable): void {
     if (rankOf(table) > this.routes.view.rank) {
       this.routes = new ViewRoutes(this.groups, table, this.routes);
+      this.#inUse = undefined;
       // Raise the newest revision that this node knows of, so that all later reads use a revision at or after the
       // routing change (H6).
       this.#known.learn(this.routes.view.pastUntil);
@@ -115,14 +119,11 @@ class NodeRouter implements Router {
   }
 
   get inUse(): readonly GroupHandle[] {
-    if (this.#isSinglePartition) return this.groups.slice(0, 1);
-    const holders = new Set([...this.groups.slice(0, this.#leaseHomes), ...this.routes.holdersSince(0)]);
-    return this.groups.filter((group) => holders.has(group));
-  }
-
-  /** Number of partitions, counted from the first, among which the lease records are distributed. */
-  get #leaseHomes(): number {
-    return this.routes.view.table.leaseHomes || this.groups.length;
+    if (this.#inUse !== undefined) return this.#inUse;
+    const { view } = this.routes;
+    const used = new Set(this.#isSinglePartition ? [FIRST_PARTITION] : [...view.leaseHomes, ...view.holdersSince(0)]);
+    this.#inUse = this.groups.filter((_, i) => used.has(i + FIRST_PARTITION));
+    return this.#inUse;
   }
 
   get main(): GroupHandle {
@@ -142,7 +143,10 @@ class NodeRouter implements Router {
   }
 
   forLease(id: bigint): GroupHandle {
-    return this.groups[homeOfLease(id, this.#leaseHomes) - FIRST_PARTITION] as GroupHandle;
+    const { table } = this.routes.view;
+    const range = leaseRangeOf(table, id);
+    const home = range?.active === true ? range.partition : homeOfLease(id, table.leaseHomes || this.groups.length);
+    return this.groups[home - FIRST_PARTITION] as GroupHandle;
   }
 }
 

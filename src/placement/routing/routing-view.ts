@@ -1,7 +1,8 @@
 // Queries on a table of routing rules and slots.
 
 import type { RoutingPast, RoutingTable } from '../../../proto/gen/routing.js';
-import { overlaps, SlotMap } from '../../../proto/slots.js';
+import { FIRST_PARTITION, overlaps, SlotMap } from '../../../proto/slots.js';
+import { leaseRangeOf } from '../../mvcc/tables/lease-ranges.js';
 import { type KeyOwnership, rankOf } from '../../mvcc/tables/routing-record.js';
 
 /** `runs` holds pairs of first and last slot. An empty list matches all slots. */
@@ -61,6 +62,13 @@ export class RoutingView {
       this.owners,
       this.#past.filter(({ until }) => revision <= until),
     );
+  }
+
+  /** The partitions that may store leases, by number. */
+  get leaseHomes(): readonly number[] {
+    const { leaseHomes, leaseRanges } = this.table;
+    const ranged = leaseRanges.map(({ partition }) => partition);
+    return union(this.#all.slice(0, leaseHomes || this.#all.length), ranged);
   }
 
   /** H8: the last revision at which the partition may hold data. Infinity if it may still receive some. */
@@ -129,6 +137,7 @@ export class RoutingView {
       isOwner: this.owners.includes(partition),
       isAsked: this.heldUntil(partition) === Number.POSITIVE_INFINITY,
       mayPut: (key) => this.ownerOf(key) === partition,
+      refusesLease: (id) => partition === FIRST_PARTITION && leaseRangeOf(this.table, id) !== undefined,
       holds: (key, rangeEnd, revision) => {
         // A single key is in exactly one partition, even during a key move.
         if (rangeEnd.length === 0 && revision === 0 && this.ownerOf(key) === partition) return true;
