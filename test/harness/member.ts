@@ -23,6 +23,8 @@ export interface MemberOptions {
   readonly scheme?: 'http' | 'https';
   /** Node.js options; only for Hexkeep. */
   readonly nodeOptions: readonly string[];
+  /** Starts kvd as a user would, without the Node.js options that `kvctl cluster` adds. */
+  readonly isUntuned?: boolean;
 }
 
 const LOG_CHARS_MAX = 200_000;
@@ -86,11 +88,11 @@ export class Member {
   /** Starts the process; does not wait until it serves. */
   start(): void {
     if (this.#child !== undefined) throw new Error(`${this.name} is already running`);
-    const { kind, nodeOptions } = this.options;
+    const { kind, nodeOptions, isUntuned = false } = this.options;
     const [program, prefix] =
       kind === 'etcd'
         ? (['etcd', []] as const)
-        : ([process.execPath, [...nodeOptionsFor(), ...nodeOptions, this.kvd]] as const);
+        : ([process.execPath, [...(isUntuned ? [] : nodeOptionsFor()), ...nodeOptions, this.kvd]] as const);
     const env = { ...process.env };
     for (const name of Object.keys(env)) if (name.startsWith('ETCD_') || name.startsWith('VITEST')) delete env[name];
     const child = spawn(program, [...prefix, ...this.args()], { stdio: ['ignore', 'pipe', 'pipe'], env });
