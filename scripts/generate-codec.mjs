@@ -32,6 +32,7 @@ const FILES = [
   'time',
   'standby',
   'diagnostics',
+  'usage',
 ];
 const ID_FIELDS = new Set([
   'cluster_id',

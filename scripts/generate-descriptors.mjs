@@ -24,6 +24,7 @@ const FILES = [
   'time',
   'standby',
   'diagnostics',
+  'usage',
 ];
 
 const google = protobuf.Root.fromJSON(

@@ -3,6 +3,7 @@
 
 import { placementLimits } from './limits/placement.js';
 import { KiB, MiB } from './limits/units.js';
+import { usageLimits } from './limits/usage.js';
 
 export const limits = {
   /** Default of --max-request-bytes, as in etcd. A larger request is rejected with `request is too large`. */
@@ -265,6 +266,7 @@ export const limits = {
   auditSummaryKindsMax: 16,
 
   ...placementLimits,
+  ...usageLimits,
 
   /** Bytes queued for one peer; beyond this, Raft messages to the peer are dropped (Raft retransmits them). */
   peerQueueBytesMax: 64 * MiB,

@@ -24,6 +24,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { StandbyService } from '../../proto/gen/standby.js';
 import { TimeService } from '../../proto/gen/time.js';
+import { UsageService } from '../../proto/gen/usage.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
@@ -130,6 +131,7 @@ export const Routing = clientOf(RoutingService);
 export const Sessions = clientOf(SessionsService);
 export const Locks = clientOf(LocksService);
 export const Limits = clientOf(LimitsService);
+export const Usage = clientOf(UsageService);
 export const Time = clientOf(TimeService);
 export const Changes = clientOf(ChangesService);
 export const Standby = clientOf(StandbyService);

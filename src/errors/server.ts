@@ -105,6 +105,9 @@ export const errors = {
     Code.resourceExhausted,
     'hexkeep: users, roles and permissions exceed 8 MiB in total: remove some, or grant one range permission instead of many key permissions',
   ),
+  invalidUsageRequest: (reason: string): RpcError =>
+    new RpcError(Code.invalidArgument, `hexkeep: invalid usage request: ${reason}`),
+  usageUnavailable: define(Code.unimplemented, 'hexkeep: this server does not report usage'),
   limitNotFound: define(Code.notFound, 'hexkeep: limit not found'),
   tooManyLimits: define(Code.resourceExhausted, 'hexkeep: the maximum of 256 limits is reached: delete one first'),
   /** A limit rejected the request for now. `what` describes the allowance, such as "10 requests a second". */

@@ -103,6 +103,9 @@ export const PeerMethod = {
   memberEvents: 93,
   memberSlowRequests: 94,
   memberLogs: 95,
+  /** Usage reports (proto/usage.proto): scan a partition; get the traffic of any member. */
+  usageScan: 96,
+  usageTraffic: 97,
 } as const;
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
 

@@ -23,6 +23,7 @@ import { firstTable } from '../mvcc/tables/routing-record.js';
 import type { Machine } from '../observability/metrics/figures.js';
 import { PeerProbes } from '../observability/metrics/peer-probes.js';
 import { createMetrics } from '../observability/metrics.js';
+import { ClusterUsage } from '../observability/usage/cluster-usage.js';
 import { publishSelf } from '../placement/members/join.js';
 import { waitUntilVoting } from '../placement/members/joining.js';
 import type { Membership } from '../placement/members/membership.js';
@@ -269,7 +270,9 @@ class RunningNode implements Node {
       auditFile: this.#deps.auditFile,
       encryption: this.#data.keys,
     });
-    this.#server = await startServer(services, metrics, this.#deps, health);
+    const usage = new ClusterUsage(services);
+    this.#components.push(usage);
+    this.#server = await startServer(services, metrics, { ...this.#deps, usage }, health);
     // A stop during `startServer` found no server to close, so close it here.
     if (this.#stopping !== undefined) await this.#server.close(0);
   }

@@ -7,6 +7,7 @@ import { Writes } from '../kv/writes.js';
 import type { Audit } from './audit/audit.js';
 import { Health } from './health.js';
 import { Interceptor } from './interceptor.js';
+import type { UsageReports } from './usage-reports.js';
 
 export interface Api {
   readonly services: NodeServices;
@@ -15,6 +16,7 @@ export interface Api {
   readonly answers: ResponseEncoder;
   readonly reads: Reads;
   readonly writes: Writes;
+  readonly usage?: UsageReports | undefined;
 }
 
 export function createApi(services: NodeServices, audit?: Audit, health = new Health(services)): Api {

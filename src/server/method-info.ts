@@ -24,6 +24,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { StandbyService } from '../../proto/gen/standby.js';
 import { TimeService } from '../../proto/gen/time.js';
+import { UsageService } from '../../proto/gen/usage.js';
 import type { User } from '../../proto/gen/users.js';
 import { ElectionService, type LeaderKey } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
@@ -256,6 +257,9 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(RoutingService.check, 'users', 'read', { keys: keysOfRule }),
   row(RoutingService.add, 'root', 'write', { keys: keysOfRule, waits: true }),
   row(RoutingService.remove, 'root', 'write', { keys: ({ prefix }) => under('read', prefix), waits: true }),
+  // These two limit their responses to what the caller may read.
+  row(UsageService.stored, 'users', 'read', { waits: true }),
+  row(UsageService.traffic, 'users', 'read'),
   row(LimitsService.set, 'root', 'write'),
   row(LimitsService.get, 'root', 'read'),
   row(LimitsService.list, 'root', 'read'),

@@ -23,6 +23,7 @@ import { createRoutingMethods } from './services/routing.js';
 import { createSessionMethods } from './services/sessions.js';
 import { createStandbyMethods } from './services/standby.js';
 import { createTimeMethods } from './services/time.js';
+import { createUsageMethods } from './services/usage.js';
 import { createWatchMethods } from './services/watch.js';
 
 /**
@@ -47,6 +48,7 @@ export function createMethods(api: Api, observer?: CallObserver, budget?: Memory
     ...createPartitionMethods(api),
     ...createRoutingMethods(api),
     ...createLimitMethods(api),
+    ...createUsageMethods(api),
     ...createDescribeMethods(api),
     ...createReflectionMethods(api),
   ];

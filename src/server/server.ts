@@ -15,6 +15,7 @@ import { Health } from './health.js';
 import { createHttpRoutes, createPageRoutes, type MetricsText } from './http.js';
 import { createMethods } from './methods.js';
 import { withOriginPolicy } from './origin-policy.js';
+import type { UsageReports } from './usage-reports.js';
 
 export interface ListenerDeps {
   readonly createFront: (options: RpcListenerOptions) => Promise<RpcListener>;
@@ -25,6 +26,8 @@ export interface ListenerDeps {
    * audit log.
    */
   readonly auditFile?: RecordFile | undefined;
+  /** Serves the Usage service. The node provides it. */
+  readonly usage?: UsageReports;
 }
 
 export interface Server {
@@ -41,7 +44,7 @@ export interface Server {
 export async function startServer(
   services: NodeServices,
   metrics: MetricsText & { readonly observer: CallObserver },
-  { createFront, pages = new Map(), auditFile }: ListenerDeps,
+  { createFront, pages = new Map(), auditFile, usage }: ListenerDeps,
   health = new Health(services),
 ): Promise<Server> {
   const { config, runtime } = services;
@@ -55,7 +58,7 @@ export async function startServer(
   const receiveBytesMax = config.maxRequestBytes + limits.requestOverheadBytes;
   const { observer } = metrics;
   const audit = auditFile && new Audit(services, auditFile, config.auditFilter ?? '');
-  const api = createApi(services, audit, health);
+  const api = { ...createApi(services, audit, health), usage };
   observer.limits?.(api.interceptor.limits.refused);
   const budget = new MemoryBudget(config.memoryBudgetBytes ?? defaultBudgetBytes(runtime.memory), runtime.timers);
   observer.memory?.(budget);

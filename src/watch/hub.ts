@@ -43,7 +43,7 @@ export interface SubscriptionListener {
 }
 
 /** The interface through which a client's Watch RPC drives its watches. */
-export type WatchStream = Pick<Stream, 'request' | 'refuse' | 'drained' | 'close'>;
+export type WatchStream = Pick<Stream, 'request' | 'refuse' | 'drained' | 'close' | 'watchers'>;
 
 /** A watch inside the node. `close` is idempotent, and the listener is not called after it returns. */
 export type Subscription = Pick<LocalSubscription, 'close'>;

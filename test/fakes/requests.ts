@@ -112,6 +112,8 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/hexkeep.changes.v1.Changes/Follow': ['root', {}, 'reads', 'read \\0..\\0'],
   '/hexkeep.standby.v1.Standby/Status': ['root', {}, 'reads'],
   '/hexkeep.standby.v1.Standby/Promote': ['root', {}, 'writes'],
+  '/hexkeep.usage.v1.Usage/Stored': ['users', {}, 'reads'],
+  '/hexkeep.usage.v1.Usage/Traffic': ['users', {}, 'reads'],
   '/hexkeep.time.v1.Time/RevisionAt': ['users', {}, 'reads'],
   '/hexkeep.time.v1.Time/TimeOf': ['users', {}, 'reads'],
   '/hexkeep.time.v1.Time/LastDeletion': ['users', { key, revision: 1 }, 'reads', 'read k'],

@@ -26,6 +26,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { StandbyService } from '../../proto/gen/standby.js';
 import { TimeService } from '../../proto/gen/time.js';
+import { UsageService } from '../../proto/gen/usage.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import { type MethodDescriptor, Writer } from '../../proto/wire.js';
@@ -167,6 +168,8 @@ export const ROWS: readonly Row[] = [
   row(StandbyService.promote, 'root', {}),
   row(MaintenanceService.downgrade, 'root', { version: text }),
   row(MaintenanceService.moveLeader, 'root', { targetID: 1n }),
+  row(UsageService.stored, 'root', { depth: 6, limit: 1_000 }, { needsData: true }),
+  row(UsageService.traffic, 'root', { limit: 100, windowMs: 300_000 }),
   row(TimeService.revisionAt, 'a', {}),
   row(TimeService.timeOf, 'a', {}),
   row(TimeService.lastDeletion, 'a', { key, revision: 1 }),

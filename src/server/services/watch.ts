@@ -6,6 +6,8 @@ import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import { eventBytes } from '../../watch/response.js';
 import type { Api } from '../api.js';
+import { InterceptedStream } from '../interceptor.js';
+import type { WatchClient } from '../usage-reports.js';
 
 /** Formats a cancel reason as a Go gRPC error string. etcd sends this form, and Go clients parse it. */
 const toGoErrorText = ({ code, message }: ReturnType<typeof statusOfError>): string =>
@@ -14,26 +16,40 @@ const toGoErrorText = ({ code, message }: ReturnType<typeof statusOfError>): str
 export function createWatchMethods(api: Api): RpcMethod[] {
   const { interceptor, answers } = api;
   const { router, watch } = api.services;
+  const traffic = api.usage?.observer;
   return [
     interceptor.bidi(WatchService.watch, (input, out, context) => {
+      const client: WatchClient = {
+        peer: context.peer,
+        commonName: context.commonName,
+        user: () => (context instanceof InterceptedStream ? context.caller?.user.name : undefined),
+        watches: () => stream.watchers,
+      };
+      const close = (): void => {
+        stream.close();
+        traffic?.watchClosed(client);
+      };
       const stream = watch.open({
         memory: context.memory,
         send: (response) => {
           const revision = response.header?.revision ?? 0;
+          const bytes = response.events.reduce((sum, event) => sum + eventBytes(event), 0);
+          if (bytes > 0) traffic?.eventsSent(client, response.events, bytes);
           // A large response is encoded when the memory budget has granted it.
-          return response.events.reduce((sum, event) => sum + eventBytes(event), 0) > limits.largeMessageBytes
+          return bytes > limits.largeMessageBytes
             ? out.send({ ...response, header: answers.header(router.system, revision) })
             : out.send(answers.encode(WatchResponse, response, router.system, revision));
         },
         fail: (error) => {
           out.fail(error);
-          stream.close();
+          close();
         },
       });
+      traffic?.watchOpened(client);
       out.onDrain(() => stream.drained());
       // A caller that has half-closed still gets its events (etcd's behaviour): only the end of
       // the call closes its watches.
-      context.onCancel(() => stream.close());
+      context.onCancel(close);
       input.onRefused(({ createRequest }, error) => {
         // Reject only this watch; the stream's other watches continue.
         if (createRequest !== undefined) stream.refuse(toGoErrorText(statusOfError(error)));

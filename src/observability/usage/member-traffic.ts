@@ -1,0 +1,160 @@
+// The traffic of one member: a sample of its requests and watch responses, and its open watches.
+
+import type { Event } from '../../../proto/gen/kv.js';
+import { CallerKind, type TrafficRequest, type TrafficResponseInit } from '../../../proto/gen/usage.js';
+import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { isWithin } from '../../mvcc/format/key-range.js';
+import type { CallRecord } from '../../rpc/call-record.js';
+import type { Runtime } from '../../runtime/ports.js';
+import type { MethodInfo } from '../../server/method-info.js';
+import type { RequestObserver } from '../../server/request-observer.js';
+import type { WatchClient, WatchObserver } from '../../server/usage-reports.js';
+import { type Span, spanOf, spanOfNames } from './key-span.js';
+import { PrioritySample, type Sampled } from './priority-sample.js';
+import { SerialQueue } from './serial-queue.js';
+import { type Activity, type Origin, TrafficTable } from './traffic-table.js';
+import { readableBy, type Viewer } from './viewer.js';
+
+type Sample = Activity & Sampled;
+
+/** Requests for the cluster's status are left out, so that a monitoring tool does not report itself. */
+const STATUS_METHODS =
+  /\.(?:Usage|Diagnostics|Health|Server)\/|\.Cluster\/MemberList|\.Partitions\/List|\.Maintenance\/Status/;
+
+function originOf(user: string | undefined, { peer, commonName }: Pick<WatchClient, 'peer' | 'commonName'>): Origin {
+  if (user !== undefined) return { caller: user, kind: CallerKind.USER, address: peer };
+  if (commonName) return { caller: commonName, kind: CallerKind.CERTIFICATE, address: peer };
+  return { caller: peer, kind: CallerKind.ADDRESS, address: peer };
+}
+
+function sampleOf(
+  origin: Origin,
+  type: Sample['type'],
+  span: Span | undefined,
+  sentBytes: number,
+  writtenBytes: number,
+  load: number,
+  atMs: number,
+): Sample {
+  const { caller, kind, address } = origin;
+  return { caller, kind, address, type, span, sentBytes, writtenBytes, load, atMs };
+}
+
+export class MemberTraffic implements RequestObserver, WatchObserver {
+  readonly #runtime: Pick<Runtime, 'clock' | 'timers'>;
+  readonly #seed: number;
+  readonly #beganMs: number;
+  readonly #all: PrioritySample<Sample>;
+  /**
+   * Each user's own requests, from which that user's report is computed. In a shared sample, the precision of a user's
+   * figures would reveal how busy the other users are.
+   */
+  readonly #byUser = new Map<string, PrioritySample<Sample>>();
+  #sweepAtMs = 0;
+  readonly #watchClients = new Set<WatchClient>();
+  readonly #reports = new SerialQueue();
+
+  /** Members need different seeds, or their errors would not be independent. */
+  constructor(runtime: Pick<Runtime, 'clock' | 'timers'>, seed: number) {
+    this.#runtime = runtime;
+    this.#seed = seed;
+    this.#beganMs = runtime.clock.monotonicMs();
+    this.#all = new PrioritySample(limits.trafficSamples, limits.trafficWindowMsMax, seed);
+  }
+
+  completed(call: CallRecord, method: MethodInfo<unknown>): void {
+    const load = limits.trafficRequestLoadBytes + call.requestBytes + call.responseBytes;
+    const nowMs = call.receivedMs + call.durationMs;
+    const own = call.user === undefined ? undefined : this.#sampleOf(call.user, nowMs);
+    const priority = this.#all.draw(load, nowMs);
+    const ownPriority = own === undefined ? 0 : own.draw(load, nowMs);
+    if (priority === 0 && ownPriority === 0) return;
+    if (!method.isBulk && STATUS_METHODS.test(method.path)) return;
+    const { request } = call;
+    const ranges = request === undefined ? [] : method.keys(request);
+    const isWrite = request !== undefined && method.isWrite(request);
+    // A transaction that writes counts for the keys that it writes, not for those that it only compares.
+    const span = spanOf(isWrite ? ranges.filter(({ access }) => access === 'write') : ranges);
+    const origin = originOf(call.user, call.caller);
+    const written = isWrite ? call.requestBytes : 0;
+    const sample = sampleOf(origin, isWrite ? 'write' : 'read', span, call.responseBytes, written, load, nowMs);
+    if (priority > 0) this.#all.add(priority, sample);
+    if (ownPriority > 0) own?.add(ownPriority, sample);
+  }
+
+  watchOpened(client: WatchClient): void {
+    this.#watchClients.add(client);
+  }
+
+  watchClosed(client: WatchClient): void {
+    this.#watchClients.delete(client);
+  }
+
+  eventsSent(client: WatchClient, events: readonly Event[], bytes: number): void {
+    const load = limits.trafficRequestLoadBytes + bytes;
+    const nowMs = this.#runtime.clock.monotonicMs();
+    const user = client.user();
+    const own = user === undefined ? undefined : this.#sampleOf(user, nowMs);
+    const priority = this.#all.draw(load, nowMs);
+    const ownPriority = own === undefined ? 0 : own.draw(load, nowMs);
+    if (priority === 0 && ownPriority === 0) return;
+    const span = spanOf(events.flatMap(({ kv }) => kv ?? []));
+    const sample = sampleOf(originOf(user, client), 'events', span, bytes, 0, load, nowMs);
+    if (priority > 0) this.#all.add(priority, sample);
+    if (ownPriority > 0) own?.add(ownPriority, sample);
+  }
+
+  /** Undefined if too many other users have been active within the window. */
+  #sampleOf(user: string, nowMs: number): PrioritySample<Sample> | undefined {
+    const known = this.#byUser.get(user);
+    if (known !== undefined) return known;
+    if (nowMs >= this.#sweepAtMs) {
+      this.#sweepAtMs = nowMs + limits.trafficIntervalMs;
+      const idleMs = nowMs - limits.trafficUserWindowMsMax;
+      for (const [name, { endMs }] of this.#byUser) if (endMs <= idleMs) this.#byUser.delete(name);
+    }
+    return this.#byUser.size < limits.trafficUsersMax ? this.#addUser(user) : undefined;
+  }
+
+  /** Replaces the oldest sample if there are too many. */
+  #addUser(user: string): PrioritySample<Sample> {
+    const [oldest] = this.#byUser.keys();
+    if (oldest !== undefined && this.#byUser.size >= limits.trafficUsersMax) this.#byUser.delete(oldest);
+    const sample = new PrioritySample<Sample>(limits.trafficUserSamples, limits.trafficUserWindowMsMax, this.#seed);
+    this.#byUser.set(user, sample);
+    return sample;
+  }
+
+  /** `request` must have its defaults filled in. Rejects with tooManyRequests. */
+  async report(request: TrafficRequest, viewer: Viewer): Promise<TrafficResponseInit> {
+    if (this.#reports.length >= limits.trafficReportsWaitingMax) throw errors.tooManyRequests();
+    return this.#reports.run(async () => {
+      const { clock, timers } = this.#runtime;
+      const nowMs = clock.monotonicMs();
+      const readable = readableBy(viewer);
+      const table = new TrafficTable(request);
+      let count = 0;
+      for (const [activity, weight] of this.#activities(viewer?.user, nowMs - request.windowMs)) {
+        const { span } = activity;
+        // As in a permission check, an empty key stands for the first key.
+        if (span === undefined || isWithin(readable, span.start || '\0', span.end)) table.add(activity, weight);
+        if (++count % limits.trafficSliceSamples === 0) await new Promise<void>((resolve) => timers.defer(resolve));
+      }
+      const windowMs = Math.ceil(Math.min(request.windowMs, nowMs - this.#beganMs));
+      return { ...table.lists(limits.trafficMemberRows), windowMs };
+    });
+  }
+
+  /** The activities of `user`, or of all callers, with their weights. */
+  *#activities(user: string | undefined, sinceMs: number): Generator<[Activity, number]> {
+    // A user who asks gets a sample from now on, even if that displaces another.
+    yield* (user === undefined ? this.#all : (this.#byUser.get(user) ?? this.#addUser(user))).since(sinceMs);
+    for (const client of [...this.#watchClients]) {
+      if (user !== undefined && client.user() !== user) continue;
+      const origin = originOf(client.user(), client);
+      for (const { key, end } of [...client.watches()])
+        yield [sampleOf(origin, 'watch', spanOfNames(key, end), 0, 0, 0, 0), 1];
+    }
+  }
+}

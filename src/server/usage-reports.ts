@@ -1,0 +1,38 @@
+// What the Usage and Watch services need from src/observability/usage, which is a layer above them.
+
+import type { Event } from '../../proto/gen/kv.js';
+import type {
+  StoredRequest,
+  StoredResponseInit,
+  TrafficRequest,
+  TrafficResponseInit,
+  UsageViewer,
+} from '../../proto/gen/usage.js';
+import type { KeySpan } from '../mvcc/format/key-range.js';
+import type { CallContext } from '../rpc/handlers.js';
+import type { RequestObserver } from './request-observer.js';
+
+/** One client's watch stream. */
+export interface WatchClient extends Pick<CallContext, 'peer' | 'commonName'> {
+  /** Undefined if authentication is disabled, and before the first request. */
+  user(): string | undefined;
+  watches(): Iterable<KeySpan>;
+}
+
+export interface WatchObserver {
+  watchOpened(client: WatchClient): void;
+  watchClosed(client: WatchClient): void;
+  /** Runs for every response with events, so it must not allocate in the common case. */
+  eventsSent(client: WatchClient, events: readonly Event[], bytes: number): void;
+}
+
+/** A `viewer` restricts a report to what that user may see. Both reports reject with RpcError. */
+export interface UsageReports {
+  readonly observer: RequestObserver & WatchObserver;
+  stored(
+    request: StoredRequest,
+    viewer: UsageViewer | undefined,
+    call?: Pick<CallContext, 'onCancel'>,
+  ): Promise<StoredResponseInit>;
+  traffic(request: TrafficRequest, viewer: UsageViewer | undefined): Promise<TrafficResponseInit>;
+}
