@@ -48,6 +48,7 @@ export interface StoreIterator {
   close(): Promise<void>;
 }
 
+/** A batch copies keys and values when they are added, so callers may reuse their buffers. */
 export interface StoreBatch {
   put(key: Uint8Array, value: Uint8Array): void;
   del(key: Uint8Array): void;

@@ -145,9 +145,10 @@ export const consensusMutants: readonly Mutant[] = [
     what: 'State records are served without verifying their checksums: a flipped bit or a misplaced record reaches clients.',
     patches: [
       {
-        file: 'src/storage/shared-state.ts',
-        find: 'if (!this.fits(name, bytes)) {',
-        replace: 'if (bytes.length < CHECKSUM_BYTES) {',
+        file: 'src/storage/key-space.ts',
+        find: 'const value = this.verified(name, stored);',
+        replace:
+          'const value = stored.length < CHECKSUM_BYTES ? undefined : asBuffer(stored).subarray(CHECKSUM_BYTES);',
       },
     ],
     hint: { workloads: ['bank', 'set'], faults: ['misdirect', 'flipBit'] },
