@@ -756,6 +756,7 @@ export interface RaftMessage {
   context: number;
   entries: LogEntry[];
   snapshot: SnapshotMeta | undefined;
+  traces: PeerTrace[];
 }
 
 /** RaftMessage as input to the encoder: omitted fields have their zero value. */
@@ -772,13 +773,14 @@ export interface RaftMessageInit {
   context?: number | undefined;
   entries?: readonly LogEntryInit[] | undefined;
   snapshot?: SnapshotMetaInit | undefined;
+  traces?: readonly PeerTraceInit[] | undefined;
 }
 
 export const RaftMessage: Codec<RaftMessage, RaftMessageInit> = {
   name: 'hexkeep.peer.v1.RaftMessage',
-  fields: { group: 'number', type: 'number', term: 'number', logTerm: 'number', index: 'number', commit: 'number', rejectHint: 'number', reject: 'bool', force: 'bool', context: 'number', entries: [() => LogEntry], snapshot: () => SnapshotMeta },
+  fields: { group: 'number', type: 'number', term: 'number', logTerm: 'number', index: 'number', commit: 'number', rejectHint: 'number', reject: 'bool', force: 'bool', context: 'number', entries: [() => LogEntry], snapshot: () => SnapshotMeta, traces: [() => PeerTrace] },
   empty(): RaftMessage {
-    return { group: 0, type: 0, term: 0, logTerm: 0, index: 0, commit: 0, rejectHint: 0, reject: false, force: false, context: 0, entries: [], snapshot: undefined };
+    return { group: 0, type: 0, term: 0, logTerm: 0, index: 0, commit: 0, rejectHint: 0, reject: false, force: false, context: 0, entries: [], snapshot: undefined, traces: [] };
   },
   encodeTo(m: RaftMessageInit, w: Writer): Writer {
     if (m.group !== undefined && m.group !== 0) w.uint32(8).uint32(m.group);
@@ -793,6 +795,7 @@ export const RaftMessage: Codec<RaftMessage, RaftMessageInit> = {
     if (m.context !== undefined && m.context !== 0) writeNumber(w.uint32(80), m.context);
     if (m.entries !== undefined) for (const v of m.entries) LogEntry.encodeTo(v, w.uint32(90).fork()).ldelim();
     if (m.snapshot !== undefined) SnapshotMeta.encodeTo(m.snapshot, w.uint32(98).fork()).ldelim();
+    if (m.traces !== undefined) for (const v of m.traces) PeerTrace.encodeTo(v, w.uint32(106).fork()).ldelim();
     return w;
   },
   encode(m: RaftMessageInit): Uint8Array {
@@ -843,11 +846,69 @@ export const RaftMessage: Codec<RaftMessage, RaftMessageInit> = {
         case 98:
           m.snapshot = SnapshotMeta.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 106:
+          m.traces.push(PeerTrace.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.RaftMessage');
+    return m;
+  },
+};
+
+export interface PeerTrace {
+  position: number;
+  traceparent: string;
+  tracestate: string;
+}
+
+/** PeerTrace as input to the encoder: omitted fields have their zero value. */
+export interface PeerTraceInit {
+  position?: number | undefined;
+  traceparent?: string | undefined;
+  tracestate?: string | undefined;
+}
+
+export const PeerTrace: Codec<PeerTrace, PeerTraceInit> = {
+  name: 'hexkeep.peer.v1.PeerTrace',
+  fields: { position: 'number', traceparent: 'string', tracestate: 'string' },
+  empty(): PeerTrace {
+    return { position: 0, traceparent: '', tracestate: '' };
+  },
+  encodeTo(m: PeerTraceInit, w: Writer): Writer {
+    if (m.position !== undefined && m.position !== 0) w.uint32(8).uint32(m.position);
+    if (m.traceparent !== undefined && m.traceparent.length > 0) w.uint32(18).string(m.traceparent);
+    if (m.tracestate !== undefined && m.tracestate.length > 0) w.uint32(26).string(m.tracestate);
+    return w;
+  },
+  encode(m: PeerTraceInit): Uint8Array {
+    return encodeMessage(m, PeerTrace.encodeTo);
+  },
+  decode(bytes: Uint8Array): PeerTrace {
+    return PeerTrace.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PeerTrace {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.PeerTrace');
+    const m = PeerTrace.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.position = r.uint32();
+          break;
+        case 18:
+          m.traceparent = r.string();
+          break;
+        case 26:
+          m.tracestate = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerTrace');
     return m;
   },
 };
@@ -1101,6 +1162,7 @@ export interface PeerCall {
   method: number;
   term: number;
   body: Uint8Array;
+  traces: PeerTrace[];
 }
 
 /** PeerCall as input to the encoder: omitted fields have their zero value. */
@@ -1110,13 +1172,14 @@ export interface PeerCallInit {
   method?: number | undefined;
   term?: number | undefined;
   body?: Uint8Array | undefined;
+  traces?: readonly PeerTraceInit[] | undefined;
 }
 
 export const PeerCall: Codec<PeerCall, PeerCallInit> = {
   name: 'hexkeep.peer.v1.PeerCall',
-  fields: { id: 'number', group: 'number', method: 'number', term: 'number', body: 'bytes' },
+  fields: { id: 'number', group: 'number', method: 'number', term: 'number', body: 'bytes', traces: [() => PeerTrace] },
   empty(): PeerCall {
-    return { id: 0, group: 0, method: 0, term: 0, body: EMPTY };
+    return { id: 0, group: 0, method: 0, term: 0, body: EMPTY, traces: [] };
   },
   encodeTo(m: PeerCallInit, w: Writer): Writer {
     if (m.id !== undefined && m.id !== 0) writeNumber(w.uint32(8), m.id);
@@ -1124,6 +1187,7 @@ export const PeerCall: Codec<PeerCall, PeerCallInit> = {
     if (m.method !== undefined && m.method !== 0) w.uint32(24).uint32(m.method);
     if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(32), m.term);
     if (m.body !== undefined && m.body.length > 0) w.uint32(42).bytes(m.body);
+    if (m.traces !== undefined) for (const v of m.traces) PeerTrace.encodeTo(v, w.uint32(50).fork()).ldelim();
     return w;
   },
   encode(m: PeerCallInit): Uint8Array {
@@ -1153,8 +1217,11 @@ export const PeerCall: Codec<PeerCall, PeerCallInit> = {
         case 42:
           m.body = r.bytes();
           break;
+        case 50:
+          m.traces.push(PeerTrace.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerCall');

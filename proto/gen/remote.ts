@@ -1,14 +1,15 @@
 // Generated from proto/remote.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readInt64, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
+import { ConfState, PeerTrace, type ConfStateInit, type PeerTraceInit } from './peer.js';
 import { DeleteRangeResponse, PutResponse, RangeRequest, TxnResponse, type DeleteRangeResponseInit, type PutResponseInit, type RangeRequestInit, type TxnResponseInit } from './rpc.js';
 import { Event, KeyValue, type EventInit, type KeyValueInit } from './kv.js';
-import { ConfState, type ConfStateInit } from './peer.js';
 
 export interface Submit {
   kind: number;
   payload: Uint8Array;
   waitMs: number;
   fence: number;
+  trace: PeerTrace | undefined;
 }
 
 /** Submit as input to the encoder: omitted fields have their zero value. */
@@ -17,19 +18,21 @@ export interface SubmitInit {
   payload?: Uint8Array | undefined;
   waitMs?: number | undefined;
   fence?: number | undefined;
+  trace?: PeerTraceInit | undefined;
 }
 
 export const Submit: Codec<Submit, SubmitInit> = {
   name: 'hexkeep.remote.v1.Submit',
-  fields: { kind: 'number', payload: 'bytes', waitMs: 'number', fence: 'number' },
+  fields: { kind: 'number', payload: 'bytes', waitMs: 'number', fence: 'number', trace: () => PeerTrace },
   empty(): Submit {
-    return { kind: 0, payload: EMPTY, waitMs: 0, fence: 0 };
+    return { kind: 0, payload: EMPTY, waitMs: 0, fence: 0, trace: undefined };
   },
   encodeTo(m: SubmitInit, w: Writer): Writer {
     if (m.kind !== undefined && m.kind !== 0) w.uint32(8).uint32(m.kind);
     if (m.payload !== undefined && m.payload.length > 0) w.uint32(18).bytes(m.payload);
     if (m.waitMs !== undefined && m.waitMs !== 0) writeNumber(w.uint32(24), m.waitMs);
     if (m.fence !== undefined && m.fence !== 0) writeNumber(w.uint32(32), m.fence);
+    if (m.trace !== undefined) PeerTrace.encodeTo(m.trace, w.uint32(42).fork()).ldelim();
     return w;
   },
   encode(m: SubmitInit): Uint8Array {
@@ -56,8 +59,11 @@ export const Submit: Codec<Submit, SubmitInit> = {
         case 32:
           m.fence = readUint64(r);
           break;
+        case 42:
+          m.trace = PeerTrace.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.Submit');

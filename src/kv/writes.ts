@@ -31,6 +31,7 @@ import {
 } from '../mvcc/eval/request-checks.js';
 import { type ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
 import type { Routes } from '../placement/routing/router-types.js';
+import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
@@ -71,7 +72,7 @@ export class Writes {
     const wait = this.admit(context.raw.length);
     return wait === undefined
       ? this.#put(request, context, leftMs)
-      : wait.then(() => this.#put(request, context, leftMs));
+      : wait.then(() => resumed(context, () => this.#put(request, context, leftMs)));
   };
 
   #put(request: PutRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
@@ -156,7 +157,7 @@ export class Writes {
     const reads = checkReads(router, request, context.metadata.has(IDEMPOTENCY_KEY));
     return space === undefined && reads === undefined
       ? this.#txn(groups, request, context, leftMs)
-      : Promise.all([space, reads]).then(() => this.#txn(groups, request, context, leftMs));
+      : Promise.all([space, reads]).then(() => resumed(context, () => this.#txn(groups, request, context, leftMs)));
   };
 
   #txn(groups: readonly GroupHandle[], request: TxnRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
@@ -289,6 +290,9 @@ export class Writes {
   }
 }
 
+/** Continues a request after it has waited, so that its proposals are still timed and traced. */
+const resumed = <T>({ record }: CallContext, run: () => T): T => onBehalfOf(record, run, undefined, undefined);
+
 /**
  * The timeout of a write. It is capped by the caller's deadline, so nothing is proposed or retried after the caller has
  * stopped waiting.
@@ -312,7 +316,10 @@ export function rerouted<Req>(
       // (U6).
       if (errors.authRevisionOld.is(last)) await router.system.readIndex(leftMs());
       try {
-        return await rerouting.run(async (ms) => handle(request, context, ms), Math.max(1, leftMs()));
+        return await rerouting.run(
+          async (ms) => resumed(context, () => handle(request, context, ms)),
+          Math.max(1, leftMs()),
+        );
       } catch (next) {
         if (!errors.authRevisionOld.is(next) || leftMs() <= 0) throw next;
         last = next;

@@ -3,6 +3,7 @@
 import type { MvccStore } from '../mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
 import type { NodeId, RaftStatus } from '../raft/raft-types.js';
+import type { TraceContext } from '../rpc/tracer.js';
 import type { GroupReader } from './remote/group-reader.js';
 import type { ClosedRevision } from './replica/closed-revision.js';
 
@@ -142,6 +143,8 @@ export interface EntryOptions {
   readonly fence?: number;
   /** With `onlyInTerm`: called when the entry is in this leader's log, before any later entry is appended. */
   readonly onAppended?: () => void;
+  /** The trace context of a command that another node submitted. */
+  readonly trace?: TraceContext | undefined;
 }
 
 /** This node's handle to one group, whichever node leads it. */
@@ -197,6 +200,7 @@ export interface GroupHandle {
    * Runs the leader's handler for `method`, locally or on a peer, and retries across leader changes.
    * `once`: do not retry a request that may have started; its outcome is then unknown.
    * `keeper`: the node that holds the rest of an earlier response. It is tried first, even if it no longer leads.
+   * `traces`: the traced client requests that wait for this request. By default it is the running one, if any.
    */
   callLeader(
     method: PeerMethod,
@@ -204,6 +208,7 @@ export interface GroupHandle {
     timeoutMs?: number,
     once?: boolean,
     keeper?: NodeId,
+    traces?: readonly TraceContext[],
   ): Promise<Uint8Array>;
   /**
    * `keeps` returns true if a request is for the rest of a response that this node gave as leader. It is then served

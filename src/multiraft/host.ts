@@ -7,6 +7,7 @@ import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT } from '
 import { errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { NodeId } from '../raft/raft-types.js';
+import type { Tracer } from '../rpc/tracer.js';
 import type { Random, Runtime, Timer } from '../runtime/ports.js';
 import { ClosedRevisionBroadcast } from './closed-revision-broadcast.js';
 import { PeerMethod } from './group-handle.js';
@@ -17,7 +18,8 @@ import { Group } from './replica/group.js';
 import type { GroupHost } from './replica/group-host.js';
 import type { GroupParts } from './replica/replica-context.js';
 import { SeenRevision } from './seen-revision.js';
-import type { Peer } from './transport/peer.js';
+import { startPeerSpans } from './timing/peer-spans.js';
+import type { Peer, ReplyFn } from './transport/peer.js';
 import { type PeerAddress, Transport } from './transport/transport.js';
 import type { GroupMessage } from './transport/wire.js';
 import { WriteRounds } from './write-rounds.js';
@@ -32,6 +34,8 @@ export interface HostOptions {
   readonly grows: boolean;
   readonly runtime: Runtime;
   readonly config: NodeConfig;
+  /** Undefined unless tracing is enabled. */
+  readonly tracer?: Tracer | undefined;
   /** Called once, on a fatal error. */
   readonly onFailure: (error: Error) => void;
   /** Responds to a query from a node that need not be a peer. */
@@ -44,6 +48,7 @@ export class MultiRaft implements GroupHost<Group> {
   readonly self: NodeId;
   readonly runtime: Runtime;
   readonly transport: Transport;
+  readonly tracer: Tracer | undefined;
   readonly seen = new SeenRevision();
   readonly rounds: WriteRounds;
   /** The election timeout in Raft ticks. */
@@ -76,6 +81,7 @@ export class MultiRaft implements GroupHost<Group> {
   constructor(options: HostOptions) {
     this.self = options.self;
     this.runtime = options.runtime;
+    this.tracer = options.tracer;
     this.#options = options;
     this.rounds = new WriteRounds(options.runtime);
     this.electionTicks = electionTicks(options.config);
@@ -364,11 +370,22 @@ export class MultiRaft implements GroupHost<Group> {
     }
   }
 
+  /** Records spans for a request that traced client requests wait for. Proposals have spans of their own (WriteSpans). */
+  #traced(call: PeerCall, reply: ReplyFn): ReplyFn {
+    const { tracer } = this;
+    if (tracer === undefined || call.traces.length === 0 || call.method === PeerMethod.propose) return reply;
+    const end = startPeerSpans(tracer, this.runtime.clock, call, call.traces);
+    return (error, body, isPatient) => {
+      end(error);
+      reply(error, body, isPatient);
+    };
+  }
+
   #call(from: NodeId, call: PeerCall): void {
     if (this.#closed) return;
     const peer = this.peer(from);
     if (peer === undefined) return;
-    const reply = peer.replier(call.id);
+    const reply = this.#traced(call, peer.replier(call.id));
     const group = this.#groups.get(call.group);
     if (group === undefined) return reply(errors.unknownGroup(call.group));
     try {

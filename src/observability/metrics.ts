@@ -25,6 +25,7 @@ import { addWatchMetrics } from './metrics/watch-metrics.js';
 import { addGroupCounters, addPeerCounters, type GroupCounters, type TransportCounters } from './multiraft-metrics.js';
 import { addPartitionMetrics } from './partition-metrics.js';
 import { addProcessMetrics, addTickDelay, type TickTimes } from './process-metrics.js';
+import { addRequestMetrics, type RequestCounters } from './requests/request-metrics.js';
 import { type Definition, Sources } from './sources.js';
 import { addStandbyMetrics, type StandbyLag } from './standby-metrics.js';
 
@@ -40,7 +41,7 @@ export interface Metrics {
   healthChecked(healthy: boolean): void;
 }
 
-export interface MetricsOptions {
+export interface MetricsOptions extends RequestCounters {
   /** Whether to include `process_*` and `nodejs_*`. Turn it off where many nodes share a process. Default true. */
   readonly process?: boolean;
   readonly health?: Health;
@@ -196,6 +197,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   let healthy = 0;
   let unhealthy = 0;
   addServer(sources, services);
+  addRequestMetrics(sources, options);
   const { health = new Health(services) } = options;
   addLeaders(sources, health);
   addLeaderless(sources, new Set([router.system, ...router.groups]), runtime.clock);

@@ -220,7 +220,7 @@ export interface CallObserver {
   /** The call has ended; `code` is the gRPC status sent to the client. */
   finished(method: RpcMethod, code: number): void;
   /** A unary call took `durationMs`, including the sending of its response. `method` is the object passed to `started`. */
-  timed?(method: RpcMethod, durationMs: number): void;
+  timed?(method: RpcMethod, durationMs: number, responseBytes: number): void;
   /** Counts message bytes, excluding framing. */
   received(bytes: number): void;
   sent(bytes: number): void;

@@ -2,6 +2,7 @@
 // to A4 of docs/design/rules.md).
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
+import { SYSTEM_GROUP } from '../../proto/slots.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
@@ -11,12 +12,16 @@ import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { Numbering } from '../mvcc/tables/routing-record.js';
 import { NO_NODE } from '../raft/raft-types.js';
+import { beginWait } from '../rpc/call-record.js';
+import type { TraceContext } from '../rpc/tracer.js';
 import type { Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 
 interface RevisionRequest<T> {
   /** Number of revisions to allocate. 0: only read the newest revision. */
   readonly count: number;
+  /** The traced writes that wait for these revisions. */
+  readonly traces?: readonly TraceContext[] | undefined;
   readonly resolve: (response: T) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -203,6 +208,7 @@ export class Revisions {
   readonly #seen: SeenRevision;
   readonly #timers: Pick<Timers, 'defer' | 'after'>;
   readonly #requests = new RequestQueue<number>((batch) => this.#send(batch));
+  readonly #now: () => number;
   #isDeferred = false;
   /** Callbacks that abort the in-flight requests when the leader changes. */
   readonly #abandoning = new Set<() => void>();
@@ -214,7 +220,9 @@ export class Revisions {
   #isUnresponsive = false;
   #isProbing = false;
 
-  constructor(seen: SeenRevision, timers: Pick<Timers, 'defer' | 'after'>) {
+  /** `now` returns monotonic ms, for the stage times of requests. */
+  constructor(seen: SeenRevision, timers: Pick<Timers, 'defer' | 'after'>, now: () => number = () => Number.NaN) {
+    this.#now = now;
     this.#seen = seen;
     this.#timers = timers;
   }
@@ -235,8 +243,8 @@ export class Revisions {
    * Resolves to the first of `count` consecutive revisions, assigned after this call and exclusively to the caller.
    * Rejects with RpcError if no sequencer responds in time; any revisions assigned to the request then stay unused.
    */
-  take(count: number): Promise<number> {
-    return this.#request(count);
+  take(count: number, traces?: readonly TraceContext[]): Promise<number> {
+    return this.#request(count, traces);
   }
 
   /**
@@ -278,7 +286,12 @@ export class Revisions {
     for (let attempt = 1; ; attempt++) {
       try {
         const first = this.#soleNumberer;
-        if (first === undefined) return await this.#request(0);
+        if (first === undefined) {
+          const wait = beginWait(PeerMethod.sequence, SYSTEM_GROUP, this.#now());
+          const newest = await this.#request(0, wait?.trace && [wait.trace]);
+          if (wait !== undefined) wait.endedMs = this.#now();
+          return newest;
+        }
         const revision = await first.reader.closedRevision();
         // C3: record the revision, so that later reads of any partition through this node include all writes up to it.
         this.#seen.learn(revision);
@@ -291,9 +304,9 @@ export class Revisions {
     }
   }
 
-  #request(count: number): Promise<number> {
+  #request(count: number, traces?: readonly TraceContext[]): Promise<number> {
     return new Promise((resolve, reject) => {
-      this.#requests.add({ count, resolve, reject });
+      this.#requests.add({ count, traces, resolve, reject });
       if (this.#isDeferred) return;
       this.#isDeferred = true;
       // Batch all requests of this event-loop tick.
@@ -309,7 +322,8 @@ export class Revisions {
     // Fail reads that queued up behind a request that timed out.
     if (this.#isUnresponsive && count === 0 && batch.length > 0) throw errors.noLeader();
     const known = this.#seen.revision;
-    const first = await this.#call(count);
+    const isTraced = batch.some(({ traces }) => traces !== undefined);
+    const first = await this.#call(count, isTraced ? batch.flatMap(({ traces = [] }) => traces) : undefined);
     this.isStill = first <= (count === 0 ? known : known + 1);
     // For a count of 0, the response is the newest revision itself.
     let next = count === 0 ? first + 1 : first;
@@ -321,12 +335,13 @@ export class Revisions {
     }
   }
 
-  async #call(count: number): Promise<number> {
+  async #call(count: number, traces: readonly TraceContext[] | undefined): Promise<number> {
     const system = this.#system;
     if (system === undefined) throw errors.noLeader();
     // Without a leader, use a separate timeout: a successor is either elected soon or not at all.
     const timeoutMs = system.leadership.leader === NO_NODE ? limits.sequencerWaitMs : limits.revisionCallTimeoutMs;
-    const call = system.callLeader(PeerMethod.sequence, packNumbers(this.#seen.revision, count), timeoutMs);
+    const body = packNumbers(this.#seen.revision, count);
+    const call = system.callLeader(PeerMethod.sequence, body, timeoutMs, false, NO_NODE, traces);
     let abandon = (): void => {};
     const abandoned = new Promise<never>((_, reject) => {
       abandon = () => reject(errors.leaderChanged());

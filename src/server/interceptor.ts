@@ -5,6 +5,7 @@ import type { Principal } from '../auth/permissions.js';
 import { Code, errors, statusOfError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
+import { type CallRecord, onBehalfOf } from '../rpc/call-record.js';
 import type {
   BidiHandler,
   CallContext,
@@ -142,15 +143,17 @@ export class Interceptor {
     // Enabling authentication waits for calls in flight. Auth RPCs are exempt, or AuthEnable would wait for itself.
     const isAwaited = method.callers !== 'everybody' && !isAuthMethod(descriptor);
     const trackAnonymous = isAwaited ? this.#access.trackAnonymousCall : <Res>(result: Res): Res => result;
+    const run: UnaryHandler<Req, ResInit> = (message, context) => onBehalfOf(context.record, handler, message, context);
     const serve = this.limits.reserving<Req, ResInit>((message, context) => {
-      const who = this.admit(method, message, context);
       const { record } = context;
+      if (record !== undefined) this.#started(record, method as MethodInfo<unknown>);
+      const who = this.admit(method, message, context);
       if (record !== undefined) {
         record.request = message;
         record.user = who?.user.name;
       }
-      if (who === undefined && !method.waits) return trackAnonymous(handler(message, context));
-      const result = this.#access.run(method, message, context, who, handler);
+      if (who === undefined && !method.waits) return trackAnonymous(run(message, context));
+      const result = this.#access.run(method, message, context, who, run);
       return method.waits && result instanceof Promise ? result.then(this.#unlessQuarantined) : result;
     });
     return {
@@ -165,6 +168,11 @@ export class Interceptor {
           ? serve
           : (message: Req, context) => audit.run(method, message, context, () => serve(message, context)),
     };
+  }
+
+  #started(call: CallRecord, method: MethodInfo<unknown>): void {
+    call.startedMs = this.#services.runtime.clock.monotonicMs();
+    for (const observer of this.#observers) observer.started?.(call, method);
   }
 
   serverStream<Req, ReqInit, Res, ResInit>(

@@ -11,6 +11,7 @@ import {
 import { Writer } from '../../proto/wire.js';
 import { Code, errors, statusOfError, truncated } from '../errors.js';
 import { limits } from '../limits.js';
+import { CallRecord } from '../rpc/call-record.js';
 import {
   type CallContext,
   type CallObserver,
@@ -67,6 +68,10 @@ class Pipeline {
    */
   readonly #batchHolds: MemoryHold[] = [];
   readonly #unsentHolds: MemoryHold[] = [];
+  /** Calls whose responses are in the next batch. */
+  #batchRecords: CallRecord[] = [];
+  /** Calls whose large responses are still in the transport's buffers. Their memory is charged until then. */
+  readonly #unsentRecords: CallRecord[] = [];
   /** A call is waiting for memory, which also blocks the calls after it. */
   #awaitsMemory = false;
   #isFlushScheduled = false;
@@ -77,7 +82,7 @@ class Pipeline {
    * Messages with calls not yet started, the index of the next call in the first message, and the most recently named
    * method.
    */
-  readonly #inbox: PipelineRequest[] = [];
+  readonly #inbox: { readonly message: PipelineRequest; readonly receivedMs: number }[] = [];
   #next = 0;
   #method = '';
   /** Approximate time since which this pipeline has been starting calls without yielding to the event loop. */
@@ -103,10 +108,11 @@ class Pipeline {
     out.onDrain(() => {
       this.#isCongested = false;
       releaseAll(this.#unsentHolds);
+      this.#complete(this.#unsentRecords.splice(0));
       this.#pace();
     });
     input.onMessage((message) => {
-      this.#inbox.push(message);
+      this.#inbox.push({ message, receivedMs: shared.runtime.clock.monotonicMs() });
       this.#pace();
     });
     input.onEnd(() => {
@@ -120,8 +126,9 @@ class Pipeline {
    * and the limit on open calls.
    */
   #startNextCall(): void {
-    const [message] = this.#inbox;
-    if (message === undefined) return;
+    const first = this.#inbox[0];
+    if (first === undefined) return;
+    const { message, receivedMs } = first;
     const { clock } = this.#shared.runtime;
     this.#busySinceMs ??= clock.monotonicMs();
     const call = message.calls[this.#next++];
@@ -135,7 +142,7 @@ class Pipeline {
       this.#cancelAll(false);
     } else {
       if (call.method !== '') this.#method = call.method;
-      this.#begin(this.#method, call);
+      this.#begin(this.#method, call, receivedMs);
     }
     // Reading the clock is a noticeable part of a call's cost, so check only every 16th call.
     if (this.#next % 16 === 0 && clock.monotonicMs() - this.#busySinceMs > limits.pipelineYieldMs) this.#yield();
@@ -151,7 +158,7 @@ class Pipeline {
     });
   }
 
-  #begin(path: string, { number, request, timeoutMs, metadata }: PipelinedCall): void {
+  #begin(path: string, { number, request, timeoutMs, metadata }: PipelinedCall, receivedMs: number): void {
     const { served, runtime, observer } = this.#shared;
     const method = served.get(path);
     if (method === undefined) {
@@ -164,10 +171,14 @@ class Pipeline {
     }
     observer?.started(method);
     const endsAtMs = timeoutMs === 0 ? undefined : runtime.clock.monotonicMs() + timeoutMs;
-    const call = new OpenCall(request, metadata, this.#context, runtime.clock, endsAtMs, () => {
+    const call = new OpenCall(request, metadata, this.#context, runtime.clock, endsAtMs, (code) => {
       this.#open.delete(number);
       observer?.finished(method, Code.canceled);
+      record.handled(code, runtime.clock.monotonicMs(), call.raw.length, 0);
+      record.complete(record.handledMs);
     });
+    const record = new CallRecord(method, call, receivedMs);
+    call.record = record;
     const memory = method.gate?.open(call);
     call.memory = memory;
     this.#open.set(number, call);
@@ -176,8 +187,10 @@ class Pipeline {
       if (this.#open.get(number) === call) {
         this.#open.delete(number);
         observer?.finished(method, code);
-        if (answer instanceof LongMessage) this.#respondLarge(number, answer, memory);
-        else this.#respond(answer, memory);
+        const bytes = answer instanceof LongMessage ? answer.bytes : (answer.response?.length ?? 0);
+        record.handled(code, runtime.clock.monotonicMs(), call.raw.length, bytes);
+        if (answer instanceof LongMessage) this.#respondLarge(number, answer, memory, record);
+        else this.#respond(answer, memory, record);
         memory?.close();
       }
       memory?.release();
@@ -227,10 +240,11 @@ class Pipeline {
   }
 
   /** Queues a response. Responses that become ready in the same event-loop tick are sent in one message. */
-  #respond(answer: PipelinedAnswerInit, memory?: MemoryHold): void {
+  #respond(answer: PipelinedAnswerInit, memory?: MemoryHold, record?: CallRecord): void {
     const bytes = answer.response?.length ?? 0;
     if (this.#batchBytes > 0 && this.#batchBytes + bytes > limits.pipelineMessageBytes) this.#flush();
     this.#batch.push(answer);
+    if (record !== undefined) this.#batchRecords.push(record);
     this.#batchBytes += bytes;
     if (memory !== undefined && bytes > limits.largeMessageBytes) {
       memory.add(Math.max(0, bytes - memory.bytes));
@@ -248,7 +262,12 @@ class Pipeline {
   }
 
   /** Sends a large response in its own message, copying its pieces only once. */
-  #respondLarge(number: number, { pieces, bytes }: LongMessage, memory: MemoryHold | undefined): void {
+  #respondLarge(
+    number: number,
+    { pieces, bytes }: LongMessage,
+    memory: MemoryHold | undefined,
+    record: CallRecord,
+  ): void {
     this.#flush();
     const inner = PipelinedAnswer.encodeTo({ number }, Writer.create()).uint32(RESPONSE_TAG).uint32(bytes).finish();
     const outer = Writer.create()
@@ -260,6 +279,7 @@ class Pipeline {
       memory.retain();
       this.#unsentHolds.push(memory);
     }
+    this.#sent([record]);
     this.#shared.runtime.timers.defer(() => this.#pace());
   }
 
@@ -271,6 +291,22 @@ class Pipeline {
     if (!this.#out.send({ answers })) this.#isCongested = true;
     if (this.#isCongested && !this.#isOver) this.#unsentHolds.push(...this.#batchHolds.splice(0));
     else releaseAll(this.#batchHolds);
+    const records = this.#batchRecords;
+    this.#batchRecords = [];
+    this.#sent(records);
+  }
+
+  /** Completes calls whose responses were passed to the transport. Large ones wait until it has sent them. */
+  #sent(records: readonly CallRecord[]): void {
+    if (!this.#isCongested || this.#isOver) return this.#complete(records);
+    const isLarge = ({ responseBytes }: CallRecord): boolean => responseBytes > limits.largeMessageBytes;
+    this.#unsentRecords.push(...records.filter(isLarge));
+    this.#complete(records.filter((record) => !isLarge(record)));
+  }
+
+  #complete(records: readonly CallRecord[]): void {
+    const nowMs = this.#shared.runtime.clock.monotonicMs();
+    for (const record of records) record.complete(nowMs);
   }
 
   get #shouldPause(): boolean {
@@ -299,7 +335,7 @@ class Pipeline {
     const nowMs = this.#shared.runtime.clock.monotonicMs();
     for (const [number, call] of this.#open) {
       if (call.endsAtMs === undefined || call.endsAtMs > nowMs) continue;
-      call.end(false);
+      call.end(false, Code.deadlineExceeded);
       this.#respond({ number, code: Code.deadlineExceeded, error: 'context deadline exceeded' });
     }
     if (this.#open.size > 0) return;
@@ -317,6 +353,7 @@ class Pipeline {
     this.#inbox.length = 0;
     releaseAll(this.#batchHolds);
     releaseAll(this.#unsentHolds);
+    this.#complete([...this.#batchRecords.splice(0), ...this.#unsentRecords.splice(0)]);
     this.#expiry?.cancel();
   }
 }
@@ -333,12 +370,13 @@ function releaseAll(holds: MemoryHold[]): void {
 class OpenCall implements CallContext {
   raw: Uint8Array;
   memory: MemoryHold | undefined;
+  record: CallRecord | undefined;
   readonly peer: string;
   readonly commonName: string | undefined;
   readonly endsAtMs: number | undefined;
   readonly #given: PipelinedCall['metadata'];
   readonly #clock: Runtime['clock'];
-  readonly #onEnd: () => void;
+  readonly #onEnd: (code: Code) => void;
   #metadata: ReadonlyMap<string, string> | undefined;
   #cancels: ((byCaller: boolean) => void)[] | undefined;
 
@@ -348,7 +386,7 @@ class OpenCall implements CallContext {
     { peer, commonName }: CallContext,
     clock: Runtime['clock'],
     endsAtMs: number | undefined,
-    onEnd: () => void,
+    onEnd: (code: Code) => void,
   ) {
     this.raw = raw;
     this.#given = metadata;
@@ -374,8 +412,8 @@ class OpenCall implements CallContext {
   }
 
   /** Cancels the call before its handler has responded. */
-  end(byCaller: boolean): void {
-    this.#onEnd();
+  end(byCaller: boolean, code: Code = Code.canceled): void {
+    this.#onEnd(code);
     this.memory?.close();
     for (const fn of this.#cancels ?? []) fn(byCaller);
   }

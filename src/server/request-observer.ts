@@ -4,6 +4,8 @@ import type { CallRecord } from '../rpc/call-record.js';
 import type { MethodInfo } from './method-info.js';
 
 export interface RequestObserver {
+  /** Called before a request is admitted. Requests that are rejected for lack of memory never start. */
+  started?(call: CallRecord, method: MethodInfo<unknown>): void;
   /**
    * Called once for each unary request (gRPC, pipelined or JSON), after its response was sent or it was cancelled.
    * `method.keys(call.request)` gives its key ranges, unless `call.request` is undefined. This runs for every put and get,

@@ -22,6 +22,7 @@ import { type Credentials, checkCredentials, Login, needsToken } from './login.j
 import { type CallKind, type ConnectionOptions, connectionOptions, type UnaryOptions } from './options.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { backoffMs, pause, whenAborted } from './timing.js';
+import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
 
 interface EncodedRequest {
   readonly path: string;
@@ -81,6 +82,7 @@ export class EndpointsConnection implements Connection {
   /** Undefined if requests go to the endpoints round-robin. */
   readonly #routes: Routes | undefined;
   readonly #onAttempt: ConnectionOptions['onAttempt'];
+  readonly #tracer: ClientTracer | undefined;
   readonly #login: Login | undefined;
   /** The servers' features beyond etcd's API. Undefined until a server has reported them. */
   #capabilities: readonly string[] | undefined;
@@ -96,6 +98,7 @@ export class EndpointsConnection implements Connection {
     check('options.endpoints', options.endpoints, texts);
     if (options.tls !== undefined) checkOptions(options.tls, tlsOptions, 'options.tls');
     if (options.credentials !== undefined) checkCredentials(options.credentials);
+    if (options.tracer !== undefined) checkTracer(options.tracer);
     if (options.endpoints.length === 0) throw new TypeError('at least one endpoint is needed');
     const environment = options.environment ?? grpcEnvironment;
     this.environment = environment;
@@ -116,6 +119,7 @@ export class EndpointsConnection implements Connection {
     this.#retryWrites = options.retryWrites ?? true;
     this.#pipelining = options.pipelining ?? true;
     this.#onAttempt = options.onAttempt;
+    this.#tracer = options.tracer;
     this.#writes = new WriteNames(() => environment.random());
   }
 
@@ -281,8 +285,10 @@ export class EndpointsConnection implements Connection {
         return;
       }
       const ended = this.#onAttempt?.({ method: path, endpoint: endpoint.address });
+      const span = this.#tracer && startAttemptSpan(this.#tracer, path, endpoint.address);
       const done = (error: RpcError | undefined, response: Uint8Array | undefined): void => {
         ended?.(error);
+        span?.end(error);
         this.#calls.delete(call);
         stopListening();
         if (error === undefined) resolve(response as Uint8Array);
@@ -291,7 +297,8 @@ export class EndpointsConnection implements Connection {
         else reject(signal?.aborted === true ? clientErrors.canceled() : recognise(error));
       };
       const isPipelined = this.#pipelining && this.#can(PIPELINE_CAPABILITY);
-      const call = endpoint.unary(isPipelined, path, body, deadlineMs, done, metadata);
+      const sent = span === undefined ? metadata : { ...metadata, ...span.metadata };
+      const call = endpoint.unary(isPipelined, path, body, deadlineMs, done, sent);
       this.#calls.add(call);
       const stopListening = whenAborted(signal, () => call.cancel());
     });

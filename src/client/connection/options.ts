@@ -15,6 +15,7 @@ import {
 } from '../arguments.js';
 import type { CallMetadata, ClientEnvironment, TlsOptions } from './environment.js';
 import type { Credentials } from './login.js';
+import type { ClientTracer } from './tracing.js';
 
 export interface ConnectionOptions {
   /**
@@ -52,10 +53,14 @@ export interface ConnectionOptions {
    */
   readonly routing?: boolean;
   /**
-   * A tracing hook that is called when an attempt of a unary request starts. The function it returns is called at the
-   * end.
+   * A hook that is called when an attempt of a unary request starts. The function it returns is called at the end.
    */
   readonly onAttempt?: (attempt: Attempt) => ((error: RpcError | undefined) => void) | undefined;
+  /**
+   * An OpenTelemetry tracer. Each attempt of a unary request gets a span under the active one, and the servers' spans
+   * become its children. Default: no tracing.
+   */
+  readonly tracer?: ClientTracer;
   /** Replaces the clock, randomness and channels. Default: those of Node.js and grpc-js. */
   readonly environment?: ClientEnvironment;
 }
@@ -72,6 +77,7 @@ export const connectionOptions: Fields<ConnectionOptions> = {
   pipelining: flag,
   routing: flag,
   onAttempt: callback,
+  tracer: record,
   environment: record,
 };
 

@@ -18,7 +18,7 @@ import { type GroupHandle, PeerMethod } from '../group-handle.js';
 
 /** Registers the leader's handlers. The client side is in replica/propose.ts. */
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
-  const propose = ({ kind, payload, waitMs, fence }: Submit, bytesLeft: number): Promise<ApplyResult> => {
+  const propose = ({ kind, payload, waitMs, fence, trace }: Submit, bytesLeft: number): Promise<ApplyResult> => {
     const { store } = group;
     try {
       // Check the quota here, because the node that serves the client does not know how full the partition's members
@@ -32,7 +32,7 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
     } catch (error) {
       return Promise.reject(error);
     }
-    return group.propose(kind as CommandKind, payload, waitMs, 0, { fence });
+    return group.propose(kind as CommandKind, payload, waitMs, 0, { fence, trace });
   };
   group.setLeaderHandler(PeerMethod.submit, async (body) =>
     Submitted.encode(toWire(await propose(Submit.decode(body), quotaBytesLeft(all())))),

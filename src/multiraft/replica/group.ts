@@ -20,6 +20,7 @@ import {
   type Ready,
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
+import { beginWait } from '../../rpc/call-record.js';
 import { poll } from '../../runtime/poll.js';
 import { type GroupHandle, type Leadership, type OpenWork, PeerMethod } from '../group-handle.js';
 import { ticksUntilCampaign } from '../leadership/election-order.js';
@@ -28,6 +29,7 @@ import { transferLeadership } from '../leadership/transfer.js';
 import { Quiescence } from '../quiescence/quiescence.js';
 import { ReadServer } from '../remote/read-server.js';
 import { ReplicaReader } from '../remote/replica-reader.js';
+import { ReplicaTiming } from '../timing/replica-timing.js';
 import { LeaderClient } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import type { GroupMessage } from '../transport/wire.js';
@@ -62,6 +64,7 @@ export class Group implements GroupHandle {
   readonly #leader: LeaderClient;
   readonly reader: ReplicaReader;
   readonly forced: ForcedLog;
+  readonly timing: ReplicaTiming;
   /** Whether the local replica is active and serves this node's services. */
   #here = true;
   #dormant = false;
@@ -77,7 +80,9 @@ export class Group implements GroupHandle {
   readonly firstElection: FirstElection;
   callLeader: GroupHandle['callLeader'];
   readonly setLeaderHandler: GroupHandle['setLeaderHandler'];
+  readonly #now = (): number => this.#host.runtime.clock.monotonicMs();
   readonly isLeased = (): boolean => this.reads.isLeased();
+  readonly confirmLeadership = (): Promise<void> => this.reads.confirmLeadership();
   readonly confirmState = (): Promise<void> => this.reads.confirmState();
   readonly whenApplied = (index: number): Promise<void> => this.reads.whenApplied(index);
 
@@ -89,28 +94,30 @@ export class Group implements GroupHandle {
     this.#raft = parts.raft;
     this.#appliedTerm = parts.store.appliedTerm;
     this.firstElection = new FirstElection(parts, host);
-    const { requestRevisions } = parts;
+    const { requestRevisions: ask } = parts;
     const { rounds } = host;
-    this.proposals = new Proposals(host.self, host.runtime.random, () => this.#now(), requestRevisions && rounds);
+    this.timing = new ReplicaTiming(parts, host.tracer, this.#now);
+    const { spans } = this.timing;
+    this.proposals = new Proposals(host.self, host.runtime.random, this.#now, ask && rounds);
     this.#leader = new LeaderClient(parts.id, parts.raft, host);
     this.callLeader = this.#leader.call;
     this.setLeaderHandler = this.#leader.setHandler;
     this.reader = new ReplicaReader(this, host.seen);
-    if (requestRevisions !== undefined) {
+    if (ask !== undefined) {
       const { self, seen, runtime } = host;
       new ReadServer({ group: this, self, seen, runtime, groups: () => host.groups });
     }
     const append = (term: number, data: readonly Uint8Array[]): ProposeResult => {
       if (parts.raft.term !== term) return { ok: false, reason: 'notLeader' };
       const outcome = parts.raft.propose(data);
+      if (outcome.ok) spans?.appended(data, outcome.firstIndex, term);
       // Not after a refusal: requeued commands wait for a timer, and scheduling now would cause a busy loop.
       if (outcome.ok) host.schedule(this);
       return outcome;
     };
     const after = host.runtime.timers.after.bind(host.runtime.timers);
-    this.assigner =
-      requestRevisions &&
-      new RevisionAssigner({ ask: requestRevisions, append, after, rounds, applied: () => parts.store.revision });
+    const applied = (): number => parts.store.revision;
+    this.assigner = ask && new RevisionAssigner({ ask, append, after, rounds, spans, applied });
     const replica = {
       group: parts.id,
       raft: parts.raft,
@@ -118,7 +125,8 @@ export class Group implements GroupHandle {
       leader: this.#leader,
       assigner: this.assigner,
       seen: host.seen,
-      now: () => this.#now(),
+      spans,
+      now: this.#now,
       schedule: () => host.schedule(this),
       retryLater: retryTimer(host.runtime.timers, () => host.schedule(this)),
     };
@@ -133,6 +141,7 @@ export class Group implements GroupHandle {
     });
     this.#snapshots = new SnapshotSender(parts.id, parts.store, host.runtime);
     this.#appender = new Appender(parts, {
+      timing: this.timing,
       send: (message) => this.#send(message),
       stepped: () => this.#scheduleIfDue(),
       fail: (error) => host.fail(error),
@@ -167,18 +176,17 @@ export class Group implements GroupHandle {
     const [kind, payload, timeoutMs = limits.requestTimeoutMs, onlyInTerm, entry] = args;
     if (this.#closed) return Promise.reject(errors.stopped());
     this.#host.schedule(this);
-    return this.proposals.add(kind, payload, this.#now() + timeoutMs, onlyInTerm, entry);
+    const nowMs = this.#now();
+    const wait = beginWait('proposal', this.id, nowMs);
+    return this.proposals.add(kind, payload, nowMs + timeoutMs, onlyInTerm, entry, wait);
   }
 
   readIndex(timeoutMs: number = limits.requestTimeoutMs): Promise<number> {
     if (this.#closed) return Promise.reject(errors.stopped());
     if (this.#isGone) return Promise.reject(errors.replicaGone());
     this.#host.schedule(this);
-    return this.reads.add(this.#now() + timeoutMs);
-  }
-
-  confirmLeadership(): Promise<void> {
-    return this.reads.confirmLeadership();
+    const nowMs = this.#now();
+    return this.reads.add(nowMs + timeoutMs, beginWait('readIndex', this.id, nowMs));
   }
 
   get leadership(): Leadership {
@@ -237,10 +245,7 @@ export class Group implements GroupHandle {
     this.#movedListeners.push(fn);
   }
 
-  /**
-   * Sets the members known to have a replica of the group. Pass undefined once the local replica is active and has
-   * caught up.
-   */
+  /** Sets the members known to have a replica. Pass undefined once the local replica is active and has caught up. */
   setElsewhere(members: readonly NodeId[] | undefined): void {
     this.#leader.elsewhere = members;
     if (this.#here === (members === undefined)) return;
@@ -272,9 +277,7 @@ export class Group implements GroupHandle {
     if (dormant) await poll(this.#host.runtime, isIdle, 1);
   }
 
-  /**
-   * M14: turns an empty, dormant replica into one of the first voters of a new group. Resolves when that is on disk.
-   */
+  /** M14: makes an empty, dormant replica one of the first voters of a new group. Resolves when that is on disk. */
   found(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void> {
     const isEmpty = this.#raft.lastIndex === 0 && this.#raft.term < term;
     invariant(this.#dormant && isEmpty, `group ${this.id}: only an empty, dormant replica can bootstrap the group`);
@@ -311,10 +314,7 @@ export class Group implements GroupHandle {
     this.#scheduleIfDue();
   }
 
-  /**
-   * Schedules a pass only if there is work. Most ticks and heartbeat responses leave none, but waiting commands and
-   * reads count.
-   */
+  /** Schedules a pass only if the core, a command or a read has work. Most ticks and heartbeats leave none. */
   #scheduleIfDue(): void {
     const core = this.#raft.hasReady() || this.#raft.leaderReady !== this.#leadership.ready;
     if (core || this.proposals.hasUnplaced || this.reads.wantsRound) this.#host.schedule(this);
@@ -335,6 +335,7 @@ export class Group implements GroupHandle {
     const now = this.#now();
     this.proposals.expire(now, errors.timeout);
     this.reads.expire(now);
+    this.timing.spans?.expire();
     this.#leader.checkLeader();
     this.#scheduleIfDue();
   }
@@ -352,8 +353,9 @@ export class Group implements GroupHandle {
     this.#host.schedule(this);
   }
 
-  receive({ message, quiet }: GroupMessage): void {
+  receive({ message, quiet, traces }: GroupMessage): void {
     if (this.#dormant) return;
+    if (traces !== undefined) this.timing.spans?.received(message.entries, traces);
     this.#step(message, quiet);
     this.#scheduleIfDue();
   }
@@ -424,7 +426,8 @@ export class Group implements GroupHandle {
   #send(message: Message): void {
     const peer = this.#host.peer(message.to);
     if (message.type === MessageType.snapshot) return this.#sendSnapshot(message.to, peer);
-    const sent = peer?.sendRaft(this.id, message, this.#quiescence.numberFor(message)) ?? false;
+    const traces = this.timing.spans?.tracesOf(message.entries);
+    const sent = peer?.sendRaft(this.id, message, this.#quiescence.numberFor(message), traces) ?? false;
     if (!sent && message.type === MessageType.append) this.#raft.reportUnreachable(message.to);
   }
 
@@ -456,6 +459,7 @@ export class Group implements GroupHandle {
   #applied(): void {
     const { appliedIndex, appliedTerm } = this.store;
     this.#raft.applied(appliedIndex);
+    this.timing.applied(appliedIndex);
     this.reads.applied(appliedIndex, appliedTerm);
     this.#host.seen.learn(this.store.revision);
     if (appliedTerm > this.#appliedTerm) {
@@ -485,9 +489,5 @@ export class Group implements GroupHandle {
     if (ready) this.assigner?.open(raft.term, this.store.revision, this.store.txns.prepared !== undefined);
     for (const listener of this.#leadershipListeners) listener(this.#leadership);
     if (this.#isGone) this.reads.fail(errors.replicaGone);
-  }
-
-  #now(): number {
-    return this.#host.runtime.clock.monotonicMs();
   }
 }

@@ -246,7 +246,7 @@ it.each([
   const { proposals, add } = setup();
   for (let i = 0; i < limits.proposalWindowMin + 5; i++) add();
   const calls: ((error: Error) => void)[] = [];
-  const peer = { has: () => true, call: (...args: unknown[]) => void calls.push(args.at(-1) as () => void) };
+  const peer = { has: () => true, call: (...args: unknown[]) => void calls.push(args[4] as () => void) };
   let turns = 0;
   const host = {
     raft: { role: 'follower', term: 2 },

@@ -18,11 +18,15 @@ import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { PassingMap } from '../../passing-map.js';
 import type { NodeId, ProposeResult, RaftCore } from '../../raft/raft-types.js';
+import type { Wait } from '../../rpc/call-record.js';
+import type { TraceContext } from '../../rpc/tracer.js';
 import type { Random } from '../../runtime/ports.js';
 import { type EntryOptions, PeerMethod } from '../group-handle.js';
 import { outcomesOf, submitted } from '../remote/submit.js';
+import { tracesOfCommands } from '../timing/peer-spans.js';
+import type { WriteSpans } from '../timing/write-spans.js';
 import type { LeaderClient } from '../transport/leader-client.js';
-import type { Peer, ReplyFn } from '../transport/peer.js';
+import type { Peer, PeerResponseFn, ReplyFn } from '../transport/peer.js';
 import { PeerFeature, packMany, unpackMany } from '../transport/wire.js';
 import type { WriteRounds } from '../write-rounds.js';
 import { Pace } from './pace.js';
@@ -38,6 +42,9 @@ export interface Pending {
   /** If not 0, the command may be appended only in this term, and only by this node as leader. */
   readonly onlyInTerm: number;
   readonly onAppended: (() => void) | undefined;
+  /** Set if a client's request on this node waits for the command. */
+  readonly wait: Wait | undefined;
+  readonly trace: TraceContext | undefined;
   readonly resolve: (result: ApplyResult) => void;
   readonly reject: (error: Error) => void;
 }
@@ -89,7 +96,8 @@ export class Proposals {
     payload: Uint8Array,
     deadlineMs: number,
     onlyInTerm = 0,
-    { revision = 0, fence, onAppended }: EntryOptions = {},
+    { revision = 0, fence, onAppended, trace: given }: EntryOptions = {},
+    wait?: Wait,
   ): Promise<ApplyResult> {
     const { size } = this;
     if (size >= limits.proposalsPendingMax) return Promise.reject(errors.tooManyRequests());
@@ -103,7 +111,19 @@ export class Proposals {
     return new Promise((resolve, reject) => {
       const plain = encodeCommand(kind, this.#self, request, payload, fence);
       const data = revision > 0 ? stamp(plain, revision) : plain;
-      const pending: Pending = { request, data, deadlineMs, term: 0, onlyInTerm, onAppended, resolve, reject };
+      const trace = given ?? wait?.trace;
+      const pending: Pending = {
+        request,
+        data,
+        deadlineMs,
+        term: 0,
+        onlyInTerm,
+        onAppended,
+        wait,
+        trace,
+        resolve,
+        reject,
+      };
       const isHeld = mayWait && (this.#held.length > 0 || this.#freeSlots <= 0);
       this.#pending.set(request, pending);
       (isHeld ? this.#held : this.#unplaced).push(pending);
@@ -192,6 +212,7 @@ export class Proposals {
     // it.
     if (errors.unnumbered.is(result.error)) return this.refused([pending], pending.term);
     this.#pending.delete(request);
+    if (pending.wait !== undefined && pending.term !== ELSEWHERE) pending.wait.index = result.index;
     this.#pace.completed(this.size);
     const tookMs = this.#window.completed(request);
     if (tookMs !== undefined) this.#rounds?.took(tookMs);
@@ -255,6 +276,8 @@ export interface ProposerHost {
   /** Its routing state says whether the state machine currently assigns revisions itself. */
   readonly store: Pick<MvccStore, 'routing'>;
   readonly rounds: Pick<WriteRounds, 'admits'>;
+  /** Undefined unless tracing is enabled. */
+  readonly spans?: Pick<WriteSpans, 'accept'> | undefined;
   /** Whether this node holds an active replica. */
   isHere(): boolean;
   /** Monotonic ms. */
@@ -306,6 +329,7 @@ export class Proposer {
     const [writes, others] = this.#splitByKind(proposals.takeUnplaced(term));
     if (writes.length > 0) this.#assign(writes, term);
     if (others.length === 0) return;
+    this.#leave(others, 'log');
     const outcome = append(
       term,
       others.map((p) => p.data),
@@ -333,6 +357,7 @@ export class Proposer {
     const { proposals } = this.#host;
     const assigner = this.#assigner;
     proposals.placed(batch, term);
+    this.#leave(batch, 'sequencer');
     const data = batch.map((p) => p.data);
     assigner?.lead(term);
     assigner?.add(data, (placement) => {
@@ -341,18 +366,33 @@ export class Proposer {
     });
   }
 
+  /** Records that `batch` leaves this node's queue. */
+  #leave(batch: readonly Pending[], route: Wait['route']): void {
+    let nowMs: number | undefined;
+    for (const { wait, trace, data } of batch) {
+      if (trace !== undefined && route !== 'forward') this.#host.spans?.accept(data, trace);
+      if (wait === undefined) continue;
+      nowMs ??= this.#host.now();
+      wait.stepMs = nowMs;
+      wait.route = route;
+    }
+  }
+
   #forward(peer: Peer, batch: Pending[]): void {
     const { group, raft, proposals } = this.#host;
     const { term } = raft;
     proposals.placed(batch, term);
-    peer.call(group, PeerMethod.propose, term, packMany(batch.map((p) => p.data)), (error) => {
+    this.#leave(batch, 'forward');
+    const onResponse: PeerResponseFn = (error) => {
       // After a lost connection the commands stay pending. They are either applied, or resent once an entry of a later
       // term is applied.
       if (error === undefined || errors.connectionLost.is(error)) return;
       if (error.code === Code.resourceExhausted) proposals.failed(batch, term, errors.tooManyRequests);
       else this.#requeue(batch, term);
       this.#scheduleHeld();
-    });
+    };
+    const traces = this.#host.spans && tracesOfCommands(batch);
+    peer.call(group, PeerMethod.propose, term, packMany(batch.map((p) => p.data)), onResponse, traces);
   }
 
   /**
@@ -377,9 +417,10 @@ export class Proposer {
   #submit(peer: Peer, batch: readonly Pending[]): void {
     const { group, leader, proposals, now } = this.#host;
     const nowMs = now();
-    const commands = batch.map(({ data, deadlineMs }) => {
+    this.#leave(batch, 'forward');
+    const commands = batch.map(({ data, deadlineMs, trace }) => {
       const { kind, payload, fence = 0 } = decodeCommand(data);
-      return { kind, payload, fence, waitMs: Math.max(1, Math.floor(deadlineMs - nowMs)) };
+      return { kind, payload, fence, trace, waitMs: Math.max(1, Math.floor(deadlineMs - nowMs)) };
     });
     const [method, body] = submitted(commands);
     // Without a local log this node cannot find out whether the command was applied.
@@ -420,6 +461,10 @@ export class Proposer {
       else reply(errors.proposalRejected(placement === 'full', why));
     };
     const data = unpackMany(call.body);
+    for (const trace of call.traces) {
+      const command = data[trace.position];
+      if (command !== undefined) this.#host.spans?.accept(command, trace);
+    }
     if (assigner !== undefined && data.some(takesRevision)) {
       // A mixed batch means that the sender does not know yet that revisions come from the sequencer.
       if (!data.every(takesRevision)) return reply(errors.notLeaderOfTerm());

@@ -9,16 +9,21 @@ import { errors, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { RaftCore, Ready } from '../../raft/raft-types.js';
+import type { Wait } from '../../rpc/call-record.js';
+import type { TraceContext } from '../../rpc/tracer.js';
 import { type OpenWork, PeerMethod } from '../group-handle.js';
 import type { SeenRevision } from '../seen-revision.js';
+import { toPeerTraces } from '../timing/peer-spans.js';
 import type { LeaderClient } from '../transport/leader-client.js';
-import type { ReplyFn } from '../transport/peer.js';
+import type { PeerResponseFn, ReplyFn } from '../transport/peer.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { ClosedRevisionTracker } from './closed-revision.js';
 import type { RevisionAssigner } from './revision-assigner.js';
 
 interface Waiter {
   readonly deadlineMs: number;
+  /** Set if a client's request waits. */
+  readonly wait: Wait | undefined;
   readonly resolve: (revision: number) => void;
   readonly reject: (error: Error) => void;
 }
@@ -55,17 +60,23 @@ export class Reads {
   #confirmed: Confirmed[] = [];
   #nextContext = 1;
   #size = 0;
+  readonly #now: () => number;
+
+  /** `now` returns monotonic ms, for the stage times of requests. */
+  constructor(now: () => number = () => 0) {
+    this.#now = now;
+  }
 
   get size(): number {
     return this.#size;
   }
 
   /** Resolves to ReadPoint.revision. */
-  add(deadlineMs: number): Promise<number> {
+  add(deadlineMs: number, wait?: Wait): Promise<number> {
     if (this.#size >= limits.readsPendingMax) return Promise.reject(errors.tooManyRequests());
     this.#size++;
     return new Promise((resolve, reject) => {
-      this.#arriving.push({ deadlineMs, resolve, reject });
+      this.#arriving.push({ deadlineMs, wait, resolve, reject });
     });
   }
 
@@ -82,12 +93,25 @@ export class Reads {
     return context;
   }
 
+  /** The contexts of the traced requests in the round in flight. */
+  protected get traces(): TraceContext[] | undefined {
+    let traces: TraceContext[] | undefined;
+    for (const { wait } of this.#round?.waiters ?? []) {
+      if (wait?.trace === undefined) continue;
+      traces ??= [];
+      traces.push(wait.trace);
+    }
+    return traces;
+  }
+
   /** Records the round's result. Its reads complete once `point` is applied. */
   confirm(context: number, point: ReadPoint, applied: number, appliedTerm: number): void {
     if (this.#round?.context !== context) return;
     const confirmed = { ...point, beganMs: this.#round.beganMs, waiters: this.#round.waiters };
     this.#round = undefined;
-    if (isReached(confirmed, applied, appliedTerm)) this.#finish(confirmed);
+    const nowMs = this.#now();
+    for (const { wait } of confirmed.waiters) if (wait !== undefined) wait.stepMs = nowMs;
+    if (isReached(confirmed, applied, appliedTerm)) this.#finish(confirmed, nowMs);
     else this.#confirmed.push(confirmed);
   }
 
@@ -107,7 +131,7 @@ export class Reads {
     if (this.#confirmed.length === 0) return;
     const waiting: Confirmed[] = [];
     for (const c of this.#confirmed) {
-      if (isReached(c, index, term)) this.#finish(c);
+      if (isReached(c, index, term)) this.#finish(c, this.#now());
       else waiting.push(c);
     }
     this.#confirmed = waiting;
@@ -116,10 +140,13 @@ export class Reads {
   /** Hook that is called when a round's read point has been applied locally. */
   protected reached(_revision: number, _beganMs: number): void {}
 
-  #finish({ waiters, revision, beganMs }: Confirmed): void {
+  #finish({ waiters, revision, beganMs }: Confirmed, nowMs: number): void {
     this.reached(revision, beganMs);
     this.#size -= waiters.length;
-    for (const waiter of waiters) waiter.resolve(revision);
+    for (const { wait, resolve } of waiters) {
+      if (wait !== undefined) wait.endedMs = nowMs;
+      resolve(revision);
+    }
   }
 
   /** Fails the reads whose deadline has passed. */
@@ -191,7 +218,7 @@ export class GroupReads extends Reads {
   #isRenewing = false;
 
   constructor(host: GroupReadsHost) {
-    super();
+    super(() => host.now());
     this.#host = host;
     this.closed = new ClosedRevisionTracker(host.store);
   }
@@ -282,12 +309,13 @@ export class GroupReads extends Reads {
     if (peer === undefined) return;
     const context = this.begin(this.#host.now());
     const { term } = raft;
-    peer.call(group, PeerMethod.readIndex, term, packNumbers(seen.revision), (error, body) => {
+    const onResponse: PeerResponseFn = (error, body) => {
       if (error !== undefined) return this.#retry(context);
       const [index = 0, revision = 0] = unpackNumbers(body, 2);
       seen.learn(revision);
       this.#confirm(context, { index, term, revision });
-    });
+    };
+    peer.call(group, PeerMethod.readIndex, term, packNumbers(seen.revision), onResponse, toPeerTraces(this.traces));
   }
 
   /** Runs a round for another node that addresses this one as the leader of a term. */

@@ -12,9 +12,11 @@ import {
   type Ready,
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
+import type { ReplicaTiming } from '../timing/replica-timing.js';
 import type { GroupParts } from './replica-context.js';
 
 export interface AppenderHost {
+  readonly timing: Pick<ReplicaTiming, 'timeline' | 'appended' | 'synced' | 'committed'>;
   send(message: Message): void;
   /** Called when the Raft core may have new work. */
   stepped(): void;
@@ -48,6 +50,8 @@ export class Appender {
 
   append(rd: Ready): void {
     const after = rd.messagesAfterPersist;
+    this.#host.timing.appended(rd.entries);
+    this.#host.timing.committed(rd.committed);
     if (rd.entries.length === 0 && rd.hardState === undefined) {
       if (this.isIdle) for (const message of after) this.#host.send(message);
       else for (const message of after) this.#afterWrites.push(message);
@@ -76,6 +80,7 @@ export class Appender {
   /** Resets the truncation point after the log was emptied. */
   forget(): void {
     this.#cutAt = 0;
+    this.#host.timing.timeline.reset();
   }
 
   /**
@@ -98,6 +103,7 @@ export class Appender {
       if (this.#isClosed) return;
       for (const message of messages) this.#host.send(message);
       raft.persisted(term, index);
+      this.#host.timing.synced(index);
       if (this.isIdle) {
         for (const message of this.#afterWrites) this.#host.send(message);
         this.#afterWrites = [];

@@ -4,11 +4,13 @@
 import { limits } from '../../limits.js';
 import { isBulk, stamp } from '../../mvcc/format/command.js';
 import type { ProposeResult } from '../../raft/raft-types.js';
+import type { TraceContext } from '../../rpc/tracer.js';
 import type { Timer } from '../../runtime/ports.js';
+import type { WriteSpans } from '../timing/write-spans.js';
 import type { WriteRounds } from '../write-rounds.js';
 
 /** Reserves `count` consecutive revisions and resolves to the first. May reject, or never settle. */
-export type RequestRevisions = (count: number) => Promise<number>;
+export type RequestRevisions = (count: number, traces?: readonly TraceContext[]) => Promise<number>;
 
 /**
  * `placed`: the commands are in the leader's log. `refused`: they are definitely in no log. `full`: the same, and an
@@ -25,6 +27,7 @@ export interface RevisionAssignerHost {
   applied?(): number;
   /** Delays client writes to batch them across partitions. If undefined, revisions are requested without delay. */
   readonly rounds?: Pick<WriteRounds, 'admits'>;
+  readonly spans?: Pick<WriteSpans, 'sequencing'> | undefined;
 }
 
 interface Item {
@@ -177,7 +180,8 @@ export class RevisionAssigner {
     const request: RevisionRequest = { items, timer, settled: [] };
     this.#inFlight = request;
     const count = items.reduce((sum, item) => sum + item.commands.length, 0);
-    this.#host.ask(count).then(
+    const traces = this.#host.spans?.sequencing(items.flatMap((item) => item.commands));
+    this.#host.ask(count, traces).then(
       (first) => this.#onResponse(request, first),
       () => {}, // The timer retries; without a sequencer there is no hurry.
     );

@@ -7,16 +7,20 @@ import type { PeerCall } from '../../../proto/gen/peer.js';
 import { type ErrorKind, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { NO_NODE, type NodeId, type RaftCore } from '../../raft/raft-types.js';
+import { beginWait } from '../../rpc/call-record.js';
+import type { TraceContext, Tracer } from '../../rpc/tracer.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { GroupHandle, LeaderHandler, PeerMethod } from '../group-handle.js';
-import type { Peer, ReplyFn } from './peer.js';
+import { startPeerSpans, toPeerTraces } from '../timing/peer-spans.js';
+import type { Peer, PeerResponseFn, ReplyFn } from './peer.js';
 import { packNode, unpackNode } from './wire.js';
 
 export interface LeaderClientHost {
   readonly self: NodeId;
   readonly runtime: Runtime;
   readonly peers: Iterable<Peer>;
+  readonly tracer?: Tracer | undefined;
   peer(id: NodeId): Peer | undefined;
 }
 
@@ -121,14 +125,20 @@ export class LeaderClient {
     timeoutMs = limits.requestTimeoutMs,
     once = false,
     keeper = NO_NODE,
+    traces = undefined,
   ) => {
     const { clock, timers } = this.#host.runtime;
-    const deadline = clock.monotonicMs() + timeoutMs;
+    const nowMs = clock.monotonicMs();
+    const deadline = nowMs + timeoutMs;
+    const wait = beginWait(method, this.#group, nowMs);
+    const parents = traces ?? (wait?.trace && [wait.trace]);
     for (let first = keeper; ; first = NO_NODE) {
       if (this.#closed) throw errors.stopped();
       const guess = this.#guess;
       try {
-        return await this.#callOnce(method, body, deadline, once, first);
+        const response = await this.#callOnce(method, body, deadline, once, first, parents);
+        if (wait !== undefined) wait.endedMs = clock.monotonicMs();
+        return response;
       } catch (error) {
         const isUncertain = isAny(error, UNCERTAIN);
         if (!isUncertain && !isAny(error, NOT_STARTED)) throw error;
@@ -147,10 +157,11 @@ export class LeaderClient {
     deadlineMs: number,
     once: boolean,
     keeper: NodeId,
+    traces: readonly TraceContext[] | undefined,
   ): Promise<Uint8Array> {
     const keeping = this.#host.peer(keeper);
     const isKept = keeping?.up === true;
-    if (!isKept && this.#serves(method, body)) return this.#run(method, body);
+    if (!isKept && this.#serves(method, body)) return this.#traced(method, body, traces);
     const peer = isKept ? keeping : this.peer;
     if (peer === undefined) return Promise.reject(errors.noLeader());
     const { clock, timers } = this.#host.runtime;
@@ -167,11 +178,12 @@ export class LeaderClient {
       };
       timer = timers.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => end(() => reject(errors.timeout())));
       if (!once) this.#inFlight.add(request);
-      peer.call(this.#group, method, this.#raft.term, body, (error, response) => {
+      const onResponse: PeerResponseFn = (error, response) => {
         if (error === undefined) return end(() => resolve(response));
         if (errors.notLeaderOfTerm.is(error)) this.refused(response);
         end(() => reject(error));
-      });
+      };
+      peer.call(this.#group, method, this.#raft.term, body, onResponse, toPeerTraces(traces));
     });
   }
 
@@ -185,6 +197,16 @@ export class LeaderClient {
 
   #serves(method: PeerMethod, body: Uint8Array): boolean {
     return this.#raft.role === 'leader' || this.#handlers.get(method)?.keeps?.(body) === true;
+  }
+
+  /** Runs a request of this node. The host starts the spans for requests of other nodes. */
+  #traced(method: PeerMethod, body: Uint8Array, traces: readonly TraceContext[] | undefined): Promise<Uint8Array> {
+    const { tracer, runtime } = this.#host;
+    if (tracer === undefined || traces === undefined || traces.length === 0) return this.#run(method, body);
+    const end = startPeerSpans(tracer, runtime.clock, { group: this.#group, method }, traces);
+    const response = this.#run(method, body);
+    response.then(() => end(), end);
+    return response;
   }
 
   async #run(method: PeerMethod, body: Uint8Array): Promise<Uint8Array> {

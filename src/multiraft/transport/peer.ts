@@ -8,6 +8,7 @@ import {
   type PeerCallInit,
   type PeerLineage,
   type PeerReplyInit,
+  type PeerTrace,
   type RaftMessageInit,
 } from '../../../proto/gen/peer.js';
 import { decodeError, type ErrorStatus, errors, type RpcError, statusOfError } from '../../errors.js';
@@ -145,14 +146,14 @@ export class Peer {
    * Returns false if the message was dropped because there is no link or the queue is full. `quiet` is a heartbeat's
    * quiescence offer number.
    */
-  sendRaft(group: number, m: Message, quiet: number): boolean {
+  sendRaft(group: number, m: Message, quiet: number, traces?: readonly PeerTrace[]): boolean {
     if (this.#link === undefined || this.#queuedBytes > limits.peerQueueBytesMax) {
       this.droppedMessages++;
       return false;
     }
     if (m.type === MessageType.heartbeat) this.#heartbeats.push(group, m.term, m.commit, m.context, quiet);
     else if (m.type === MessageType.heartbeatResponse) this.#heartbeatAcks.push(group, m.term, m.context, quiet);
-    else this.#raft.push(toWire(group, m));
+    else this.#raft.push(toWire(group, m, traces));
     this.#queued(payloadBytes(m));
     return true;
   }
@@ -182,14 +183,21 @@ export class Peer {
     this.#events.wantsFlush();
   }
 
-  call(group: number, method: number, term: number, body: Uint8Array, onResponse: PeerResponseFn): void {
+  call(
+    group: number,
+    method: number,
+    term: number,
+    body: Uint8Array,
+    onResponse: PeerResponseFn,
+    traces?: readonly PeerTrace[],
+  ): void {
     if (this.#link === undefined) return onResponse(errors.connectionLost(), NOTHING);
     if (this.#pending.size >= limits.peerCallsPendingMax || this.#queuedBytes > limits.peerQueueBytesMax) {
       return onResponse(errors.tooManyRequests(), NOTHING);
     }
     const id = this.#nextCall++;
     this.#pending.set(id, onResponse);
-    this.#calls.push({ id, group, method, term, body });
+    this.#calls.push({ id, group, method, term, body, traces });
     this.#queued(body.length);
   }
 
@@ -249,7 +257,8 @@ export class Peer {
     for (const wire of frame.raft) {
       // Snapshots arrive as requests, chunk by chunk.
       if (wire.type === MessageType.snapshot) continue;
-      this.#events.raft({ group: wire.group, message: fromWire(this.id, this.#self, wire), quiet: 0 });
+      const { group, traces } = wire;
+      this.#events.raft({ group, message: fromWire(this.id, this.#self, wire), quiet: 0, traces });
     }
     for (const beat of heartbeatsOf(frame, this.id, this.#self)) this.#events.raft(beat);
     for (const beat of heartbeatAcksOf(frame, this.id, this.#self)) this.#events.raft(beat);

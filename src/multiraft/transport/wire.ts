@@ -3,6 +3,7 @@
 
 import {
   Frame,
+  type PeerTrace,
   type RaftMessage,
   type RaftMessageInit,
   type SnapshotMeta as WireMeta,
@@ -46,6 +47,7 @@ export interface GroupMessage {
   readonly group: number;
   readonly message: Message;
   readonly quiet: number;
+  readonly traces?: readonly PeerTrace[];
 }
 
 /** Throws RangeError or Error for a malformed frame. */
@@ -76,7 +78,7 @@ export function heartbeatAcksOf({ heartbeatAcks: all }: Frame, from: NodeId, to:
   return beats;
 }
 
-export function toWire(group: number, m: Message): RaftMessageInit {
+export function toWire(group: number, m: Message, traces?: readonly PeerTrace[]): RaftMessageInit {
   return {
     group,
     type: m.type,
@@ -90,6 +92,7 @@ export function toWire(group: number, m: Message): RaftMessageInit {
     context: m.context,
     entries: m.entries,
     snapshot: m.snapshot,
+    traces,
   };
 }
 
