@@ -35,8 +35,9 @@ const server = join('dist', 'cli', 'kvd', 'main.js');
 const bundle = await rolldown({
   input: server,
   platform: 'node',
-  // These packages load native addons from their own directories.
-  external: ['classic-level', 'snappy', /^@node-rs\//],
+  // These packages load native addons from their own directories. The OpenTelemetry SDK stays out so that only a
+  // member with tracing reads it; its API is bundled, because prom-client loads that anyway.
+  external: ['classic-level', 'snappy', /^@node-rs\//, /^@opentelemetry\/(?!api$)/],
 });
 await bundle.write({
   file: server,

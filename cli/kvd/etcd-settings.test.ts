@@ -23,7 +23,7 @@ describe('a command line', () => {
     ['--enable-v2=false --proxy=off', {}],
     ['--proxy-read-timeout=5', {}, '--proxy-read-timeout is ignored'],
     ['--discovery-fallback=exit', {}, '--discovery-fallback is ignored'],
-    ['--experimental-enable-distributed-tracing', {}, 'traces are not exported'],
+    ['--experimental-enable-distributed-tracing', {}],
     ['--peer-heartbeat-interval=5', { heartbeatMs: 100 }, 'is obsolete'],
     ['--auth-token=simple,ttl=1m', { authToken: { ttlSeconds: 300 } }, '--auth-token: "simple" takes no options'],
     ['--data-dir=', { dataDir: 'default.etcd' }],

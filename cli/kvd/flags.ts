@@ -6,6 +6,7 @@ import { BACKUP_FLAGS } from './backup-flags.js';
 import { ALIASES } from './flag-aliases.js';
 import { NO_OP_FLAGS } from './no-op-flags.js';
 import { STANDBY_FLAGS } from './standby-flags.js';
+import { TRACING_FLAGS } from './tracing-flags.js';
 
 /** `int or auto`: an integer, or `auto` to let the server decide. */
 export type FlagKind = 'string' | 'bool' | 'int' | 'int or auto' | 'duration';
@@ -48,7 +49,6 @@ const unsupported = (effect: 'ignored' | 'refused', reason: string, rows: readon
   }));
 
 const NO_DISCOVERY = 'discovery is not supported in this version: list the members in --initial-cluster';
-const NO_TRACING = 'traces are not exported in this version';
 const NO_V2 = 'the v2 API and its proxy are not part of this server';
 
 export const GROUPS = [
@@ -422,6 +422,7 @@ export const FLAGS: readonly Flag[] = [
       'InitialCorruptCheck and CompactHashCheck work like the two experimental switches above; other gates are ignored.',
     ],
   ]),
+  ...used(MONITORING, TRACING_FLAGS),
   ...used(BACKUP, BACKUP_FLAGS),
   ...used(UNSAFE, [
     [
@@ -465,7 +466,6 @@ export const FLAGS: readonly Flag[] = [
     ['proxy-write-timeout', 'int', '5000'],
     ['proxy-read-timeout', 'int', '0'],
   ]),
-  ...unsupported('ignored', NO_TRACING, [['enable-distributed-tracing', 'bool', 'false']]),
 ];
 
 export { ALIASES };

@@ -8,6 +8,7 @@ import { ConfigError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { createFront } from '../../src/net/listener/listener.js';
 import { TlsIdentity } from '../../src/net/tls/credentials.js';
+import { openTracer } from '../../src/net/tracing/otlp-tracer.js';
 import { type Node, startNode } from '../../src/node/node.js';
 import { realMachine } from '../../src/node/real-machine.js';
 import { openRuntime } from '../../src/node/real-runtime.js';
@@ -23,6 +24,7 @@ import { checkResolvedOwnUrls } from './own-urls.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
 import { standbySourceOf } from './standby-source.js';
 import { notifyReady } from './systemd.js';
+import { slowThresholdsOf, tracingOf } from './tracing-settings.js';
 
 /** Exit codes: 0 after a clean shutdown, 1 for an invalid configuration or any failure of the node. */
 const OK = 0;
@@ -84,6 +86,8 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   const config = toNodeConfig(settings, hasData, warn);
   const log = toLogSettings(settings, warn);
   const audit = toAuditSettings(settings);
+  const slowThresholds = slowThresholdsOf(settings);
+  const tracing = tracingOf(settings, config.name);
   const backup = await backupOf(settings, config, env, warn);
   const standbyOf = standbySourceOf(settings, config);
   if (!hasData(config.dataDir)) await checkResolvedOwnUrls(config);
@@ -102,13 +106,23 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   if (config.unsafeNoFsync) logger.warn({}, '--unsafe-no-fsync: acknowledged writes are lost when the machine stops');
   const waitingBytesMax = limits.auditWaitingBytesMax;
   const auditFile = audit && (await RotatingFile.open({ ...audit, waitingBytesMax, logger }));
+  const tracer = tracing && (await openTracer(tracing, runtime));
   let node: Node | undefined;
   const stoppedEarly = signalled.then(async (signal) => {
     logger.info({ signal }, 'received signal; shutting down');
     await node?.stop();
   });
   const machine = realMachine(config);
-  node = await startNode(config, runtime, { createFront, machine, pages: pages(), auditFile, backup, standbyOf });
+  node = await startNode(config, runtime, {
+    createFront,
+    machine,
+    pages: pages(),
+    auditFile,
+    backup,
+    standbyOf,
+    slowThresholds,
+    tracer,
+  });
   // If the node never becomes ready, `stopped` reports why.
   node.ready.then(
     () => notifyReady(env, logger),
@@ -119,7 +133,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
     // A node that fails to join the cluster stops itself, and `stopped` reports why.
     stoppedEarly.then(() => undefined),
   ]);
-  await auditFile?.close();
+  await Promise.all([auditFile?.close(), tracer?.close()]);
   if (reason !== undefined) throw reason;
   logger.info({ name: config.name }, 'closed etcd server');
 }

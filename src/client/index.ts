@@ -46,6 +46,7 @@ export type {
   ReadOptions,
   WriteOptions,
 } from './connection/options.js';
+export type { ClientSpan, ClientTracer } from './connection/tracing.js';
 export { type DeleteOptions, type GetOptions, Kv, type PutOptions, type RangeOptions } from './kv.js';
 export { Leases } from './lease/lease.js';
 export { Session } from './lease/session.js';

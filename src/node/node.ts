@@ -23,6 +23,7 @@ import { firstTable } from '../mvcc/tables/routing-record.js';
 import type { Machine } from '../observability/metrics/figures.js';
 import { PeerProbes } from '../observability/metrics/peer-probes.js';
 import { createMetrics } from '../observability/metrics.js';
+import { observeRequests, type RequestObservation } from '../observability/requests/observe-requests.js';
 import { ClusterUsage } from '../observability/usage/cluster-usage.js';
 import { publishSelf } from '../placement/members/join.js';
 import { waitUntilVoting } from '../placement/members/joining.js';
@@ -45,7 +46,7 @@ const STOP_GRACE_MS = 1_000;
 /** How long a removed member keeps running, as in etcd. */
 const REMOVED_GRACE_MS = 1_000;
 
-export interface NodeDeps extends ListenerDeps {
+export interface NodeDeps extends ListenerDeps, RequestObservation {
   /** Whether to export `process_*` metrics. Disable it if several nodes share a process. Default true. */
   readonly processMetrics?: boolean;
   /** Enables the metrics of disk space and certificate expiry, and the probes of peers. Simulated members have none. */
@@ -142,6 +143,7 @@ class RunningNode implements Node {
       grows: identity.grows,
       runtime,
       config,
+      tracer: deps.tracer,
       onFailure: (error) => this.#failed(error),
       onQuery: (query) => this.#watcher?.answer(query) ?? { refused: 'this member is starting; retry' },
       onRemoved: () => this.#watcher?.wasRemoved(),
@@ -159,7 +161,8 @@ class RunningNode implements Node {
 
   async start(): Promise<void> {
     const { partitions } = this.#identity;
-    const revisions = partitions > 1 ? new Revisions(this.#host.seen, this.#runtime.timers) : undefined;
+    const { clock, timers } = this.#runtime;
+    const revisions = partitions > 1 ? new Revisions(this.#host.seen, timers, () => clock.monotonicMs()) : undefined;
     const groups: Group[] = [];
     for (let id = FIRST_PARTITION; id <= partitions; id++) groups.push(await this.#openGroup(id, revisions));
     const system = revisions === undefined ? (groups[0] as Group) : await this.#openGroup(SYSTEM_GROUP, undefined);
@@ -210,7 +213,7 @@ class RunningNode implements Node {
       host: this.#host,
       routing: firstTable([], grows),
       sequenced: partitions > 1,
-      requestRevisions: revisions && ((count) => revisions.take(count)),
+      requestRevisions: revisions && ((count, traces) => revisions.take(count, traces)),
       candidacyNumber: candidacyNumber(id, grows, this.#config),
       keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(id),
     });
@@ -254,7 +257,10 @@ class RunningNode implements Node {
     const { machine } = this.#deps;
     const probes = machine && new PeerProbes(this.#host.transport.peers, this.#runtime);
     if (probes !== undefined) this.#components.push(probes);
+    const requests = observeRequests(this.#runtime, this.#host.groups, this.#deps);
     const metrics = createMetrics(services, {
+      slowRequests: requests.slow,
+      tracer: this.#deps.tracer,
       machine,
       probed: probes?.figures,
       health,
@@ -272,7 +278,8 @@ class RunningNode implements Node {
     });
     const usage = new ClusterUsage(services);
     this.#components.push(usage);
-    this.#server = await startServer(services, metrics, { ...this.#deps, usage }, health);
+    const deps = { ...this.#deps, usage, requestObservers: requests.observers };
+    this.#server = await startServer(services, metrics, deps, health);
     // A stop during `startServer` found no server to close, so close it here.
     if (this.#stopping !== undefined) await this.#server.close(0);
   }

@@ -3,7 +3,7 @@
 import { addressOf } from '../config.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
-import type { CallObserver, HttpRoutes, RpcListener, RpcListenerOptions } from '../rpc/handlers.js';
+import type { CallObserver, HttpRoutes, RpcListener, RpcListenerOptions, RpcMethod } from '../rpc/handlers.js';
 import { defaultBudgetBytes, MemoryBudget } from '../rpc/memory-budget.js';
 import type { RecordFile } from '../runtime/ports.js';
 import { createApi } from './api.js';
@@ -15,6 +15,7 @@ import { Health } from './health.js';
 import { createHttpRoutes, createPageRoutes, type MetricsText } from './http.js';
 import { createMethods } from './methods.js';
 import { withOriginPolicy } from './origin-policy.js';
+import type { RequestObserver } from './request-observer.js';
 import type { UsageReports } from './usage-reports.js';
 
 export interface ListenerDeps {
@@ -28,6 +29,7 @@ export interface ListenerDeps {
   readonly auditFile?: RecordFile | undefined;
   /** Serves the Usage service. The node provides it. */
   readonly usage?: UsageReports;
+  readonly requestObservers?: readonly RequestObserver[];
 }
 
 export interface Server {
@@ -44,7 +46,7 @@ export interface Server {
 export async function startServer(
   services: NodeServices,
   metrics: MetricsText & { readonly observer: CallObserver },
-  { createFront, pages = new Map(), auditFile, usage }: ListenerDeps,
+  { createFront, pages = new Map(), auditFile, usage, requestObservers = [] }: ListenerDeps,
   health = new Health(services),
 ): Promise<Server> {
   const { config, runtime } = services;
@@ -59,6 +61,11 @@ export async function startServer(
   const { observer } = metrics;
   const audit = auditFile && new Audit(services, auditFile, config.auditFilter ?? '');
   const api = { ...createApi(services, audit, health), usage };
+  api.interceptor.observe({
+    // A transport puts its own entry of the method table in the record.
+    completed: (call) => observer.timed?.(call.method as RpcMethod, call.durationMs, call.responseBytes),
+  });
+  for (const one of requestObservers) api.interceptor.observe(one);
   observer.limits?.(api.interceptor.limits.refused);
   const budget = new MemoryBudget(config.memoryBudgetBytes ?? defaultBudgetBytes(runtime.memory), runtime.timers);
   observer.memory?.(budget);

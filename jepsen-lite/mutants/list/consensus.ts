@@ -225,8 +225,8 @@ export const consensusMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/multiraft/replica/read.ts',
-        find: 'this.#arriving.push({ deadlineMs, resolve, reject });',
-        replace: '(this.#round?.waiters ?? this.#arriving).push({ deadlineMs, resolve, reject });',
+        find: 'this.#arriving.push({ deadlineMs, wait, resolve, reject });',
+        replace: '(this.#round?.waiters ?? this.#arriving).push({ deadlineMs, wait, resolve, reject });',
       },
     ],
     hint: { workloads: ['register', 'append'], faults: ['delay', 'block'] },

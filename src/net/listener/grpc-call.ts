@@ -2,6 +2,7 @@
 
 import { Code, errors, isOverloaded, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { CallRecord } from '../../rpc/call-record.js';
 import {
   type CallContext,
   type ClientStream,
@@ -38,6 +39,7 @@ function pushbackOf(afterMs: number | undefined): readonly (readonly [string, st
 export class Call extends Stream implements CallContext, ServerStream<unknown>, ClientStream<unknown>, RequestSink {
   readonly method: RpcMethod;
   readonly memory: MemoryHold;
+  readonly record: CallRecord | undefined;
   raw: Uint8Array = NO_BYTES;
   override readonly deadlineAt: number | undefined;
 
@@ -70,7 +72,9 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     super(connection, id, head);
     this.method = method;
     const { timeoutMs } = head;
-    this.deadlineAt = timeoutMs === undefined ? undefined : connection.now() + timeoutMs - connection.backlog.waitedMs;
+    const receivedMs = connection.now() - connection.backlog.waitedMs;
+    this.deadlineAt = timeoutMs === undefined ? undefined : receivedMs + timeoutMs;
+    this.record = method.kind === 'unary' ? new CallRecord(method, this, receivedMs) : undefined;
     connection.backlog.began(method);
     this.memory = method.gate?.open(this) ?? connection.memoryBudget.forAddress(connection.peer);
   }
@@ -195,11 +199,11 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
       this.fail(error);
       return;
     }
-    this.#end(Code.ok);
+    this.#end(Code.ok, bytes.length);
     this.connection.observer?.sent(bytes.length);
-    if (this.connection.answer(this, bytes)) return;
+    if (this.connection.answer(this, bytes)) this.record?.complete(this.record.handledMs);
     // The response does not fit in one frame or in the client's flow-control window.
-    this.#respond(bytes.length, [bytes]);
+    else this.#respond(bytes.length, [bytes]);
   }
 
   /**
@@ -222,7 +226,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
       this.fail(errors.responseTooLarge(message.bytes, MESSAGE_BYTES_MAX));
       return;
     }
-    if (!this.#end(Code.ok)) {
+    if (!this.#end(Code.ok, message.bytes)) {
       message.release();
       return;
     }
@@ -289,6 +293,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     this.#releaseLong?.();
     this.isComplete = false;
     if (this.#end(Code.canceled)) this.#runCancels('caller');
+    this.record?.complete(this.connection.now());
   }
 
   #runCancels(by: 'caller' | 'server'): void {
@@ -299,13 +304,14 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   }
 
   /** Marks the call as ended. Returns false if it had already ended. */
-  #end(code: Code): boolean {
+  #end(code: Code, responseBytes = 0): boolean {
     if (this.#ended) return false;
     this.#ended = true;
     this.#inbox = [];
     this.#reader.stop();
     this.connection.backlog.ended(this.method);
     this.connection.observer?.finished(this.method, code);
+    this.record?.handled(code, this.connection.now(), this.raw.length, responseBytes);
     return true;
   }
 
@@ -336,6 +342,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
   protected sendEnd(withHead: boolean): void {
     this.#releaseLong?.();
     this.connection.sendHeaders(this.id, this.#trailers(this.connection.blocks, withHead), true);
+    this.record?.complete(this.connection.now());
   }
 
   override drained(): void {

@@ -4,6 +4,7 @@ import { EMPTY } from '../../../proto/wire.js';
 import { Code, errors, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { parseTimeout } from '../../net/listener/request-headers.js';
+import { CallRecord } from '../../rpc/call-record.js';
 import {
   type CallContext,
   type CallObserver,
@@ -54,6 +55,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   readonly peer: string;
   readonly commonName = undefined;
   readonly memory: MemoryHold;
+  readonly record: CallRecord | undefined;
   raw: Uint8Array = EMPTY;
   readonly #shared: GatewayShared;
   readonly #served: GatewayMethod;
@@ -96,7 +98,13 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     this.#respond = respond;
     this.metadata = metadataOf(request);
     this.peer = request.peer;
+    const { method } = served;
+    this.record = method.kind === 'unary' ? new CallRecord(method, this, this.#nowMs) : undefined;
     this.memory = served.method.gate?.open(this) ?? shared.budget.forAddress(this.peer);
+  }
+
+  get #nowMs(): number {
+    return this.#shared.runtime.clock.monotonicMs();
   }
 
   get deadlineMs(): number | undefined {
@@ -229,12 +237,14 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     const { method, response: type } = this.#served;
     if (response instanceof LongMessage) {
       this.#shared.observer?.sent(response.bytes);
+      this.record?.handled(Code.ok, this.#nowMs, this.raw.length, response.bytes);
       return jsonOfPieces(type, response.pieces);
     }
     const encoded = encodeRpcResponse(method, response);
     // The response of a write was not charged in advance.
     if (method.kind === 'unary') this.memory.add(Math.max(0, encoded.length - this.memory.bytes));
     this.#shared.observer?.sent(encoded.length);
+    this.record?.handled(Code.ok, this.#nowMs, this.raw.length, encoded.length);
     return jsonOf(type, encoded);
   }
 
@@ -367,6 +377,10 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     this.#expiry?.cancel();
     this.#wake?.();
     this.#shared.observer?.finished(this.#served.method, code);
+    const { record } = this;
+    if (record === undefined) return;
+    if (Number.isNaN(record.handledMs)) record.handled(code, this.#nowMs, this.raw.length, 0);
+    record.complete(this.#nowMs);
   }
 }
 
