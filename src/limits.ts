@@ -290,6 +290,12 @@ export const limits = {
   keyIndexBytesMax: 64 * MiB,
   /** A range of up to this many keys is served synchronously from the key index if all the values are cached. */
   rangeFastPathKeysMax: 1_000,
+  /** A command that deletes more keys than this, or about this many bytes, removes them from disk in slices. */
+  massDeletionKeys: 2_000,
+  massDeletionBytes: 32 * MiB,
+  massDeletionSliceKeys: 500,
+  /** A revision with more events than this is read from history in pages. Large events count as several. */
+  historyRevisionEventsMax: 2_000,
   /** Keys that a range request reads from disk per batch. */
   rangeBatchKeys: 1_000,
 

@@ -13,13 +13,22 @@ import { SimRandom } from '../runtime/random.js';
 import { LATER_WORKLOADS, USUAL_WORKLOADS, workloadNamed } from '../workloads/index.js';
 import { withOperations } from './operations-plan.js';
 import type { Plan, PlanOptions } from './plan-types.js';
-import { checkLimits, smallPages, smallTables, tightLimits, tightParts, tightPlacement } from './tight-limits.js';
+import {
+  checkLimits,
+  smallPages,
+  smallTables,
+  tightDeletions,
+  tightLimits,
+  tightParts,
+  tightPlacement,
+} from './tight-limits.js';
 
 export { type Plan, type PlanOptions, PROFILES, type Profile } from './plan-types.js';
 
 const WORKLOADS_AT_ONCE = 2;
 /** Limits are drawn from a separate random stream. */
 const LIMITS_SEED = 0x6c696d74;
+const DELETIONS_SEED = 0x64656c73;
 /** Share of the eligible plans that have membership changes, and the mean time between changes. */
 const MEMBER_SHARE = 0.25;
 const MEMBER_EVERY_MS = 1_500;
@@ -109,6 +118,7 @@ function generalPlan(seed: number, options: PlanOptions): Plan {
       ...(options.encrypted === true ? smallTables(new SimRandom(seed ^ ENCRYPTION_SEED)) : {}),
       ...(grows ? { partitionsGrownMax: partitions } : {}),
       ...tightLimits(new SimRandom(seed ^ LIMITS_SEED)),
+      ...tightDeletions(new SimRandom(seed ^ DELETIONS_SEED)),
       ...(moves ? tightPlacement(new SimRandom(memberSeed)) : {}),
       ...(moves ? tightParts(new SimRandom(memberSeed ^ PARTS_SEED)) : {}),
       ...(movesKeys ? smallPages(new SimRandom(seed ^ PAGES_SEED)) : {}),

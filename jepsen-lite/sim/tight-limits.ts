@@ -56,7 +56,15 @@ const PAGE_RANGES: typeof RANGES = {
 };
 /** Page and table sizes of encrypted data. */
 const ENCRYPTION_RANGES: typeof RANGES = { encryptedPageBytes: [200, 2_000], encryptedTableBytes: [500, 20_000] };
+/** The workloads delete a few keys at a time, so only tiny limits make those mass deletions. */
+const DELETION_RANGES: typeof RANGES = {
+  massDeletionKeys: [0, 1],
+  massDeletionSliceKeys: [1, 2],
+  historyRevisionEventsMax: [1, 3],
+};
+const DELETION_RUNS = 0.3;
 const ALL_RANGES = {
+  ...DELETION_RANGES,
   ...RANGES,
   ...PLACEMENT_RANGES,
   ...PARTS_RANGES,
@@ -72,6 +80,8 @@ export const tightPlacement = (random: SimRandom): TightLimits => tightOf(PLACEM
 export const smallPages = (random: SimRandom): TightLimits => drawn(PAGE_RANGES, Object.keys(PAGE_RANGES), random);
 export const smallTables = (random: SimRandom): TightLimits =>
   drawn(ENCRYPTION_RANGES, Object.keys(ENCRYPTION_RANGES), random);
+export const tightDeletions = (random: SimRandom): TightLimits =>
+  random.float() < DELETION_RUNS ? drawn(DELETION_RANGES, Object.keys(DELETION_RANGES), random) : {};
 export const tightParts = (random: SimRandom): TightLimits => tightOf(PARTS_RANGES, random);
 
 function tightOf(ranges: typeof RANGES, random: SimRandom): TightLimits {

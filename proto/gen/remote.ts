@@ -570,6 +570,9 @@ export interface ReadHistory {
   to: number;
   eventsMax: number;
   prevKv: boolean;
+  omitsLarge: boolean;
+  isPage: boolean;
+  fromSub: number;
 }
 
 /** ReadHistory as input to the encoder: omitted fields have their zero value. */
@@ -578,19 +581,25 @@ export interface ReadHistoryInit {
   to?: number | undefined;
   eventsMax?: number | undefined;
   prevKv?: boolean | undefined;
+  omitsLarge?: boolean | undefined;
+  isPage?: boolean | undefined;
+  fromSub?: number | undefined;
 }
 
 export const ReadHistory: Codec<ReadHistory, ReadHistoryInit> = {
   name: 'hexkeep.remote.v1.ReadHistory',
-  fields: { from: 'number', to: 'number', eventsMax: 'number', prevKv: 'bool' },
+  fields: { from: 'number', to: 'number', eventsMax: 'number', prevKv: 'bool', omitsLarge: 'bool', isPage: 'bool', fromSub: 'number' },
   empty(): ReadHistory {
-    return { from: 0, to: 0, eventsMax: 0, prevKv: false };
+    return { from: 0, to: 0, eventsMax: 0, prevKv: false, omitsLarge: false, isPage: false, fromSub: 0 };
   },
   encodeTo(m: ReadHistoryInit, w: Writer): Writer {
     if (m.from !== undefined && m.from !== 0) writeNumber(w.uint32(8), m.from);
     if (m.to !== undefined && m.to !== 0) writeNumber(w.uint32(16), m.to);
     if (m.eventsMax !== undefined && m.eventsMax !== 0) w.uint32(24).uint32(m.eventsMax);
     if (m.prevKv === true) w.uint32(32).bool(m.prevKv);
+    if (m.omitsLarge === true) w.uint32(40).bool(m.omitsLarge);
+    if (m.isPage === true) w.uint32(48).bool(m.isPage);
+    if (m.fromSub !== undefined && m.fromSub !== 0) w.uint32(56).uint32(m.fromSub);
     return w;
   },
   encode(m: ReadHistoryInit): Uint8Array {
@@ -617,8 +626,17 @@ export const ReadHistory: Codec<ReadHistory, ReadHistoryInit> = {
         case 32:
           m.prevKv = r.bool();
           break;
+        case 40:
+          m.omitsLarge = r.bool();
+          break;
+        case 48:
+          m.isPage = r.bool();
+          break;
+        case 56:
+          m.fromSub = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.ReadHistory');
@@ -630,6 +648,7 @@ export interface RevisionEvents {
   revision: number;
   events: Event[];
   subs: number[];
+  isOmitted: boolean;
 }
 
 /** RevisionEvents as input to the encoder: omitted fields have their zero value. */
@@ -637,13 +656,14 @@ export interface RevisionEventsInit {
   revision?: number | undefined;
   events?: readonly EventInit[] | undefined;
   subs?: readonly number[] | undefined;
+  isOmitted?: boolean | undefined;
 }
 
 export const RevisionEvents: Codec<RevisionEvents, RevisionEventsInit> = {
   name: 'hexkeep.remote.v1.RevisionEvents',
-  fields: { revision: 'number', events: [() => Event], subs: ['number'] },
+  fields: { revision: 'number', events: [() => Event], subs: ['number'], isOmitted: 'bool' },
   empty(): RevisionEvents {
-    return { revision: 0, events: [], subs: [] };
+    return { revision: 0, events: [], subs: [], isOmitted: false };
   },
   encodeTo(m: RevisionEventsInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -653,6 +673,7 @@ export const RevisionEvents: Codec<RevisionEvents, RevisionEventsInit> = {
       for (const v of m.subs) w.uint32(v);
       w.ldelim();
     }
+    if (m.isOmitted === true) w.uint32(32).bool(m.isOmitted);
     return w;
   },
   encode(m: RevisionEventsInit): Uint8Array {
@@ -681,8 +702,11 @@ export const RevisionEvents: Codec<RevisionEvents, RevisionEventsInit> = {
           while (r.pos < stop) m.subs.push(r.uint32());
           break;
         }
+        case 32:
+          m.isOmitted = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.RevisionEvents');
@@ -693,23 +717,26 @@ export const RevisionEvents: Codec<RevisionEvents, RevisionEventsInit> = {
 export interface History {
   revisions: RevisionEvents[];
   covered: number;
+  nextSub: number;
 }
 
 /** History as input to the encoder: omitted fields have their zero value. */
 export interface HistoryInit {
   revisions?: readonly RevisionEventsInit[] | undefined;
   covered?: number | undefined;
+  nextSub?: number | undefined;
 }
 
 export const History: Codec<History, HistoryInit> = {
   name: 'hexkeep.remote.v1.History',
-  fields: { revisions: [() => RevisionEvents], covered: 'number' },
+  fields: { revisions: [() => RevisionEvents], covered: 'number', nextSub: 'number' },
   empty(): History {
-    return { revisions: [], covered: 0 };
+    return { revisions: [], covered: 0, nextSub: 0 };
   },
   encodeTo(m: HistoryInit, w: Writer): Writer {
     if (m.revisions !== undefined) for (const v of m.revisions) RevisionEvents.encodeTo(v, w.uint32(10).fork()).ldelim();
     if (m.covered !== undefined && m.covered !== 0) writeNumber(w.uint32(16), m.covered);
+    if (m.nextSub !== undefined && m.nextSub !== 0) w.uint32(24).uint32(m.nextSub);
     return w;
   },
   encode(m: HistoryInit): Uint8Array {
@@ -730,8 +757,11 @@ export const History: Codec<History, HistoryInit> = {
         case 16:
           m.covered = readUint64(r);
           break;
+        case 24:
+          m.nextSub = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.History');
@@ -744,6 +774,7 @@ export interface Follow {
   from: number;
   want: number;
   begin: boolean;
+  omitsLarge: boolean;
 }
 
 /** Follow as input to the encoder: omitted fields have their zero value. */
@@ -752,19 +783,21 @@ export interface FollowInit {
   from?: number | undefined;
   want?: number | undefined;
   begin?: boolean | undefined;
+  omitsLarge?: boolean | undefined;
 }
 
 export const Follow: Codec<Follow, FollowInit> = {
   name: 'hexkeep.remote.v1.Follow',
-  fields: { feed: 'number', from: 'number', want: 'number', begin: 'bool' },
+  fields: { feed: 'number', from: 'number', want: 'number', begin: 'bool', omitsLarge: 'bool' },
   empty(): Follow {
-    return { feed: 0, from: 0, want: 0, begin: false };
+    return { feed: 0, from: 0, want: 0, begin: false, omitsLarge: false };
   },
   encodeTo(m: FollowInit, w: Writer): Writer {
     if (m.feed !== undefined && m.feed !== 0) writeNumber(w.uint32(8), m.feed);
     if (m.from !== undefined && m.from !== 0) writeNumber(w.uint32(16), m.from);
     if (m.want !== undefined && m.want !== 0) writeNumber(w.uint32(24), m.want);
     if (m.begin === true) w.uint32(32).bool(m.begin);
+    if (m.omitsLarge === true) w.uint32(40).bool(m.omitsLarge);
     return w;
   },
   encode(m: FollowInit): Uint8Array {
@@ -791,8 +824,11 @@ export const Follow: Codec<Follow, FollowInit> = {
         case 32:
           m.begin = r.bool();
           break;
+        case 40:
+          m.omitsLarge = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.Follow');

@@ -8,6 +8,7 @@ import { bcryptCostOf } from '../auth/passwords.js';
 import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { decodeCommand } from '../mvcc/format/command.js';
+import { getDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
 import { getConf } from '../mvcc/format/state-records.js';
 import { splitAllBlocks } from '../mvcc/format/version-blocks.js';
 import { type Command, CommandKind } from '../mvcc/state-machine-types.js';
@@ -56,6 +57,8 @@ const isOfUserNamespace = ({ id }: OnceWrite): boolean => id?.isolated === true 
 
 function obstacleInState(state: GroupState, commands: readonly number[]): string | undefined {
   if (storedTable(state).hasMoved) return MOVED;
+  if (getDeferredDeletions(state).length > 0)
+    return 'a deletion of many keys was interrupted (start the member and stop it cleanly)';
   const standby = new StandbyTable();
   standby.load(state);
   if (standby.isReadOnly) return 'it is a standby, which that release would make writable (promote it first)';

@@ -171,6 +171,10 @@ export const errors = {
     Code.resourceExhausted,
     'hexkeep: the writes or the response of a cross-partition transaction are too large: split the transaction',
   ),
+  deletesTooMuch: define(
+    Code.resourceExhausted,
+    'hexkeep: the deleted keys would not fit in one response: delete without prev_kv, or delete smaller ranges',
+  ),
   readsTooMuch: define(
     Code.resourceExhausted,
     'hexkeep: the transaction reads too much data because it reads the same keys repeatedly: split the transaction',

@@ -59,9 +59,10 @@ export function checkReads(router: Router, request: TxnRequest, isKept: boolean)
 async function measure({ routes }: Router, reads: readonly Span[], bytesMax: number): Promise<void> {
   const known = new Map<string, number>();
   let bytes = 0;
-  for (const { key, rangeEnd, revision } of reads) {
+  for (const { key, rangeEnd, revision, isPlainDeletion } of reads) {
     const name = [toName(key), toName(rangeEnd), revision].join('\uffff');
-    let size = known.get(name);
+    // A large range is deleted in slices and only once, however often it is named. Measuring would load all of it.
+    let size = isPlainDeletion && !isSingle(rangeEnd) ? READ_BYTES : known.get(name);
     if (size === undefined) {
       const range = { ...RangeRequest.empty(), key, rangeEnd, revision };
       const found = await Promise.all(routes.forRange(key, rangeEnd, revision).map((group) => lengthIn(group, range)));

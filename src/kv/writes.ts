@@ -36,6 +36,7 @@ import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
 import type { NodeServices } from './node-services.js';
+import { checkPreviousKeys, deletionsOf } from './previous-keys.js';
 import { isReadOnly } from './read-txn.js';
 import type { Reads } from './reads.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
@@ -118,6 +119,13 @@ export class Writes {
 
   readonly deleteRange = (request: DeleteRangeRequest, context: CallContext, leftMs = timeLeft(context)): Encoded => {
     checkDelete(request);
+    const wait = request.prevKv ? checkPreviousKeys(this.#services, [request]) : undefined;
+    return wait === undefined
+      ? this.#deleteRange(request, context, leftMs)
+      : wait.then(() => this.#deleteRange(request, context, leftMs));
+  };
+
+  #deleteRange(request: DeleteRangeRequest, context: CallContext, leftMs: number): Encoded {
     const [group, ...others] = this.#services.router.routes.forWrite(request.key, request.rangeEnd);
     invariant(group !== undefined, 'no partition owns the range');
     this.#checkSize(context);
@@ -130,7 +138,7 @@ export class Writes {
       invariant(response.kind === 'deleteRange', 'a delete returned a response of the wrong kind');
       return this.#responses.encode(DeleteRangeResponse, response.deleteRange, group, result.revision);
     });
-  };
+  }
 
   /** Runs a cross-partition delete as a transaction with one operation. */
   async #deleteAcrossPartitions(
@@ -155,9 +163,14 @@ export class Writes {
     if (router.routes.view.table.throttled) this.#throttle(spansOf(request));
     const space = hasPut(request) ? this.admit(context.raw.length) : undefined;
     const reads = checkReads(router, request, context.metadata.has(IDEMPOTENCY_KEY));
-    return space === undefined && reads === undefined
+    const previous = checkPreviousKeys(this.#services, deletionsOf(request));
+    return space === undefined && reads === undefined && previous === undefined
       ? this.#txn(groups, request, context, leftMs)
+<<<<<<< HEAD
       : Promise.all([space, reads]).then(() => resumed(context, () => this.#txn(groups, request, context, leftMs)));
+=======
+      : Promise.all([space, reads, previous]).then(() => this.#txn(groups, request, context, leftMs));
+>>>>>>> 32a12080 (wip)
   };
 
   #txn(groups: readonly GroupHandle[], request: TxnRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {

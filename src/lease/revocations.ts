@@ -90,7 +90,7 @@ export class Revocations {
    */
   #mayHaveKeys(id: bigint): boolean {
     const { store } = this.#options.home;
-    return store.leaseKeys(id).length > 0 || store.txns.prepared !== undefined;
+    return store.leaseKeyCount(id) > 0 || store.txns.prepared !== undefined;
   }
 
   #flushSpread(): void {

@@ -28,7 +28,7 @@ function run(store: MvccStore, kind: CommandKind, payload: Uint8Array): Promise<
   return store.apply([{ index, term: 1, type: EntryType.normal, data: encodeCommand(kind, 1n, index, payload) }]);
 }
 
-it('deleting a range takes less than 900 bytes of heap for each key', async () => {
+it('deleting a range takes a few megabytes of heap, however many keys it has', async () => {
   const folder = await temporaryFolder('delete-range-');
   // LevelDB, because the fakes keep their batches on the heap.
   const states = await openStateStore({ disk: new RealDisk(false) }, folder);
@@ -42,12 +42,15 @@ it('deleting a range takes less than 900 bytes of heap for each key', async () =
     }
     const before = heapBytes();
     const peak = { events: 0, bytes: 0 };
-    store.onEvents(({ events }) => Object.assign(peak, { events: events.length, bytes: heapBytes() }));
+    store.onEvents(({ events }) => {
+      peak.events += events.length;
+      if (peak.events % 5_000 < events.length) peak.bytes = Math.max(peak.bytes, heapBytes());
+    });
     const range = { key: Buffer.from('jobs/'), rangeEnd: Buffer.from('jobs0') };
     await run(store, CommandKind.deleteRange, DeleteRangeRequest.encode(range));
     await store.close();
     expect(peak.events).toBe(KEYS);
-    expect((peak.bytes - before) / KEYS).toBeLessThan(900);
+    expect(peak.bytes - before).toBeLessThan(4_000_000);
   } finally {
     await states.close();
     await removeFolder(folder);

@@ -214,6 +214,20 @@ export interface MvccEvent {
 export interface RevisionEvents {
   readonly revision: number;
   readonly events: readonly MvccEvent[];
+  /**
+   * Only for `onEvents` listeners: these are some of the events of a mass deletion, which is already visible as a whole.
+   * The other parts are announced before the next command is applied.
+   */
+  readonly isPart?: boolean;
+  /** Only from `history`, on request: the revision is too large, so `events` is empty. Read it with `revisionPage`. */
+  readonly isOmitted?: boolean;
+}
+
+/** Consecutive events of one revision. */
+export interface RevisionPage {
+  readonly events: readonly MvccEvent[];
+  /** The sub-revision at which the next page starts; 0 if this is the last one. */
+  readonly nextSub: number;
 }
 
 /** Identifies one lease incarnation, from grant to revocation. The same ID may be granted again (rule F6). */

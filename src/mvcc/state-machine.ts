@@ -24,10 +24,13 @@ import type { Logger } from '../runtime/ports.js';
 import type { StateReplacement, StateSnapshot } from '../storage/storage-types.js';
 import { DiskReadNeeded, Executor } from './apply/executor.js';
 import { decodeCommand } from './format/command.js';
+import { putDeferredDeletions } from './format/deferred-deletions.js';
 import { readConf } from './format/state-records.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
+import { sweepDeletions } from './state/deletion-sweep.js';
 import { Removal } from './state/history-compaction.js';
 import { loadTables } from './state/memory.js';
+import type { PendingDeletions } from './state/pending-deletions.js';
 import type { ApplyResult, Command, ExportedSnapshot, Outcome, RevisionEvents } from './state-machine-types.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
 import type { StandbyView } from './tables/standby-table.js';
@@ -52,6 +55,7 @@ export class MvccStore extends MvccReads {
   readonly #moveListeners: ((events: RevisionEvents) => void)[] = [];
   readonly #compactListeners: ((revision: number) => void)[] = [];
   readonly #resetListeners: (() => void)[] = [];
+  readonly #massDeletionListeners: (() => void)[] = [];
   #indexBuild: Promise<unknown> = Promise.resolve();
   #generation = 0;
 
@@ -67,6 +71,9 @@ export class MvccStore extends MvccReads {
       sequenced: this.sequenced,
       logger,
       read: (scan) => this.scan(scan),
+      flush: () => this.writes.settle(),
+      mayDeferDeletions: options.mayDeferDeletions ?? (() => true),
+      massDeletionListeners: this.#massDeletionListeners,
       listeners: this.#eventListeners,
       moveListeners: this.#moveListeners,
       compacted: (revision) => {
@@ -78,8 +85,27 @@ export class MvccStore extends MvccReads {
 
   async load(): Promise<void> {
     this.memory.switchToLoaded(await loadTables(this.state));
+    if (this.memory.deletions !== undefined) {
+      this.#logger?.info({ revision: this.revision }, 'finishing an interrupted deletion of many keys');
+      await this.#sweep(this.memory.deletions);
+    }
     this.#buildKeyIndex();
     this.#removeHistory();
+  }
+
+  #sweep(deletions: PendingDeletions): Promise<void> {
+    const { memory, state, writes } = this;
+    const announce = (part: RevisionEvents): void => {
+      for (const listener of this.#eventListeners) listener(part);
+    };
+    const sweep = async (): Promise<void> => {
+      // An index that is being built would have to buffer every deleted name.
+      await this.#indexBuild;
+      await sweepDeletions({ memory, state, writes, announce }, deletions);
+      memory.deletions = undefined;
+    };
+    deletions.follow(sweep());
+    return deletions.swept;
   }
 
   #buildKeyIndex(): void {
@@ -113,9 +139,17 @@ export class MvccStore extends MvccReads {
     this.#appliedListeners.push(fn);
   }
 
-  /** Called after each applied write, in revision order, before onApplied of that command. */
+  /**
+   * Called after each applied write, in revision order, before onApplied of that command. The events of a mass deletion
+   * come in parts, most of them after onApplied.
+   */
   onEvents(fn: (events: RevisionEvents) => void): void {
     this.#eventListeners.push(fn);
+  }
+
+  /** Registers a listener that is called when a mass deletion becomes visible, before any part of its events. */
+  onMassDeletion(fn: () => void): void {
+    this.#massDeletionListeners.push(fn);
   }
 
   /**
@@ -170,6 +204,10 @@ export class MvccStore extends MvccReads {
         memory.appliedIndex = entry.index;
         memory.appliedTerm = entry.term;
         memory.midway = false;
+        if (memory.deletions !== undefined) {
+          putDeferredDeletions(memory.batch, memory.deletions.all);
+          await this.#sweep(memory.deletions);
+        }
       }
       await this.writes.end();
     } catch (error) {
@@ -221,7 +259,7 @@ export class MvccStore extends MvccReads {
 
   /** Returns a frozen view that includes everything that is visible now. The caller must close it. */
   async frozen(): Promise<StateSnapshot> {
-    return (await this.writes.frozen()).view;
+    return (await this.wholeView()).view;
   }
 
   /** Exports the whole state at one applied index as chunks, for a follower. Equal states give identical bytes. */

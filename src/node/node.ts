@@ -216,6 +216,9 @@ class RunningNode implements Node {
       requestRevisions: revisions && ((count, traces) => revisions.take(count, traces)),
       candidacyNumber: candidacyNumber(id, grows, this.#config),
       keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(id),
+      // Until the cluster has an incarnation, the previous release may open this data directory as it is.
+      mayDeferDeletions: () =>
+        Boolean(this.#identity.lineage?.incarnation || this.#services?.router.system.store.memberTable.incarnation),
     });
   }
 

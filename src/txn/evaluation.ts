@@ -33,6 +33,8 @@ export interface PartitionState {
   readonly id: number;
   readonly store: Pick<MvccStore, 'current' | 'acceptsLease' | 'rangeAt' | 'compactRevision' | 'revision'> & {
     readonly answers: Pick<IdempotencyTableView, 'find'>;
+    /** The number of keys in a range, if it is known without a read. */
+    count?(range: RangeRequest): number | undefined;
   };
 }
 
@@ -48,6 +50,9 @@ export interface Evaluated {
   readonly changes: ReadonlyMap<number, readonly TxnChange[]>;
   readonly txn: WriteTxn;
 }
+
+/** What a change counts toward `txnChangesBytesMax`, without its key and value. */
+const CHANGE_BYTES = 24;
 
 /** The revision to pass in order to read the latest state. */
 export const NEWEST = Number.MAX_SAFE_INTEGER;
@@ -101,9 +106,14 @@ export class Evaluation {
     for (const { type, name, kv, sub } of txn.changes) this.#latest.set(name, type === 'put' ? { kv, sub } : null);
   }
 
-  async #scan({ key, end, revision }: Scan): Promise<KeyValue[]> {
+  async #scan({ key, end, revision, consume }: Scan): Promise<KeyValue[]> {
     const request = { ...RangeRequest.empty(), key, rangeEnd: end };
     const states = this.#partitions.forRange(key, end, revision);
+    // Refuse a deletion that cannot fit in the log entry before its keys are read into memory.
+    if (consume !== undefined) {
+      const keys = states.reduce((sum, { store }) => sum + (store.count?.(request) ?? 0), 0);
+      if (keys * (CHANGE_BYTES + 1) > limits.txnChangesBytesMax) throw errors.txnTooLarge();
+    }
     const answers = await Promise.all(states.map(({ store }) => store.rangeAt(request, revision || NEWEST)));
     const before = answers.flatMap(({ kvs }) => kvs).sort((a, b) => Buffer.compare(a.key, b.key));
     if (revision > 0) return before;
@@ -223,7 +233,8 @@ export async function evaluateBatch(
 
 function bytesOf(changes: Evaluated['changes']): number {
   let bytes = 0;
-  for (const list of changes.values()) for (const { key, value } of list) bytes += key.length + value.length + 24;
+  for (const list of changes.values())
+    for (const { key, value } of list) bytes += key.length + value.length + CHANGE_BYTES;
   return bytes;
 }
 
@@ -301,6 +312,7 @@ const localState = (replica: ReplicaView): PartitionState['store'] => ({
   answers: { find: (id, kind, request) => replica.store.answers.find(id, kind, request) },
   current: (name) => replica.store.current(name),
   acceptsLease: (id) => replica.store.acceptsLease(id),
+  count: (range) => replica.store.rangeFast({ ...range, countOnly: true })?.count,
   rangeAt: (range, revision) => replica.read((store) => store.rangeAt(range, revision)),
 });
 
@@ -387,6 +399,8 @@ export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Prom
     const answers = read.writes.flatMap((id) => store.answers.known(id) ?? []);
     return { kvs, leases: [...named].filter((id) => store.acceptsLease(id)), revision, compactRevision, answers };
   }
+  const count = at === 0 ? (store.rangeFast({ ...range, countOnly: true })?.count ?? 0) : 0;
+  if (count * CHANGE_BYTES > limits.txnResponseBytesMax) throw errors.txnTooLarge();
   const { kvs } = await store.rangeAt(range, at === 0 ? NEWEST : at);
   // The transaction may have committed or aborted during the read.
   if (!isPrepared()) throw errors.txnEnded();

@@ -10,8 +10,10 @@
 import { toName } from '../bytes.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
+import { largeResultBytesMax } from '../mvcc/read/large-result.js';
 import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
+import { collectRevision } from './large-revision.js';
 import type { Feed, Receiver, Watcher, WatcherIndex } from './watcher.js';
 
 const RETRY_MS = 100;
@@ -30,11 +32,13 @@ interface Chunk {
   readonly covered: number;
   readonly batches: readonly RevisionEvents[];
   readonly prevKv: boolean;
+  /** The revision after `covered` is too large for a chunk. */
+  readonly endsAtLarge?: boolean;
 }
 
 export class CatchUp {
   readonly #feed: Feed;
-  readonly #runtime: Pick<Runtime, 'timers' | 'logger'>;
+  readonly #runtime: Pick<Runtime, 'timers' | 'logger' | 'memory'>;
   readonly #index: WatcherIndex;
   /** Lagging watchers, in the order in which they will be served. */
   readonly #queue = new Set<Watcher>();
@@ -47,7 +51,7 @@ export class CatchUp {
   #tailEvents = 0;
 
   /** `index` must be empty. */
-  constructor(feed: Feed, index: WatcherIndex, runtime: Pick<Runtime, 'timers' | 'logger'>) {
+  constructor(feed: Feed, index: WatcherIndex, runtime: Pick<Runtime, 'timers' | 'logger' | 'memory'>) {
     this.#feed = feed;
     this.#index = index;
     this.#runtime = runtime;
@@ -118,6 +122,7 @@ export class CatchUp {
       try {
         const chunk = await this.#read(head.nextRevision);
         if (chunk !== undefined && !this.#closed) this.#serve(chunk);
+        if (chunk?.endsAtLarge && !this.#closed) await this.#serveLarge(chunk.covered + 1);
       } catch (error) {
         delayMs = this.#readFailed(head, error);
       }
@@ -139,6 +144,9 @@ export class CatchUp {
       if (epoch !== this.#epoch) return undefined;
       // The chunk is complete up to `to` only if it is empty or reaches `to`. Otherwise it may have been cut short.
       const covered = batches.at(-1)?.revision ?? to;
+      if (batches.at(-1)?.isOmitted) {
+        return { from, covered: covered - 1, batches: batches.slice(0, -1), prevKv, endsAtLarge: true };
+      }
       if (covered < to || this.#tail === undefined) return { from, covered, batches, prevKv };
       return { from, covered: this.#feed.lastRevision, batches: [...batches, ...this.#tail], prevKv };
     } catch (error) {
@@ -187,6 +195,36 @@ export class CatchUp {
       watcher.advance(
         Math.min(chunk.covered + 1, admissions.get(watcher.receiver)?.stalledAt ?? Number.MAX_SAFE_INTEGER),
       );
+      this.#requeue(watcher);
+    }
+  }
+
+  /** Delivers one large revision to the watchers that have reached it, and cancels those that need too much of it. */
+  async #serveLarge(revision: number): Promise<void> {
+    const isWaiting = (watcher: Watcher): boolean => this.#queue.has(watcher) && watcher.nextRevision === revision;
+    const watchers = [...this.#queue].filter((watcher) => isWaiting(watcher) && watcher.receiver.hasRoom);
+    if (watchers.length === 0) return;
+    const { memory, logger } = this.#runtime;
+    const bytesMax = largeResultBytesMax(memory);
+    const prevKv = watchers.some((watcher) => watcher.prevKv);
+    const collected = await collectRevision(this.#feed.source.pages(revision, prevKv), watchers, bytesMax);
+    if (this.#closed) return;
+    if (collected.size < watchers.length) {
+      const cancelled = watchers.length - collected.size;
+      logger.warn({ revision, cancelled }, 'watch: a revision has too many events for this member to send');
+    }
+    for (const watcher of watchers) {
+      if (!isWaiting(watcher)) continue;
+      const events = collected.get(watcher);
+      if (events === undefined) {
+        // Clients handle a compaction by reading the keys again and watching from a later revision.
+        this.#feed.remove(watcher);
+        watcher.receiver.compacted(watcher, revision + 1, `revision ${revision} has too many events to send`);
+        continue;
+      }
+      for (const event of events) if (watcher.state === 'lagging') watcher.deliver(revision, event);
+      if (!isWaiting(watcher)) continue;
+      watcher.advance(revision + 1);
       this.#requeue(watcher);
     }
   }

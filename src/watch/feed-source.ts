@@ -1,6 +1,6 @@
 // The interface between a feed and the source of its events. See source.ts for the implementations.
 
-import type { RevisionEvents } from '../mvcc/state-machine-types.js';
+import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 
 /** Receives a source's notifications. */
 export interface SourceListener {
@@ -26,8 +26,10 @@ export interface FeedSource {
   /** The newest revision that this node knows of. A watch without a start revision begins after it. */
   readonly present: number;
   readonly compactRevision: number;
-  /** Like MvccStore.history. `to` must be at or below `revision`. */
+  /** Like MvccStore.history with `omitsLarge`. `to` must be at or below `revision`. */
   history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]>;
+  /** Reads an omitted revision in pages. The events of different partitions are not in order. */
+  pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]>;
   /** Sets the listener. Call it once, before any event can occur. */
   listen(listener: SourceListener): void;
   /** Called when the first watcher is added. */

@@ -26,7 +26,7 @@ export class GroupFeed implements Feed {
   readonly #matched: Watcher[] = [];
   readonly #overflowed = new Set<Receiver>();
 
-  constructor(source: FeedSource, runtime: Pick<Runtime, 'timers' | 'logger'>) {
+  constructor(source: FeedSource, runtime: Pick<Runtime, 'timers' | 'logger' | 'memory'>) {
     this.source = source;
     this.#timers = runtime.timers;
     this.#lastRevision = source.revision;

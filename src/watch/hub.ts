@@ -17,7 +17,7 @@ import { type Receiver, Watcher } from './watcher.js';
 
 export interface WatchHubOptions {
   readonly router: Router;
-  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'logger'>;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'logger' | 'memory'>;
   /** With a sequencer: returns the newest revision that this node knows to be assigned. */
   readonly known?: (() => number) | undefined;
   /**

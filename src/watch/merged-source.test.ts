@@ -368,6 +368,7 @@ describe('requests that a partition confirm its events up to a revision', () => 
 
 /** A fake partition. The test sets the revision up to which its events are complete. */
 class Part implements FeedSource {
+  async *pages(): AsyncIterable<never> {}
   readonly id: number;
   revision = 1;
   readonly compactRevision = 0;

@@ -109,7 +109,17 @@ export class MergedSource implements FeedSource {
       const last = batches.at(-1);
       if (last !== undefined && weightOfAll(batches) >= eventsMax) covered = Math.min(covered, last.revision);
     }
-    return merged(histories.map((batches) => batches.filter(({ revision }) => revision <= covered)));
+    // A revision that one partition omits is omitted as a whole.
+    const omitted = histories
+      .map((batches) => batches.at(-1))
+      .find((last) => last?.isOmitted && last.revision === covered);
+    const last = omitted === undefined ? covered : covered - 1;
+    const whole = merged(histories.map((batches) => batches.filter(({ revision }) => revision <= last)));
+    return omitted === undefined ? whole : [...whole, omitted];
+  }
+
+  async *pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
+    for (const { source, until } of this.#parts) if (until >= revision) yield* source.pages(revision, prevKv);
   }
 
   listen(listener: SourceListener): void {

@@ -4,8 +4,9 @@ import { Follow, Followed } from '../../proto/gen/remote.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
-import { eventsOf, historyAtLeader } from '../multiraft/remote/replica-reader.js';
-import type { RevisionEvents } from '../mvcc/state-machine-types.js';
+import { eventsOf, historyAtLeader, pageAtLeader } from '../multiraft/remote/replica-reader.js';
+import { pagesOf } from '../mvcc/read/revision-page.js';
+import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Random, Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
@@ -59,6 +60,10 @@ export class RemoteSource implements FeedSource {
     return historyAtLeader(this.#options.group, from, to, eventsMax, prevKv);
   }
 
+  pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
+    return pagesOf((sub) => pageAtLeader(this.#options.group, revision, sub, prevKv));
+  }
+
   listen(listener: SourceListener): void {
     this.#listener = listener;
   }
@@ -95,7 +100,7 @@ export class RemoteSource implements FeedSource {
     while (this.#poll === poll) {
       this.#requested = begins ? Number.MAX_SAFE_INTEGER : this.#wanted > this.revision ? this.#wanted : 0;
       const want = begins ? 0 : this.#requested;
-      const body = Follow.encode({ feed: this.#feed, from: this.revision, want, begin: begins });
+      const body = Follow.encode({ feed: this.#feed, from: this.revision, want, begin: begins, omitsLarge: true });
       try {
         const response = Followed.decode(await group.callLeader(PeerMethod.follow, body, POLL_TIMEOUT_MS));
         if (this.#poll !== poll) return;
@@ -120,7 +125,8 @@ export class RemoteSource implements FeedSource {
   #take({ history, compactRevision }: Followed, begins: boolean): void {
     for (const batch of (history?.revisions ?? []).map(eventsOf)) {
       this.revision = batch.revision;
-      this.#listener?.events(batch);
+      if (batch.isOmitted) this.#listener?.reset();
+      else this.#listener?.events(batch);
     }
     const covered = Math.max(this.revision, history?.covered ?? 0);
     const moved = covered > this.revision;

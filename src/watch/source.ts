@@ -3,7 +3,10 @@
 
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import type { RevisionEvents } from '../mvcc/state-machine-types.js';
+import { pageAtLeader } from '../multiraft/remote/replica-reader.js';
+import { ReplicaView } from '../multiraft/remote/replica-view.js';
+import { pagesOf } from '../mvcc/read/revision-page.js';
+import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { RemoteSource, type RemoteSourceOptions } from './remote-source.js';
@@ -46,13 +49,19 @@ export class GroupSource implements FeedSource {
   }
 
   history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
-    return this.#group.store.history(from, to, eventsMax, prevKv);
+    return this.#group.store.history(from, to, eventsMax, prevKv, true);
+  }
+
+  pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
+    return pagesOf((sub) => this.#group.store.revisionPage(revision, sub, prevKv));
   }
 
   listen(listener: SourceListener): void {
     const { store, closed } = this.#group;
     this.#listener = listener;
-    store.onEvents((batch) => listener.events(batch));
+    // Watchers read a mass deletion from history, where it is whole.
+    store.onMassDeletion(() => listener.reset());
+    store.onEvents((batch) => void (batch.isPart || listener.events(batch)));
     closed.onAdvance(() => listener.advanced(this.revision));
     store.onCompact((revision) => listener.compacted(revision));
     store.onReset(() => listener.reset());
@@ -142,6 +151,16 @@ export class PlacedSource implements FeedSource {
     // from the leader then.
     const source = this.#active.revision < to ? this.#remote : this.#active;
     return source.history(from, to, eventsMax, prevKv);
+  }
+
+  pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
+    const group = this.#group;
+    // The local replica may be removed between two pages, or while one is read.
+    return pagesOf(async (sub) => {
+      const replica = this.#local.revision < revision ? undefined : ReplicaView.of(group);
+      if (replica === undefined) return pageAtLeader(group, revision, sub, prevKv);
+      return replica.read((store) => store.revisionPage(revision, sub, prevKv));
+    });
   }
 
   listen(listener: SourceListener): void {

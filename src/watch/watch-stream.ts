@@ -139,11 +139,12 @@ export class Stream implements Receiver {
     this.#schedule();
   }
 
-  compacted(watcher: Watcher, compactRevision: number): void {
+  compacted(watcher: Watcher, compactRevision: number, reason = ''): void {
     this.#forget(watcher);
     const message = response(watcher.id, 0);
     message.canceled = true;
     message.compactRevision = compactRevision;
+    message.cancelReason = reason;
     this.#outbox.control(message);
     this.#schedule();
   }

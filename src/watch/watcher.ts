@@ -34,8 +34,8 @@ export interface Receiver {
    * Whether the buffer is over its limit, so that the watchers must fall back to history. Checked after a live event.
    */
   readonly overflowing: boolean;
-  /** Called after the watcher was closed because its history is compacted. */
-  compacted(watcher: Watcher, compactRevision: number): void;
+  /** Called after the watcher was closed because its history is compacted, or is unavailable for this `reason`. */
+  compacted(watcher: Watcher, compactRevision: number, reason?: string): void;
   /** Called when the watcher goes from lagging to synced. */
   caughtUp(watcher: Watcher): void;
   /** Called when a feed that the receiver waits for has advanced. */
@@ -102,13 +102,18 @@ export class Watcher {
     this.receiver.advanced();
   }
 
+  /** Whether the event passes the watcher's filters. */
+  wants({ type }: MvccEvent): boolean {
+    return !(type === 'put' ? this.#noPut : this.#noDelete);
+  }
+
   /** Passes an event in the watcher's range to the receiver, unless a filter drops it. */
   deliver(revision: number, event: MvccEvent): void {
     invariant(
       revision >= this.nextRevision && revision >= this.#deliveredRevision,
       `watch: revision ${revision} is repeated or out of order, after ${this.#deliveredRevision} (next ${this.nextRevision})`,
     );
-    if (event.type === 'put' ? this.#noPut : this.#noDelete) return;
+    if (!this.wants(event)) return;
     this.#deliveredRevision = revision;
     this.receiver.event(this, revision, event);
   }

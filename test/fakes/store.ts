@@ -93,6 +93,7 @@ export class FakeStore {
   onCompact(fn: (revision: number) => void): void {
     this.#compacts.push(fn);
   }
+  onMassDeletion(): void {}
   onReset(fn: () => void): void {
     this.#resets.push(fn);
   }
@@ -104,6 +105,9 @@ export class FakeStore {
   }
   leases(): Iterable<LeaseRecord> {
     return this.#leases.all();
+  }
+  leaseKeyCount(id: bigint): number {
+    return this.leaseKeys(id).length;
   }
   leaseKeys(id: bigint): Uint8Array[] {
     return [...this.current.values()].filter((kv) => kv.lease === id).map((kv) => kv.key);

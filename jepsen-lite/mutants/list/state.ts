@@ -49,6 +49,19 @@ export const stateMutants: readonly Mutant[] = [
     hint: { workloads: ['lease'], faults: ['crash', 'crashLeader'] },
   },
   {
+    name: 'mass-deletion-not-resumed',
+    layer: 'mvcc',
+    what: 'A mass deletion that a crash interrupted is forgotten at the next start: the rest of its keys remain on this member.',
+    patches: [
+      {
+        file: 'src/mvcc/state/memory.ts',
+        find: 'deletions: deletions.all.length > 0 ? deletions : undefined',
+        replace: 'deletions: undefined',
+      },
+    ],
+    hint: { workloads: ['lease', 'watch'], faults: ['crash', 'crashLeader'] },
+  },
+  {
     name: 'compaction-removes-last-version',
     layer: 'mvcc',
     what: 'Compaction removes the newest version of a key below the compaction revision: once the key is overwritten, that version can no longer be read.',

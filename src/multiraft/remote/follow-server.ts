@@ -32,7 +32,11 @@ export class FollowServer {
     const { group } = options;
     this.#options = options;
     this.#recentFrom = group.store.revision;
-    group.store.onEvents((batch) => this.#applied(batch));
+    group.store.onEvents((batch) => void (batch.isPart || this.#applied(batch)));
+    group.store.onMassDeletion(() => {
+      this.#forget();
+      this.#wakeAll();
+    });
     group.store.onReset(() => this.#forget());
     group.onLeadership(({ isLeader }) => {
       // End the waiting polls, so that their senders find the next leader.
@@ -43,7 +47,7 @@ export class FollowServer {
     );
   }
 
-  async #follow({ feed, from, want, begin }: Follow): Promise<FollowedInit> {
+  async #follow({ feed, from, want, begin, omitsLarge }: Follow): Promise<FollowedInit> {
     const { group, closedRevision } = this.#options;
     this.#idle = false;
     this.#waiting.get(feed)?.();
@@ -60,7 +64,7 @@ export class FollowServer {
         this.#recent.filter(({ revision }) => revision > from && revision <= closed),
       );
     }
-    return this.#response(await historyOf(group, from + 1, closed, limits.watchCatchUpEvents, true));
+    return this.#response(await historyOf(group, from + 1, closed, limits.watchCatchUpEvents, true, omitsLarge));
   }
 
   #responseWith(covered: number, batches: readonly RevisionEvents[]): FollowedInit {

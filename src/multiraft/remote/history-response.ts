@@ -1,7 +1,7 @@
 // Encodes a partition's events for nodes without a replica, within the size limit of one message.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import type { HistoryInit, RevisionEventsInit } from '../../../proto/gen/remote.js';
+import type { HistoryInit, ReadHistory, RevisionEventsInit } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
 import { weightOfAll } from '../../mvcc/read/history.js';
 import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
@@ -14,9 +14,16 @@ export async function historyOf(
   to: number,
   eventsMax: number,
   prevKv: boolean,
+  omitsLarge: boolean,
 ): Promise<HistoryInit> {
-  const all = await store.history(from, to, eventsMax, prevKv);
+  const all = await store.history(from, to, eventsMax, prevKv, omitsLarge);
   return wireHistory(all, weightOfAll(all) >= eventsMax ? (all.at(-1)?.revision ?? to) : to);
+}
+
+/** Reads one page of a large revision. Throws compacted. */
+export async function pageOf({ store }: GroupHandle, { from, fromSub, prevKv }: ReadHistory): Promise<HistoryInit> {
+  const { events, nextSub } = await store.revisionPage(from, fromSub, prevKv);
+  return { revisions: [wireOf({ revision: from, events })], nextSub };
 }
 
 /** Encodes as much of `all` as fits in one message. `all` is complete up to revision `covered`. */
@@ -36,9 +43,10 @@ function bytesOf({ events }: RevisionEvents): number {
   return events.reduce((sum, { kv, prev }) => sum + sizeOf(kv) + (prev === undefined ? 0 : sizeOf(prev)), 0);
 }
 
-function wireOf({ revision, events }: RevisionEvents): RevisionEventsInit {
+function wireOf({ revision, events, isOmitted = false }: RevisionEvents): RevisionEventsInit {
   return {
     revision,
+    isOmitted,
     events: events.map(({ type, kv, prev }) => ({ type: type === 'put' ? 0 : 1, kv, prevKv: prev })),
     subs: events.map(({ sub }) => sub),
   };

@@ -23,7 +23,7 @@ import { type GroupHandle, type LeaderHandler, PeerMethod } from '../group-handl
 import type { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { FollowServer } from './follow-server.js';
-import { historyOf, sizeOf } from './history-response.js';
+import { historyOf, pageOf, sizeOf } from './history-response.js';
 import { attachmentsIn, leaseIdsIn, readNow } from './replica-reader.js';
 import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
 import { serveSubmitted } from './submit.js';
@@ -66,9 +66,11 @@ export class ReadServer {
       (body) => this.#remainders.has(ReadRange.decode(body).cursor),
     );
     serve(PeerMethod.readHistory, async (body) => {
-      const { from, to, eventsMax, prevKv } = ReadHistory.decode(body);
+      const request = ReadHistory.decode(body);
+      const { from, to, eventsMax, prevKv, omitsLarge } = request;
       await this.#reach(to);
-      return History.encode(await historyOf(group, from, to, eventsMax, prevKv));
+      if (request.isPage) return History.encode(await pageOf(group, request));
+      return History.encode(await historyOf(group, from, to, eventsMax, prevKv, omitsLarge));
     });
     serve(PeerMethod.hashKv, async (body) => {
       const [revision = 0] = unpackNumbers(body, 1);

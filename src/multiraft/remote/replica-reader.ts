@@ -16,7 +16,13 @@ import { encodeCheck } from '../../mvcc/apply/authorization.js';
 import { decodeLeaseIds, encodeLeaseIds } from '../../mvcc/format/command.js';
 import type { Interval } from '../../mvcc/format/key-range.js';
 import { weightOfAll } from '../../mvcc/read/history.js';
-import { type HashResult, type MvccEvent, ownerOf, type RevisionEvents } from '../../mvcc/state-machine-types.js';
+import {
+  type HashResult,
+  type MvccEvent,
+  ownerOf,
+  type RevisionEvents,
+  type RevisionPage,
+} from '../../mvcc/state-machine-types.js';
 import { versionOf } from '../../mvcc/tables/lease-table.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
@@ -190,7 +196,7 @@ export function leaseIdsIn({ store }: GroupHandle, owner: string | undefined): b
   return ids;
 }
 
-/** Like MvccStore.history, but reads from the leader. */
+/** Like MvccStore.history with `omitsLarge`, but reads from the leader. */
 export async function historyAtLeader(
   group: GroupHandle,
   from: number,
@@ -201,7 +207,7 @@ export async function historyAtLeader(
   const found: RevisionEvents[] = [];
   let left = eventsMax;
   for (let at = from; at <= to && left > 0; ) {
-    const body = ReadHistory.encode({ from: at, to, eventsMax: left, prevKv });
+    const body = ReadHistory.encode({ from: at, to, eventsMax: left, prevKv, omitsLarge: true });
     const { revisions, covered } = History.decode(await group.callLeader(PeerMethod.readHistory, body));
     const more = revisions.map(eventsOf);
     found.push(...more);
@@ -211,7 +217,21 @@ export async function historyAtLeader(
   return found;
 }
 
-export function eventsOf({ revision, events, subs }: WireEvents): RevisionEvents {
+/** Like MvccStore.revisionPage, but reads from the leader. */
+export async function pageAtLeader(
+  group: GroupHandle,
+  revision: number,
+  fromSub: number,
+  prevKv: boolean,
+): Promise<RevisionPage> {
+  const body = ReadHistory.encode({ from: revision, to: revision, eventsMax: 1, prevKv, isPage: true, fromSub });
+  const { revisions, nextSub } = History.decode(await group.callLeader(PeerMethod.readHistory, body));
+  // A leader of an earlier release responds with the whole revision.
+  return { events: revisions.flatMap((one) => eventsOf(one).events).filter(({ sub }) => sub >= fromSub), nextSub };
+}
+
+export function eventsOf({ revision, events, subs, isOmitted }: WireEvents): RevisionEvents {
+  if (isOmitted) return { revision, events: [], isOmitted };
   return {
     revision,
     events: events.map(({ type, kv, prevKv }, i): MvccEvent => {

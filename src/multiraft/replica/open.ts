@@ -35,6 +35,7 @@ export interface OpenGroupOptions {
   /** Requests revisions for the group's writes; undefined if the group assigns its own or has no writes. */
   readonly requestRevisions?: RequestRevisions | undefined;
   readonly keyOwnershipOf?: KeyOwnershipOf | undefined;
+  readonly mayDeferDeletions?: (() => boolean) | undefined;
   readonly candidacyNumber?: number | undefined;
 }
 
@@ -47,8 +48,17 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   // As in etcd's --quota-backend-bytes, a negative value means no quota. The store uses 0 for that.
   const quotaBytes = config.quotaBytes === 0 ? limits.quotaBytesDefault : Math.max(0, config.quotaBytes);
   const { logger, timers } = host.runtime;
-  const { sequenced, keyOwnershipOf } = options;
-  const store = await openMvcc({ self, state, quotaBytes, sequenced, keyOwnershipOf, logger, timers });
+  const { sequenced, keyOwnershipOf, mayDeferDeletions } = options;
+  const store = await openMvcc({
+    self,
+    state,
+    quotaBytes,
+    sequenced,
+    keyOwnershipOf,
+    mayDeferDeletions,
+    logger,
+    timers,
+  });
   // An initial voter that has discarded its replica must not bootstrap the group again.
   if (store.confState.voters.length === 0 && options.voters.length > 0 && !log.isDiscarded) {
     store.setConfState(firstConf(options.voters));

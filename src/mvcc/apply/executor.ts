@@ -18,26 +18,18 @@ import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import { evaluateTxn, finish } from '../eval/evaluate.js';
-import { hasPut, type Span, spansOf } from '../eval/request-checks.js';
+import { hasOverlappingWrites, hasPut, type Span, spansOf } from '../eval/request-checks.js';
 import { type Evaluation, type Scan, WriteTxn } from '../eval/write-txn.js';
 import { decodeGrant, type Grant, isNumbered } from '../format/command.js';
 import { isSingle } from '../format/key-range.js';
 import { cachedBytes } from '../state/cache.js';
 import type { Memory } from '../state/memory.js';
-import {
-  type ApplyResult,
-  type Command,
-  CommandKind,
-  type MvccEvent,
-  nextVersion,
-  type Outcome,
-  type RevisionEvents,
-  SUB_BY_KEY,
-} from '../state-machine-types.js';
+import { type ApplyResult, type Command, CommandKind, nextVersion, type Outcome } from '../state-machine-types.js';
 import { once } from '../tables/idempotency-table.js';
 import { checkStamp } from '../tables/routing-stamp.js';
 import { nameIn } from '../tables/txn-table.js';
 import { isAdministrative, isFenced } from './authorization.js';
+import { type Changes, type CommitHost, Commits } from './commits.js';
 import { corruptionStopsWrites } from './corrupt-alarm.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
 import { isRefusedByStandby, runStandbyCommand } from './standby-commands.js';
@@ -70,18 +62,15 @@ export class DiskReadNeeded {
   }
 }
 
-export interface ExecutorHost {
+export interface ExecutorHost extends CommitHost {
   readonly self: NodeId;
-  readonly memory: Memory;
   /** True if commands carry revisions from the sequencer. Other groups may then have newer revisions. */
   readonly sequenced: boolean;
   readonly logger: Logger | undefined;
   /** Reads a range from disk, including all changes that are visible but not yet flushed. */
   read(scan: Scan): Promise<KeyValue[]>;
-  /** Called synchronously when a change becomes visible. */
-  readonly listeners: readonly ((events: RevisionEvents) => void)[];
-  /** Called synchronously when keys move in from, or out to, another partition. */
-  readonly moveListeners: readonly ((events: RevisionEvents) => void)[];
+  /** Resolves when everything visible is on disk. */
+  flush(): Promise<void>;
   /** Reports a compaction. Resolves when the compacted history has been removed from disk. */
   compacted(revision: number): Promise<void>;
 }
@@ -90,6 +79,7 @@ export class Executor {
   readonly #host: ExecutorHost;
   readonly #memory: Memory;
   readonly #leaseState: LeaseState;
+  readonly #commits: Commits;
   /** Number of writes rejected because their revision was out of order. Stays 0 unless a leader has a bug. */
   revisionsRefused = 0;
   /** True if few commands are waiting behind the current one, so it can afford an asynchronous read. */
@@ -105,11 +95,12 @@ export class Executor {
     const { memory } = host;
     this.#host = host;
     this.#memory = memory;
+    this.#commits = new Commits(host);
     this.#leaseState = {
       table: memory.leases,
       refuses: (id) => memory.registry.routing.refusesLease(id),
       batch: () => memory.batch,
-      deleteKeysOf: (ids, revision) => this.#deleteKeysOf(ids, revision),
+      deleteKeysOf: (ids, revision) => this.#commits.deleteKeysOf(ids, revision, this.#index),
     };
   }
 
@@ -150,11 +141,10 @@ export class Executor {
       case CommandKind.put:
         return this.#put(revision, payload);
       case CommandKind.deleteRange:
-        return this.#write(revision, (txn) => this.#delete(txn, payload));
       case CommandKind.txn:
         return this.#write(revision, (txn) => {
           txn.isHeard = command.origin === this.#host.self;
-          return this.#txn(txn, payload);
+          return command.kind === CommandKind.txn ? this.#txn(txn, payload) : this.#delete(txn, payload);
         });
       case CommandKind.expireIdempotencyRecords:
         answers.forget(Buffer.from(payload).readDoubleLE(0));
@@ -295,6 +285,7 @@ export class Executor {
   *#delete(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
     const request = this.#memory.registry.routing.admitDelete(DeleteRangeRequest.decode(payload));
     if (this.#shouldPrefetch) this.#prefetchUncached(namesOf([request]));
+    txn.shouldDefer = this.#commits.shouldDefer;
     return { kind: 'deleteRange', deleteRange: yield* txn.delete(request) };
   }
 
@@ -302,6 +293,7 @@ export class Executor {
     const request = this.#memory.registry.routing.admitTxn(TxnRequest.decode(payload));
     if (hasPut(request)) this.#checkAlarms();
     if (this.#shouldPrefetch) this.#prefetchUncached(namesOf(spansOf(request)));
+    txn.shouldDefer = (changes) => this.#commits.shouldDefer(changes) && !hasOverlappingWrites(request);
     return { kind: 'txn', txn: yield* evaluateTxn(txn, request) };
   }
 
@@ -323,8 +315,7 @@ export class Executor {
     const evaluation = evaluate(txn);
     let step = evaluation.next();
     while (step.done !== true) {
-      const { key, end, revision: at } = step.value;
-      const known = at > 0 ? undefined : this.#memory.versions.known(key, end);
+      const known = this.#known(step.value);
       if (known === undefined) {
         const unread = step;
         throw new DiskReadNeeded(() => this.#evaluate(txn, evaluation, unread));
@@ -333,6 +324,15 @@ export class Executor {
     }
     this.#commit(txn);
     return step.value;
+  }
+
+  /** Serves a scan from memory. Returns undefined if it needs the disk. */
+  #known({ key, end, revision, counted }: Scan): KeyValue[] | undefined {
+    const { versions } = this.#memory;
+    if (counted === undefined) return revision > 0 ? undefined : versions.known(key, end);
+    const count = versions.count(key, end);
+    if (count !== undefined) counted(count);
+    return count === undefined ? undefined : [];
   }
 
   /** Finishes an evaluation that needs disk reads. The command must then be executed again to commit the result. */
@@ -354,23 +354,14 @@ export class Executor {
     }
   }
 
-  #commit(txn: Pick<WriteTxn, 'revision' | 'changes'>): void {
-    const { changes } = txn;
-    if (changes.length === 0) return;
-    const { counters, versions, batch, leases } = this.#memory;
-    counters.revision = txn.revision;
-    const events: MvccEvent[] = [];
-    for (const change of changes) {
-      versions.record(change, batch, counters, leases);
-      if (change.moved !== true) events.push({ type: change.type, sub: change.sub, kv: change.kv, prev: change.prev });
+  #commit(txn: Changes): void {
+    const { versions } = this.#memory;
+    // A compaction removes all revisions of a flush with overwritten versions in one step, so a mass deletion must not
+    // be among them.
+    if (txn.deferred?.length && txn.changes.length > 0 && versions.unwrittenRecords > 0) {
+      throw new DiskReadNeeded(this.#host.flush);
     }
-    if (events.length < changes.length) {
-      const moved = { revision: counters.revision, events: changes.filter((change) => change.moved === true) };
-      for (const listener of this.#host.moveListeners) listener(moved);
-    }
-    if (events.length === 0) return;
-    const changed = { revision: counters.revision, events };
-    for (const listener of this.#host.listeners) listener(changed);
+    this.#commits.commit(txn);
   }
 
   /**
@@ -474,16 +465,5 @@ export class Executor {
     // F6: the grant's log index is the lease incarnation, which distinguishes it from other grants of the same ID.
     leases.grant(batch, ID, TTL, this.#index, owner);
     return { kind: 'leaseGrant', id: ID, ttlSeconds: TTL };
-  }
-
-  /**
-   * Deletes the keys of these leases in one revision, in byte order, so that the order is the same on all members and
-   * across partitions.
-   */
-  #deleteKeysOf(ids: readonly bigint[], revision: number): void {
-    const txn = new WriteTxn(this.#memory, revision, SUB_BY_KEY);
-    const names = ids.flatMap((id) => this.#memory.leases.keys(id).map(toName));
-    for (const name of names.sort()) txn.deleteKey(name);
-    this.#commit(txn);
   }
 }

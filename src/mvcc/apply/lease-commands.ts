@@ -71,7 +71,7 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       return NONE;
     case CommandKind.leaseDrop:
       for (const life of decodeLeaseIncarnations(payload)) {
-        if (state.table.isEnding(life) && state.table.keys(life.id).length === 0) {
+        if (state.table.isEnding(life) && state.table.keyCount(life.id) === 0) {
           state.table.revoke(state.batch(), life.id);
         }
       }

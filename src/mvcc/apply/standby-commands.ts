@@ -157,7 +157,7 @@ function applyBatch(state: StandbyState, changes: ChangeBatch): void {
   for (const id of new Set([...ended, ...touched])) {
     const lease = leases.get(id);
     if (lease === undefined || !(lease.revoking || ended.has(id))) continue;
-    if (leases.keys(id).length === 0) leases.revoke(batch, id);
+    if (leases.keyCount(id) === 0) leases.revoke(batch, id);
     else leases.revoking(batch, lease);
   }
   compact(state, changes.compactRevision);

@@ -125,6 +125,17 @@ function checkWrites(r: TxnRequest): void {
   });
 }
 
+/** Whether a transaction changes a key twice. Such requests are rejected now, but logs of earlier releases have them. */
+export function hasOverlappingWrites(r: TxnRequest): boolean {
+  try {
+    checkWrites(r);
+    return false;
+  } catch (error) {
+    if (errors.duplicateKey.is(error)) return true;
+    throw error;
+  }
+}
+
 /** Estimated storage overhead per key (etcd's figure). */
 const KEY_OVERHEAD_BYTES = 256;
 
@@ -154,6 +165,8 @@ export interface Span {
   /** The revision that a read requests; 0 for the newest. */
   readonly revision: number;
   readonly isPut: boolean;
+  /** A deletion without `prev_kv`, which needs no values. */
+  readonly isPlainDeletion?: boolean;
 }
 
 /** Appends the transaction's spans to `into` and returns it. */
@@ -170,8 +183,8 @@ function addSpanOf({ requestTxn, requestPut, requestRange, requestDeleteRange }:
     const { key, rangeEnd, revision } = requestRange;
     into.push({ key, rangeEnd, revision, isPut: false });
   } else if (requestDeleteRange !== undefined) {
-    const { key, rangeEnd } = requestDeleteRange;
-    into.push({ key, rangeEnd, revision: 0, isPut: false });
+    const { key, rangeEnd, prevKv } = requestDeleteRange;
+    into.push({ key, rangeEnd, revision: 0, isPut: false, isPlainDeletion: !prevKv });
   }
 }
 

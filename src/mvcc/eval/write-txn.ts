@@ -13,9 +13,10 @@ import type {
 } from '../../../proto/gen/rpc.js';
 import type { TxnCame, TxnChange } from '../../../proto/gen/txn.js';
 import { EMPTY } from '../../../proto/wire.js';
-import { toName } from '../../bytes.js';
+import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
-import { isEmptyRange, isSingle, rangeContains } from '../format/key-range.js';
+import type { DeferredDeletion } from '../format/deferred-deletions.js';
+import { type Interval, isEmptyRange, isSingle, isToLast, NO_END, rangeContains } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import { nextVersion, own } from '../state-machine-types.js';
 import type { TxnSource } from './evaluate.js';
@@ -31,6 +32,8 @@ export interface Scan {
    * returns an empty list.
    */
   readonly consume?: (name: string, current: Current) => void;
+  /** If set, the reader passes only the number of keys to this callback, and returns an empty list. */
+  readonly counted?: (count: number) => void;
 }
 
 export type Evaluation<T> = Generator<Scan, T, KeyValue[]>;
@@ -70,6 +73,20 @@ export interface AnnouncedChange extends KeyChange {
   readonly prev: KeyValue | undefined;
 }
 
+const NO_DELETIONS: readonly DeferredDeletion[] = [];
+const TO_LAST = Buffer.of(0);
+
+const boundsOf = (key: Uint8Array, end: Uint8Array): Interval => ({
+  start: toName(key),
+  end: isToLast(end) ? NO_END : toName(end),
+});
+
+const scanOf = ({ start, end }: Interval): Scan => ({
+  key: fromName(start),
+  end: end === NO_END ? TO_LAST : fromName(end),
+  revision: 0,
+});
+
 export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   readonly #base: BaseState;
   /** Revision of its changes. */
@@ -83,6 +100,13 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   #lastRead: Current | null = null;
   /** False if this replica does not need the response. Range operations then skip their reads. */
   isHeard = true;
+  /**
+   * Decides whether a range deletion that brings the transaction to this many changes is deferred. It must not be if the
+   * transaction puts a key in a range that it deletes. If undefined, none is.
+   */
+  shouldDefer: ((changes: number) => boolean) | undefined;
+  /** Range deletions whose keys are not in `changes`. Their sub-revisions are reserved. */
+  deferred = NO_DELETIONS;
 
   /**
    * `revision` comes from the sequencer; 0 means the next revision of `base`. `firstSub` is the sub-revision of the
@@ -96,13 +120,34 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
 
   /** Revision that a reader inside the transaction sees. */
   get readRevision(): number {
-    return this.changes.length > 0 ? this.revision : this.#base.revision;
+    return this.changes.length + this.deferred.length > 0 ? this.revision : this.#base.revision;
   }
 
   get(name: string): KeyValue | undefined {
     const change = this.#changeOf(name);
     if (change !== undefined) return change.type === 'put' ? change.kv : undefined;
-    return this.#before(name)?.kv;
+    return this.#isDeferred(name) ? undefined : this.#before(name)?.kv;
+  }
+
+  #isDeferred(name: string): boolean {
+    return this.deferred.length > 0 && this.deferred.some(({ start, end }) => start <= name && name < end);
+  }
+
+  /** The parts of [key, end) that no deferred deletion covers, in order. */
+  #undeleted(key: Uint8Array, end: Uint8Array): Interval[] {
+    let parts = [boundsOf(key, end)];
+    for (const gone of this.deferred) {
+      parts = parts.flatMap((part) => {
+        if (part.end <= gone.start || gone.end <= part.start) return [part];
+        const around = [
+          { start: part.start, end: gone.start },
+          { start: gone.end, end: part.end },
+        ];
+        return around.filter(({ start, end }) => start < end);
+      });
+    }
+    // No key is empty, and an end of one zero byte would stand for the last key.
+    return parts.filter((part) => part.end !== '\0');
   }
 
   /** The latest change of a key in this transaction. */
@@ -126,7 +171,10 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
       return kv === undefined ? [] : [kv];
     }
     if (isEmptyRange(key, end)) return [];
-    return this.overlay(yield { key, end, revision: 0 }, key, end);
+    if (this.deferred.length === 0) return this.overlay(yield { key, end, revision: 0 }, key, end);
+    const parts: KeyValue[][] = [];
+    for (const part of this.#undeleted(key, end)) parts.push(yield scanOf(part));
+    return this.overlay(parts.flat(), key, end);
   }
 
   compared({ key, rangeEnd }: Compare): Evaluation<KeyValue[]> {
@@ -145,9 +193,34 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
 
   *delete(r: DeleteRangeRequest): Evaluation<DeleteRangeResponse> {
     const first = this.changes.length;
+    if (this.shouldDefer !== undefined && !isSingle(r.rangeEnd) && !isEmptyRange(r.key, r.rangeEnd)) {
+      const deleted = yield* this.#count(r.key, r.rangeEnd);
+      if (deleted > 0 && this.shouldDefer(first + deleted)) return yield* this.#defer(r, deleted);
+    }
     for (const kv of yield* this.#readToDelete(r.key, r.rangeEnd)) this.deleteKey(toName(kv.key));
     const prevKvs = r.prevKv ? this.changes.slice(first).map(({ old }) => (old as Current).kv) : [];
     return { header: undefined, deleted: this.changes.length - first, prevKvs };
+  }
+
+  /** Counts the keys in [key, end). Exact only if the transaction has put none of them. */
+  *#count(key: Uint8Array, end: Uint8Array): Evaluation<number> {
+    let count = 0;
+    const counted = (found: number): void => {
+      count += found;
+    };
+    for (const part of this.#undeleted(key, end)) yield { ...scanOf(part), counted };
+    for (const { type, name, kv } of this.changes) {
+      if (type === 'delete' && rangeContains(key, end, kv.key) && !this.#isDeferred(name)) count--;
+    }
+    return count;
+  }
+
+  *#defer({ key, rangeEnd, prevKv }: DeleteRangeRequest, deleted: number): Evaluation<DeleteRangeResponse> {
+    const prevKvs = prevKv && this.isHeard ? yield* this.#read(key, rangeEnd) : [];
+    const deletion = { revision: this.revision, sub: this.#nextSub, ...boundsOf(key, rangeEnd), leases: [] };
+    this.deferred = [...this.deferred, deletion];
+    this.#nextSub += deleted;
+    return { header: undefined, deleted, prevKvs };
   }
 
   /**
@@ -156,9 +229,8 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
    * on every restart.
    */
   *#readToDelete(key: Uint8Array, end: Uint8Array): Evaluation<KeyValue[]> {
-    if (isSingle(end) || isEmptyRange(key, end) || this.changes.some(({ kv }) => rangeContains(key, end, kv.key))) {
-      return yield* this.#read(key, end);
-    }
+    if (isSingle(end) || isEmptyRange(key, end) || this.deferred.length > 0) return yield* this.#read(key, end);
+    if (this.changes.some(({ kv }) => rangeContains(key, end, kv.key))) return yield* this.#read(key, end);
     const consume = (name: string, current: Current): void => {
       this.#lastReadName = name;
       this.#lastRead = current;

@@ -91,28 +91,30 @@ export async function readFromBlock(view: View, revision: number, sub: number): 
   return block && changesIn(block[1]).find(([key]) => wanted.equals(key))?.[1];
 }
 
-async function* scanBlocked(view: View, from: number, to: number): AsyncGenerator<Entry[]> {
+async function* scanBlocked(view: View, from: number, to: number, fromSub: number): AsyncGenerator<Entry[]> {
+  const start = changeKey(from, fromSub);
   const first = (await lastBlock(view, from, 0))?.[0] ?? blockKey(from, 0);
   for await (const blocks of batches(view.iterate({ gte: first, lt: blockKey(to + 1, 0) }), BLOCKS)) {
     for (const [, block] of blocks) {
       const changes = changesIn(block);
-      yield changes.filter(([key]) => revisionOfChange(key) >= from && revisionOfChange(key) <= to);
+      yield changes.filter(([key]) => start.compare(key) <= 0 && revisionOfChange(key) <= to);
     }
   }
 }
 
 /**
  * Scans the changes of revisions [from, to] in order, including those in blocks, as individual records. Yields at most
- * `countMax` per batch, and ends a batch once it has `BATCH_BYTES`.
+ * `countMax` per batch, and ends a batch once it has `BATCH_BYTES`. Revision `from` starts at `fromSub`.
  */
 export async function* scanChanges(
   view: View,
   from: number,
   to: number,
   countMax: number = limits.rangeBatchKeys,
+  fromSub = 0,
 ): AsyncGenerator<Entry[]> {
-  const single = new Feed(batches(view.iterate(changeRange(from, to)), countMax));
-  const blocked = new Feed(scanBlocked(view, from, to));
+  const single = new Feed(batches(view.iterate({ ...changeRange(from, to), gte: changeKey(from, fromSub) }), countMax));
+  const blocked = new Feed(scanBlocked(view, from, to, fromSub));
   try {
     for (;;) {
       const out: Entry[] = [];

@@ -19,7 +19,10 @@ const weightOf = ({ kv, prev }: MvccEvent): number => {
 /** Total weight of a `readHistory` result. If it reaches `eventsMax`, the result may be truncated. */
 export function weightOfAll(all: readonly RevisionEvents[]): number {
   let weight = 0;
-  for (const { events } of all) for (const event of events) weight += weightOf(event);
+  for (const { events, isOmitted } of all) {
+    if (isOmitted) return Number.POSITIVE_INFINITY;
+    for (const event of events) weight += weightOf(event);
+  }
   return weight;
 }
 
@@ -66,7 +69,7 @@ class PreviousVersions {
 /**
  * Reads whole revisions of [from, to], up to about `eventsMax` events; large events count as several. `prevFrom` is the
  * compaction revision: an event includes its previous version if the revision before the event is at least `prevFrom`.
- * If `prevFrom` is undefined, no event does.
+ * If `prevFrom` is undefined, no event does. See MvccReads.history for `omitsLarge`.
  */
 export async function readHistory(
   view: StateSnapshot,
@@ -74,10 +77,11 @@ export async function readHistory(
   to: number,
   eventsMax: number,
   prevFrom: number | undefined,
+  omitsLarge = false,
 ): Promise<RevisionEvents[]> {
   const out: { revision: number; events: MvccEvent[] }[] = [];
   const previous = new PreviousVersions(view);
-  let total = 0;
+  let [total, totalBefore] = [0, 0];
   for await (const entries of scanChanges(view, from, to, Math.min(limits.rangeBatchKeys, eventsMax + 1))) {
     for (const [key, value] of entries) {
       const revision = revisionOfChange(key);
@@ -88,8 +92,12 @@ export async function readHistory(
       let last = out.at(-1);
       if (last?.revision !== revision) {
         if (total >= eventsMax) return out;
+        totalBefore = total;
         last = { revision, events: [] };
         out.push(last);
+      }
+      if (omitsLarge && total - totalBefore >= limits.historyRevisionEventsMax) {
+        return [...out.slice(0, -1), { revision, events: [], isOmitted: true }];
       }
       const sub = subOfChange(key);
       const wanted = prevFrom !== undefined && revision - 1 >= prevFrom;

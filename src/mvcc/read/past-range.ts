@@ -95,7 +95,11 @@ async function* withOldVersions(
   if (out.length > 0) yield out;
 }
 
-async function seekHistory(view: StateSnapshot, name: string, revision: number): Promise<HistoryEntry | undefined> {
+export async function seekHistory(
+  view: StateSnapshot,
+  name: string,
+  revision: number,
+): Promise<HistoryEntry | undefined> {
   const versions = await historyRecordBefore(view, fromName(name), revision + 1, 0);
   return versions?.findLast((version) => version.revision <= revision);
 }
@@ -104,7 +108,7 @@ async function seekHistory(view: StateSnapshot, name: string, revision: number):
  * Finds the versions of the first of `names` at `revision` with one forward scan. It stops once a seek for each key
  * would have been cheaper, as it is among long histories.
  */
-async function sweepHistory(
+export async function sweepHistory(
   view: StateSnapshot,
   names: readonly string[],
   revision: number,

@@ -12,17 +12,19 @@ import type { GroupState } from '../../storage/storage-types.js';
 import { hasFilters, shapeRange, shapeScan, versionsRead, withRevision } from '../eval/range-response.js';
 import type { Scan } from '../eval/write-txn.js';
 import type { Interval } from '../format/key-range.js';
-import { isEmptyRange, isSingle } from '../format/key-range.js';
+import { isEmptyRange, isSingle, isToLast, NO_END } from '../format/key-range.js';
 import { rangeAt, scanAt } from '../format/scan.js';
 import type { Current } from '../format/state-records.js';
 import { Memory } from '../state/memory.js';
-import { WriteBehind } from '../state/write-behind.js';
+import type { PendingDeletions } from '../state/pending-deletions.js';
+import { type Frozen, WriteBehind } from '../state/write-behind.js';
 import type {
   HashResult,
   LeaseLife,
   LeaseObserver,
   LeaseRecord,
   RevisionEvents,
+  RevisionPage,
   TakeKeys,
 } from '../state-machine-types.js';
 import type { IdempotencyTableView } from '../tables/idempotency-table.js';
@@ -35,6 +37,7 @@ import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
 import { hashState, readHistory } from './history.js';
 import { scanPast } from './past-range.js';
+import { readRevisionPage } from './revision-page.js';
 
 export interface MvccOptions {
   readonly self: NodeId;
@@ -49,6 +52,11 @@ export interface MvccOptions {
   readonly logger?: Logger;
   /** Timers for delayed flushes. Without them, every batch is flushed as soon as it is applied. */
   readonly timers?: Timers;
+  /**
+   * Whether a mass deletion may be stored unfinished. Earlier releases would not finish it, so this must be false while
+   * they can open the state without a conversion. Default true.
+   */
+  readonly mayDeferDeletions?: (() => boolean) | undefined;
 }
 
 /** How long changes are collected before a flush. The fixed cost of a flush exceeds that of most of its records. */
@@ -174,12 +182,20 @@ export class MvccReads {
 
   /** This group's keys that are attached to the lease. */
   leaseKeys(id: bigint): Uint8Array[] {
-    return this.memory.leases.keys(id);
+    const { leases, deletions } = this.memory;
+    return deletions === undefined
+      ? leases.keys(id)
+      : leases.keys(id).filter((key) => !deletions.isInRange(toName(key)));
+  }
+
+  /** May include keys of a mass deletion that are still being removed. */
+  leaseKeyCount(id: bigint): number {
+    return this.memory.leases.keyCount(id);
   }
 
   /** See LeaseTable.keyOutside. */
   leaseKeyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
-    return this.memory.leases.keyOutside(id, permitted);
+    return this.memory.leases.keyOutside(id, this.memory.deletions?.withRanges(permitted) ?? permitted);
   }
 
   /**
@@ -187,7 +203,8 @@ export class MvccReads {
    * same ID.
    */
   hasLeaseKey(id: bigint, key: Uint8Array): boolean {
-    return this.memory.leases.hasKey(id, toName(key));
+    const name = toName(key);
+    return this.memory.leases.hasKey(id, name) && this.memory.deletions?.isInRange(name) !== true;
   }
 
   /**
@@ -220,19 +237,47 @@ export class MvccReads {
 
   // ---- keys ----
 
+  /**
+   * Defined while the keys of a mass deletion are being removed, and resolves after that. Until then, `keyCount` and the
+   * sizes lag behind, and `onEvents` announces keys that reads no longer show.
+   */
+  get massDeletion(): Promise<void> | undefined {
+    return this.memory.deletions?.swept;
+  }
+
+  /** The mass deletions that may hide keys of [key, end). The key index still lists those keys. */
+  #deletionsIn(key: Uint8Array, end: Uint8Array): PendingDeletions | undefined {
+    const { deletions } = this.memory;
+    return deletions?.overlaps(toName(key), isToLast(end) ? NO_END : toName(end)) ? deletions : undefined;
+  }
+
+  /** A frozen view with no unfinished deletion in it. */
+  protected async wholeView(): Promise<Frozen> {
+    for (;;) {
+      if (this.memory.deletions !== undefined) await this.memory.deletions.swept;
+      const frozen = await this.writes.frozen();
+      // A sweep ends several flushes after any view that was waiting for one, so it cannot have been missed.
+      if (this.memory.deletions === undefined) return frozen;
+      await frozen.view.close();
+    }
+  }
+
   /** The newest version of a key, by its name (bytes.ts); null when there is none. */
   current(name: string): Current | null {
-    return this.memory.versions.current(name);
+    const { versions, deletions } = this.memory;
+    const current = versions.current(name);
+    return current !== null && deletions?.hides(current.kv) ? null : current;
   }
 
   /** Scans the newest versions in [key, end), in order, as of this call. `batchKeys` is the approximate batch size. */
   keys(key: Uint8Array, end: Uint8Array, batchKeys?: number): AsyncIterable<readonly KeyValue[]> {
-    return this.memory.versions.scan(key, end, batchKeys);
+    const scan = this.memory.versions.scan(key, end, batchKeys);
+    return this.#deletionsIn(key, end)?.filter(scan) ?? scan;
   }
 
   /** The only key in [key, end). Undefined if there is not exactly one, or if finding out would need a scan. */
   only(key: Uint8Array, end: Uint8Array): KeyValue | undefined {
-    return this.memory.versions.only(key, end);
+    return this.#deletionsIn(key, end) === undefined ? this.memory.versions.only(key, end) : undefined;
   }
 
   /**
@@ -242,6 +287,7 @@ export class MvccReads {
   rangeFast(r: RangeRequest): RangeResponse | undefined {
     if (r.revision > 0 && r.revision !== this.revision) return undefined;
     if (!isSingle(r.rangeEnd)) {
+      if (this.#deletionsIn(r.key, r.rangeEnd) !== undefined) return undefined;
       const { versions } = this.memory;
       const count = versions.count(r.key, r.rangeEnd);
       const known = count === undefined ? undefined : versions.known(r.key, r.rangeEnd, versionsRead(r));
@@ -268,6 +314,9 @@ export class MvccReads {
     if (isEmptyRange(r.key, r.rangeEnd)) return withRevision(shapeRange(r, [], 0), revision);
     if (r.revision > 0 || isSingle(r.rangeEnd)) return this.#rangePast(r, take);
     const { versions } = this.memory;
+    if (this.#deletionsIn(r.key, r.rangeEnd) !== undefined) {
+      return withRevision(await shapeScan(this.keys(r.key, r.rangeEnd), r, take), revision);
+    }
     if (r.countOnly) {
       return withRevision(shapeRange(r, [], await versions.counted(r.key, r.rangeEnd)), revision);
     }
@@ -289,7 +338,7 @@ export class MvccReads {
   async #rangePast(r: RangeRequest, take: TakeKeys | undefined): Promise<RangeResponse> {
     const { versions, counters } = this.memory;
     const { key, rangeEnd: end } = r;
-    const { view, revision, compactRevision } = await this.writes.frozen();
+    const { view, revision, compactRevision } = await this.wholeView();
     try {
       if (r.revision > 0 && r.revision < compactRevision) throw errors.compacted();
       const [at, wanted] = [r.revision || revision, versionsRead(r)];
@@ -313,7 +362,11 @@ export class MvccReads {
   }
 
   /** Reads a range for the command being applied. */
-  protected async scan({ key, end, revision, consume }: Scan): Promise<KeyValue[]> {
+  protected async scan({ key, end, revision, consume, counted }: Scan): Promise<KeyValue[]> {
+    if (counted !== undefined) {
+      counted(this.memory.versions.count(key, end) ?? (await this.memory.versions.counted(key, end)));
+      return [];
+    }
     if (consume !== undefined) return this.memory.versions.each(key, end, consume).then(() => []);
     if (revision === 0) return this.memory.versions.all(key, end);
     // Historical reads use only the disk, so the changes of earlier commands must be flushed first.
@@ -335,13 +388,32 @@ export class MvccReads {
 
   /**
    * Returns the events of whole revisions in [from, to], up to about `eventsMax`. The result is complete if its
-   * `weightOfAll` (history.ts) is below `eventsMax`. Throws `compacted`.
+   * `weightOfAll` (history.ts) is below `eventsMax`. With `omitsLarge`, it ends at a revision that is too large to be
+   * held in memory, which is marked `isOmitted`. Throws `compacted`.
    */
-  async history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
-    const { view, revision, compactRevision } = await this.writes.frozen();
+  async history(
+    from: number,
+    to: number,
+    eventsMax: number,
+    prevKv: boolean,
+    omitsLarge = false,
+  ): Promise<RevisionEvents[]> {
+    const { view, revision, compactRevision } = await this.wholeView();
     try {
       if (from < compactRevision) throw errors.compacted();
-      return await readHistory(view, from, Math.min(to, revision), eventsMax, prevKv ? compactRevision : undefined);
+      const prevFrom = prevKv ? compactRevision : undefined;
+      return await readHistory(view, from, Math.min(to, revision), eventsMax, prevFrom, omitsLarge);
+    } finally {
+      await view.close();
+    }
+  }
+
+  /** Returns the next events of one revision, starting at sub-revision `fromSub`. Throws `compacted`. */
+  async revisionPage(revision: number, fromSub: number, prevKv: boolean): Promise<RevisionPage> {
+    const { view, compactRevision } = await this.wholeView();
+    try {
+      if (revision < compactRevision) throw errors.compacted();
+      return await readRevisionPage(view, revision, fromSub, prevKv && revision > compactRevision);
     } finally {
       await view.close();
     }
@@ -349,7 +421,7 @@ export class MvccReads {
 
   async hashKv(revision: number): Promise<HashResult> {
     if (!this.sequenced) this.#checkRevision(revision);
-    const { view, revision: now, compactRevision } = await this.writes.frozen();
+    const { view, revision: now, compactRevision } = await this.wholeView();
     const hashRevision = revision > 0 ? revision : now;
     try {
       if (hashRevision < compactRevision) throw errors.compacted();

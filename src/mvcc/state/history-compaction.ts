@@ -58,7 +58,12 @@ export class Removal {
     };
     if (isCancelled()) return;
     // With a sequencer, writes at or below the compaction revision may still arrive. The next removal handles them.
-    const to = await flushed();
+    let to = await flushed();
+    // The revision of a mass deletion is incomplete on disk until its sweep has ended.
+    while (memory.deletions !== undefined) {
+      await memory.deletions.swept;
+      to = await flushed();
+    }
     if (from >= to || isCancelled()) return;
     // No frozen view is needed from here on. The changes up to `to` and the versions that they replaced are on disk, and
     // only this removal modifies their records. What is read from a replaced state is discarded.

@@ -1,6 +1,8 @@
+import { toName } from '../../bytes.js';
 import type { KeyRange } from '../../runtime/ports.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import type { BaseState } from '../eval/write-txn.js';
+import { getDeferredDeletions } from '../format/deferred-deletions.js';
 import { batches, type View } from '../format/feed.js';
 import {
   attachmentRange,
@@ -19,10 +21,12 @@ import {
 } from '../format/state-records.js';
 import type { Command } from '../state-machine-types.js';
 import { IdempotencyTable } from '../tables/idempotency-table.js';
+import { LeaseKeys } from '../tables/lease-keys.js';
 import { LeaseTable } from '../tables/lease-table.js';
 import { Registry } from '../tables/registry.js';
 import type { KeyOwnershipOf } from '../tables/routing-record.js';
 import { TxnTable } from '../tables/txn-table.js';
+import { PendingDeletions } from './pending-deletions.js';
 import { Versions } from './versions.js';
 
 export class Memory implements BaseState {
@@ -40,6 +44,8 @@ export class Memory implements BaseState {
    * ticks.
    */
   midway = false;
+  /** Mass deletions that are visible, but whose keys are still stored (deletion-sweep.ts). */
+  deletions: PendingDeletions | undefined;
   /** Records for the next flush, except those that the tables buffer themselves. */
   batch: StateBatch;
   /** Bytes that `changeRegistry` has added to `batch`. */
@@ -77,13 +83,14 @@ export class Memory implements BaseState {
   }
 
   /** Switches atomically to the state on disk, from which the given tables were loaded. */
-  switchToLoaded({ leases, txns, answers }: Tables): void {
+  switchToLoaded({ leases, txns, answers, deletions }: Tables): void {
     const state = this.#state;
     this.versions.clear();
     this.versions.readFrom(state);
     this.counters = getCounters(state);
     this.batch = state.batch();
     this.#registryBytes = 0;
+    this.deletions = deletions;
     this.leases.become(leases);
     this.txns.become(txns);
     this.answers.become(answers);
@@ -146,17 +153,24 @@ export interface Tables {
   readonly leases: LeaseTable;
   readonly txns: TxnTable;
   readonly answers: IdempotencyTable;
+  readonly deletions: PendingDeletions | undefined;
 }
 
 /** Loads the tables into new objects, so that the live tables keep serving until loading is complete. */
-export async function loadTables(view: View): Promise<Tables> {
+export async function loadTables(view: Memory['disk']): Promise<Tables> {
   const [leases, txns, answers] = [new LeaseTable(), new TxnTable(), new IdempotencyTable()];
   await each(view, leaseRange, (key, value) => leases.loaded(key, value));
   await each(view, stubRange, (key, value) => leases.loadedStub(key, value));
-  await each(view, attachmentRange, (key) => leases.loadedKey(leaseOfKey(key), keyOfAttachment(key)));
+  const deletions = new PendingDeletions();
+  for (const deletion of getDeferredDeletions(view)) deletions.add(deletion, () => new LeaseKeys());
+  await each(view, attachmentRange, (key) => {
+    const deleted = deletions.leaseKeys.get(leaseOfKey(key));
+    if (deleted === undefined) leases.loadedKey(leaseOfKey(key), keyOfAttachment(key));
+    else deleted.add(toName(keyOfAttachment(key)));
+  });
   await each(view, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
   await each(view, idempotencyRecordRange, (key, value) => answers.loaded(nameOfIdempotencyRecordKey(key), value));
-  return { leases, txns, answers };
+  return { leases, txns, answers, deletions: deletions.all.length > 0 ? deletions : undefined };
 }
 
 async function each(view: View, range: KeyRange, visit: (key: Uint8Array, value: Uint8Array) => void): Promise<void> {

@@ -20,18 +20,16 @@ import {
   stubKey,
   stubRange,
 } from '../format/state-records.js';
-import { KeySet } from '../state/key-set.js';
 import type { LeaseLife, LeaseObserver, LeaseOwner, LeaseRecord } from '../state-machine-types.js';
+import { LeaseKeys } from './lease-keys.js';
+
+/** Up to this many keys are checked one by one. */
+const CHECKED_KEYS_MAX = 32;
 
 /** A lease or stub to which keys can be attached. */
 interface Holder {
-  readonly keys: Set<string>;
-  /** The same keys in sorted order. Built at the first permission check of a large lease. */
-  sorted?: KeySet;
+  keys: LeaseKeys;
 }
-
-/** Up to this many keys are checked one by one. */
-const UNSORTED_KEYS_MAX = 32;
 
 /**
  * The lease's version, which increases whenever another partition starts or resumes accepting keys for the lease. A
@@ -109,29 +107,44 @@ export class LeaseTable {
     return this.#stubs.size;
   }
 
+  keyCount(id: bigint): number {
+    return this.#holder(id)?.keys.size ?? 0;
+  }
+
+  /** Whether `test` accepts the name of any attached key. */
+  someKey(id: bigint, test: (name: string) => boolean): boolean {
+    for (const name of this.#holder(id)?.keys ?? []) if (test(name)) return true;
+    return false;
+  }
+
+  /** Detaches all keys of a lease in memory, and returns them. The caller must delete their attachment records. */
+  takeKeys(id: bigint): LeaseKeys {
+    const holder = this.#holder(id);
+    if (holder === undefined) return new LeaseKeys();
+    const { keys } = holder;
+    holder.keys = new LeaseKeys();
+    return keys;
+  }
+
   keys(id: bigint): Uint8Array[] {
     return [...(this.#holder(id)?.keys ?? [])].map((key) => fromName(key));
   }
 
   /**
    * Returns an attached key outside all `permitted` intervals (sorted and disjoint), or undefined if there is none.
-   * Once a lease is indexed, this takes one search per interval, however many keys there are.
+   * This takes one search per interval, however many keys there are.
    */
   keyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
     const holder = this.#holder(id);
     if (holder === undefined) return undefined;
-    if (holder.keys.size <= UNSORTED_KEYS_MAX) return [...holder.keys].find((name) => !isKeyWithin(permitted, name));
-    if (holder.sorted === undefined) {
-      holder.sorted = new KeySet();
-      for (const name of holder.keys) holder.sorted.add(name);
-    }
+    if (holder.keys.size <= CHECKED_KEYS_MAX) return [...holder.keys].find((name) => !isKeyWithin(permitted, name));
     let from = '';
     for (const { start, end } of permitted) {
-      const [found] = from < start ? holder.sorted.names(from, start, 1) : [];
+      const [found] = from < start ? holder.keys.names(from, start, 1) : [];
       if (found !== undefined || end === NO_END) return found;
       from = end;
     }
-    return holder.sorted.names(from, undefined, 1)[0];
+    return holder.keys.names(from, undefined, 1)[0];
   }
 
   hasKey(id: bigint, name: string): boolean {
@@ -145,7 +158,7 @@ export class LeaseTable {
   grant(batch: StateBatch, id: bigint, ttlSeconds: number, incarnation: number, owner?: LeaseOwner): void {
     const plain = { id, ttlSeconds, incarnation, revoking: false, partitions: NO_PARTITIONS };
     const record = owner === undefined ? plain : { ...plain, owner };
-    this.#leases.set(id, { record, keys: new Set() });
+    this.#leases.set(id, { record, keys: new LeaseKeys() });
     batch.put(leaseKey(id), encodeLease(record));
     for (const observer of this.#observers) observer.granted(record);
   }
@@ -215,7 +228,7 @@ export class LeaseTable {
    */
   addStub(batch: StateBatch, { id, incarnation }: LeaseLife): void {
     if (this.#stubs.has(id)) return;
-    this.#stubs.set(id, { incarnation, closedAt: undefined, keys: new Set() });
+    this.#stubs.set(id, { incarnation, closedAt: undefined, keys: new LeaseKeys() });
     batch.put(stubKey(id), encodeStub(incarnation));
   }
 
@@ -262,14 +275,12 @@ export class LeaseTable {
   attach(id: bigint, name: string): void {
     const holder = this.#holder(id);
     holder?.keys.add(name);
-    holder?.sorted?.add(name);
     this.#changed(id, name, holder !== undefined);
   }
 
   detach(id: bigint, name: string): void {
     const holder = this.#holder(id);
     holder?.keys.delete(name);
-    holder?.sorted?.delete(name);
     this.#changed(id, name, false);
   }
 
@@ -296,11 +307,11 @@ export class LeaseTable {
 
   loaded(key: Uint8Array, value: Uint8Array): void {
     const record = decodeLease(leaseOfKey(key), value);
-    this.#leases.set(record.id, { record, keys: new Set() });
+    this.#leases.set(record.id, { record, keys: new LeaseKeys() });
   }
 
   loadedStub(key: Uint8Array, value: Uint8Array): void {
-    this.#stubs.set(leaseOfKey(key), { ...decodeStub(value), keys: new Set() });
+    this.#stubs.set(leaseOfKey(key), { ...decodeStub(value), keys: new LeaseKeys() });
   }
 
   /**

@@ -67,6 +67,29 @@ function register<Key, Item>(lists: Map<Key, Set<Item[]>>, key: Key): readonly [
   return [list, () => void (all.delete(list) && all.size === 0 && lists.delete(key))];
 }
 
+/** Approximate size of a key's entry in a record, without the key. */
+const LISTED_KEY_BYTES = 24;
+
+/** One entry for keys of a lease that are in order: the range from the first to the last, with their number. */
+function summaryOf(deleted: readonly Deletion[]): Deletion {
+  const [first, last] = [deleted[0] as Deletion, deleted.at(-1) as Deletion];
+  return { key: first.key, rangeEnd: Buffer.concat([last.key, Buffer.of(0)]), count: deleted.length };
+}
+
+/** How many bytes of keys have been listed for a partition's newest mass deletion. */
+interface Listed {
+  revision: number;
+  bytes: number;
+}
+
+/** Each part of a mass deletion gets its own records. Beyond the limit for one revision, parts are summarized. */
+function limited(end: LeaseEnd, listed: Listed): LeaseEnd {
+  if (listed.revision !== end.revision) Object.assign(listed, { revision: end.revision, bytes: 0 });
+  if (listed.bytes >= limits.auditDeletedBytesMax) return { ...end, deleted: [summaryOf(end.deleted)] };
+  for (const { key } of end.deleted) listed.bytes += LISTED_KEY_BYTES + key.length;
+  return end;
+}
+
 export class AppliedDeletions {
   readonly #router: Router;
   readonly #recordEnd: (end: LeaseEnd) => void;
@@ -81,7 +104,10 @@ export class AppliedDeletions {
   constructor(router: Router, recordEnd: (end: LeaseEnd) => void) {
     this.#router = router;
     this.#recordEnd = recordEnd;
-    for (const { store } of router.groups) store.onEvents((events) => this.#applied(events));
+    for (const { store } of router.groups) {
+      const listed = { revision: 0, bytes: 0 };
+      store.onEvents((events) => this.#applied(events, listed));
+    }
   }
 
   /** Starts tracking a request. Returns undefined unless it is a lease revocation, unlock, release or resignation. */
@@ -146,7 +172,7 @@ export class AppliedDeletions {
     };
   }
 
-  #applied({ revision, events }: RevisionEvents): void {
+  #applied({ revision, events, isPart }: RevisionEvents, listed: Listed): void {
     let ends: Map<bigint, LeaseEnd> | undefined;
     for (const { type, sub, kv, prev } of events) {
       if (type !== 'delete') continue;
@@ -161,7 +187,7 @@ export class AppliedDeletions {
         for (const seen of inFlight ?? []) seen.push({ revision, count: inFlight?.size === 1 ? 1 : undefined });
       }
     }
-    for (const end of ends?.values() ?? []) this.#ended(end);
+    for (const end of ends?.values() ?? []) this.#ended(isPart ? limited(end, listed) : end);
   }
 
   #ended(end: LeaseEnd): void {

@@ -6,6 +6,7 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { changeBytes } from '../../mvcc/format/state-records.js';
+import { pagesOf } from '../../mvcc/read/revision-page.js';
 import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 
 /**
@@ -48,6 +49,7 @@ export class HistoryUsage {
   /** Changes up to the revision at which counting began, and those after it. */
   readonly #scanned = new Ledger();
   readonly #followed = new Ledger();
+  #scannedTo = 0;
   /** False while the scan runs, and after it has failed. */
   isComplete = false;
   /** Set when the count is no longer needed, so that the scan can stop. */
@@ -62,7 +64,8 @@ export class HistoryUsage {
   }
 
   follow(events: RevisionEvents): void {
-    record(this.#followed, this.#prefix, events);
+    // The scan counts all of a mass deletion that was in progress when it began.
+    if (events.revision > this.#scannedTo) record(this.#followed, this.#prefix, events);
   }
 
   compact(revision: number): void {
@@ -76,14 +79,21 @@ export class HistoryUsage {
    */
   static async scan(replica: ReplicaView, all: readonly HistoryUsage[]): Promise<void> {
     const last = replica.store.revision;
+    for (const one of all) one.#scannedTo = last;
     for (let next = 1; all.some(({ isAbandoned }) => !isAbandoned); ) {
       const from = Math.max(next, replica.store.compactRevision + 1);
       if (from > last) break;
       try {
-        const page = await replica.read((store) => store.history(from, last, limits.rangeBatchKeys, false));
-        const { compactRevision } = replica.store;
-        for (const events of page) {
-          if (events.revision > compactRevision) for (const one of all) record(one.#scanned, one.#prefix, events);
+        const page = await replica.read((store) => store.history(from, last, limits.rangeBatchKeys, false, true));
+        const count = (events: RevisionEvents): void => {
+          if (events.revision <= replica.store.compactRevision) return;
+          for (const one of all) record(one.#scanned, one.#prefix, events);
+        };
+        for (const whole of page) {
+          const { revision, isOmitted } = whole;
+          const read = (sub: number) => replica.read((store) => store.revisionPage(revision, sub, false));
+          if (isOmitted) for await (const events of pagesOf(read)) count({ revision, events });
+          else count(whole);
         }
         next = (page.at(-1)?.revision ?? last) + 1;
       } catch (error) {

@@ -87,6 +87,8 @@ class Counted {
 
   async count(group: GroupHandle): Promise<void> {
     this.#counting = undefined;
+    // The scan would already miss keys whose deletion `follow` has yet to count.
+    while (group.store.massDeletion !== undefined) await group.store.massDeletion;
     const replica = ReplicaView.of(group);
     if (replica === undefined) return;
     const tally = new Tally();

@@ -1,0 +1,96 @@
+// Mass deletions in a simulated cluster, as clients and watchers see them.
+
+import { afterEach, describe, expect, it } from 'vitest';
+import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { limits } from '../../src/limits.js';
+import { WatchClient } from '../../test/fakes/watch-client.js';
+import { SimCluster } from './cluster.js';
+
+const WAIT_MS = 60_000;
+const KEYS = Array.from({ length: 40 }, (_, i) => `jobs/${String(i).padStart(2, '0')}`);
+const JOBS = { key: Buffer.from('jobs/'), rangeEnd: Buffer.from('jobs0') };
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
+
+async function scene(size: number, partitions: number) {
+  Object.assign(limits, {
+    massDeletionKeys: 5,
+    massDeletionSliceKeys: 3,
+    historyRevisionEventsMax: 8,
+    rangeBatchKeys: 6,
+  });
+  const cluster = new SimCluster(1, size, { partitions, replicationFactor: 3 });
+  await cluster.startAll();
+  const { world } = cluster;
+  await world.until('replicas are placed', WAIT_MS, () => cluster.isPlaced);
+  const wait = <T>(promise: Promise<T>): Promise<T> => world.wait(promise, WAIT_MS);
+  const client = cluster.client('writer', { retryWrites: true, callTimeoutMs: 20_000 });
+  const { ID } = await wait(client.call(LeaseService.leaseGrant, { TTL: 600 }, 'once'));
+  const put = (key: string, lease = 0n) =>
+    wait(client.call(KVService.put, { key: Buffer.from(key), value: Buffer.from('v'), lease }, 'once'));
+  let filled = 0;
+  for (const key of KEYS) filled = (await put(key, ID)).header?.revision ?? 0;
+  /** On every member: a watch of all keys, one of the deleted range with previous values, and one of a single key. */
+  const watch = () =>
+    Array.from({ length: size }, (_, i) => {
+      const watcher = new WatchClient((cluster.node(`n${i + 1}`) ?? expect.unreachable()).services.watch);
+      const startRevision = filled + 1;
+      watcher.create('\0', { end: '\0', startRevision });
+      watcher.create('jobs/', { end: 'jobs0', prevKv: true, startRevision });
+      watcher.create('jobs/07', { startRevision });
+      return watcher;
+    });
+  /** Puts one of the keys again, and waits until the watch of that key has seen it on every member. */
+  const finish = async (watchers: readonly WatchClient[]): Promise<string[][]> => {
+    const last = (await put('jobs/07')).header?.revision;
+    const isDone = (one: WatchClient, id: number): boolean =>
+      one.received.some(
+        ({ watchId, canceled, events }) => watchId === id && (canceled || events.at(-1)?.kv?.modRevision === last),
+      );
+    await world.until('the watches caught up', WAIT_MS, () =>
+      watchers.every((one) => [0, 1, 2].every((id) => isDone(one, id))),
+    );
+    return watchers.map((one) => one.take().filter((line) => !line.endsWith('created')));
+  };
+  return { wait, client, lease: ID, watch, finish };
+}
+
+const eventsOf = (lines: readonly string[], id: number): string =>
+  lines.flatMap((line) => (line.startsWith(`${id}@`) ? line.split(' ').slice(1) : [])).join(' ');
+
+describe.each([
+  ['one partition', 3, 1],
+  ['partitions without a local replica', 4, 2],
+])('a mass deletion with %s', (_, size, partitions) => {
+  it.each(['range', 'lease'])('of a %s reaches every watcher once, in one response', async (kind) => {
+    const { wait, client, lease, watch, finish } = await scene(size, partitions);
+    const watchers = watch();
+    if (kind === 'lease') await wait(client.call(LeaseService.leaseRevoke, { ID: lease }, 'once'));
+    else expect((await wait(client.call(KVService.deleteRange, JOBS, 'once'))).deleted).toBe(KEYS.length);
+    expect((await wait(client.call(KVService.range, JOBS, 'once'))).count).toBe(0);
+    for (const lines of await finish(watchers)) {
+      const all = KEYS.map((key) => `-${key}`).join(' ');
+      expect(lines.filter((line) => line.includes(all))).toHaveLength(1);
+      expect(eventsOf(lines, 0)).toBe(`${all} +jobs/07=v`);
+      expect(eventsOf(lines, 1)).toBe(`${KEYS.map((key) => `-${key}<v`).join(' ')} +jobs/07=v`);
+      expect(eventsOf(lines, 2)).toBe('-jobs/07 +jobs/07=v');
+    }
+  });
+
+  it('refuses previous keys and watchers that need more memory than there is, and serves the others', async () => {
+    const { wait, client, watch, finish } = await scene(size, partitions);
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 5_000 });
+    const watchers = watch();
+    const withKeys = { ...JOBS, prevKv: true };
+    await expect(wait(client.call(KVService.deleteRange, withKeys, 'once'))).rejects.toThrow('without prev_kv');
+    const txn = { success: [{ requestDeleteRange: withKeys }] };
+    await expect(wait(client.call(KVService.txn, txn, 'once'))).rejects.toThrow('without prev_kv');
+    const { header, deleted } = await wait(client.call(KVService.deleteRange, JOBS, 'once'));
+    expect(deleted).toBe(KEYS.length);
+    const revision = header?.revision ?? 0;
+    for (const lines of await finish(watchers)) {
+      const refusal = `canceled compacted:${revision + 1} (revision ${revision} has too many events to send)`;
+      expect([0, 1, 2].map((id) => eventsOf(lines, id))).toEqual([refusal, refusal, '-jobs/07 +jobs/07=v']);
+    }
+  });
+});

@@ -1,0 +1,96 @@
+// Makes the changes of a command visible and announces them. A deletion of many keys is only recorded here; its keys are
+// removed afterwards (state/deletion-sweep.ts). Both ways store the same records, so each replica chooses for itself.
+
+import { toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
+import { WriteTxn } from '../eval/write-txn.js';
+import type { DeferredDeletion } from '../format/deferred-deletions.js';
+import { NO_END } from '../format/key-range.js';
+import type { Memory } from '../state/memory.js';
+import { PendingDeletions } from '../state/pending-deletions.js';
+import { type MvccEvent, type RevisionEvents, SUB_BY_KEY } from '../state-machine-types.js';
+
+export interface CommitHost {
+  readonly memory: Memory;
+  /** Called synchronously when a change becomes visible. */
+  readonly listeners: readonly ((events: RevisionEvents) => void)[];
+  /** Called synchronously when keys move in from, or out to, another partition. */
+  readonly moveListeners: readonly ((events: RevisionEvents) => void)[];
+  /** Called synchronously when a mass deletion becomes visible. */
+  readonly massDeletionListeners: readonly (() => void)[];
+  /** See MvccOptions. */
+  mayDeferDeletions(): boolean;
+}
+
+export type Changes = Pick<WriteTxn, 'revision' | 'changes'> & Partial<Pick<WriteTxn, 'deferred'>>;
+
+export class Commits {
+  readonly #host: CommitHost;
+  /** The keys of leases that the command at this log index has deleted. One command may expire many leases. */
+  #leaseKeys = { index: 0, count: 0 };
+
+  constructor(host: CommitHost) {
+    this.#host = host;
+  }
+
+  /** Whether this many deletions are too many, or probably too large, for one event-loop tick. */
+  readonly shouldDefer = (keys: number): boolean => {
+    const { liveBytes, keyCount } = this.#host.memory.counters;
+    const isLarge = keys > limits.massDeletionKeys || keys * liveBytes > limits.massDeletionBytes * keyCount;
+    return isLarge && this.#host.mayDeferDeletions();
+  };
+
+  commit({ revision, changes, deferred }: Changes): void {
+    const isPart = deferred !== undefined && deferred.length > 0;
+    if (changes.length === 0 && !isPart) return;
+    const { memory, listeners, moveListeners } = this.#host;
+    const { counters, versions, batch, leases } = memory;
+    counters.revision = revision;
+    const events: MvccEvent[] = [];
+    for (const change of changes) {
+      versions.record(change, batch, counters, leases);
+      if (change.moved !== true) events.push({ type: change.type, sub: change.sub, kv: change.kv, prev: change.prev });
+    }
+    if (isPart) this.#defer(deferred);
+    if (events.length < changes.length) {
+      const moved = { revision, events: changes.filter((change) => change.moved === true) };
+      for (const listener of moveListeners) listener(moved);
+    }
+    if (events.length === 0) return;
+    const changed = isPart ? { revision, events, isPart } : { revision, events };
+    for (const listener of listeners) listener(changed);
+  }
+
+  #defer(deletions: readonly DeferredDeletion[]): void {
+    const { memory, massDeletionListeners } = this.#host;
+    memory.deletions ??= new PendingDeletions();
+    for (const deletion of deletions) memory.deletions.add(deletion, (id) => memory.leases.takeKeys(id));
+    for (const listener of massDeletionListeners) listener();
+  }
+
+  /**
+   * Deletes the keys of these leases in one revision, in byte order, so that the order is the same on all members and
+   * across partitions. `index` is the command's log index.
+   */
+  deleteKeysOf(ids: readonly bigint[], revision: number, index: number): void {
+    const { memory } = this.#host;
+    const txn = new WriteTxn(memory, revision, SUB_BY_KEY);
+    const leases = [...new Set(ids)].filter((id) => memory.leases.keyCount(id) > 0);
+    if (leases.length === 0) return;
+    if (this.#leaseKeys.index !== index) this.#leaseKeys = { index, count: 0 };
+    for (const id of leases) this.#leaseKeys.count += memory.leases.keyCount(id);
+    // After one deferred deletion the rest of the command is deferred too, so that revisions are stored in order.
+    if (memory.deletions === undefined && !this.shouldDefer(this.#leaseKeys.count)) {
+      for (const name of leases.flatMap((id) => memory.leases.keys(id).map(toName)).sort()) txn.deleteKey(name);
+      return this.commit(txn);
+    }
+    // Earlier releases left attachments of missing keys. A lease that has only those takes no revision.
+    const exists = (name: string): boolean => {
+      const current = memory.current(name);
+      return current !== null && memory.deletions?.hides(current.kv) !== true;
+    };
+    if (!leases.some((id) => memory.leases.someKey(id, exists))) return;
+    const deletion = { revision: txn.revision, sub: SUB_BY_KEY, start: '', end: NO_END, leases };
+    this.commit({ revision: txn.revision, changes: [], deferred: [deletion] });
+  }
+}

@@ -1,0 +1,49 @@
+// The names of the keys attached to one lease. Most leases have a few, but one may have millions.
+
+import { KeySet } from '../state/key-set.js';
+
+/** Up to this many names are stored as strings. More are sorted and compressed, which takes a fifth of the memory. */
+const UNSORTED_KEYS_MAX = 32;
+const READ_KEYS = 1_000;
+
+export class LeaseKeys {
+  #keys: Set<string> | KeySet = new Set();
+
+  get size(): number {
+    return this.#keys.size;
+  }
+
+  has(name: string): boolean {
+    return this.#keys.has(name);
+  }
+
+  add(name: string): void {
+    const keys = this.#keys;
+    keys.add(name);
+    if (keys.size <= UNSORTED_KEYS_MAX || keys instanceof KeySet) return;
+    this.#keys = new KeySet();
+    for (const one of [...keys].sort()) this.#keys.add(one);
+  }
+
+  delete(name: string): void {
+    this.#keys.delete(name);
+  }
+
+  /** The first `max` names in [from, end), in order. The range is unbounded if `end` is undefined. */
+  names(from: string, end: string | undefined, max: number): string[] {
+    const keys = this.#keys;
+    if (keys instanceof KeySet) return keys.names(from, end, max);
+    const found = [...keys].filter((name) => name >= from && (end === undefined || name < end));
+    return found.sort().slice(0, max);
+  }
+
+  /** The order is unspecified. */
+  *[Symbol.iterator](): Generator<string> {
+    const keys = this.#keys;
+    if (!(keys instanceof KeySet)) return yield* keys;
+    for (let names = keys.names('', undefined, READ_KEYS); names.length > 0; ) {
+      yield* names;
+      names = keys.names(`${names.at(-1)}\0`, undefined, READ_KEYS);
+    }
+  }
+}
