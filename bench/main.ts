@@ -6,17 +6,9 @@ import { removeFolder, temporaryFolder } from '../test/harness/cleanup.js';
 import { type Server, serversFor } from './clusters/servers.js';
 import { removeCertificates, type Subject, start } from './clusters/subject.js';
 import { summarizeProfiles } from './measure/profile.js';
-import { formatTable, type Measurement, type RowResult } from './measure/result-table.js';
+import { describeMeasurement, formatTable, type Measurement, type RowResult } from './measure/result-table.js';
+import { note } from './note.js';
 import { parseOptions } from './options.js';
-
-const note = (text: string): void => void process.stderr.write(`${text}\n`);
-
-const round = (n: number | undefined): string => (n === undefined ? '-' : n.toFixed(n < 10 ? 2 : 0));
-
-function describe(m: Measurement): string {
-  const figures = `${round(m.perSecond)} ops/s, p50 ${round(m.p50Ms)} ms, p99 ${round(m.p99Ms)} ms`;
-  return `${figures}, ${round(m.cpuUs)} µs CPU/op, generator ${round(m.generatorUs)} µs/op, others ${m.otherCores.toFixed(2)} cores`;
-}
 
 /**
  * Measures the clusters alternately. The machine's speed varies within seconds, so short rounds give all of them the
@@ -50,7 +42,7 @@ async function main(): Promise<void> {
     };
     const keep: OnMeasurement = (server, measurement) => {
       results.get(server)?.push(measurement);
-      note(`${row.name} ${server.name}: ${describe(measurement)}`);
+      note(`${row.name} ${server.name}: ${describeMeasurement(measurement)}`);
     };
     const all = [...results.keys()];
     for (let i = 0; i < repeat; i++)

@@ -53,6 +53,12 @@ export function whole(text: string): number {
   return Number(text);
 }
 
+/** The rows need a key for each of 1,000 watchers. */
+export function keyCount(text: string): number {
+  if (whole(text) < 1_000) throw new InvalidArgumentError('must be at least 1000');
+  return Number(text);
+}
+
 export function counts(text: string): number[] {
   const numbers = text.split(',').map(Number);
   if (!numbers.every((n) => Number.isInteger(n) && n > 0))
@@ -67,7 +73,7 @@ function partitionings(text: string): string[] {
   return found;
 }
 
-function peer(text: string): 'etcd' | 'none' {
+export function peer(text: string): 'etcd' | 'none' {
   if (text !== 'etcd' && text !== 'none') throw new InvalidArgumentError("must be 'etcd' or 'none'");
   return text;
 }
@@ -88,7 +94,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     .option('--rows <names>', 'rows to measure, separated by commas (all)', rowsNamed)
     .option('--seconds <n>', 'length of a measurement', positive, 5)
     .option('--warm-up <seconds>', 'length of the load before the first measurement', positive, 4)
-    .option('--keys <n>', 'number of keys to fill and choose from', whole, 100_000)
+    .option('--keys <n>', 'number of keys to fill and choose from', keyCount, 100_000)
     .option('--attempts <n>', 'how often to try a measurement that other processes disturb', whole, 4)
     .option('--repeat <n>', 'measurements per row; the median is reported', positive, 3)
     .option('--turns <n>', 'run the clusters of a row together and alternate between them n times', whole, 1)

@@ -1,7 +1,7 @@
 // Derives the server configurations to compare from the command-line options.
 
 import type { Kind } from '../../test/harness/member.js';
-import { OTHER_BUILD, PEER } from '../measure/result-table.js';
+import { OTHER_BUILD, OURS, PEER } from '../measure/result-table.js';
 import type { BenchOptions } from '../options.js';
 import type { Row } from '../rows/row.js';
 
@@ -18,9 +18,14 @@ export interface Server {
 
 const KEY = '--encryption-key-command=echo 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef';
 
-function servers({ peer, peerOnly, partitions, against, encrypted }: BenchOptions): Server[] {
-  const theirs: Server = { name: PEER, kind: 'etcd', flags: [] };
-  if (peerOnly) return [theirs];
+export const HEXKEEP: Server = { name: OURS, kind: 'hexkeep', flags: [] };
+export const ENCRYPTED: Server = { name: `${OURS}, encrypted disk`, kind: 'hexkeep', flags: [KEY] };
+export const ETCD: Server = { name: PEER, kind: 'etcd', flags: [] };
+
+type Choice = Pick<BenchOptions, 'peer' | 'peerOnly' | 'partitions' | 'against' | 'encrypted'>;
+
+export function servers({ peer, peerOnly, partitions, against, encrypted }: Choice): Server[] {
+  if (peerOnly) return [ETCD];
   const choices = partitions.length === 0 ? [undefined] : partitions;
   const ours = choices.flatMap((n): Server[] => {
     const name = n === undefined ? 'hexkeep' : `hexkeep, ${n} partition${n === '1' ? '' : 's'}`;
@@ -31,7 +36,7 @@ function servers({ peer, peerOnly, partitions, against, encrypted }: BenchOption
       ? all
       : [...all, { ...now, name: n === choices[0] ? OTHER_BUILD : `${OTHER_BUILD}, ${n} partitions`, kvd: against }];
   });
-  return peer === 'etcd' ? [...ours, theirs] : ours;
+  return peer === 'etcd' ? [...ours, ETCD] : ours;
 }
 
 /**

@@ -45,7 +45,7 @@ export async function start(row: Row, server: Server, load: Load, profiles: stri
   if (into !== undefined) mkdirSync(into, { recursive: true });
   const nodeOptions = into === undefined ? [] : profilingOptions(into);
   const tls = isEncrypted ? certificates() : { flags: [] };
-  const common = { kind, nodeOptions, ...(kvd !== undefined && { kvd }) };
+  const common = { kind, nodeOptions, isUntuned: true, ...(kvd !== undefined && { kvd }) };
   const audit = isGuarded ? temporaryFolder('audit') : undefined;
   const more = audit === undefined ? [] : auditFlags(audit);
   const cluster = await Cluster.start({ ...common, ...tls, flags: [...flags, ...tls.flags, ...more] });

@@ -17,6 +17,6 @@ export async function runLoops(steps: readonly (() => Promise<unknown>)[], secon
     }),
   );
   const took = (performance.now() - start) / 1_000;
-  const { p50, p99 } = percentiles(latencies);
+  const { p50, p99 } = percentiles(Float64Array.from(latencies));
   return { perSecond: latencies.length / took, p50Ms: p50, p99Ms: p99, operations: latencies.length };
 }

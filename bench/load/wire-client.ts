@@ -1,5 +1,4 @@
-// A load generator for requests that depend on earlier responses, which h2load cannot send. It uses plain node:http2
-// with gRPC framing, for both products.
+// A gRPC client on plain node:http2, for scenarios in which the client's CPU time matters little.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
 import type { MethodDescriptor } from '../../proto/wire.js';

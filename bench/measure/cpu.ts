@@ -61,8 +61,11 @@ export function measureCpu(pids: readonly number[]): () => CpuUse {
   };
 }
 
-/** Resident memory of a process in bytes. `RssFile` selects the file-backed part, which the kernel can reclaim. */
-export function residentBytes(pid: number, kind: 'VmRSS' | 'RssFile' = 'VmRSS'): number {
+/**
+ * Resident memory of a process in bytes. `VmHWM` selects its peak, and `RssFile` the file-backed part, which the kernel
+ * can reclaim.
+ */
+export function residentBytes(pid: number, kind: 'VmRSS' | 'VmHWM' | 'RssFile' = 'VmRSS'): number {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1');
   return Number(new RegExp(`^${kind}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0) * 1_024;
 }

@@ -5,6 +5,7 @@ import type { Cluster } from '../../test/harness/cluster.js';
 import { sleep } from '../../test/harness/wait.js';
 import type { BenchOptions } from '../options.js';
 import type { Row, RowContext } from '../rows/row.js';
+import { untilIdle } from './cost.js';
 import { measureCpu } from './cpu.js';
 import type { Measurement } from './result-table.js';
 
@@ -49,8 +50,11 @@ async function attempt(row: Row, target: Target, load: Load): Promise<Measuremen
  * Prepares and warms up a cluster. Call it once before measuring. JIT-compiled code, the load generator's too, needs a
  * few seconds of load to reach full speed. Both products get the same warm-up.
  */
-export async function warmUp(row: Row, target: Target, load: Load): Promise<void> {
+export async function warmUp(row: Row, target: Target, load: Load, isFilled = false): Promise<void> {
+  if (row.fill !== undefined && !isFilled) await row.fill(await context(target, load));
   if (row.prepare !== undefined) await row.prepare(await context(target, load));
+  // What the fill or an earlier row has left to the background must not count against this row.
+  await untilIdle(() => target.cluster.pids);
   if (row.disruptive !== true) await attempt(row, target, { ...load, seconds: load.warmUp });
 }
 

@@ -12,6 +12,7 @@ export interface Measurement {
   readonly otherCores: number;
 }
 
+export const OURS = 'hexkeep';
 export const PEER = 'etcd';
 /** Table name of the Hexkeep build that `--against` selects. */
 export const OTHER_BUILD = 'the other build';
@@ -40,10 +41,17 @@ function middle(all: readonly Measurement[]): Measurement {
 
 const NOISE = 0.3;
 
-function number(value: number | undefined): string {
+export function formatNumber(value: number | undefined): string {
   if (value === undefined || Number.isNaN(value)) return '–';
   if (value >= 100) return Math.round(value).toLocaleString('en-US');
   return value >= 10 ? value.toFixed(1) : value.toFixed(2);
+}
+
+/** One line of progress. */
+export function describeMeasurement(m: Measurement): string {
+  const [ops, p50, p99, cpu, own] = [m.perSecond, m.p50Ms, m.p99Ms, m.cpuUs, m.generatorUs].map(formatNumber);
+  const others = m.otherCores.toFixed(2);
+  return `${ops} ops/s, p50 ${p50} ms, p99 ${p99} ms, ${cpu} µs CPU/op, generator ${own} µs/op, others ${others} cores`;
 }
 
 /**
@@ -76,7 +84,7 @@ export function formatTable(rows: readonly RowResult[]): string {
     for (const [server, m] of of) {
       const noisy = m.otherCores > NOISE ? ` (noisy: ${m.otherCores.toFixed(1)} cores)` : '';
       const last = server === base ? '' : ratio(m, of.get(base));
-      const figures = [m.perSecond, m.p50Ms, m.p99Ms, m.cpuUs, m.generatorUs].map(number).join(' | ');
+      const figures = [m.perSecond, m.p50Ms, m.p99Ms, m.cpuUs, m.generatorUs].map(formatNumber).join(' | ');
       lines.push(`| ${title} | ${server}${noisy} | ${figures} | ${last} |`);
     }
   }

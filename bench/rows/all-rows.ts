@@ -4,12 +4,21 @@ import { InvalidArgumentError } from 'commander';
 import { clientRows } from './client-library.js';
 import { dependentRows } from './dependent-requests.js';
 import { gapRow } from './failover.js';
+import { kubernetesRow } from './kubernetes.js';
 import { simpleRows } from './put-and-get.js';
 import type { Row } from './row.js';
 import { takeoverRows } from './takeover.js';
 import { watchRow } from './watch-latency.js';
 
-export const rows: readonly Row[] = [...simpleRows, ...dependentRows, ...clientRows, watchRow, gapRow, ...takeoverRows];
+export const rows: readonly Row[] = [
+  ...simpleRows,
+  ...dependentRows,
+  kubernetesRow,
+  ...clientRows,
+  watchRow,
+  gapRow,
+  ...takeoverRows,
+];
 
 /**
  * Looks up rows by comma-separated names. Throws InvalidArgumentError, listing the valid names, for an unknown name.

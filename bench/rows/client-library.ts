@@ -2,12 +2,11 @@
 // request.
 
 import { Client, type Session } from '../../src/client/index.js';
+import { BENCH_KEYS, randomBelow, randomValue } from '../load/data.js';
 import { runLoops } from '../load/loops.js';
+import { fillKeys } from './connections.js';
 import type { Row, RowContext, Sample } from './row.js';
 
-const VALUE = Buffer.alloc(256, 'v');
-/** Number of key prefixes, the same as in the plain put rows. */
-const NAMES = 24;
 const LOCK_NAMES = 1_000;
 
 /** Runs `callers` concurrent loops on one client for the row's duration. `prepare` returns each loop's step. */
@@ -25,11 +24,11 @@ async function loops(
   }
 }
 
-const put = async (client: Client, caller: number): Promise<() => Promise<unknown>> => {
-  const key = `bench-${caller % NAMES}/${caller}`;
-  await client.kv.put(key, VALUE);
-  return () => client.kv.put(key, VALUE);
-};
+const put =
+  ({ keys }: RowContext) =>
+  async (client: Client): Promise<() => Promise<unknown>> =>
+  () =>
+    client.kv.put(BENCH_KEYS.at(randomBelow(keys)), randomValue());
 
 const lockAndUnlock = async (client: Client, caller: number): Promise<() => Promise<unknown>> => {
   const session: Session = await client.lease.session(600);
@@ -43,7 +42,12 @@ const lockAndUnlock = async (client: Client, caller: number): Promise<() => Prom
 
 export const clientRows: readonly Row[] = [
   ...[64, 1_000].map(
-    (n): Row => ({ name: `cput${n}`, title: `put, ${n} in flight in one client`, run: (c) => loops(c, n, put) }),
+    (n): Row => ({
+      name: `cput${n}`,
+      title: `put, ${n} in flight in one client`,
+      fill: fillKeys,
+      run: (c) => loops(c, n, put(c)),
+    }),
   ),
   { name: 'clock64', title: 'lock + unlock, 64 at once in one client', run: (c) => loops(c, 64, lockAndUnlock) },
 ];

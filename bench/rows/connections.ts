@@ -11,13 +11,13 @@ import type { RowContext } from './row.js';
 export async function withConnections<T>(
   { endpoints, cluster, ca }: RowContext,
   callers: number,
-  work: (connections: readonly Connection[]) => Promise<T>,
+  work: (connections: readonly [Connection, ...Connection[]]) => Promise<T>,
 ): Promise<T> {
   const connections = plan(endpoints, callers).flatMap(({ endpoint, inFlight }) =>
     new Array<Connection>(inFlight).fill(new Connection(endpoint, { metadata: cluster.metadata, ca })),
   );
   try {
-    return await work(connections);
+    return await work(connections as [Connection, ...Connection[]]);
   } finally {
     for (const connection of connections) connection.close();
   }
@@ -26,8 +26,8 @@ export async function withConnections<T>(
 /** Writes `count` keys, and waits until every member has applied them, so that serializable reads find them. */
 export async function fillCluster(context: RowContext, keys: Keys, count: number, valueBytes: number): Promise<void> {
   await withConnections(context, context.endpoints.length, async (connections) => {
-    await fill(connections[0] as Connection, keys, count, valueBytes);
-    await Promise.all(connections.map((c) => c.unary(KVService.range, { ...keys.range, limit: 1 })));
+    await fill(connections[0], keys, count, valueBytes);
+    await Promise.all(connections.map((c) => c.unary(KVService.range, { key: keys.at(0) })));
   });
 }
 

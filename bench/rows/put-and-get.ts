@@ -31,12 +31,12 @@ const fillLarge = (context: RowContext): Promise<void> =>
 
 const CALLERS = [1, 64, 1000] as const;
 
-const rowsOf = (name: string, title: string, workload: Workload, prepare = fillKeys): Row[] =>
+const rowsOf = (name: string, title: string, workload: Workload, fill = fillKeys): Row[] =>
   CALLERS.map((n) => ({
     name: `${name}${n}`,
     title: `${title}, ${n === 1 ? '1 caller' : `${n.toLocaleString('en-US')} callers`}`,
     supportsTls: true,
-    prepare,
+    fill,
     run: (context) => run(context, n, workload),
   }));
 

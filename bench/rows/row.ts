@@ -34,7 +34,9 @@ export interface Row {
   readonly disruptive?: boolean;
   /** Whether `--tls` measures this row. */
   readonly supportsTls?: boolean;
-  /** Untimed setup before the load, such as writing keys. */
+  /** Writes the keys that the row needs. Rows with the same function can share a cluster. */
+  readonly fill?: (context: RowContext) => Promise<void>;
+  /** Untimed setup after the fill. */
   readonly prepare?: (context: RowContext) => Promise<void>;
   readonly run: (context: RowContext) => Promise<Sample>;
 }

@@ -1,0 +1,95 @@
+// Measures what one operation costs the servers, including the work that it leaves to the background.
+
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { sleep } from '../../test/harness/wait.js';
+import { processCpuUs, residentBytes } from './cpu.js';
+
+/** The servers count as idle when they use less than this many cores for `IDLE_WINDOWS` windows in a row. */
+const IDLE_CORES = 0.1;
+const IDLE_WINDOW_MS = 200;
+const IDLE_WINDOWS = 2;
+const IDLE_WAIT_MS_MAX = 60_000;
+/** The error of `processCpuUs`: one tick each for user and system time. */
+const ROUNDING_US = 20_000;
+/** The resolution of `block-probe.ts`. */
+export const BLOCK_MS_MIN = 10;
+
+export interface Cost {
+  /** CPU time of all members, until they are idle again. */
+  readonly cpuSeconds: number;
+  /** Time until the client has its response. */
+  readonly wallSeconds: number;
+  /** The largest peak resident memory of a member. */
+  readonly peakBytes: number;
+  /** The longest event-loop block of a member; undefined for etcd. */
+  readonly blockMs?: number | undefined;
+}
+
+/** CPU time of the process's living threads in µs, which the kernel does not round. */
+function threadsCpuUs(pid: number): number {
+  let us = 0;
+  try {
+    for (const thread of readdirSync(`/proc/${pid}/task`))
+      us += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10) / 1_000;
+  } catch {
+    // A thread has just exited. The caller then uses the rounded figure.
+  }
+  return us;
+}
+
+/** Returns a function that gives the CPU time in µs that the processes have used since, even if they started later. */
+function cpuClock(pids: () => readonly number[]): () => number {
+  const before = new Map(pids().map((pid) => [pid, [threadsCpuUs(pid), processCpuUs(pid)] as const]));
+  return () =>
+    pids().reduce((total, pid) => {
+      const [threads, rounded] = before.get(pid) ?? [0, 0];
+      const [exactUs, roundedUs] = [threadsCpuUs(pid) - threads, processCpuUs(pid) - rounded];
+      // The exact figure misses threads that have exited.
+      return total + (Math.abs(exactUs - roundedUs) <= ROUNDING_US ? exactUs : roundedUs);
+    }, 0);
+}
+
+/** Waits until the processes are idle, or for a minute. Returns the reading of `clock` at which they became idle. */
+export async function untilIdle(pids: () => readonly number[], clock = cpuClock(pids)): Promise<number> {
+  const deadline = performance.now() + IDLE_WAIT_MS_MAX;
+  let busyUntilUs = clock();
+  for (let idle = 0, lastUs = busyUntilUs; idle < IDLE_WINDOWS && performance.now() < deadline; ) {
+    await sleep(IDLE_WINDOW_MS);
+    const nowUs = clock();
+    idle = nowUs - lastUs < IDLE_CORES * IDLE_WINDOW_MS * 1_000 ? idle + 1 : 0;
+    if (idle === 0) busyUntilUs = nowUs;
+    lastUs = nowUs;
+  }
+  return busyUntilUs;
+}
+
+/** Node options that make a member append its event-loop blocks to `file`. */
+export function blockProbeOptions(file: string): string[] {
+  const probe = new URL('./block-probe.js', import.meta.url);
+  probe.searchParams.set('file', file);
+  return [`--import=${probe}`];
+}
+
+export interface Measured {
+  readonly pids: () => readonly number[];
+  /** The file of `blockProbeOptions`, if the members have the probe. */
+  readonly blocksFile: string | undefined;
+  /** Resolves when all members have applied all writes. */
+  readonly applied: () => Promise<unknown>;
+}
+
+export async function costOf(work: () => Promise<unknown>, { pids, blocksFile, applied }: Measured): Promise<Cost> {
+  await untilIdle(pids);
+  // Writing 5 resets the peak to the current resident memory (proc(5)).
+  for (const pid of pids()) writeFileSync(`/proc/${pid}/clear_refs`, '5');
+  if (blocksFile !== undefined) writeFileSync(blocksFile, '');
+  const clock = cpuClock(pids);
+  const start = performance.now();
+  await work();
+  const wallSeconds = (performance.now() - start) / 1_000;
+  await applied();
+  const cpuSeconds = (await untilIdle(pids, clock)) / 1e6;
+  const peakBytes = Math.max(...pids().map((pid) => residentBytes(pid, 'VmHWM')));
+  const blocks = blocksFile === undefined ? undefined : readFileSync(blocksFile, 'latin1').split('\n');
+  return { cpuSeconds, wallSeconds, peakBytes, blockMs: blocks?.reduce((max, ms) => Math.max(max, Number(ms)), 0) };
+}

@@ -1,0 +1,31 @@
+// `npm run bench:operations`: prints what one-shot operations, such as a range deletion, cost Hexkeep and etcd.
+
+import { Command } from 'commander';
+import { servers } from './clusters/servers.js';
+import { operationNames, operationsNamed, scenarios } from './operations/all-operations.js';
+import { hasFailure, measureOperations, type Setup } from './operations/measure-operations.js';
+import { type BenchOptions, peer, positive, serverIn, whole } from './options.js';
+import { costTable } from './report/tables.js';
+
+const options = new Command('bench:operations')
+  .description('Measures the CPU time, duration, peak memory and longest event-loop block of one-shot operations.')
+  .option('--operations <names>', `separated by commas: ${operationNames.join(', ')} (all)`, operationsNamed)
+  .option('--keys <n>', 'number of keys', whole, 100_000)
+  .option('--value-bytes <n>', 'size of the values that are filled, listed and saved', whole, 2_000)
+  .option('--members <n>', 'members of each cluster', whole, 3)
+  .option('--timeout <seconds>', 'time after which an operation counts as failed', positive, 120)
+  .option('--encrypted', 'also measure Hexkeep with encryption at rest', false)
+  .option('--against <folder>', 'also measure the build in this folder, for comparison', serverIn)
+  .option('--peer <name>', "'etcd' compares, 'none' measures only Hexkeep", peer, 'etcd')
+  .addHelpText('after', '\nExample:\n  npm run bench:operations -- --operations delete,revoke --members 1 --peer none')
+  .parse()
+  .opts<Setup & Pick<BenchOptions, 'encrypted' | 'against' | 'peer'> & { operations?: readonly string[] }>();
+
+const columns = servers({ ...options, peerOnly: false, partitions: [] }).map((server) => ({
+  name: server.name,
+  server,
+  setup: options,
+}));
+const results = await measureOperations(scenarios, options.operations ?? operationNames, columns);
+process.stdout.write(`${costTable(results)}\n`);
+process.exitCode = hasFailure(results) ? 1 : 0;

@@ -1,0 +1,110 @@
+// Measures one-shot operations on real clusters.
+
+import { join } from 'node:path';
+import { KVService } from '../../proto/gen/rpc.js';
+import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
+import { Cluster } from '../../test/harness/cluster.js';
+import type { Server } from '../clusters/servers.js';
+import { Connection } from '../load/connection.js';
+import { blockProbeOptions, type Cost, costOf } from '../measure/cost.js';
+import { leaderFirst } from '../measure/measure.js';
+import { withinSeconds } from '../measure/time-limit.js';
+import { note } from '../note.js';
+import type { Operation, OperationContext, Scenario, Size } from './operation.js';
+import { type Failure, isFailure, type Runner, runScenario } from './run-scenario.js';
+
+export interface Setup extends Size {
+  readonly members: number;
+  /** Seconds after which an operation, or its preparation, counts as failed. */
+  readonly timeout: number;
+  /** Limit of each Hexkeep member's JavaScript heap. */
+  readonly heapMiB?: number;
+}
+
+export interface OperationResult {
+  readonly name: string;
+  readonly title: string;
+  /** Outcomes by column: the name of a server, or a number of keys. */
+  readonly outcomes: Record<string, Cost | Failure>;
+}
+
+async function measureOn(
+  cluster: Cluster,
+  blocksFile: string | undefined,
+  operation: Operation,
+  { keys, valueBytes, timeout, members }: Setup,
+): Promise<Cost> {
+  let connections: [Connection, ...Connection[]] | undefined;
+  const connect: OperationContext['connect'] = async () => {
+    connections ??= (await leaderFirst(cluster)).map((at) => new Connection(at)) as [Connection, ...Connection[]];
+    return connections;
+  };
+  const context = { cluster, keys, valueBytes, connect };
+  const applied = async (): Promise<unknown> =>
+    Promise.all((await connect()).map((member) => member.unary(KVService.range, { key: Buffer.from('none') })));
+  try {
+    if (operation.prepare !== undefined) await withinSeconds(timeout, operation.prepare(context));
+    // Connect before the measurement, unless the operation starts the members.
+    if (cluster.pids.length > 0) await withinSeconds(timeout, applied());
+    const cost = await costOf(() => withinSeconds(timeout, operation.run(context)), {
+      pids: () => cluster.pids,
+      blocksFile,
+      applied: () => withinSeconds(timeout, applied()),
+    });
+    if (cluster.pids.length < members) throw new Error('a member has exited');
+    return cost;
+  } catch (error) {
+    note(cluster.logs(1_500));
+    throw error;
+  } finally {
+    for (const connection of connections ?? []) connection.close();
+  }
+}
+
+async function startRunner({ kind, flags, kvd }: Server, setup: Setup): Promise<Runner> {
+  const folder = temporaryFolder('blocks');
+  const blocksFile = kind === 'hexkeep' ? join(folder, 'blocks') : undefined;
+  const nodeOptions = [
+    ...(blocksFile === undefined ? [] : blockProbeOptions(blocksFile)),
+    ...(setup.heapMiB === undefined ? [] : [`--max-old-space-size=${setup.heapMiB}`]),
+  ];
+  const options = { kind, flags, size: setup.members, nodeOptions, isUntuned: true };
+  const cluster = await Cluster.start({ ...options, ...(kvd !== undefined && { kvd }) });
+  return {
+    measure: (operation) => measureOn(cluster, blocksFile, operation, setup),
+    close: async () => {
+      await cluster.close();
+      removeFolder(folder);
+    },
+  };
+}
+
+export interface Column {
+  readonly name: string;
+  readonly server: Server;
+  readonly setup: Setup;
+}
+
+/** Runs each scenario for one column after the other, so that the figures of a row are measured close in time. */
+export async function measureOperations(
+  scenarios: readonly Scenario[],
+  wanted: readonly string[],
+  columns: readonly Column[],
+): Promise<OperationResult[]> {
+  const results = new Map<string, OperationResult>();
+  for (const scenario of scenarios)
+    for (const column of columns) {
+      const report = ({ name, title }: Operation, outcome: Cost | Failure): void => {
+        results.set(name, { name, title, outcomes: { ...results.get(name)?.outcomes, [column.name]: outcome } });
+        const text = isFailure(outcome)
+          ? `FAILED: ${outcome.error}`
+          : `${outcome.cpuSeconds.toFixed(2)} s CPU, ${outcome.wallSeconds.toFixed(2)} s`;
+        note(`${name} ${column.name}: ${text}`);
+      };
+      await runScenario(scenario, wanted, () => startRunner(column.server, column.setup), report);
+    }
+  return [...results.values()];
+}
+
+export const hasFailure = (results: readonly { readonly outcomes: Record<string, object> }[]): boolean =>
+  results.some(({ outcomes }) => Object.values(outcomes).some(isFailure));

@@ -1,0 +1,39 @@
+// Writes the results, the page and the chart into a folder that is laid out like docs/.
+
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ROOT } from '../../test/harness/paths.js';
+import { note } from '../note.js';
+import { type Sections, withSections } from './sections.js';
+
+const PAGE = 'benchmarks.md';
+
+type Name = 'comparison' | 'scaling';
+
+const resultsFile = (folder: string, name: Name): string => join(folder, 'benchmarks', `${name}.json`);
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+  note(`wrote ${path}`);
+}
+
+const rounded = (_key: string, value: unknown): unknown =>
+  typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
+
+/** The results are written first, so that `--render` can repeat the rest if it fails. */
+export function publish(folder: string, name: Name, results: object, sections: Sections): void {
+  write(resultsFile(folder, name), `${JSON.stringify(results, rounded, 2)}\n`);
+  const page = join(folder, PAGE);
+  write(page, withSections(readFileSync(existsSync(page) ? page : join(ROOT, 'docs', PAGE), 'utf8'), sections));
+}
+
+export const publishChart = (folder: string, svg: string): void => write(join(folder, 'images', 'benchmark.svg'), svg);
+
+/** Reads the results of an earlier run. Exits if there are none. */
+export function saved<T>(folder: string | undefined, name: Name): T {
+  if (folder !== undefined && existsSync(resultsFile(folder, name)))
+    return JSON.parse(readFileSync(resultsFile(folder, name), 'utf8')) as T;
+  note(`error: --render needs --out with a folder that contains ${resultsFile('', name)}`);
+  return process.exit(2);
+}

@@ -1,0 +1,64 @@
+// `npm run bench:scaling`: prints how the cost of each operation grows with ten times the keys, and deletes many keys
+// within a small heap.
+
+import { Command } from 'commander';
+import { ENCRYPTED, HEXKEEP } from './clusters/servers.js';
+import { VALUE_BYTES } from './load/data.js';
+import { operationNames, operationsNamed, scenarios, smallHeapScenario } from './operations/all-operations.js';
+import { hasFailure, measureOperations } from './operations/measure-operations.js';
+import { positive, whole } from './options.js';
+import { publish, saved } from './report/publish.js';
+import { describeRun, type Scaling } from './report/results.js';
+import { scalingSections } from './report/sections.js';
+import { growthOf, SCALING_FACTOR } from './report/targets.js';
+
+const HEAP_MIB = 256;
+/** The deletion in a small heap has this many times the keys of the smaller size: two million by default. */
+const HEAP_FACTOR = 20;
+
+const options = new Command('bench:scaling')
+  .description('Compares the cost of each operation at two sizes, and deletes many keys within a 256 MiB heap.')
+  .option('--keys <n>', 'the smaller size; the larger has 10 times the keys, the heap test 20 times', whole, 100_000)
+  .option('--operations <names>', 'only these operations, separated by commas, and no heap test', operationsNamed)
+  .option('--heap-only', 'run only the heap test', false)
+  .option('--members <n>', 'members of each cluster', whole, 1)
+  .option('--encrypted', 'use encryption at rest', false)
+  .option('--timeout <seconds>', 'time after which an operation counts as failed', positive, 180)
+  .option('--out <folder>', "write the results and the page into this folder; 'docs' publishes them")
+  .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
+  .addHelpText('after', '\nExample:\n  npm run bench:scaling -- --operations list,compact --encrypted')
+  .parse()
+  .opts<{
+    keys: number;
+    operations?: readonly string[];
+    heapOnly: boolean;
+    members: number;
+    encrypted: boolean;
+    timeout: number;
+    out?: string;
+    render: boolean;
+  }>();
+
+async function measure(): Promise<Scaling> {
+  const { keys, members, timeout, encrypted } = options;
+  const server = encrypted ? ENCRYPTED : HEXKEEP;
+  const setup = { members, timeout, valueBytes: VALUE_BYTES };
+  const sizes = [
+    { name: 'small', server, setup: { ...setup, keys } },
+    { name: 'large', server, setup: { ...setup, keys: keys * SCALING_FACTOR } },
+  ];
+  const wanted = options.heapOnly ? [] : (options.operations ?? operationNames);
+  const operations = await measureOperations(scenarios, wanted, sizes);
+  const limits = { keys: keys * HEAP_FACTOR, heapMiB: HEAP_MIB };
+  const steps = options.operations === undefined || options.heapOnly ? smallHeapScenario.map(({ name }) => name) : [];
+  const column = { name: server.name, server, setup: { ...setup, ...limits } };
+  const heap = { ...limits, operations: await measureOperations([smallHeapScenario], steps, [column]) };
+  return { run: describeRun(), keys, members, isEncrypted: encrypted, operations, heap };
+}
+
+const results = options.render ? saved<Scaling>(options.out, 'scaling') : await measure();
+const sections = scalingSections(results);
+process.stdout.write(`${Object.values(sections).join('\n\n')}\n`);
+if (options.out !== undefined) publish(options.out, 'scaling', results, sections);
+const isMet = results.operations.every((operation) => growthOf(operation).isMet);
+process.exitCode = isMet && !hasFailure(results.heap.operations) ? 0 : 1;
