@@ -4,7 +4,7 @@ import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import { sleep, until } from '../../test/harness/wait.js';
-import { UnaryClient } from '../load/unary-client.js';
+import { Connection } from '../load/connection.js';
 import { measureCpu } from '../measure/cpu.js';
 import { percentiles } from '../measure/latencies.js';
 import { nowUs, profilingOptions, type Span } from '../measure/profile.js';
@@ -65,7 +65,7 @@ export interface Result extends Setup {
 
 /** Sends puts continuously, with the same number of callers for each member. */
 class Callers {
-  readonly #clients: readonly UnaryClient[];
+  readonly #clients: readonly Connection[];
   readonly #callers: Promise<void>[] = [];
   /** Average interval between the starts of a caller's consecutive puts; 0: no pause. */
   readonly #pauseMs: number;
@@ -77,13 +77,13 @@ class Callers {
   constructor(endpoints: readonly string[], callersPerMember: number, ratePerMember?: number) {
     this.#pauseMs = ratePerMember === undefined ? 0 : (1_000 * callersPerMember) / ratePerMember;
     this.#clients = endpoints.flatMap((endpoint) =>
-      Array.from({ length: CONNECTIONS_PER_MEMBER }, () => new UnaryClient(endpoint)),
+      Array.from({ length: CONNECTIONS_PER_MEMBER }, () => new Connection(endpoint)),
     );
     const each = callersPerMember / CONNECTIONS_PER_MEMBER;
     for (const client of this.#clients) for (let i = 0; i < each; i++) this.#callers.push(this.#call(client));
   }
 
-  async #call(client: UnaryClient): Promise<void> {
+  async #call(client: Connection): Promise<void> {
     while (!this.#stopped) {
       const key = Buffer.from(`scale-${Math.floor(Math.random() * KEYS)}/key`);
       const began = performance.now();

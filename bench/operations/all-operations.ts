@@ -37,8 +37,11 @@ async function put(leader: Connection, key: Buffer, valueBytes = VALUE_BYTES): P
 
 const fillSmall: Step = (leader, { keys }) => fill(leader, PODS, keys, VALUE_BYTES);
 
-const deleteAll: Step = async (leader, { keys }) =>
+/** A server may respond before it has removed the keys, and delay the next write instead. So a put follows. */
+const deleteAll: Step = async (leader, { keys }) => {
   expectCount('keys deleted', (await leader.unary(KVService.deleteRange, PODS.range)).deleted, keys);
+  await put(leader, OTHER_KEY);
+};
 
 const compact: Step = async (leader) =>
   leader.unary(KVService.compact, { revision: await put(leader, OTHER_KEY), physical: true });
@@ -157,6 +160,7 @@ const revoke: Operation = {
   }),
   run: onLeader(async (leader) => {
     await leader.unary(LeaseService.leaseRevoke, { ID: LEASE });
+    await put(leader, OTHER_KEY);
     await count(leader, 0);
   }),
 };

@@ -6,7 +6,7 @@ import { Command } from 'commander';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import { sleep } from '../../test/harness/wait.js';
-import { UnaryClient } from '../load/unary-client.js';
+import { Connection } from '../load/connection.js';
 import { WireClient } from '../load/wire-client.js';
 import { measureCpu, residentBytes } from '../measure/cpu.js';
 import { percentiles } from '../measure/latencies.js';
@@ -23,10 +23,10 @@ const SETTLE_MS = 5_000;
 const note = (text: string): void => void process.stderr.write(`${text}\n`);
 
 async function grant(endpoints: readonly string[], ids: BigInt64Array): Promise<void> {
-  const clients = endpoints.map((endpoint) => new UnaryClient(endpoint));
+  const clients = endpoints.map((endpoint) => new Connection(endpoint));
   let next = 0;
   const worker = async (n: number): Promise<void> => {
-    const client = clients[n % clients.length] as UnaryClient;
+    const client = clients[n % clients.length] as Connection;
     while (next < ids.length) {
       const i = next++;
       ids[i] = (await client.unary(LeaseService.leaseGrant, { TTL: TTL_SECONDS })).ID;
@@ -70,7 +70,7 @@ async function hold(
 
 /** Runs sequential linearizable reads until `isOver` returns true. Returns their latencies in ms. */
 async function readMeanwhile(endpoint: string, isOver: () => boolean): Promise<number[]> {
-  const client = new UnaryClient(endpoint);
+  const client = new Connection(endpoint);
   const times: number[] = [];
   while (!isOver()) {
     const began = performance.now();

@@ -10,8 +10,8 @@ import { Cluster } from '../../test/harness/cluster.js';
 import type { Kind } from '../../test/harness/member.js';
 import { sleep } from '../../test/harness/wait.js';
 import { CpuShares } from '../clusters/cgroup.js';
+import { Connection } from '../load/connection.js';
 import { Flood, type Outcome } from '../load/flood.js';
-import { UnaryClient } from '../load/unary-client.js';
 import { WireClient } from '../load/wire-client.js';
 import { measureCpu, residentBytes } from '../measure/cpu.js';
 import { percentiles } from '../measure/latencies.js';
@@ -47,13 +47,13 @@ class Others {
   /** Number of failed reads. */
   failed = 0;
   readonly #wire: WireClient;
-  readonly #client: UnaryClient;
+  readonly #client: Connection;
   #isOver = false;
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(endpoint: string) {
     this.#wire = new WireClient(endpoint);
-    this.#client = new UnaryClient(endpoint);
+    this.#client = new Connection(endpoint);
   }
 
   async start(leases: number): Promise<void> {

@@ -8,7 +8,7 @@ import { SlotMap } from '../../proto/slots.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import type { Caller } from '../../test/harness/rpc.js';
 import { sleep } from '../../test/harness/wait.js';
-import { UnaryClient } from '../load/unary-client.js';
+import { Connection } from '../load/connection.js';
 import { residentBytes } from '../measure/cpu.js';
 import { Host, slowWrites } from '../measure/machine.js';
 
@@ -110,7 +110,7 @@ class Puts {
  */
 class Writers {
   readonly #everyMs: number;
-  readonly #clients: readonly UnaryClient[];
+  readonly #clients: readonly Connection[];
   #puts = new Puts();
   #stopped = false;
   readonly #all: Promise<void>[];
@@ -120,12 +120,12 @@ class Writers {
     this.#everyMs = (1_000 * WRITERS) / rate;
     this.#clients = Array.from(
       { length: WRITERS },
-      (_, i) => new UnaryClient(endpoints[i % endpoints.length] as string),
+      (_, i) => new Connection(endpoints[i % endpoints.length] as string),
     );
     this.#all = this.#clients.map((client, i) => this.#write(client, keys, i));
   }
 
-  async #write(client: UnaryClient, keys: Keys, writer: number): Promise<void> {
+  async #write(client: Connection, keys: Keys, writer: number): Promise<void> {
     for (let n = writer; !this.#stopped; n += 7_919) {
       const beganMs = performance.now();
       try {
