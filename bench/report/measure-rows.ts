@@ -15,7 +15,7 @@ import type { RowOutcomes } from './results.js';
  * The rows of a group share a cluster, which saves filling it again. A row that writes much history comes last or
  * before a row without a target, because the faster product would leave more history to the next row.
  */
-const GROUPS: readonly (readonly Row[])[] = [
+export const GROUPS: readonly (readonly Row[])[] = [
   'get64,get1000,get1,put1,watch',
   'put64,cas64',
   'put1000,hotput64',

@@ -1,5 +1,5 @@
 // A mix of the requests that Kubernetes sends. The callers' requests are counted and timed. Watches, lists and
-// compactions run beside them, the last two at a fixed pace, so that both products get the same amount.
+// compactions run beside them. The last two have a fixed pace, so that the faster product does not get more of them.
 
 import { KVService } from '../../proto/gen/rpc.js';
 import type { Cluster } from '../../test/harness/cluster.js';
