@@ -122,7 +122,7 @@ export class Writes {
     const wait = request.prevKv ? checkPreviousKeys(this.#services, [request]) : undefined;
     return wait === undefined
       ? this.#deleteRange(request, context, leftMs)
-      : wait.then(() => this.#deleteRange(request, context, leftMs));
+      : wait.then(() => resumed(context, () => this.#deleteRange(request, context, leftMs)));
   };
 
   #deleteRange(request: DeleteRangeRequest, context: CallContext, leftMs: number): Encoded {
@@ -166,11 +166,9 @@ export class Writes {
     const previous = checkPreviousKeys(this.#services, deletionsOf(request));
     return space === undefined && reads === undefined && previous === undefined
       ? this.#txn(groups, request, context, leftMs)
-<<<<<<< HEAD
-      : Promise.all([space, reads]).then(() => resumed(context, () => this.#txn(groups, request, context, leftMs)));
-=======
-      : Promise.all([space, reads, previous]).then(() => this.#txn(groups, request, context, leftMs));
->>>>>>> 32a12080 (wip)
+      : Promise.all([space, reads, previous]).then(() =>
+          resumed(context, () => this.#txn(groups, request, context, leftMs)),
+        );
   };
 
   #txn(groups: readonly GroupHandle[], request: TxnRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
