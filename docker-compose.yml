@@ -1,6 +1,8 @@
 # Three members on one machine. Client endpoints: 127.0.0.1:2379, :22379, :32379.
 #   docker compose up --build --wait
 #   ETCDCTL_API=3 etcdctl --endpoints=127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
+# With Prometheus at 127.0.0.1:9090 and Grafana at 127.0.0.1:3000:
+#   docker compose --profile monitoring up --build --wait
 
 name: hexkeep
 
@@ -73,7 +75,30 @@ services:
     ports: ['127.0.0.1:32379:2379']
     volumes: ['node3:/data']
 
+  prometheus:
+    profiles: [monitoring]
+    image: prom/prometheus:v2.53.0
+    restart: unless-stopped
+    ports: ['127.0.0.1:9090:9090']
+    volumes: ['./deploy/prometheus:/etc/prometheus:ro', 'prometheus:/prometheus']
+
+  grafana:
+    profiles: [monitoring]
+    image: grafana/grafana:11.1.0
+    restart: unless-stopped
+    depends_on: [prometheus]
+    environment:
+      # Anyone on this machine may view the dashboard without logging in.
+      GF_AUTH_ANONYMOUS_ENABLED: 'true'
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/hexkeep.json
+    ports: ['127.0.0.1:3000:3000']
+    volumes:
+      - ./deploy/grafana/datasource.yml:/etc/grafana/provisioning/datasources/prometheus.yml:ro
+      - ./deploy/grafana/dashboards.yml:/etc/grafana/provisioning/dashboards/hexkeep.yml:ro
+      - ./deploy/grafana/hexkeep.json:/etc/grafana/dashboards/hexkeep.json:ro
+
 volumes:
   node1:
   node2:
   node3:
+  prometheus:

@@ -14,6 +14,7 @@ import { scan } from '../architecture/scan.js';
 import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
 import { KVD, ROOT } from '../harness/paths.js';
 import { until } from '../harness/wait.js';
+import { RULE_FILES } from './monitoring-files.js';
 
 const output = promisify(execFile);
 
@@ -26,6 +27,7 @@ const sourcesOf = (folder: string): string[] =>
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 interface Service {
+  readonly profiles?: string[];
   readonly hostname: string;
   readonly command: string[];
   readonly ports: string[];
@@ -37,7 +39,7 @@ const compose = parse(read('docker-compose.yml'), { merge: true }) as {
   services: Record<string, Service>;
   volumes: Record<string, unknown>;
 };
-const services = Object.entries(compose.services);
+const services = Object.entries(compose.services).filter(([, { profiles }]) => profiles === undefined);
 const configOf = (service: Service) => toNodeConfig(parseArguments(service.command).settings);
 
 interface Instruction {
@@ -93,6 +95,32 @@ describe('docker-compose.yml', () => {
   it('uses the same health check as the image', () => {
     const [, list = ''] = /CMD (\[.*\])$/.exec(lastOf('HEALTHCHECK') ?? '') ?? [];
     for (const [, { healthcheck }] of services) expect(healthcheck.test.slice(1)).toEqual(JSON.parse(list));
+  });
+});
+
+describe('the monitoring profile of docker-compose.yml', () => {
+  const monitors = Object.entries(compose.services).filter(([, { profiles }]) => profiles?.includes('monitoring'));
+  const mounts = monitors.flatMap(([, { volumes }]) => volumes.map((volume) => volume.split(':')));
+
+  it('adds Prometheus and Grafana on loopback, with files and volumes that exist', () => {
+    expect(monitors.map(([name, { ports }]) => [name, ports])).toEqual([
+      ['prometheus', ['127.0.0.1:9090:9090']],
+      ['grafana', ['127.0.0.1:3000:3000']],
+    ]);
+    for (const [source = ''] of mounts)
+      expect(source.startsWith('./') ? existsSync(join(ROOT, source)) : source in compose.volumes, source).toBe(true);
+  });
+
+  it('scrapes every member and loads every rule file', () => {
+    const config = parse(read('deploy/prometheus/prometheus.yml'));
+    expect(config.scrape_configs[0].static_configs[0].targets).toEqual(services.map(([name]) => `${name}:2379`));
+    expect(config.rule_files).toEqual(RULE_FILES.map((path) => posix.basename(path)));
+  });
+
+  it('gives Grafana the address of Prometheus and the folder of the dashboard', () => {
+    expect(parse(read('deploy/grafana/datasource.yml')).datasources[0].url).toBe('http://prometheus:9090');
+    const { path } = parse(read('deploy/grafana/dashboards.yml')).providers[0].options;
+    expect(mounts).toContainEqual(['./deploy/grafana/hexkeep.json', `${path}/hexkeep.json`, 'ro']);
   });
 });
 

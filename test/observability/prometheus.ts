@@ -2,18 +2,14 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { freePorts } from '../../src/net/free-ports.js';
+import { RULE_FILES } from '../deploy/monitoring-files.js';
 import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { ROOT } from '../harness/paths.js';
 import { until } from '../harness/wait.js';
 
-const RULES = join(ROOT, 'deploy', 'prometheus');
-export const RULE_FILES = readdirSync(RULES)
-  .filter((name) => name.endsWith('.rules.yml'))
-  .map((name) => join(RULES, name));
 export const JOB = 'hexkeep';
 
 const MINUTES = { m: 1, h: 60, d: 1_440 } as const;

@@ -3,10 +3,10 @@
 const doubling = (first: number, count: number): readonly number[] =>
   Array.from({ length: count }, (_, i) => first * 2 ** i);
 
-/** Upper bounds in seconds. Histograms that etcd also has use etcd's bounds, so that quantiles are comparable. */
+/** Upper bounds in seconds. Histograms that etcd also has include etcd's bounds, so that quantiles are comparable. */
 export const BUCKETS = {
-  /** Prometheus's defaults, which Go's gRPC interceptors use. */
-  request: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
+  /** Prometheus's defaults, which Go's gRPC interceptors use, and three more below 5 ms, where most requests are. */
+  request: [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
   disk: doubling(0.001, 14),
   roundTrip: doubling(0.0001, 16),
   /** Covers the default election timeout of one second. */

@@ -1,0 +1,52 @@
+import { afterAll, expect, it } from 'vitest';
+import { day, TestAuthority } from '../../../test/fakes/certificates.js';
+import type { TlsConfig } from '../../config.js';
+import { followExpiry } from './expiry.js';
+import { issue } from './issue.js';
+
+const authority = new TestAuthority();
+afterAll(() => authority.remove());
+
+function daysLeft(config: Partial<TlsConfig>): () => Promise<Record<string, number>> {
+  const expiries = followExpiry(config as TlsConfig);
+  return async () =>
+    Object.fromEntries(
+      (await expiries()).map(({ suffix, expiresMs }) => [
+        `own${suffix}`,
+        Math.round((expiresMs - Date.now()) / 86_400_000),
+      ]),
+    );
+}
+
+it('follows a renewal, but keeps the certificate in use if the new files are unusable', async () => {
+  const { certFile, keyFile } = authority.issue('renewed', { notAfter: day(3) });
+  const left = daysLeft({ certFile, keyFile });
+  expect(await left()).toEqual({ own: 3 });
+  authority.write('renewed.pem', authority.issue('other', { notAfter: day(10) }).cert);
+  expect(await left()).toEqual({ own: 3 });
+  authority.issue('renewed', { notAfter: day(20) });
+  expect(await left()).toEqual({ own: 20 });
+});
+
+it('reports the outgoing certificate, and the issuing CA among others', async () => {
+  const { certFile, keyFile } = authority.issue('server', { notAfter: day(5) });
+  const outgoing = authority.issue('outgoing', { notAfter: day(7) });
+  const others = [2, 90].map((n) =>
+    issue({ commonName: `CA ${n}`, notBefore: day(-1), notAfter: day(n), usages: ['ca'] }),
+  );
+  const trustedCaFile = authority.write('all.pem', [authority.ca, ...others].map(({ cert }) => cert).join('\n'));
+  const left = daysLeft({
+    certFile,
+    keyFile,
+    trustedCaFile,
+    clientCertFile: outgoing.certFile,
+    clientKeyFile: outgoing.keyFile,
+  });
+  expect(await left()).toEqual({ own: 5, 'own-ca': 30, 'own-outgoing': 7 });
+});
+
+it('reports nothing for missing files', async () => {
+  expect(
+    await daysLeft({ certFile: `${authority.folder}/none.pem`, keyFile: `${authority.folder}/none.key` })(),
+  ).toEqual({});
+});

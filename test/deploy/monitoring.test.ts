@@ -1,0 +1,66 @@
+// Checks that the rules, their unit tests, the runbooks, the Grafana dashboard and the metrics agree. Prometheus itself
+// evaluates them in test/observability/prometheus.suite.ts.
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { ROOT } from '../harness/paths.js';
+import { allMetrics } from '../observability/all-metrics.js';
+import { DASHBOARD_QUERIES, RULE_TEST_FILES, RULES } from './monitoring-files.js';
+
+interface RuleTests {
+  readonly tests: { readonly alert_rule_test: { readonly alertname: string; readonly exp_alerts: unknown[] }[] }[];
+}
+
+const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+const alerts = RULES.filter(({ alert }) => alert !== undefined);
+const checks = RULE_TEST_FILES.flatMap((file) => (parse(readFileSync(file, 'utf8')) as RuleTests).tests).flatMap(
+  (test) => test.alert_rule_test,
+);
+const runbooks = new Map(
+  read('docs/guide/runbooks.md')
+    .split(/^### /m)
+    .slice(1)
+    .map((entry) => [entry.slice(0, entry.indexOf('\n')), entry]),
+);
+
+describe.each(alerts)('$alert', ({ alert = '', labels, annotations }) => {
+  it('has unit tests in which it fires and in which it does not', () => {
+    const outcomes = checks.filter(({ alertname }) => alertname === alert).map((check) => check.exp_alerts.length > 0);
+    expect(new Set(outcomes)).toEqual(new Set([true, false]));
+  });
+
+  it('links to a runbook entry that gives its severity and an action', () => {
+    expect(annotations?.['runbook']).toBe(`docs/guide/runbooks.md#${alert.toLowerCase()}`);
+    expect(runbooks.get(alert)?.toLowerCase()).toContain(`**${labels?.['severity']}.**`);
+    expect(runbooks.get(alert)).toContain('**Action.**');
+  });
+});
+
+it('every runbook entry belongs to an alert', () => {
+  expect([...runbooks.keys()].sort()).toEqual(alerts.map(({ alert }) => alert).sort());
+});
+
+describe('the rules, the dashboard and the guides', async () => {
+  const { definitions } = await allMetrics();
+  const expressions = [...RULES, ...DASHBOARD_QUERIES].map(({ expr }) => expr).join('\n');
+
+  it('name only metrics that exist', () => {
+    const known = new Set([
+      ...definitions.flatMap(({ name, buckets }) => [name, ...(buckets ? [`${name}_bucket`, `${name}_count`] : [])]),
+      ...RULES.map(({ record }) => record),
+    ]);
+    const text = [expressions, read('docs/guide/runbooks.md'), read('docs/guide/monitoring.md')].join('\n');
+    const used = text.match(/\b(?:hexkeep[_:]|etcd_|grpc_server_)[\w:]+/g) ?? [];
+    expect(used.length).toBeGreaterThan(100);
+    expect(used.filter((name) => !known.has(name))).toEqual([]);
+  });
+
+  it('select only buckets that exist', () => {
+    const selected = [...expressions.matchAll(/(\w+)_bucket\{[^}]*\ble="([^"]+)"/g)];
+    expect(selected).toHaveLength(2);
+    for (const [, name, bound] of selected)
+      expect(definitions.find((definition) => definition.name === name)?.buckets).toContain(Number(bound));
+  });
+});
