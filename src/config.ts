@@ -198,6 +198,8 @@ export interface NodeConfig {
    * Default false.
    */
   readonly exposeTenantNames?: boolean;
+  /** Whether CPU profiles may be recorded while authentication is disabled. Default false. */
+  readonly allowsAnonymousProfiles?: boolean;
   /**
    * Selects the requests to audit, in the syntax of `--audit-log-filter`. Default: changes, logins and denied requests.
    */

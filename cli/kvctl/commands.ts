@@ -3,6 +3,7 @@
 import { ACCESS_COMMANDS, ACCESS_GROUPS } from './access-commands.js';
 import { BACKUP_COMMANDS, BACKUP_GROUPS } from './backup-commands.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
+import { DOCTOR_COMMANDS } from './doctor-commands.js';
 import { KV_COMMANDS, KV_GROUPS } from './kv-commands.js';
 import { LOCAL_COMMANDS, LOCAL_GROUPS } from './local-commands.js';
 import { MAINTENANCE_COMMANDS, MAINTENANCE_GROUPS } from './maintenance-commands.js';
@@ -35,6 +36,7 @@ const completion = (shell: 'bash' | 'zsh' | 'fish'): CommandSpec => ({
 export const COMMANDS: readonly CommandSpec[] = [
   ...ACCESS_COMMANDS,
   ...BACKUP_COMMANDS,
+  ...DOCTOR_COMMANDS,
   ...KV_COMMANDS,
   ...LOCAL_COMMANDS,
   ...MAINTENANCE_COMMANDS,

@@ -7,7 +7,7 @@ export interface Progress {
   update(done: number, total?: number): void;
 }
 
-export type ProgressUnit = 'bytes' | 'keys' | 'revisions';
+export type ProgressUnit = 'bytes' | 'keys' | 'revisions' | 'seconds';
 
 const MiB = 1024 * 1024;
 

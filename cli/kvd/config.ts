@@ -166,6 +166,7 @@ export function toNodeConfig(
     autoSplit: read.bool('auto-split'),
     replaceAfterMs: durationFlagMs('replace-after', read.text('replace-after')),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
+    ...(read.bool('enable-pprof') && { allowsAnonymousProfiles: true }),
     exposeTenantNames: read.bool('expose-tenant-names'),
     learnersMax: read.atLeast('max-learners', 1),
     maxTxnOps: read.atLeast('max-txn-ops', 1),

@@ -270,6 +270,12 @@ export const FLAGS: readonly Flag[] = [
       'false',
       'When authentication is enabled, show every routing rule to all users, and the names of limits in /metrics.',
     ],
+    [
+      'enable-pprof',
+      'bool',
+      'false',
+      'Allow "kvctl profile" while authentication is disabled. Otherwise only root may.',
+    ],
     ['cert-file', 'string', '', 'PEM file with the certificate presented to clients. It is reloaded when it changes.'],
     ['key-file', 'string', '', 'Unencrypted private key for --cert-file.'],
     [

@@ -13,6 +13,7 @@ import { type Node, startNode } from '../../src/node/node.js';
 import { realMachine } from '../../src/node/real-machine.js';
 import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
+import { realInspector } from '../../src/runtime/process-inspector.js';
 import { backupOf } from './backup-settings.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { pages } from './dashboard-files.js';
@@ -116,6 +117,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   node = await startNode(config, runtime, {
     createFront,
     machine,
+    inspector: realInspector,
     pages: pages(),
     auditFile,
     backup,

@@ -23,7 +23,6 @@ export const NO_OP_FLAGS = [
   ['socket-reuse-address', 'bool', 'false', 'Addresses in TIME_WAIT can always be reused.'],
   ['raft-read-timeout', 'duration', '5s', '--election-timeout detects unresponsive members.'],
   ['raft-write-timeout', 'duration', '5s', '--election-timeout detects unresponsive members.'],
-  ['enable-pprof', 'bool', 'false', 'Use node --inspect instead.'],
   ['metrics', 'string', 'basic', 'All metrics are always exported.'],
   ['logger', 'string', 'zap', 'Use --log-format to choose the format of the log.'],
   ['log-package-levels', 'string', '', '--log-level applies to all components.'],

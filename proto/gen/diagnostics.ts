@@ -1086,23 +1086,26 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
 export interface CertificateReport {
   use: string;
   expiresMs: number;
+  file: string;
 }
 
 /** CertificateReport as input to the encoder: omitted fields have their zero value. */
 export interface CertificateReportInit {
   use?: string | undefined;
   expiresMs?: number | undefined;
+  file?: string | undefined;
 }
 
 export const CertificateReport: Codec<CertificateReport, CertificateReportInit> = {
   name: 'hexkeep.diagnostics.v1.CertificateReport',
-  fields: { use: 'string', expiresMs: 'number' },
+  fields: { use: 'string', expiresMs: 'number', file: 'string' },
   empty(): CertificateReport {
-    return { use: '', expiresMs: 0 };
+    return { use: '', expiresMs: 0, file: '' };
   },
   encodeTo(m: CertificateReportInit, w: Writer): Writer {
     if (m.use !== undefined && m.use.length > 0) w.uint32(10).string(m.use);
     if (m.expiresMs !== undefined && m.expiresMs !== 0) writeNumber(w.uint32(16), m.expiresMs);
+    if (m.file !== undefined && m.file.length > 0) w.uint32(26).string(m.file);
     return w;
   },
   encode(m: CertificateReportInit): Uint8Array {
@@ -1123,8 +1126,11 @@ export const CertificateReport: Codec<CertificateReport, CertificateReportInit> 
         case 16:
           m.expiresMs = readUint64(r);
           break;
+        case 26:
+          m.file = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.CertificateReport');
@@ -1515,7 +1521,7 @@ export interface Sample {
   revision: number;
   watchers: number;
   slowWatchers: number;
-  leases: bigint;
+  leases: number;
   quotaBytes: number;
   peerRoundTripMicros: number;
 }
@@ -1544,16 +1550,16 @@ export interface SampleInit {
   revision?: number | undefined;
   watchers?: number | undefined;
   slowWatchers?: number | undefined;
-  leases?: bigint | undefined;
+  leases?: number | undefined;
   quotaBytes?: number | undefined;
   peerRoundTripMicros?: number | undefined;
 }
 
 export const Sample: Codec<Sample, SampleInit> = {
   name: 'hexkeep.diagnostics.v1.Sample',
-  fields: { timeMs: 'number', durationMs: 'number', reads: 'number', writes: 'number', failures: 'number', readP50Micros: 'number', readP99Micros: 'number', writeP50Micros: 'number', writeP99Micros: 'number', syncs: 'number', syncP50Micros: 'number', syncP99Micros: 'number', loopDelayP99Micros: 'number', loopDelayP50Micros: 'number', busyPercent: 'number', memoryBytes: 'number', sizeBytes: 'number', inUseBytes: 'number', keys: 'number', revision: 'number', watchers: 'number', slowWatchers: 'number', leases: 'bigint', quotaBytes: 'number', peerRoundTripMicros: 'number' },
+  fields: { timeMs: 'number', durationMs: 'number', reads: 'number', writes: 'number', failures: 'number', readP50Micros: 'number', readP99Micros: 'number', writeP50Micros: 'number', writeP99Micros: 'number', syncs: 'number', syncP50Micros: 'number', syncP99Micros: 'number', loopDelayP99Micros: 'number', loopDelayP50Micros: 'number', busyPercent: 'number', memoryBytes: 'number', sizeBytes: 'number', inUseBytes: 'number', keys: 'number', revision: 'number', watchers: 'number', slowWatchers: 'number', leases: 'number', quotaBytes: 'number', peerRoundTripMicros: 'number' },
   empty(): Sample {
-    return { timeMs: 0, durationMs: 0, reads: 0, writes: 0, failures: 0, readP50Micros: 0, readP99Micros: 0, writeP50Micros: 0, writeP99Micros: 0, syncs: 0, syncP50Micros: 0, syncP99Micros: 0, loopDelayP99Micros: 0, loopDelayP50Micros: 0, busyPercent: 0, memoryBytes: 0, sizeBytes: 0, inUseBytes: 0, keys: 0, revision: 0, watchers: 0, slowWatchers: 0, leases: 0n, quotaBytes: 0, peerRoundTripMicros: 0 };
+    return { timeMs: 0, durationMs: 0, reads: 0, writes: 0, failures: 0, readP50Micros: 0, readP99Micros: 0, writeP50Micros: 0, writeP99Micros: 0, syncs: 0, syncP50Micros: 0, syncP99Micros: 0, loopDelayP99Micros: 0, loopDelayP50Micros: 0, busyPercent: 0, memoryBytes: 0, sizeBytes: 0, inUseBytes: 0, keys: 0, revision: 0, watchers: 0, slowWatchers: 0, leases: 0, quotaBytes: 0, peerRoundTripMicros: 0 };
   },
   encodeTo(m: SampleInit, w: Writer): Writer {
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(8), m.timeMs);
@@ -1578,7 +1584,7 @@ export const Sample: Codec<Sample, SampleInit> = {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(152), m.revision);
     if (m.watchers !== undefined && m.watchers !== 0) writeNumber(w.uint32(160), m.watchers);
     if (m.slowWatchers !== undefined && m.slowWatchers !== 0) writeNumber(w.uint32(168), m.slowWatchers);
-    if (m.leases !== undefined && m.leases !== 0n) w.uint32(176).uint64(fromUnsigned(m.leases));
+    if (m.leases !== undefined && m.leases !== 0) w.uint32(176).uint32(m.leases);
     if (m.quotaBytes !== undefined && m.quotaBytes !== 0) writeNumber(w.uint32(184), m.quotaBytes);
     if (m.peerRoundTripMicros !== undefined && m.peerRoundTripMicros !== 0) writeNumber(w.uint32(192), m.peerRoundTripMicros);
     return w;
@@ -1662,7 +1668,7 @@ export const Sample: Codec<Sample, SampleInit> = {
           m.slowWatchers = readUint64(r);
           break;
         case 176:
-          m.leases = toUnsigned(r.uint64());
+          m.leases = r.uint32();
           break;
         case 184:
           m.quotaBytes = readUint64(r);

@@ -4,6 +4,7 @@
 import * as grpc from '@grpc/grpc-js';
 import { AuthService } from '../../proto/gen/auth.js';
 import { ChangesService } from '../../proto/gen/changes.js';
+import { DiagnosticsService } from '../../proto/gen/diagnostics.js';
 import { HealthService } from '../../proto/gen/health.js';
 import {
   LimitsService,
@@ -134,6 +135,7 @@ export const Limits = clientOf(LimitsService);
 export const Usage = clientOf(UsageService);
 export const Time = clientOf(TimeService);
 export const Changes = clientOf(ChangesService);
+export const Diagnostics = clientOf(DiagnosticsService);
 export const Standby = clientOf(StandbyService);
 export const Server = clientOf(ServerService);
 export const Pipeline = clientOf(PipelineService);

@@ -3,6 +3,7 @@
 // Other processes identify an error by its message. Messages that begin with `etcdserver: `, `mvcc: `, `election: ` or `mutex: `
 // are etcd's, and its clients match them byte for byte. Rolling upgrades depend on the entries marked "do not change".
 
+import { diagnosticsErrors } from './diagnostics-errors.js';
 import { grpcErrors } from './grpc.js';
 import { peerErrors } from './peer-errors.js';
 import { Code, define, RpcError, withRetryDelay } from './rpc-error.js';
@@ -37,6 +38,7 @@ export const errors = {
   ...grpcErrors,
   ...peerErrors,
   ...standbyErrors,
+  ...diagnosticsErrors,
   emptyKey: etcd(Code.invalidArgument, 'key is not provided'),
   keyNotFound: etcd(Code.invalidArgument, 'key not found'),
   valueProvided: etcd(Code.invalidArgument, 'value is provided'),

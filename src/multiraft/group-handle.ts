@@ -97,8 +97,7 @@ export const PeerMethod = {
   lastDeletion: 85,
   /** To the leader of a standby: report its status, or promote it (proto/standby.proto). */
   standby: 86,
-  /** To any member: measure the round trip; get its report, samples, events, slow requests or logs (proto/diagnostics.proto). */
-  ping: 90,
+  /** To any member: get its report, samples, events, slow requests or logs (proto/diagnostics.proto). */
   memberReport: 91,
   memberSamples: 92,
   memberEvents: 93,

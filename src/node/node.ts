@@ -20,6 +20,7 @@ import { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { openGroup } from '../multiraft/replica/open.js';
 import { firstTable } from '../mvcc/tables/routing-record.js';
+import { Diagnostics } from '../observability/diagnostics/diagnostics.js';
 import type { Machine } from '../observability/metrics/figures.js';
 import { PeerProbes } from '../observability/metrics/peer-probes.js';
 import { createMetrics } from '../observability/metrics.js';
@@ -31,7 +32,7 @@ import type { Membership } from '../placement/members/membership.js';
 import type { MembershipWatcher } from '../placement/members/membership-watcher.js';
 import { agreeOnRules, parseRules } from '../placement/routing/routing-rules.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
-import type { Runtime } from '../runtime/ports.js';
+import type { ProcessInspector, Runtime } from '../runtime/ports.js';
 import { Revisions } from '../sequencer/sequencer.js';
 import { Health } from '../server/health.js';
 import { type ListenerDeps, type Server, startServer } from '../server/server.js';
@@ -51,6 +52,8 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
   readonly processMetrics?: boolean;
   /** Enables the metrics of disk space and certificate expiry, and the probes of peers. Simulated members have none. */
   readonly machine?: Machine;
+  /** Enables CPU profiles, and the periodic samples of the Diagnostics service. */
+  readonly inspector?: ProcessInspector;
   /** Makes the member take part in a continuous backup. */
   readonly backup?: MemberBackupSettings | undefined;
   /** Makes a new cluster a standby of this source. It has no effect after promotion. */
@@ -113,6 +116,7 @@ class RunningNode implements Node {
   #watcher: MembershipWatcher | undefined;
   #standby: Standby | undefined;
   #server: Server | undefined;
+  #diagnostics: Diagnostics | undefined;
   #backup: MemberBackup | undefined;
   #clientAddresses: readonly string[] = [];
   #stopping: Promise<void> | undefined;
@@ -281,7 +285,18 @@ class RunningNode implements Node {
     });
     const usage = new ClusterUsage(services);
     this.#components.push(usage);
-    const deps = { ...this.#deps, usage, requestObservers: requests.observers };
+    const diagnostics = new Diagnostics(services, {
+      figures: metrics.figures,
+      metricsText: () => metrics.text(),
+      usage,
+      slowRequests: requests.slow,
+      log: this.#data.stores.log,
+      backup: this.#backup && { stats: this.#backup.stats, schedule: this.#deps.backup },
+      inspector: this.#deps.inspector,
+    });
+    this.#components.push(diagnostics);
+    this.#diagnostics = diagnostics;
+    const deps = { ...this.#deps, diagnostics, usage, requestObservers: [...requests.observers, diagnostics.observer] };
     this.#server = await startServer(services, metrics, deps, health);
     // A stop during `startServer` found no server to close, so close it here.
     if (this.#stopping !== undefined) await this.#server.close(0);
@@ -307,6 +322,7 @@ class RunningNode implements Node {
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();
+    this.#diagnostics?.joined();
     this.#clientAddresses = this.#server.clients.addresses;
     this.#components.push(startCompaction(services), startIdempotencyExpiry(services.router, runtime));
     if (this.#backup !== undefined) this.#components.push(this.#backup.start());

@@ -248,6 +248,15 @@ export interface Logger {
   warn(fields: LogFields, message: string): void;
   error(fields: LogFields, message: string): void;
   child(fields: LogFields): Logger;
+  /** The newest lines that were logged, as JSON objects, oldest first. Absent if the logger retains none. */
+  recentLines?(): string[];
+}
+
+/** Looks into the process. A member that shares its process with others has none. */
+export interface ProcessInspector {
+  residentBytes(): number;
+  /** Records a CPU profile until the promise resolves, and returns it as gzipped JSON. Only one may run at a time. */
+  profileCpu(until: Promise<void>): Promise<Uint8Array>;
 }
 
 /**

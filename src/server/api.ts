@@ -5,6 +5,7 @@ import { Reads } from '../kv/reads.js';
 import { ResponseEncoder } from '../kv/responses.js';
 import { Writes } from '../kv/writes.js';
 import type { Audit } from './audit/audit.js';
+import type { DiagnosticsSource } from './diagnostics-source.js';
 import { Health } from './health.js';
 import { Interceptor } from './interceptor.js';
 import type { UsageReports } from './usage-reports.js';
@@ -16,6 +17,7 @@ export interface Api {
   readonly answers: ResponseEncoder;
   readonly reads: Reads;
   readonly writes: Writes;
+  readonly diagnostics?: DiagnosticsSource | undefined;
   readonly usage?: UsageReports | undefined;
 }
 

@@ -2,6 +2,7 @@
 
 import { AuthService } from '../../proto/gen/auth.js';
 import { ChangesService } from '../../proto/gen/changes.js';
+import { DiagnosticsService } from '../../proto/gen/diagnostics.js';
 import { HealthService } from '../../proto/gen/health.js';
 import {
   LimitsService,
@@ -242,6 +243,14 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   row(TimeService.revisionAt, 'users', 'read'),
   row(TimeService.timeOf, 'users', 'read'),
   row(TimeService.lastDeletion, 'users', 'read', { keys: readOf }),
+  row(DiagnosticsService.doctor, 'root', 'read', { learnerServes: always }),
+  row(DiagnosticsService.report, 'root', 'read', { learnerServes: always }),
+  row(DiagnosticsService.overview, 'users', 'read', { learnerServes: always }),
+  row(DiagnosticsService.samples, 'users', 'read', { learnerServes: always }),
+  row(DiagnosticsService.events, 'users', 'read', { learnerServes: always }),
+  row(DiagnosticsService.slowRequests, 'root', 'read', { learnerServes: always }),
+  row(DiagnosticsService.logs, 'root', 'read', { learnerServes: always }),
+  row(DiagnosticsService.profile, 'root', 'read', { learnerServes: always, waits: true }),
   row(StandbyService.status, 'root', 'read'),
   row(StandbyService.promote, 'root', 'write', { waits: true }),
   row(PartitionsService.list, 'users', 'read', { learnerServes: always }),
@@ -291,12 +300,18 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
 
 /**
  * The RPCs that a member with a CORRUPT alarm still serves, so that an operator can diagnose and replace it. None of
- * them returns keys or leases.
+ * them returns stored keys or leases.
  */
 const SERVED_IN_QUARANTINE: ReadonlySet<string> = new Set(
   [
     ...Object.values(ClusterService),
     ...Object.values(HealthService),
+    DiagnosticsService.doctor,
+    DiagnosticsService.report,
+    DiagnosticsService.overview,
+    DiagnosticsService.samples,
+    DiagnosticsService.events,
+    DiagnosticsService.logs,
     MaintenanceService.alarm,
     MaintenanceService.status,
     MaintenanceService.hash,

@@ -10,6 +10,7 @@ import { createAuthMethods } from './services/auth.js';
 import { createChangeMethods } from './services/changes.js';
 import { createClusterMethods } from './services/cluster.js';
 import { createDescribeMethods } from './services/describe.js';
+import { createDiagnosticsMethods } from './services/diagnostics.js';
 import { createElectionMethods } from './services/election.js';
 import { createHealthMethods } from './services/health.js';
 import { createKvMethods } from './services/kv.js';
@@ -49,6 +50,7 @@ export function createMethods(api: Api, observer?: CallObserver, budget?: Memory
     ...createRoutingMethods(api),
     ...createLimitMethods(api),
     ...createUsageMethods(api),
+    ...createDiagnosticsMethods(api),
     ...createDescribeMethods(api),
     ...createReflectionMethods(api),
   ];

@@ -8,6 +8,7 @@ import { defaultBudgetBytes, MemoryBudget } from '../rpc/memory-budget.js';
 import type { RecordFile } from '../runtime/ports.js';
 import { createApi } from './api.js';
 import { Audit } from './audit/audit.js';
+import type { DiagnosticsSource } from './diagnostics-source.js';
 import { boundedRoutes } from './gateway/bounded-routes.js';
 import { heldRoutes } from './gateway/held-routes.js';
 import { createGatewayRoutes } from './gateway/routes.js';
@@ -29,6 +30,8 @@ export interface ListenerDeps {
   readonly auditFile?: RecordFile | undefined;
   /** Serves the Usage service. The node provides it. */
   readonly usage?: UsageReports;
+  /** Serves the Diagnostics service. The node provides it. */
+  readonly diagnostics?: DiagnosticsSource;
   readonly requestObservers?: readonly RequestObserver[];
 }
 
@@ -46,7 +49,7 @@ export interface Server {
 export async function startServer(
   services: NodeServices,
   metrics: MetricsText & { readonly observer: CallObserver },
-  { createFront, pages = new Map(), auditFile, usage, requestObservers = [] }: ListenerDeps,
+  { createFront, pages = new Map(), auditFile, diagnostics, usage, requestObservers = [] }: ListenerDeps,
   health = new Health(services),
 ): Promise<Server> {
   const { config, runtime } = services;
@@ -60,7 +63,7 @@ export async function startServer(
   const receiveBytesMax = config.maxRequestBytes + limits.requestOverheadBytes;
   const { observer } = metrics;
   const audit = auditFile && new Audit(services, auditFile, config.auditFilter ?? '');
-  const api = { ...createApi(services, audit, health), usage };
+  const api = { ...createApi(services, audit, health), usage, diagnostics };
   api.interceptor.observe({
     // A transport puts its own entry of the method table in the record.
     completed: (call) => observer.timed?.(call.method as RpcMethod, call.durationMs, call.responseBytes),

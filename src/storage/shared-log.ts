@@ -141,6 +141,11 @@ export class LogStore {
     this.#onFailure = fn;
   }
 
+  /** For how long the current batch has been with the disk; 0 if there is none. */
+  get writePendingMs(): number {
+    return this.#writing.length === 0 ? 0 : this.#clock.monotonicMs() - this.#startedMs;
+  }
+
   /** Called with the duration of each synced write. */
   onSynced(fn: (ms: number) => void): void {
     this.#onSynced = fn;

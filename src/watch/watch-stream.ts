@@ -22,6 +22,7 @@ export interface WatchSink {
   fail?(error: RpcError): void;
   /** The stream's reservation in the member's memory budget, to which its watches are charged. */
   readonly memory?: MemoryHold | undefined;
+  readonly client?: Receiver['client'];
 }
 
 /** What a stream needs from the hub. */
@@ -123,6 +124,10 @@ export class Stream implements Receiver {
 
   get watchers(): Iterable<Watcher> {
     return this.#byWatcher.keys();
+  }
+
+  get client(): Receiver['client'] {
+    return this.#sink.client;
   }
 
   get hasRoom(): boolean {

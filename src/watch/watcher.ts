@@ -27,6 +27,8 @@ export type WatcherState = 'synced' | 'lagging' | 'closed';
 
 /** The consumer of the events of a set of watchers: a client's stream, or a subscription inside the node. */
 export interface Receiver {
+  /** Who opened the stream. Undefined inside the node. */
+  readonly client?: { readonly peer: string; user(): string | undefined } | undefined;
   event(watcher: Watcher, revision: number, event: MvccEvent): void;
   /** Whether there is buffer space for events from history. Checked only between revisions. */
   readonly hasRoom: boolean;

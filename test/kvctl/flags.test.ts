@@ -151,6 +151,7 @@ describe('with authentication', () => {
     [/^partition merge$/, ' 1 --into=2'],
     [/^snapshot save$/, ' {folder}/denied.db'],
     [/^backup run$/, ' {folder}/denied'],
+    [/^profile$/, ' {folder}/denied.cpuprofile'],
     [/^partition recover$/, ' --lost=n1'],
     [/^undo$/, ' --prefix=a --to=2'],
     [/^make-mirror$/, ' {endpoint} --dest-user=anna:pw'],

@@ -2,6 +2,7 @@
 
 import { AuthService } from '../../proto/gen/auth.js';
 import { ChangesService } from '../../proto/gen/changes.js';
+import { DiagnosticsService } from '../../proto/gen/diagnostics.js';
 import { HealthService } from '../../proto/gen/health.js';
 import {
   LimitsService,
@@ -164,6 +165,14 @@ export const ROWS: readonly Row[] = [
   row(ChangesService.status, 'root', {}),
   row(ChangesService.base, 'root', {}, { needsData: true }),
   row(ChangesService.follow, 'root', {}, { needsData: true }),
+  row(DiagnosticsService.doctor, 'root', {}),
+  row(DiagnosticsService.report, 'root', {}),
+  row(DiagnosticsService.overview, 'a', {}),
+  row(DiagnosticsService.samples, 'a', {}),
+  row(DiagnosticsService.events, 'a', {}),
+  row(DiagnosticsService.slowRequests, 'root', {}),
+  row(DiagnosticsService.logs, 'root', {}),
+  row(DiagnosticsService.profile, 'root', { durationMs: 100 }),
   row(StandbyService.status, 'root', {}),
   row(StandbyService.promote, 'root', {}),
   row(MaintenanceService.downgrade, 'root', { version: text }),

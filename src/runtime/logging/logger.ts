@@ -4,6 +4,7 @@ import pino from 'pino';
 import { escapeControlCharacters } from '../../terminal-text.js';
 import type { LogFields, Logger } from '../ports.js';
 import { LogOutput, type LogSink } from './log-output.js';
+import { RecentLines } from './recent-lines.js';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'fatal' | 'silent';
 
@@ -11,9 +12,15 @@ export type LogFormat = 'json' | 'console';
 
 class PinoLogger implements Logger {
   readonly #pino: pino.Logger;
+  readonly #recent: RecentLines;
 
-  constructor(logger: pino.Logger) {
+  constructor(logger: pino.Logger, recent: RecentLines) {
     this.#pino = logger;
+    this.#recent = recent;
+  }
+
+  recentLines(): string[] {
+    return this.#recent.all();
   }
 
   debug(fields: LogFields, message: string): void {
@@ -33,7 +40,7 @@ class PinoLogger implements Logger {
   }
 
   child(fields: LogFields): Logger {
-    return new PinoLogger(this.#pino.child(fields));
+    return new PinoLogger(this.#pino.child(fields), this.#recent);
   }
 }
 
@@ -67,5 +74,10 @@ export function createLogger(
   };
   const output = typeof destination === 'object' ? destination : new LogOutput(destination);
   const formatted = format === 'json' ? jsonLine : consoleLine;
-  return new PinoLogger(pino(options, { write: (line: string) => output.write(formatted(line)) }));
+  const recent = new RecentLines();
+  const write = (line: string): void => {
+    recent.add(line);
+    output.write(formatted(line));
+  };
+  return new PinoLogger(pino(options, { write }), recent);
 }

@@ -31,6 +31,7 @@ export function createWatchMethods(api: Api): RpcMethod[] {
       };
       const stream = watch.open({
         memory: context.memory,
+        client,
         send: (response) => {
           const revision = response.header?.revision ?? 0;
           const bytes = response.events.reduce((sum, event) => sum + eventBytes(event), 0);

@@ -1,0 +1,30 @@
+import { escapeControlCharacters } from '../../../src/terminal-text.js';
+import type { Run } from '../command-spec.js';
+import { createBundle } from '../doctor/bundle.js';
+import { consult } from '../doctor/consult.js';
+import { outputFile } from '../doctor/output-file.js';
+import { diagnosisJson, diagnosisText, exitCodeOf } from '../doctor/print.js';
+import { noArguments, refuseFormat, SilentExit } from '../exit.js';
+import { fromUtf8, warn, write, writeError } from '../text.js';
+
+export const doctor: Run = async (context, args) => {
+  noArguments(args, 'doctor');
+  const { writeOut } = context.global;
+  if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
+  const { bundle } = context.options<{ readonly bundle: string }>();
+  const save = bundle === '' ? undefined : outputFile(bundle);
+  const diagnosis = await consult(context);
+  const { response } = diagnosis;
+  const columns = process.stdout.columns || undefined;
+  write(
+    fromUtf8(writeOut === 'json' ? `${JSON.stringify(diagnosisJson(response))}\n` : diagnosisText(response, columns)),
+  );
+  if (save !== undefined) {
+    const { archive, missing } = await createBundle(diagnosis);
+    save(archive);
+    for (const part of missing) warn(fromUtf8(escapeControlCharacters(`the bundle lacks ${part}`)));
+    writeError(`Bundle saved at ${bundle}. It has no values or secrets, but it names keys, users and addresses.\n`);
+  }
+  const exit = exitCodeOf(response);
+  if (exit !== 0) throw new SilentExit(exit);
+};

@@ -1,0 +1,190 @@
+// What one member knows about its own condition.
+
+import type { BackupReport, GroupReport, MemberReport, SlowRequest } from '../../../proto/gen/diagnostics.js';
+import { type BackupSchedule, type BackupStats, backupLimits } from '../../backup/continuous/settings.js';
+import { CODE_NAMES } from '../../errors.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
+import type { ProcessInspector } from '../../runtime/ports.js';
+import { within } from '../../runtime/within.js';
+import { VERSION } from '../../version.js';
+import type { Figures } from '../metrics/figures.js';
+import { type SlowRequests, STAGES } from '../requests/slow-request.js';
+import { PeerHistory } from './peer-history.js';
+import { RangeReaders } from './range-readers.js';
+import { type Levels, Sampler } from './sampler.js';
+import { settingsOf } from './settings.js';
+import { SlowWatchers } from './slow-watchers.js';
+import { alarmName, Timeline } from './timeline.js';
+
+const SLOW_REQUESTS_WINDOW_MS = 60_000;
+/** A stalled disk must not hold up the report that names it. */
+const FILE_SYSTEM_TIMEOUT_MS = 500;
+
+export interface ReporterSources {
+  readonly figures: Figures;
+  readonly slowRequests: Pick<SlowRequests, 'recent'>;
+  readonly log: { readonly writePendingMs: number };
+  readonly backup?: { readonly stats: BackupStats; readonly schedule: BackupSchedule | undefined } | undefined;
+  readonly inspector?: ProcessInspector | undefined;
+}
+
+export class Reporter {
+  readonly sampler: Sampler;
+  readonly timeline: Timeline;
+  readonly peers: PeerHistory;
+  readonly readers: RangeReaders;
+  readonly #watchers: SlowWatchers;
+  readonly #services: NodeServices;
+  readonly #sources: ReporterSources;
+  readonly #startedMs: number;
+
+  constructor(services: NodeServices, sources: ReporterSources) {
+    const { clock } = services.runtime;
+    this.#services = services;
+    this.#sources = sources;
+    this.#startedMs = clock.monotonicMs();
+    this.sampler = new Sampler(sources.figures, () => this.#levels(), clock);
+    this.timeline = new Timeline(services);
+    this.peers = new PeerHistory(services, sources.figures.peers);
+    this.readers = new RangeReaders(clock);
+    this.#watchers = new SlowWatchers(services.watch, clock);
+  }
+
+  /** Call it once a second. */
+  poll(): void {
+    this.peers.poll();
+    this.#watchers.poll();
+    this.timeline.poll();
+    this.sampler.poll(this.#services.runtime.workload.busy);
+  }
+
+  async report(): Promise<MemberReport> {
+    const { memberId, config, router, runtime } = this.#services;
+    const { machine } = this.#sources.figures;
+    const read = async <T>(list: Promise<readonly T[]> | undefined): Promise<readonly T[]> =>
+      list === undefined ? [] : within(list, FILE_SYSTEM_TIMEOUT_MS, runtime.timers).catch(() => []);
+    const [certificates, disks] = await Promise.all([read(machine?.certificates()), read(machine?.disks())]);
+    const timeMs = Math.round(runtime.clock.wallMs());
+    const recent = this.sampler.recent();
+    const { sizeBytes, inUseBytes, quotaBytes, keys, revision } = recent;
+    const { memberTable, alarms } = router.system.store;
+    const compactRevision = Math.max(0, ...router.groups.map(({ store }) => store.compactRevision));
+    const hasAutoCompaction = config.autoCompaction.mode !== 'off';
+    return {
+      memberId,
+      name: config.name,
+      version: VERSION,
+      timeMs,
+      uptimeMs: Math.round(runtime.clock.monotonicMs() - this.#startedMs),
+      isLearner: memberTable.members.get(memberId)?.isLearner === true,
+      settings: settingsOf(config),
+      recent,
+      peers: this.peers.reports(),
+      groups: [...new Set([router.system, ...router.inUse])].map((group) => this.#groupReport(group)),
+      store: {
+        sizeBytes,
+        inUseBytes,
+        quotaBytes,
+        keys,
+        revision,
+        compactRevision,
+        hasAutoCompaction,
+        ...this.sampler.growth(),
+      },
+      alarms: alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmName(alarm) })),
+      slowWatchers: this.#watchers.reports(),
+      backup: this.#backupReport(timeMs),
+      certificates: [...certificates],
+      slowRequests: this.slowRequests().filter((request) => request.timeMs > timeMs - SLOW_REQUESTS_WINDOW_MS),
+      readers: this.readers.recent(),
+      elections: this.timeline.elections,
+      disks: disks.map(({ directory, availableBytes, sizeBytes }) => ({ directory, availableBytes, sizeBytes })),
+      syncPendingMs: Math.round(this.#sources.log.writePendingMs),
+    };
+  }
+
+  slowRequests(): SlowRequest[] {
+    return this.#sources.slowRequests.recent().map((request) => ({
+      timeMs: Math.round(request.atMs),
+      member: this.#services.config.name,
+      method: request.method.slice(request.method.lastIndexOf('.') + 1),
+      user: request.user,
+      address: request.remote,
+      key: request.key,
+      rangeEnd: request.rangeEnd,
+      requestBytes: request.requestBytes,
+      responseBytes: request.responseBytes,
+      durationMicros: Math.round(1_000 * request.durationMs),
+      stages: STAGES.flatMap((name) => {
+        const ms = request.stages[name];
+        return ms === undefined ? [] : { name, durationMicros: Math.max(0, Math.round(1_000 * ms)) };
+      }),
+      error: request.code === 0 ? '' : (CODE_NAMES[request.code] ?? String(request.code)),
+    }));
+  }
+
+  #groupReport(group: GroupHandle): GroupReport {
+    const { id, isHere, store, leadership } = group;
+    if (!isHere) {
+      const voters = [...(this.#services.router.system.store.placement.voters.get(id) ?? [])];
+      return {
+        group: id,
+        isHere,
+        voters,
+        votersOutgoing: [],
+        leaderMemberId: 0n,
+        term: 0,
+        commitIndex: 0,
+        appliedIndex: 0,
+      };
+    }
+    return {
+      group: id,
+      isHere,
+      voters: [...store.confState.voters],
+      votersOutgoing: [...store.confState.votersOutgoing],
+      leaderMemberId: leadership.leader,
+      term: leadership.term,
+      commitIndex: group.status().commit,
+      appliedIndex: store.appliedIndex,
+    };
+  }
+
+  #backupReport(nowMs: number): BackupReport | undefined {
+    if (this.#sources.backup === undefined) return undefined;
+    const { stats, schedule } = this.#sources.backup;
+    const { isActive, coveredMs, lastFullMs } = stats;
+    const uptimeMs = this.#services.runtime.clock.monotonicMs() - this.#startedMs;
+    return {
+      isActive,
+      // A writer that has never reached its target knows only that it has stored nothing since it started.
+      lagMs: isActive ? Math.round(coveredMs === 0 ? uptimeMs : Math.max(0, nowMs - coveredMs)) : 0,
+      lastFullMs: Math.round(lastFullMs),
+      failures: Object.values(stats.failures).reduce((sum, count) => sum + count, 0),
+      fullIntervalMs: Math.round(schedule?.fullIntervalMs ?? backupLimits.fullIntervalMsDefault),
+    };
+  }
+
+  #levels(): Levels {
+    const { router, watch } = this.#services;
+    const sum = (value: (store: GroupHandle['store']) => number): number =>
+      router.groups.reduce((total, { store }) => total + value(store), 0);
+    return {
+      memoryBytes: this.#sources.inspector?.residentBytes() ?? 0,
+      sizeBytes: sum((store) => store.sizeBytes),
+      inUseBytes: sum((store) => store.sizeInUseBytes),
+      quotaBytes: router.system.store.quotaBytes,
+      keys: sum((store) => store.keyCount),
+      revision: Math.max(...router.groups.map(({ store }) => store.revision)),
+      watchers: watch.watchers,
+      slowWatchers: watch.slowWatchers,
+      leases: sum((store) => {
+        let count = 0;
+        for (const _ of store.leases()) count++;
+        return count;
+      }),
+      peerRoundTripMicros: Math.max(0, ...this.peers.reports().map((peer) => peer.roundTripMicros)),
+    };
+  }
+}

@@ -1,0 +1,397 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import {
+  Absence,
+  type AbsentMember,
+  GroupReport,
+  MemberReport,
+  type MemberReportInit,
+  type SampleInit,
+  Severity,
+  type StoreReportInit,
+} from '../../../proto/gen/diagnostics.js';
+import { CHECKS, diagnose } from './doctor.js';
+import type { Evidence, StoredUsage } from './evidence.js';
+import { needsStoredUsage } from './storage-checks.js';
+import { keyText, rangeText } from './wording.js';
+
+const MiB = 2 ** 20;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const NOW_MS = 1_800_000_000_000;
+const b = (text: string): Buffer => Buffer.from(text, 'latin1');
+
+interface Scene {
+  readonly size?: number;
+  readonly absent?: Readonly<Record<number, Absence>>;
+  /** By member number; 0 is for all. */
+  readonly report?: Readonly<Record<number, MemberReportInit>>;
+  readonly recent?: Readonly<Record<number, SampleInit>>;
+  readonly store?: StoreReportInit;
+  /** Round trips in milliseconds, by `from-to` or `a=b`. -1 is disconnected. */
+  readonly links?: Readonly<Record<string, number>>;
+  readonly stored?: StoredUsage;
+}
+
+const group = (more: Partial<GroupReport> = {}): GroupReport => ({
+  ...GroupReport.empty(),
+  group: 1,
+  isHere: true,
+  leaderMemberId: 1n,
+  appliedIndex: 50_000,
+  voters: [1n, 2n, 3n],
+  ...more,
+});
+
+function evidenceOf({ size = 3, absent = {}, report = {}, recent = {}, store, links = {}, stored }: Scene): Evidence {
+  const numbers = Array.from({ length: size }, (_, i) => i + 1);
+  const peerOf = (from: number, to: number) => {
+    const isDown = absent[to] === Absence.DISCONNECTED || absent[to] === Absence.NOT_STARTED;
+    const ms = links[`${from}-${to}`] ?? links[`${from}=${to}`] ?? links[`${to}=${from}`] ?? (isDown ? -1 : 1);
+    return {
+      memberId: BigInt(to),
+      isConnected: ms >= 0,
+      roundTripMicros: Math.max(0, 1_000 * ms),
+      downMs: ms < 0 ? 40_000 : 0,
+    };
+  };
+  const reportOf = (n: number): MemberReportInit => ({
+    memberId: BigInt(n),
+    name: `n${n}`,
+    version: '1.0.0',
+    timeMs: NOW_MS,
+    uptimeMs: DAY_MS,
+    groups: [group({ voters: numbers.map(BigInt) })],
+    peers: numbers.filter((other) => other !== n).map((other) => peerOf(n, other)),
+    recent: { durationMs: 10_000, syncs: 100, syncP50Micros: 2_000, syncP99Micros: 8_000, ...recent[0], ...recent[n] },
+    store: { quotaBytes: 100 * MiB, sizeBytes: MiB, inUseBytes: store?.sizeBytes ?? MiB, ...store },
+    ...report[0],
+    ...report[n],
+  });
+  return {
+    collector: 'n1',
+    startMs: NOW_MS - 10,
+    endMs: NOW_MS + 10,
+    reports: numbers.filter((n) => !(n in absent)).map((n) => MemberReport.decode(MemberReport.encode(reportOf(n)))),
+    absent: Object.entries(absent).map(
+      ([n, reason]): AbsentMember => ({ memberId: BigInt(n), name: `n${n}`, reason, error: 'broken' }),
+    ),
+    stored,
+  };
+}
+
+const { DISCONNECTED: DOWN } = Absence;
+const SEVERITIES = { [Severity.NOTE]: 'note', [Severity.WARNING]: 'warning', [Severity.CRITICAL]: 'critical' };
+const usage = (liveMiB: number, historyMiB: number, prefix?: string): StoredUsage => {
+  const total = { prefix: b(''), keys: 1_000, liveBytes: liveMiB * MiB, historyBytes: historyMiB * MiB };
+  return {
+    total,
+    largest: prefix === undefined ? undefined : { ...total, prefix: b(prefix), liveBytes: 0.9 * total.liveBytes },
+  };
+};
+const reader = {
+  user: 'batch',
+  address: '10.0.0.9:41000',
+  key: b('jobs/'),
+  rangeEnd: b('jobs0'),
+  ranges: 40,
+  bytes: 320 * MiB,
+  largestBytes: 8 * MiB,
+};
+const watcher = {
+  address: '10.0.0.7:5000',
+  key: b('cells/'),
+  rangeEnd: b('cells0'),
+  revisionsBehind: 1_200,
+  isBlocked: true,
+  slowMs: 9_000,
+};
+const slow = (ms: number) => ({
+  member: 'n1',
+  method: 'KV/Put',
+  address: 'a:1',
+  key: b('k'),
+  durationMicros: 1_000 * ms,
+  stages: [
+    { name: 'queue', durationMicros: 100 * ms },
+    { name: 'logSync', durationMicros: 900 * ms },
+  ],
+});
+const backup = { isActive: true, lagMs: 500, lastFullMs: NOW_MS - HOUR_MS, fullIntervalMs: 6 * HOUR_MS };
+const expiring = (ms: number): Scene => ({
+  report: { 2: { certificates: [{ use: 'peer', expiresMs: NOW_MS + ms }] } },
+});
+const setting = (name: string, value: string): MemberReportInit => ({ settings: [{ name, value }] });
+const disk = (freeMiB: number, sizeMiB: number): Scene => ({
+  report: { 3: { disks: [{ directory: 'data', availableBytes: freeMiB * MiB, sizeBytes: sizeMiB * MiB }] } },
+});
+
+/** The scene; all its findings as `severity check members`; text that they must contain. */
+const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
+  ['a healthy cluster', {}, []],
+  ['a single member', { size: 1 }, ['note failure-tolerance']],
+  ['two members', { size: 2 }, ['warning failure-tolerance'], 'It has 2 voters'],
+  [
+    'one of three down',
+    { absent: { 3: DOWN } },
+    ['warning member-down n3', 'warning failure-tolerance n3'],
+    'for at least 40 s',
+  ],
+  ['one of five down', { size: 5, absent: { 3: DOWN } }, ['warning member-down n3']],
+  [
+    'a hung member with open connections',
+    { size: 5, absent: { 2: Absence.NO_RESPONSE } },
+    ['warning member-down n2'],
+    'n2 does not respond',
+  ],
+  [
+    'a member that never started',
+    { size: 5, absent: { 5: Absence.NOT_STARTED } },
+    ['warning member-down n5'],
+    'has never started',
+  ],
+  ['a member whose report fails', { absent: { 2: Absence.FAILED } }, ['warning member-down n2'], 'broken'],
+  [
+    'a learner that is down',
+    { size: 4, absent: { 4: DOWN }, report: { 0: { groups: [group()] } } },
+    ['warning member-down n4'],
+  ],
+  [
+    'two of three down',
+    { absent: { 2: DOWN, 3: DOWN } },
+    ['critical quorum-lost n2 n3', 'warning member-down n2', 'warning member-down n3'],
+  ],
+  [
+    'one partition without a quorum',
+    {
+      size: 5,
+      absent: { 4: DOWN, 5: DOWN },
+      report: { 0: { groups: [group(), group({ group: 2, voters: [3n, 4n, 5n], isHere: false })] } },
+    },
+    ['critical quorum-lost n4 n5', 'warning member-down n4', 'warning member-down n5'],
+    'no quorum for partition 2',
+  ],
+  [
+    'a joint configuration whose old half is at risk',
+    { size: 4, absent: { 4: DOWN }, report: { 0: { groups: [group({ votersOutgoing: [1n, 2n, 4n] })] } } },
+    ['warning member-down n4', 'warning failure-tolerance n4'],
+  ],
+  ['no leader', { report: { 0: { groups: [group({ leaderMemberId: 0n })] } } }, ['critical no-leader']],
+  ['one member that knows no leader', { report: { 2: { groups: [group({ leaderMemberId: 0n })] } } }, []],
+  ['a cut between two other members', { links: { '2=3': -1 } }, ['warning broken-link n2 n3']],
+  [
+    'a member that only the collector cannot reach',
+    { absent: { 3: DOWN }, links: { '2=3': 1 } },
+    ['warning broken-link n1 n3'],
+  ],
+  [
+    'a slow link',
+    { links: { '2=3': 200 } },
+    ['warning slow-link n2 n3'],
+    'takes 200 ms. Other links take at most 1 ms',
+  ],
+  ['all links of one member slow', { links: { '1=3': 200, '2=3': 220 } }, ['warning slow-link n3']],
+  ['a link that only one end finds slow', { links: { '2-3': 200 } }, []],
+  [
+    'a long link with a long heartbeat',
+    { links: { '2=3': 200 }, report: { 0: setting('heartbeat-interval', '300 ms') } },
+    [],
+  ],
+  [
+    'a slow disk',
+    { recent: { 2: { syncP50Micros: 150_000, syncP99Micros: 200_000 } } },
+    ['warning slow-disk n2'],
+    '2 ms on n1 and 2 ms on n3',
+  ],
+  ['a disk with long pauses', { recent: { 2: { syncP99Micros: 900_000 } } }, ['warning slow-disk n2']],
+  ['one slow sync', { recent: { 2: { syncs: 1, syncP50Micros: 150_000 } } }, []],
+  ['a stalled disk', { report: { 1: { syncPendingMs: 8_000 } } }, ['critical slow-disk n1'], 'began 8 s ago'],
+  [
+    'a starved member, whose disk and links only seem slow',
+    { recent: { 2: { loopDelayP50Micros: 80_000, syncP50Micros: 160_000 } }, links: { '1=2': 160, '2=3': 160 } },
+    ['warning busy-member n2'],
+    'does not get enough CPU',
+  ],
+  [
+    'an overloaded member',
+    { recent: { 1: { busyPercent: 99, writes: 200_000 } } },
+    ['warning busy-member n1'],
+    '20000 writes a second',
+  ],
+  [
+    'huge ranges, which keep the member busy',
+    { recent: { 2: { busyPercent: 99 } }, report: { 2: { readers: [reader] } } },
+    ['warning large-ranges n2'],
+    'User "batch" at 10.0.0.9:41000 keeps reading huge ranges from n2. In about a minute it received 320 MiB in 40 responses. The largest had 8 MiB, for the prefix "jobs/"',
+  ],
+  ['one huge list at startup', { report: { 2: { readers: [{ ...reader, ranges: 1 }] } } }, []],
+  [
+    'a stalled watcher',
+    { report: { 3: { slowWatchers: [watcher] } } },
+    ['warning slow-watcher n3'],
+    '10.0.0.7:5000 does not keep up with its watch of the prefix "cells/"',
+  ],
+  ['a watcher that is catching up', { report: { 3: { slowWatchers: [{ ...watcher, slowMs: 1_000 }] } } }, []],
+  [
+    'a slow request',
+    { report: { 1: { slowRequests: [slow(400)] } } },
+    ['note slow-requests'],
+    '90% of their time in the stage "logSync"',
+  ],
+  [
+    'many very slow requests',
+    { report: { 0: { slowRequests: [slow(1_200), slow(2_300)] } } },
+    ['warning slow-requests'],
+    'took 2.3 s',
+  ],
+  ['a lagging replica', { report: { 3: { groups: [group({ appliedIndex: 100 })] } } }, ['warning lagging-member n3']],
+  ['a member without that replica', { report: { 3: { groups: [group({ appliedIndex: 0, isHere: false })] } } }, []],
+  ['a rolling restart', { report: { 0: { elections: 3 } } }, []],
+  ['frequent elections', { report: { 2: { elections: 9 } } }, ['warning frequent-elections']],
+  [
+    'a prefix that fills the store',
+    { store: { sizeBytes: 85 * MiB }, stored: usage(80, 0, 'logs/app/') },
+    ['warning quota'],
+    'The prefix "logs/app/" takes 90%',
+  ],
+  ['a full store of unknown usage', { store: { sizeBytes: 97 * MiB } }, ['critical quota'], 'kvctl du'],
+  [
+    'a store full of compacted history',
+    { store: { sizeBytes: 85 * MiB, inUseBytes: MiB } },
+    ['warning quota'],
+    'the rest is compacted history',
+  ],
+  ['a large store without a quota', { store: { sizeBytes: 900 * MiB, quotaBytes: 0 } }, []],
+  [
+    'fast growth',
+    { store: { sizeBytes: 40 * MiB, growthBytes: 20 * MiB, growthMs: HOUR_MS / 2 } },
+    ['warning quota'],
+    'full in 90 minutes',
+  ],
+  ['slow growth', { store: { sizeBytes: 40 * MiB, growthBytes: MiB, growthMs: HOUR_MS / 2 } }, []],
+  [
+    'history without compaction',
+    { store: { sizeBytes: 50 * MiB }, stored: usage(5, 45) },
+    ['warning compaction'],
+    'never been compacted',
+  ],
+  [
+    'history with automatic compaction',
+    { store: { sizeBytes: 50 * MiB, hasAutoCompaction: true }, stored: usage(5, 45) },
+    [],
+  ],
+  [
+    'NOSPACE',
+    { report: { 0: { alarms: [1n, 2n].map((memberId) => ({ memberId, alarm: 'NOSPACE' })) } } },
+    ['critical alarm'],
+  ],
+  ['CORRUPT', { report: { 0: { alarms: [{ memberId: 2n, alarm: 'CORRUPT' }] } } }, ['critical alarm n2']],
+  ['little disk space', disk(900, 20_000), ['warning disk-space n3']],
+  ['no disk space', disk(10, 20_000), ['critical disk-space n3']],
+  ['a small share of a huge disk', disk(50_000, 1_000_000), []],
+  ['a current backup', { report: { 0: { backup: {} }, 2: { backup } } }, []],
+  [
+    'an old backup',
+    { report: { 2: { backup: { ...backup, lagMs: 3 * HOUR_MS, failures: 7 } } } },
+    ['critical backup n2'],
+    '3 hours old',
+  ],
+  [
+    'an old full snapshot',
+    { report: { 2: { backup: { ...backup, lastFullMs: NOW_MS - 3 * DAY_MS } } } },
+    ['warning backup n2'],
+    '3 days old',
+  ],
+  [
+    'a first full snapshot in progress',
+    { report: { 2: { uptimeMs: 9_000, backup: { ...backup, lastFullMs: 0 } } } },
+    [],
+  ],
+  ['no backup writer', { report: { 0: { backup: {} } } }, ['warning backup']],
+  ['a certificate for another year', expiring(365 * DAY_MS), []],
+  [
+    'a certificate for 20 days',
+    expiring(20 * DAY_MS),
+    ['warning certificate n2'],
+    'peer certificate of n2 expires in 20 days',
+  ],
+  ['an expired certificate', expiring(-3 * HOUR_MS), ['critical certificate n2'], 'expired 3 hours ago'],
+  [
+    'two versions',
+    { report: { 3: { version: '1.1.0' } } },
+    ['warning version-skew'],
+    '1.0.0 on n1 and n2; 1.1.0 on n3',
+  ],
+  [
+    'members without the service',
+    { absent: { 2: Absence.OLDER_VERSION, 3: Absence.OLDER_VERSION } },
+    ['warning version-skew n2 n3'],
+  ],
+  [
+    'different timeouts',
+    { report: { 0: setting('election-timeout', '1000 ms'), 3: setting('election-timeout', '5000 ms') } },
+    ['warning settings-skew'],
+  ],
+  ['a clock that is ahead', { report: { 2: { timeMs: NOW_MS + 30_000 } } }, ['warning clock-skew n2'], '30 s ahead'],
+  ['no fsync', { report: { 1: setting('unsafe-no-fsync', 'true') } }, ['note no-fsync n1']],
+  [
+    'several problems, the most severe first',
+    { report: { ...expiring(HOUR_MS).report, 1: setting('unsafe-no-fsync', 'true') }, links: { '1=2': 300 } },
+    ['critical certificate n2', 'warning slow-link n1 n2', 'note no-fsync n1'],
+  ],
+];
+
+describe('diagnose', () => {
+  it.each(CASES.map(([name, scene, expected, text = '']) => ({ name, scene, expected, text })))(
+    '$name',
+    ({ scene, expected, text }) => {
+      const { findings } = diagnose(evidenceOf(scene));
+      expect(
+        findings.map(({ severity, check, members }) => [SEVERITIES[severity], check, ...members].join(' ')),
+      ).toEqual(expected);
+      const all = findings.map(({ summary, cause, action }) => `${summary} ${cause} ${action}`).join('\n');
+      expect(all).toContain(text);
+      expect(all).not.toMatch(/undefined|NaN|Infinity/);
+    },
+  );
+
+  it.each([
+    [{ size: 1 }, 0],
+    [{}, 1],
+    [{ size: 5 }, 2],
+    [{ size: 5, absent: { 2: DOWN } }, 1],
+    [{ absent: { 2: DOWN, 3: DOWN } }, 0],
+    [{ absent: { 2: Absence.OLDER_VERSION } }, 1],
+  ] as [Scene, number][])('counts the failures tolerated in %j', (scene, expected) => {
+    expect(diagnose(evidenceOf(scene)).failuresTolerated).toBe(expected);
+  });
+
+  it('needs the usage only of a large store', () => {
+    expect([1, 30].map((mib) => needsStoredUsage(evidenceOf({ store: { sizeBytes: mib * MiB } }).reports))).toEqual([
+      false,
+      true,
+    ]);
+  });
+
+  it.each(Object.keys(CHECKS))('has a case and a section in the guide for %s', (check) => {
+    expect(CASES.flatMap(([, , expected]) => expected.map((line) => line.split(' ')[1]))).toContain(check);
+    const guide = readFileSync(new URL('../../../docs/guide/troubleshooting.md', import.meta.url), 'utf8');
+    expect(guide).toContain(`\n### ${check}\n`);
+  });
+});
+
+describe('wording', () => {
+  it.each([
+    ['a', '', 'the key "a"'],
+    ['\0', '\0', 'all keys'],
+    ['m', '\0', 'all keys from "m"'],
+    ['a', 'c', 'the keys from "a" to "c"'],
+    ['\xff\x1b[2J\n', '', 'the key "\\xff\\u001b[2J\\n"'],
+  ])('describes the range %j to %j', (key, end, expected) => {
+    expect(rangeText(b(key), b(end))).toBe(expected);
+  });
+
+  it('shortens a long key', () => {
+    expect(keyText(Buffer.alloc(10_000, 'k'))).toHaveLength(125);
+  });
+});

@@ -1,0 +1,74 @@
+// Turns the reports of the members into findings (docs/design/diagnostics.md).
+
+import type { DoctorResponse, Finding } from '../../../proto/gen/diagnostics.js';
+import type { Check, Evidence } from './evidence.js';
+import {
+  brokenLink,
+  busyMember,
+  largeRanges,
+  slowDisk,
+  slowLink,
+  slowRequests,
+  slowWatchers,
+} from './latency-checks.js';
+import {
+  clockSkew,
+  failuresTolerated,
+  failureTolerance,
+  frequentElections,
+  laggingMember,
+  memberDown,
+  noLeader,
+  quorumLost,
+  settingsSkew,
+  versionSkew,
+} from './member-checks.js';
+import { alarms, backup, certificates, compaction, diskSpace, noFsync, quota } from './storage-checks.js';
+
+/** Causes come before their symptoms, and findings of equal severity keep this order. Scripts match on the names. */
+export const CHECKS: Readonly<Record<string, Check>> = {
+  'quorum-lost': quorumLost,
+  'no-leader': noLeader,
+  alarm: alarms,
+  'member-down': memberDown,
+  'failure-tolerance': failureTolerance,
+  'broken-link': brokenLink,
+  quota,
+  compaction,
+  'disk-space': diskSpace,
+  'slow-disk': slowDisk,
+  'slow-link': slowLink,
+  'large-ranges': largeRanges,
+  'busy-member': busyMember,
+  'slow-watcher': slowWatchers,
+  'lagging-member': laggingMember,
+  'frequent-elections': frequentElections,
+  'slow-requests': slowRequests,
+  backup,
+  certificate: certificates,
+  'version-skew': versionSkew,
+  'settings-skew': settingsSkew,
+  'clock-skew': clockSkew,
+  'no-fsync': noFsync,
+};
+
+export function diagnose(evidence: Evidence): DoctorResponse {
+  const findings = Object.entries(CHECKS).flatMap(([check, run]) =>
+    run(evidence).map(
+      ({ members = [], ...problem }): Finding => ({
+        check,
+        ...problem,
+        members: members.map(({ name }) => name),
+        memberIds: members.map(({ memberId }) => memberId),
+      }),
+    ),
+  );
+  return {
+    findings: findings.sort((a, b) => b.severity - a.severity),
+    checks: Object.keys(CHECKS),
+    members: evidence.reports.length + evidence.absent.length,
+    membersResponding: evidence.reports.length,
+    failuresTolerated: failuresTolerated(evidence),
+    timeMs: evidence.endMs,
+  };
+}

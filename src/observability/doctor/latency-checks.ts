@@ -1,0 +1,227 @@
+// Checks for the causes of slow requests: disks, links, CPU and clients.
+
+import { type MemberReport, Severity, type SlowRequest } from '../../../proto/gen/diagnostics.js';
+import {
+  type Check,
+  type Evidence,
+  highest,
+  isRunning,
+  type Member,
+  memberOf,
+  type Problem,
+  settingOf,
+} from './evidence.js';
+import {
+  bytesText,
+  callerText,
+  capitalized,
+  countText,
+  durationText,
+  listText,
+  microsText,
+  percentText,
+  rangeText,
+} from './wording.js';
+
+const MiB = 2 ** 20;
+export const SYNCS_MIN = 10;
+const SYNC_MEDIAN_MICROS_MAX = 50_000;
+const SYNC_P99_MICROS_MAX = 500_000;
+const SYNC_STALL_MS = 2_000;
+const ROUND_TRIP_MICROS_MAX = 100_000;
+/** A sync or a round trip is timed on the event loop, and can span this many of its delays. */
+const LOOP_DELAYS_PER_MEASUREMENT = 3;
+const BUSY_PERCENT_MAX = 90;
+const LOOP_DELAY_MICROS_MAX = 50_000;
+/** In about a minute. Repetition distinguishes a polling client from one that lists its keys once at startup. */
+const LARGE_RANGE_BYTES_MAX = 100 * MiB;
+const LARGE_RANGES_MIN = 5;
+const WATCHER_SLOW_MS_MAX = 5_000;
+const VERY_SLOW_MICROS = 1_000_000;
+const VERY_SLOW_REQUESTS_MAX = 4;
+const FINDINGS_PER_CHECK_MAX = 5;
+
+/** The part of a typical measurement that the member's own event loop may explain. */
+const loopMicros = (report: MemberReport | undefined): number =>
+  LOOP_DELAYS_PER_MEASUREMENT * (report?.recent?.loopDelayP50Micros ?? 0);
+
+function hasSlowSyncs(report: MemberReport): boolean {
+  const { recent } = report;
+  if (recent === undefined || recent.syncs < SYNCS_MIN) return false;
+  return (
+    recent.syncP50Micros > SYNC_MEDIAN_MICROS_MAX + loopMicros(report) ||
+    recent.syncP99Micros > SYNC_P99_MICROS_MAX + LOOP_DELAYS_PER_MEASUREMENT * recent.loopDelayP99Micros
+  );
+}
+
+export const slowDisk: Check = ({ reports }) => {
+  const others = reports.filter((report) => !hasSlowSyncs(report) && (report.recent?.syncs ?? 0) > 0);
+  const medians = others.map(({ name, recent }) => `${microsText(recent?.syncP50Micros ?? 0)} on ${name}`);
+  const comparison = medians.length === 0 ? '' : ` The median is ${listText(medians)}.`;
+  return reports.flatMap((report): Problem[] => {
+    const { name, recent, syncPendingMs } = report;
+    const action = `Look for other users of the disk of ${settingOf(report, 'wal-dir')} and for throttling, or give the log an SSD of its own with --wal-dir. If ${name} leads, "kvctl move-leader" helps meanwhile.`;
+    if (syncPendingMs > SYNC_STALL_MS) {
+      const cause = `A write of its log began ${durationText(syncPendingMs)} ago and has not finished.`;
+      return [
+        { severity: Severity.CRITICAL, summary: `The disk of ${name} has stalled.`, cause, action, members: [report] },
+      ];
+    }
+    if (recent === undefined || !hasSlowSyncs(report)) return [];
+    const cause = `A sync of its log takes ${microsText(recent.syncP50Micros)} at the median and ${microsText(recent.syncP99Micros)} at the 99th percentile; it should take under 10 ms.${comparison}`;
+    return [{ severity: Severity.WARNING, summary: `The disk of ${name} is slow.`, cause, action, members: [report] }];
+  });
+};
+
+interface Link {
+  readonly ends: readonly [Member, Member];
+  readonly isConnected: boolean;
+  readonly roundTripMicros: number;
+  readonly isSlow: boolean;
+}
+
+/** The links between running members, each once. A link is only as bad as the better of its two views. */
+function linksOf(evidence: Evidence): Link[] {
+  const { reports } = evidence;
+  return reports.flatMap((near, i) =>
+    near.peers.flatMap((view) => {
+      const farIndex = reports.findIndex(({ memberId }) => memberId === view.memberId);
+      if ((farIndex >= 0 && farIndex < i) || !isRunning(evidence, view.memberId)) return [];
+      const far = reports[farIndex];
+      const views = [view, ...(far?.peers.filter(({ memberId }) => memberId === near.memberId) ?? [])];
+      const measured = views.map((each) => each.roundTripMicros).filter((micros) => micros > 0);
+      const roundTripMicros = measured.length === 0 ? 0 : Math.min(...measured);
+      const isConnected = views.some((each) => each.isConnected);
+      // A cluster that spans regions has a longer heartbeat interval.
+      const allowedMicros = Math.max(
+        ROUND_TRIP_MICROS_MAX,
+        1_000 * (Number.parseInt(settingOf(near, 'heartbeat-interval'), 10) || 0),
+      );
+      const isSlow = isConnected && roundTripMicros > allowedMicros + loopMicros(near) + loopMicros(far);
+      return { ends: [near, memberOf(evidence, view.memberId)] as const, isConnected, roundTripMicros, isSlow };
+    }),
+  );
+}
+
+const endsText = ({ ends }: Link): string => `${ends[0].name} and ${ends[1].name}`;
+
+export const brokenLink: Check = (evidence) =>
+  linksOf(evidence)
+    .filter(({ isConnected }) => !isConnected)
+    .map((link) => ({
+      severity: Severity.WARNING,
+      summary: `${endsText(link)} cannot reach each other.`,
+      cause: 'Both are running, but there is no connection between them.',
+      action:
+        'Check the firewall, the peer URLs in "kvctl member list" and the peer certificates. Their logs give the reason.',
+      members: link.ends,
+    }));
+
+export const slowLink: Check = (evidence) => {
+  const links = linksOf(evidence);
+  const slow = links.filter(({ isSlow }) => isSlow);
+  const fast = links.filter(({ isSlow, roundTripMicros }) => !isSlow && roundTripMicros > 0);
+  const fastMicros = Math.max(0, ...fast.map(({ roundTripMicros }) => roundTripMicros));
+  const comparison = fast.length === 0 ? '' : ` Other links take at most ${microsText(fastMicros)}.`;
+  const action =
+    'Look for congestion and packet loss on that path. If the distance is intended, set --heartbeat-interval above the round trip and --election-timeout to ten times that.';
+  const touches = ({ ends }: Link, { memberId }: Member): boolean => ends.some((end) => end.memberId === memberId);
+  const common = slow[0]?.ends.find((end) => links.every((link) => link.isSlow === touches(link, end)));
+  if (common !== undefined && slow.length > 1) {
+    const trips = slow.map((link) => `${microsText(link.roundTripMicros)} between ${endsText(link)}`);
+    const cause = `A round trip takes ${listText(trips)}.${comparison}`;
+    return [
+      {
+        severity: Severity.WARNING,
+        summary: `The network of ${common.name} is slow.`,
+        cause,
+        action,
+        members: [common],
+      },
+    ];
+  }
+  return slow.map((link) => ({
+    severity: Severity.WARNING,
+    summary: `The link between ${endsText(link)} is slow.`,
+    cause: `A round trip takes ${microsText(link.roundTripMicros)}.${comparison}`,
+    action,
+    members: link.ends,
+  }));
+};
+
+const heavyReaders = ({ readers }: MemberReport) =>
+  readers.filter(({ bytes, ranges }) => bytes > LARGE_RANGE_BYTES_MAX && ranges >= LARGE_RANGES_MIN);
+
+export const largeRanges: Check = ({ reports }) =>
+  reports
+    .flatMap((report) => heavyReaders(report).map((reader) => ({ report, reader })))
+    .sort((a, b) => b.reader.bytes - a.reader.bytes)
+    .slice(0, FINDINGS_PER_CHECK_MAX)
+    .map(({ report, reader }) => ({
+      severity: Severity.WARNING,
+      summary: `${capitalized(callerText(reader))} keeps reading huge ranges from ${report.name}.`,
+      cause: `In about a minute it received ${bytesText(reader.bytes)} in ${countText(reader.ranges, 'response')}. The largest had ${bytesText(reader.largestBytes)}, for ${rangeText(reader.key, reader.rangeEnd)}.`,
+      action: 'Make it read in pages, or read once and then watch. "kvctl limit set" restricts its rate meanwhile.',
+      members: [report],
+    }));
+
+export const busyMember: Check = ({ reports }) =>
+  reports.flatMap((report) => {
+    const { name, recent } = report;
+    // Large ranges explain the load, and have their own finding.
+    if (recent === undefined || heavyReaders(report).length > 0) return [];
+    const isBusy = recent.busyPercent > BUSY_PERCENT_MAX;
+    if (!isBusy && recent.loopDelayP50Micros <= LOOP_DELAY_MICROS_MAX) return [];
+    const perSecond = (count: number): number => Math.round((1_000 * count) / Math.max(1, recent.durationMs));
+    return {
+      severity: Severity.WARNING,
+      summary: isBusy ? `Member ${name} is overloaded.` : `Member ${name} does not get enough CPU time.`,
+      cause: `Its event loop is ${recent.busyPercent}% busy and runs ${microsText(recent.loopDelayP50Micros)} late, at ${perSecond(recent.reads)} reads and ${perSecond(recent.writes)} writes a second.`,
+      action: isBusy
+        ? '"kvctl top" shows who causes the load, and "kvctl profile" where the time goes. Spread clients over all members.'
+        : 'Look for other processes on its machine, a CPU limit on its container, and swapping.',
+      members: [report],
+    };
+  });
+
+export const slowWatchers: Check = ({ reports }) =>
+  reports
+    .flatMap((report) => report.slowWatchers.map((watcher) => ({ report, watcher })))
+    .filter(({ watcher }) => watcher.slowMs >= WATCHER_SLOW_MS_MAX)
+    .sort((a, b) => b.watcher.revisionsBehind - a.watcher.revisionsBehind)
+    .slice(0, FINDINGS_PER_CHECK_MAX)
+    .map(({ report, watcher }) => ({
+      severity: Severity.WARNING,
+      summary: `${capitalized(callerText(watcher))} does not keep up with its watch of ${rangeText(watcher.key, watcher.rangeEnd)}.`,
+      cause: `On ${report.name} it has lagged for ${durationText(watcher.slowMs)} and is ${countText(watcher.revisionsBehind, 'revision')} behind. ${watcher.isBlocked ? 'It does not read what is sent to it fast enough.' : 'The member is reading its events from history.'}`,
+      action:
+        'Fix or restart that client, or let it watch fewer keys. It acts on old data, and its watch is cancelled once compaction passes it.',
+      members: [report],
+    }));
+
+/** The stage in which the requests together spent the most time. */
+function slowestStage(requests: readonly SlowRequest[]): string {
+  const totals = new Map<string, number>();
+  for (const { name, durationMicros } of requests.flatMap(({ stages }) => stages))
+    totals.set(name, (totals.get(name) ?? 0) + durationMicros);
+  const stage = highest([...totals], ([, micros]) => micros);
+  const allMicros = requests.reduce((sum, { durationMicros }) => sum + durationMicros, 0);
+  if (stage === undefined || stage[1] === 0) return '';
+  return ` They spent ${percentText(Math.min(1, stage[1] / allMicros))} of their time in the stage "${stage[0]}".`;
+}
+
+export const slowRequests: Check = ({ reports }) => {
+  const requests = reports.flatMap((report) => report.slowRequests);
+  const slowest = highest(requests, ({ durationMicros }) => durationMicros);
+  if (slowest === undefined) return [];
+  const verySlow = requests.filter(({ durationMicros }) => durationMicros >= VERY_SLOW_MICROS);
+  const keys = slowest.key.length === 0 ? '' : ` of ${rangeText(slowest.key, slowest.rangeEnd)}`;
+  return [
+    {
+      severity: verySlow.length > VERY_SLOW_REQUESTS_MAX ? Severity.WARNING : Severity.NOTE,
+      summary: `The last minute has ${countText(requests.length, 'slow request')} in the log.`,
+      cause: `The slowest took ${microsText(slowest.durationMicros)} on ${slowest.member}: ${slowest.method}${keys} by ${callerText(slowest)}.${slowestStage(requests)}`,
+      action: 'Deal with the other findings first. The log of that member has the stages of each request.',
+    },
+  ];
+};

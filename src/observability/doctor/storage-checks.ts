@@ -1,0 +1,201 @@
+// Checks of what runs out or grows old: the quota, disk space, history, backups and certificates.
+
+import { type MemberReport, Severity, type StoreReport } from '../../../proto/gen/diagnostics.js';
+import { type Check, type Evidence, highest, memberOf, type Problem, settingOf } from './evidence.js';
+import { bytesText, countText, durationText, keyText, namesText, percentText } from './wording.js';
+
+const MiB = 2 ** 20;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const QUOTA_SHARE_WARNING = 0.8;
+const QUOTA_SHARE_CRITICAL = 0.95;
+/** Below this share of the quota, neither growth nor history is worth a finding. */
+const QUOTA_SHARE_NOTABLE = 0.25;
+const NOTABLE_BYTES = 512 * MiB;
+const FULL_WITHIN_MS = 4 * HOUR_MS;
+const GROWTH_OBSERVED_MS_MIN = 300_000;
+const DISK_FREE_SHARE_MIN = 0.1;
+/** A large disk with more than this free is not short of space, whatever its share. */
+const DISK_FREE_BYTES_ENOUGH = 4_096 * MiB;
+const DISK_FREE_BYTES_CRITICAL = 256 * MiB;
+const BACKUP_LAG_MS_WARNING = 60_000;
+const BACKUP_LAG_MS_CRITICAL = HOUR_MS;
+const CERTIFICATE_MS_WARNING = 30 * DAY_MS;
+const CERTIFICATE_MS_CRITICAL = 7 * DAY_MS;
+
+const COMPACT = 'Run "kvctl compaction <revision>" and "kvctl defrag --cluster".';
+
+const quotaShare = (store: StoreReport | undefined): number =>
+  store === undefined || store.quotaBytes === 0 ? 0 : store.sizeBytes / store.quotaBytes;
+const fullestStore = (reports: readonly MemberReport[]): StoreReport | undefined =>
+  highest(reports, ({ store }) => store?.sizeBytes ?? 0)?.store;
+
+/** Whether a check may need `Evidence.stored`, which can be expensive to compute. */
+export function needsStoredUsage(reports: readonly MemberReport[]): boolean {
+  const store = fullestStore(reports);
+  return quotaShare(store) >= QUOTA_SHARE_NOTABLE || (store?.sizeBytes ?? 0) >= NOTABLE_BYTES;
+}
+
+/** Says what takes the space, and how to free it. */
+function explainSpace({ stored }: Evidence, store: StoreReport): Pick<Problem, 'cause' | 'action'> {
+  const raise = 'or raise --quota-backend-bytes.';
+  if (store.inUseBytes < store.sizeBytes / 2) {
+    const cause = `Only ${bytesText(store.inUseBytes)} are in use; the rest is compacted history.`;
+    return { cause, action: 'Run "kvctl defrag --cluster".' };
+  }
+  if (stored === undefined) {
+    const action = `"kvctl du" shows what takes the space. Delete keys, compact and defragment, ${raise}`;
+    return { cause: `It holds ${countText(store.keys, 'key')}.`, action };
+  }
+  const { total, largest } = stored;
+  const { keys, liveBytes, historyBytes } = largest ?? total;
+  const share = (liveBytes + historyBytes) / Math.max(1, total.liveBytes + total.historyBytes);
+  const subject =
+    largest === undefined
+      ? 'No prefix stands out; the store has'
+      : `The prefix ${keyText(largest.prefix)} takes ${percentText(share)} of it:`;
+  const cause = `${subject} ${bytesText(liveBytes)} in ${countText(keys, 'key')}, and ${bytesText(historyBytes)} of history.`;
+  if (historyBytes > liveBytes) return { cause, action: `${COMPACT} Set --auto-compaction-retention, or shorten it.` };
+  return {
+    cause,
+    action: `Delete keys that are not needed, compact and defragment, ${raise} "kvctl limit set" gives a prefix its own quota.`,
+  };
+}
+
+export const quota: Check = (evidence) => {
+  const store = fullestStore(evidence.reports);
+  const share = quotaShare(store);
+  if (store === undefined || share < QUOTA_SHARE_NOTABLE) return [];
+  const hasTrend = store.growthBytes > 0 && store.growthMs >= GROWTH_OBSERVED_MS_MIN;
+  const fullInMs = hasTrend ? ((store.quotaBytes - store.sizeBytes) * store.growthMs) / store.growthBytes : Infinity;
+  if (share < QUOTA_SHARE_WARNING && fullInMs > FULL_WITHIN_MS) return [];
+  const trend =
+    fullInMs > 0 && fullInMs <= FULL_WITHIN_MS ? `, and will be full in ${durationText(fullInMs)} at this rate` : '';
+  return [
+    {
+      severity: share >= QUOTA_SHARE_CRITICAL ? Severity.CRITICAL : Severity.WARNING,
+      summary: `The store uses ${percentText(share)} of its quota of ${bytesText(store.quotaBytes)}${trend}.`,
+      ...explainSpace(evidence, store),
+    },
+  ];
+};
+
+export const compaction: Check = ({ reports, stored }) => {
+  const store = fullestStore(reports);
+  if (store === undefined || stored === undefined || reports.some((report) => report.store?.hasAutoCompaction))
+    return [];
+  const { liveBytes, historyBytes } = stored.total;
+  if (historyBytes <= liveBytes) return [];
+  const last =
+    store.compactRevision > 0
+      ? `was last compacted at revision ${store.compactRevision} of ${store.revision}`
+      : 'has never been compacted';
+  return [
+    {
+      severity: Severity.WARNING,
+      summary: 'Most of the store is history, and automatic compaction is off.',
+      cause: `It has ${bytesText(historyBytes)} of history for ${bytesText(liveBytes)} of current data, and ${last}.`,
+      action: `${COMPACT} Start the members with --auto-compaction-retention=1h, unless a client such as Kubernetes compacts.`,
+    },
+  ];
+};
+
+export const alarms: Check = (evidence) => {
+  // A member that lags may still have an alarm that was cleared.
+  const active = highest(evidence.reports, ({ store }) => store?.revision ?? 0)?.alarms ?? [];
+  return [...new Set(active.map(({ alarm }) => alarm))].map((alarm): Problem => {
+    const members = active.filter((each) => each.alarm === alarm).map(({ memberId }) => memberOf(evidence, memberId));
+    if (alarm === 'NOSPACE') {
+      return {
+        severity: Severity.CRITICAL,
+        summary: 'The NOSPACE alarm is active: writes that add data are refused.',
+        cause: 'The store has reached its quota. The alarm stays until it is cleared.',
+        action: 'Free space, then run "kvctl alarm disarm".',
+      };
+    }
+    return {
+      severity: Severity.CRITICAL,
+      summary: `The ${alarm} alarm is active for ${namesText(members)}.`,
+      cause: 'Its data differs from that of the other replicas.',
+      action: 'Keep a copy of its data directory, replace the member, and then run "kvctl alarm disarm".',
+      members,
+    };
+  });
+};
+
+export const diskSpace: Check = ({ reports }) =>
+  reports.flatMap((report) => {
+    const disk = highest(report.disks, ({ availableBytes }) => -availableBytes);
+    if (disk === undefined) return [];
+    const { availableBytes, sizeBytes, directory } = disk;
+    if (availableBytes >= Math.min(DISK_FREE_BYTES_ENOUGH, DISK_FREE_SHARE_MIN * sizeBytes)) return [];
+    return {
+      severity: availableBytes < DISK_FREE_BYTES_CRITICAL ? Severity.CRITICAL : Severity.WARNING,
+      summary: `The disk of ${report.name} is almost full.`,
+      cause: `The file system of its ${directory} directory has ${bytesText(availableBytes)} free of ${bytesText(sizeBytes)}.`,
+      action: 'Free space or enlarge the volume. A member stops when it cannot write.',
+      members: [report],
+    };
+  });
+
+export const backup: Check = ({ reports, absent }) => {
+  const configured = reports.filter((report) => report.backup !== undefined);
+  if (configured.length === 0) return [];
+  const writer = configured.find((report) => report.backup?.isActive);
+  if (writer?.backup === undefined) {
+    // The writer may be a member that sent no report, and choosing one takes a moment after a start.
+    if (absent.length > 0 || configured.every(({ uptimeMs }) => uptimeMs < BACKUP_LAG_MS_WARNING)) return [];
+    const cause = `${namesText(configured)} could write it, but none does.`;
+    const action = 'Set --backup-target on every member. Ignore this if "kvctl backup run" writes to the same target.';
+    return [{ severity: Severity.WARNING, summary: 'No member is writing the backup.', cause, action }];
+  }
+  const { lagMs, lastFullMs, fullIntervalMs, failures } = writer.backup;
+  const failed = failures === 0 ? '' : ` ${countText(failures, 'backup operation')} failed since it started.`;
+  const action = `The log of ${writer.name} has the errors. Check the space, credentials and reachability of the target, then run "kvctl backup verify".`;
+  const problems: Problem[] = [];
+  if (lagMs > BACKUP_LAG_MS_WARNING) {
+    const severity = lagMs > BACKUP_LAG_MS_CRITICAL ? Severity.CRITICAL : Severity.WARNING;
+    const cause = `${writer.name} writes it, and later changes would be lost with the cluster.${failed}`;
+    problems.push({ severity, summary: `The backup is ${durationText(lagMs)} old.`, cause, action, members: [writer] });
+  }
+  const fullAgeMs = lastFullMs === 0 ? writer.uptimeMs : writer.timeMs - lastFullMs;
+  if (fullAgeMs > 2 * fullIntervalMs) {
+    const summary =
+      lastFullMs === 0
+        ? 'The backup has no full snapshot.'
+        : `The newest full snapshot of the backup is ${durationText(fullAgeMs)} old.`;
+    const cause = `${writer.name} should write one every ${durationText(fullIntervalMs)}.${failed}`;
+    problems.push({ severity: Severity.WARNING, summary, cause, action, members: [writer] });
+  }
+  return problems;
+};
+
+export const certificates: Check = ({ reports }) =>
+  reports.flatMap((report) =>
+    report.certificates.flatMap(({ use, file, expiresMs }) => {
+      const leftMs = expiresMs - report.timeMs;
+      if (leftMs > CERTIFICATE_MS_WARNING) return [];
+      const when = leftMs > 0 ? `expires in ${durationText(leftMs)}` : `expired ${durationText(-leftMs)} ago`;
+      return {
+        severity: leftMs > CERTIFICATE_MS_CRITICAL ? Severity.WARNING : Severity.CRITICAL,
+        summary: `The ${use} certificate of ${report.name} ${when}.`,
+        cause: `It is in ${file}. New connections fail once it has expired.`,
+        action: 'Replace the file and its key. The member loads them without a restart.',
+        members: [report],
+      };
+    }),
+  );
+
+export const noFsync: Check = ({ reports }) => {
+  const members = reports.filter((report) => settingOf(report, 'unsafe-no-fsync') === 'true');
+  if (members.length === 0) return [];
+  return [
+    {
+      severity: Severity.NOTE,
+      summary: 'Acknowledged writes can be lost in a power failure.',
+      cause: `--unsafe-no-fsync is set on ${namesText(members)}.`,
+      action: 'Remove the flag unless the data is disposable.',
+      members,
+    },
+  ];
+};
