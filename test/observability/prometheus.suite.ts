@@ -17,7 +17,7 @@ import { sleep, until } from '../harness/wait.js';
 import { allMetrics } from './all-metrics.js';
 import { JOB, Prometheus } from './prometheus.js';
 
-/** Longer than the `for` clause of every alert on a cause, except that on the age of the last full snapshot. */
+/** Longer than every `for` clause, except those of the slow burns and of HexkeepBackupSnapshotOld. */
 const HEALTHY_MS = 20_000;
 const FAILED =
   'grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"';
@@ -164,6 +164,7 @@ describe('a cluster with TLS, two partitions and a backup', () => {
   it('raises no alert while it is healthy', async () => {
     expect(await prometheus.ruleErrors()).toEqual([]);
     expect(await prometheus.everFired()).toEqual([]);
+    expect((await prometheus.alerts()).map(({ name }) => name)).not.toContain('HexkeepBackupSnapshotOld');
   });
 
   it('serves valid metrics, all of which are in the reference', async () => {

@@ -13,15 +13,16 @@ import { until } from '../harness/wait.js';
 export const JOB = 'hexkeep';
 
 const MINUTES = { m: 1, h: 60, d: 1_440 } as const;
-/** A rate needs several scrapes, which are a second apart. */
+/** Scrapes are a second apart. As in the real rules, every window and `for` clause spans several of them. */
 const WINDOW_SECONDS_MIN = 5;
+const FOR_SECONDS_MIN = 3;
 
 /** Shortens the windows, `for` clauses and prediction horizons of a rule file. Thresholds stay as they are. */
 function scaled(rules: string): string {
   const seconds = (count: string, unit: keyof typeof MINUTES): number => Number(count) * MINUTES[unit];
   return rules
     .replace(/\[(\d+)([mhd])\]/g, (_, count, unit) => `[${Math.max(WINDOW_SECONDS_MIN, seconds(count, unit))}s]`)
-    .replace(/\bfor: (\d+)([mhd])$/gm, (_, count, unit) => `for: ${seconds(count, unit)}s`)
+    .replace(/\bfor: (\d+)([mhd])$/gm, (_, count, unit) => `for: ${Math.max(FOR_SECONDS_MIN, seconds(count, unit))}s`)
     .replace(/\], (\d+) \* 3600\)/g, (_, hours) => `], ${seconds(hours, 'h')})`);
 }
 
@@ -53,7 +54,6 @@ export class Prometheus {
     this.url = `http://${address}`;
     this.#folder = folder;
     const flags = [`--config.file=${folder}/prometheus.yml`, `--storage.tsdb.path=${folder}/data`];
-    // By default, new targets are passed to the scraper only after five seconds.
     const more = [`--web.listen-address=${address}`, '--scrape.discovery-reload-interval=100ms'];
     this.#child = spawn('prometheus', [...flags, ...more], { stdio: ['ignore', 'ignore', 'pipe'] });
     track(this.#child);
@@ -61,11 +61,9 @@ export class Prometheus {
     this.#child.stderr?.on('data', (data) => (this.#log += data));
   }
 
-  /** Resolves when every target has been scraped once, successfully or not. */
+  /** Resolves when every target has been scraped once, successfully or not, and the rules are loaded. */
   static async start({ targets, caFile }: PrometheusOptions): Promise<Prometheus> {
     const folder = temporaryFolder('prometheus');
-    for (const [i, file] of RULE_FILES.entries())
-      writeFileSync(join(folder, `${i}.rules.yml`), scaled(readFileSync(file, 'utf8')));
     const tls = caFile === undefined ? {} : { scheme: 'https', tls_config: { ca_file: caFile } };
     const config = {
       global: { scrape_interval: '1s', evaluation_interval: '1s' },
@@ -78,11 +76,20 @@ export class Prometheus {
     try {
       const hasScraped = async () => (await prometheus.query('up').catch(() => [])).length === targets.length;
       await until('the first scrapes', hasScraped, 30_000, 200);
+      await prometheus.#loadRules();
       return prometheus;
     } catch (cause) {
       await prometheus.close();
       throw new Error(`Prometheus did not start:\n${prometheus.#log}`, { cause });
     }
+  }
+
+  /** Prometheus takes seconds to discover its targets, which the shortened rules would report as an outage. */
+  async #loadRules(): Promise<void> {
+    for (const [i, file] of RULE_FILES.entries())
+      writeFileSync(join(this.#folder, `${i}.rules.yml`), scaled(readFileSync(file, 'utf8')));
+    this.#child.kill('SIGHUP');
+    await until('the rules', async () => (await this.#get<{ groups: unknown[] }>('rules')).groups.length > 0);
   }
 
   /** Evaluates an expression that yields an instant vector. */
