@@ -238,16 +238,4 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     flags: [SNAPSHOT_KEY],
     load: async () => (await import('./commands/snapshot-status.js')).status,
   },
-  {
-    path: 'top',
-    usage: 'top [flags]',
-    summary: 'Shows the load on members, partitions and key prefixes until q is pressed',
-    description: 'If the output is not a terminal, it prints one sample, in any --write-out format.',
-    examples: ['kvctl top --prefixes'],
-    flags: [
-      new Flag('interval', 'duration', '1s', 'time between samples'),
-      switchFlag('prefixes', 'also show the prefixes that change most; needs permission to read all keys'),
-    ],
-    load: async () => (await import('./commands/top.js')).top,
-  },
 ];

@@ -7,12 +7,15 @@ export interface Progress {
   update(done: number, total?: number): void;
 }
 
-export type ProgressUnit = 'bytes' | 'keys' | 'revisions' | 'seconds';
+export type ProgressUnit = 'bytes' | 'keys' | 'revisions' | 'seconds' | 'percent';
 
 const MiB = 1024 * 1024;
 
-const amountOf = (value: number, unit: ProgressUnit): string =>
-  unit === 'bytes' ? `${(value / MiB).toFixed(1)} MiB` : `${value.toLocaleString('en-US')} ${unit}`;
+function amountOf(value: number, unit: ProgressUnit): string {
+  // The bar shows the percentage itself.
+  if (unit === 'percent') return '';
+  return unit === 'bytes' ? `${(value / MiB).toFixed(1)} MiB` : `${value.toLocaleString('en-US')} ${unit}`;
+}
 
 /** Runs `work` with a progress bar, which is erased when it ends. */
 export async function withProgress<T>(

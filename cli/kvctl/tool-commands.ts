@@ -3,6 +3,7 @@
 import { CHANGES_COMMAND } from './changes-command.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
+import { USAGE_COMMANDS } from './usage-commands.js';
 
 export const TOOL_GROUPS: readonly GroupSpec[] = [
   { path: 'check', summary: 'Measures a cluster under a write load', flags: [] },
@@ -33,6 +34,7 @@ const downgrade = (step: 'cancel' | 'enable' | 'validate', summary: string): Com
 
 export const TOOL_COMMANDS: readonly CommandSpec[] = [
   CHANGES_COMMAND,
+  ...USAGE_COMMANDS,
   {
     path: 'check datascale',
     usage: 'check datascale [flags]',

@@ -55,7 +55,7 @@ export const usageLimits = {
   trafficRowsMax: 100,
   trafficMemberRows: 200,
   /** A report yields to the event loop after this many samples or watches. */
-  trafficSliceSamples: 1_024,
+  trafficSliceSamples: 256,
   /** Reports that wait on one member, which computes one at a time. */
   trafficReportsWaitingMax: 64,
 } as const;

@@ -1,6 +1,7 @@
 // What the Usage and Watch services need from src/observability/usage, which is a layer above them.
 
 import type { Event } from '../../proto/gen/kv.js';
+import type { RangeRequest } from '../../proto/gen/rpc.js';
 import type {
   StoredRequest,
   StoredResponseInit,
@@ -12,23 +13,29 @@ import type { KeySpan } from '../mvcc/format/key-range.js';
 import type { CallContext } from '../rpc/handlers.js';
 import type { RequestObserver } from './request-observer.js';
 
-/** One client's watch stream. */
-export interface WatchClient extends Pick<CallContext, 'peer' | 'commonName'> {
+/** The caller of a streaming RPC. */
+export interface StreamClient extends Pick<CallContext, 'peer' | 'commonName'> {
   /** Undefined if authentication is disabled, and before the first request. */
   user(): string | undefined;
+}
+
+/** One client's watch stream. */
+export interface WatchClient extends StreamClient {
   watches(): Iterable<KeySpan>;
 }
 
-export interface WatchObserver {
+export interface StreamObserver {
   watchOpened(client: WatchClient): void;
   watchClosed(client: WatchClient): void;
   /** Runs for every response with events, so it must not allocate in the common case. */
   eventsSent(client: WatchClient, events: readonly Event[], bytes: number): void;
+  /** Runs for every message of a RangeStream. */
+  rangeSent(client: StreamClient, request: RangeRequest, bytes: number, isFirst: boolean): void;
 }
 
 /** A `viewer` restricts a report to what that user may see. Both reports reject with RpcError. */
 export interface UsageReports {
-  readonly observer: RequestObserver & WatchObserver;
+  readonly observer: RequestObserver & StreamObserver;
   stored(
     request: StoredRequest,
     viewer: UsageViewer | undefined,

@@ -191,7 +191,6 @@ describe('with authentication', () => {
   test.each([
     ['txn', STDIN['txn']],
     ['user passwd root --interactive=false', STDIN['user passwd']],
-    ['top --prefixes', ''],
     ['elect -l a', ''],
   ])('%s says "permission denied" in one line', async (line, stdin = '') => {
     const { code, stderr } = await kvctlAlone(`--user=anna:pw ${line}`, { stdin });

@@ -1,6 +1,8 @@
 import { type Partition, PartitionsService } from '../../../proto/gen/hexkeep.js';
 import type { Member } from '../../../proto/gen/rpc.js';
+import { TrafficOrder, type TrafficRequestInit, type TrafficResponse, UsageService } from '../../../proto/gen/usage.js';
 import { type Client, Code, RpcError, type Watcher } from '../../../src/client/index.js';
+import { usageLimits } from '../../../src/limits/usage.js';
 import { startTimer } from '../../../src/timer.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
@@ -12,23 +14,36 @@ import { fromBytes, fromUtf8, toBytes, write } from '../text.js';
 import { memberRows, Prefixes } from '../top/member-rates.js';
 import { type PartitionRow, picture, type Seen } from '../top/picture.js';
 import { type Polled, type Sample, sample } from '../top/sample.js';
+import { trafficLists } from '../top/traffic.js';
+import { usageRequest } from '../top/usage-text.js';
 import { isInUse } from './partition.js';
 
 interface Flags {
   readonly interval: number;
+  readonly once: boolean;
   readonly prefixes: boolean;
+  readonly window: number;
 }
+
+const ORDERS = {
+  load: TrafficOrder.LOAD,
+  reads: TrafficOrder.READS,
+  writes: TrafficOrder.WRITES,
+  sent: TrafficOrder.SENT_BYTES,
+  written: TrafficOrder.WRITTEN_BYTES,
+  watches: TrafficOrder.WATCHES,
+};
 
 /** Keys that quit, including Escape and Ctrl-C. In raw mode the terminal does not turn Ctrl-C into a signal. */
 const QUIT = ['q', 'Q', '\x03', '\x1b'];
 const PREFIXES_MAX = 8;
 const INTERVAL_MS_MIN = 100;
 /**
- * Terminal sequences. ENTER switches to the alternate screen and hides the cursor, LEAVE undoes that, and REDRAW clears
- * the screen.
+ * Terminal sequences. ENTER switches to the alternate screen, hides the cursor and turns off line wrapping. LEAVE undoes
+ * that, and REDRAW clears the screen.
  */
-const ENTER = '\x1b[?1049h\x1b[?25l';
-const LEAVE = '\x1b[?25h\x1b[?1049l';
+const ENTER = '\x1b[?1049h\x1b[?25l\x1b[?7l';
+const LEAVE = '\x1b[?7h\x1b[?25h\x1b[?1049l';
 const REDRAW = '\x1b[H\x1b[J';
 
 /** Sends one of the sequences above, which `write` would escape. */
@@ -36,16 +51,17 @@ const control = (sequence: string): void => void process.stdout.write(sequence);
 
 /** Redraws the cluster's statistics until `q` is pressed. Prints them once if the output is not a terminal. */
 export const top: Run = async (context, args) => {
-  if (args.length > 0) refuse('top command accepts no arguments');
-  const { interval: everyMs, prefixes: wantsPrefixes } = context.options<Flags>();
+  const request = usageRequest(context, args, 'top', ORDERS, usageLimits.trafficRowsMax);
+  const { interval: everyMs, once, window } = context.options<Flags>();
   if (everyMs < INTERVAL_MS_MIN) refuse('--interval is too short: give 100ms or more');
-  const view = new View(context, await context.client(), wantsPrefixes);
+  if (window < 1_000 || window > usageLimits.trafficWindowMsMax) refuse('--window must be from 1s to 5m');
+  const view = new View(context, await context.client(), { ...request, windowMs: Math.round(window) });
   await view.begin();
-  const stop = untilQuit();
-  if (!process.stdout.isTTY) {
-    await pause(everyMs, stop);
+  if (once || !process.stdout.isTTY) {
+    await pause(everyMs, untilInterrupted());
     return print(context, await view.look());
   }
+  const stop = untilQuit();
   control(ENTER);
   try {
     for (;;) {
@@ -54,7 +70,7 @@ export const top: Run = async (context, args) => {
       const seen = await view.look();
       const { rows = 24 } = process.stdout;
       control(REDRAW);
-      write(`${fromUtf8(picture(seen, rows))}\n${new Date().toLocaleTimeString()}  q: quit`);
+      write(`${fromUtf8(picture(seen, rows, context.global.hex))}\n${new Date().toLocaleTimeString()}  q: quit`);
     }
   } finally {
     control(LEAVE);
@@ -70,13 +86,14 @@ async function print(context: Context, seen: Seen): Promise<void> {
         recordOf({ prefix: new KeyText(toBytes(prefix)), changes }),
       ),
     },
+    ...(seen.traffic === undefined ? [] : trafficLists(seen.traffic)),
   ].filter(({ records }) => records.length > 0);
   (await context.printer()).report({
     header: undefined,
     title: 'members',
     records: seen.members.map(recordOf),
     more,
-    picture: picture(seen, Number.POSITIVE_INFINITY),
+    picture: picture(seen, Number.POSITIVE_INFINITY, context.global.hex),
   });
 }
 
@@ -119,16 +136,17 @@ const polled = ({ ID, name, clientURLs }: Member): Polled => ({ name: name || ID
 class View {
   readonly #context: Context;
   readonly #client: Client;
-  readonly #prefixes: Prefixes | undefined;
+  readonly #request: TrafficRequestInit;
+  #prefixes: Prefixes | undefined;
   /** The error that ended the watch for --prefixes. The next call of `look` (a screen refresh) reports it. */
   #watchFailure: unknown;
   #before: Sample = { atMs: 0, members: [] };
   #partitionsBefore: readonly Partition[] = [];
 
-  constructor(context: Context, client: Client, wantsPrefixes: boolean) {
+  constructor(context: Context, client: Client, request: TrafficRequestInit) {
     this.#context = context;
     this.#client = client;
-    this.#prefixes = wantsPrefixes ? new Prefixes(performance.now()) : undefined;
+    this.#request = request;
   }
 
   /**
@@ -137,7 +155,9 @@ class View {
   async begin(): Promise<void> {
     this.#before = await this.#sample(await this.#members());
     this.#partitionsBefore = await this.#partitions();
-    if (this.#prefixes === undefined) return;
+    // A watch of all keys sees no reads, sizes or callers, and is a heavy client itself, so it is only the fallback.
+    if (!this.#context.options<Flags>().prefixes || (await this.#traffic()) !== undefined) return;
+    this.#prefixes = new Prefixes(performance.now());
     const watcher = this.#client.watch.prefix('');
     this.#context.whileWatching(this.#count(watcher, this.#prefixes)).catch((error: unknown) => {
       this.#watchFailure = error;
@@ -170,6 +190,16 @@ class View {
     }
   }
 
+  /** Undefined for etcd and earlier releases, which have no Usage service. */
+  async #traffic(): Promise<TrafficResponse | undefined> {
+    try {
+      return await this.#client.call(UsageService.traffic, this.#request, 'read');
+    } catch (error) {
+      if (error instanceof RpcError && error.code === Code.unimplemented) return undefined;
+      throw new ExitError(Exit.error, await this.#context.reason(error));
+    }
+  }
+
   async #count(watcher: Watcher, prefixes: Prefixes): Promise<void> {
     for await (const { events } of watcher) {
       for (const { kv } of events) if (kv !== undefined) prefixes.add(fromBytes(kv.key));
@@ -178,7 +208,7 @@ class View {
 
   async look(): Promise<Seen> {
     if (this.#watchFailure !== undefined) await this.#failPrefixes(this.#watchFailure);
-    const [members, partitions] = await Promise.all([this.#members(), this.#partitions()]);
+    const [members, partitions, traffic] = await Promise.all([this.#members(), this.#partitions(), this.#traffic()]);
     const after = await this.#sample(members);
     const seconds = Math.max(1e-3, (after.atMs - this.#before.atMs) / 1_000);
     const nameOf = (id: bigint): string =>
@@ -197,6 +227,7 @@ class View {
     const seen = {
       members: memberRows(this.#before, after, rows),
       partitions: rows,
+      traffic,
       prefixes: this.#prefixes?.take(after.atMs, PREFIXES_MAX),
     };
     this.#before = after;

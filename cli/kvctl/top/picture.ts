@@ -1,10 +1,13 @@
 // Renders the screen of `kvctl top`.
 
+import type { TrafficResponse } from '../../../proto/gen/usage.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import { formatTable } from '../format-table.js';
 import { quote } from '../go-format.js';
 import { toUtf8 } from '../text.js';
 import type { MemberRow } from './member-rates.js';
+import { trafficLines } from './traffic.js';
+import { whole, withDecimal } from './usage-text.js';
 
 export interface PartitionRow {
   readonly partition: number;
@@ -18,11 +21,16 @@ export interface PartitionRow {
 export interface Seen {
   readonly members: readonly MemberRow[];
   readonly partitions: readonly PartitionRow[];
+  /** Undefined for etcd and earlier releases, which do not report it. */
+  readonly traffic?: TrafficResponse | undefined;
+  /** Changes per second, from a watch. Only with --prefixes, and only if there is no `traffic`. */
   readonly prefixes: readonly (readonly [prefix: string, rate: number])[] | undefined;
 }
 
-const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
-const withDecimal = (value: number): string => (value >= 100 ? whole(value) : value.toFixed(1));
+/** Rows of each traffic list that are shown even if no partition fits then. */
+const TRAFFIC_ROWS_MIN = 3;
+/** Lines besides the members and those rows: titles of the lists, a short table of partitions, and the footer. */
+const OTHER_LINES = 13;
 
 const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
   formatTable(
@@ -31,7 +39,7 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
   ).trimEnd();
 
 /** `rows` is the terminal's height. Partitions that do not fit are omitted, the least busy first. */
-export function picture({ members, partitions, prefixes }: Seen, rows: number): string {
+export function picture({ members, partitions, traffic, prefixes }: Seen, rows: number, isHex = false): string {
   const parts = [
     table(
       ['member', 'leads', 'cpu %', 'memory MB', 'requests/s', 'changes/s', 'fsync ms', 'watchers', 'leases'],
@@ -52,13 +60,17 @@ export function picture({ members, partitions, prefixes }: Seen, rows: number): 
       ),
     ),
   ];
+  const linesUsed = (): number => parts.join('\n').split('\n').length;
+  if (traffic !== undefined) {
+    const rowsMax = Math.max(TRAFFIC_ROWS_MIN, Math.floor((rows - linesUsed() - OTHER_LINES) / 3));
+    parts.push(...trafficLines(traffic, rowsMax, isHex));
+  }
   if (prefixes !== undefined) {
     const shown = prefixes.map(([prefix, rate]) => [toUtf8(quote(prefix)), withDecimal(rate)]);
     parts.push(table(['prefix', 'changes/s'], shown.length > 0 ? shown : [['(none changed)', '']]));
   }
   if (partitions.length > 0) {
-    const used = parts.join('\n').split('\n').length;
-    const rowsLeft = Math.max(1, rows - used - 5);
+    const rowsLeft = Math.max(0, rows - linesUsed() - 6);
     const busiest = [...partitions]
       .sort((a, b) => b.entries - a.entries || a.partition - b.partition)
       .slice(0, rowsLeft);
@@ -69,7 +81,7 @@ export function picture({ members, partitions, prefixes }: Seen, rows: number): 
       withDecimal(p.sizeMb),
       withDecimal(p.entries),
     ]);
-    parts.push(table(['partition', 'leader', 'keys', 'size MB', 'entries/s'], shown));
+    if (shown.length > 0) parts.push(table(['partition', 'leader', 'keys', 'size MB', 'entries/s'], shown));
     const hidden = partitions.length - busiest.length;
     if (hidden > 0) parts.push(`${hidden} less busy partitions are hidden`);
   }

@@ -1,6 +1,7 @@
 // The traffic of one member: a sample of its requests and watch responses, and its open watches.
 
 import type { Event } from '../../../proto/gen/kv.js';
+import type { RangeRequest } from '../../../proto/gen/rpc.js';
 import { CallerKind, type TrafficRequest, type TrafficResponseInit } from '../../../proto/gen/usage.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -9,7 +10,7 @@ import type { CallRecord } from '../../rpc/call-record.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { MethodInfo } from '../../server/method-info.js';
 import type { RequestObserver } from '../../server/request-observer.js';
-import type { WatchClient, WatchObserver } from '../../server/usage-reports.js';
+import type { StreamClient, StreamObserver, WatchClient } from '../../server/usage-reports.js';
 import { type Span, spanOf, spanOfNames } from './key-span.js';
 import { PrioritySample, type Sampled } from './priority-sample.js';
 import { SerialQueue } from './serial-queue.js';
@@ -41,7 +42,9 @@ function sampleOf(
   return { caller, kind, address, type, span, sentBytes, writtenBytes, load, atMs };
 }
 
-export class MemberTraffic implements RequestObserver, WatchObserver {
+const keysOfEvents = (events: readonly Event[]): Span | undefined => spanOf(events.flatMap(({ kv }) => kv ?? []));
+
+export class MemberTraffic implements RequestObserver, StreamObserver {
   readonly #runtime: Pick<Runtime, 'clock' | 'timers'>;
   readonly #seed: number;
   readonly #beganMs: number;
@@ -91,7 +94,22 @@ export class MemberTraffic implements RequestObserver, WatchObserver {
     this.#watchClients.delete(client);
   }
 
-  eventsSent(client: WatchClient, events: readonly Event[], bytes: number): void {
+  eventsSent(client: StreamClient, events: readonly Event[], bytes: number): void {
+    this.#streamed(client, 'stream', bytes, events, keysOfEvents);
+  }
+
+  rangeSent(client: StreamClient, request: RangeRequest, bytes: number, isFirst: boolean): void {
+    this.#streamed(client, isFirst ? 'read' : 'stream', bytes, [request], spanOf);
+  }
+
+  /** `keysOf(subject)` is called only if the message is sampled. */
+  #streamed<T>(
+    client: StreamClient,
+    type: Sample['type'],
+    bytes: number,
+    subject: T,
+    keysOf: (subject: T) => Span | undefined,
+  ): void {
     const load = limits.trafficRequestLoadBytes + bytes;
     const nowMs = this.#runtime.clock.monotonicMs();
     const user = client.user();
@@ -99,8 +117,7 @@ export class MemberTraffic implements RequestObserver, WatchObserver {
     const priority = this.#all.draw(load, nowMs);
     const ownPriority = own === undefined ? 0 : own.draw(load, nowMs);
     if (priority === 0 && ownPriority === 0) return;
-    const span = spanOf(events.flatMap(({ kv }) => kv ?? []));
-    const sample = sampleOf(originOf(user, client), 'events', span, bytes, 0, load, nowMs);
+    const sample = sampleOf(originOf(user, client), type, keysOf(subject), bytes, 0, load, nowMs);
     if (priority > 0) this.#all.add(priority, sample);
     if (ownPriority > 0) own?.add(ownPriority, sample);
   }

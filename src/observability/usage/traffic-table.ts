@@ -21,9 +21,9 @@ export interface Origin {
   readonly address: string;
 }
 
-/** A request, a watch response or an open watch. */
+/** A request, a further message of a stream, or an open watch. */
 export interface Activity extends Origin {
-  readonly type: 'read' | 'write' | 'events' | 'watch';
+  readonly type: 'read' | 'write' | 'stream' | 'watch';
   /** Undefined if it names no keys. */
   readonly span: Span | undefined;
   readonly sentBytes: number;
@@ -81,7 +81,7 @@ class Row {
     // The Horvitz-Thompson estimate of the variance.
     const variance = weight * (weight - 1);
     this.#loadVariance += variance * load * load;
-    if (type !== 'events') this.#requestsVariance += variance;
+    if (type !== 'stream') this.#requestsVariance += variance;
   }
 
   /** Members sample independently, so their variances add up. */

@@ -8,17 +8,22 @@ import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { untilCancelled } from '../streams.js';
 import { serveRangeStream } from './range-stream.js';
+import { countingRangeStream } from './usage.js';
 
-export const createKvMethods = ({ interceptor, services, answers, reads, writes }: Api): RpcMethod[] => [
-  interceptor.unary(KVService.range, rerouted(services, reads.range)),
-  interceptor.serverStream(KVService.rangeStream, serveRangeStream(services, rerouted(services, reads.range))),
-  interceptor.unary(KVService.put, rerouted(services, writes.put)),
-  interceptor.unary(KVService.deleteRange, rerouted(services, writes.deleteRange)),
-  interceptor.unary(KVService.txn, rerouted(services, writes.txn)),
-  interceptor.unary(KVService.compact, async ({ revision, physical }, context) => {
-    const payload = withCaller(CompactionRequest.encode({ revision }), services.auth.callerOf(context));
-    const compacted = await compact(services, revision, payload);
-    if (physical) await untilCancelled(compacted.physical(), context);
-    return CompactionResponse.encode({ header: answers.headerNow() });
-  }),
-];
+export const createKvMethods = (api: Api): RpcMethod[] => {
+  const { interceptor, services, answers, reads, writes } = api;
+  const rangeStream = serveRangeStream(services, rerouted(services, reads.range));
+  return [
+    interceptor.unary(KVService.range, rerouted(services, reads.range)),
+    interceptor.serverStream(KVService.rangeStream, countingRangeStream(api, rangeStream)),
+    interceptor.unary(KVService.put, rerouted(services, writes.put)),
+    interceptor.unary(KVService.deleteRange, rerouted(services, writes.deleteRange)),
+    interceptor.unary(KVService.txn, rerouted(services, writes.txn)),
+    interceptor.unary(KVService.compact, async ({ revision, physical }, context) => {
+      const payload = withCaller(CompactionRequest.encode({ revision }), services.auth.callerOf(context));
+      const compacted = await compact(services, revision, payload);
+      if (physical) await untilCancelled(compacted.physical(), context);
+      return CompactionResponse.encode({ header: answers.headerNow() });
+    }),
+  ];
+};

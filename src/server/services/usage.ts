@@ -1,14 +1,17 @@
 // hexkeep.usage.v1.Usage: decides what the caller may see. src/observability/usage computes the reports.
 
+import type { RangeRequest } from '../../../proto/gen/rpc.js';
 import { UsageService, UsageViewer } from '../../../proto/gen/usage.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { Principal } from '../../auth/permissions.js';
 import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { NO_END } from '../../mvcc/format/key-range.js';
-import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
+import type { CallContext, RpcMethod, ServerStream, ServerStreamHandler } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import type { UsageReports } from '../usage-reports.js';
+import { InterceptedStream } from '../interceptor.js';
+import { encodedBytes } from '../memory/message-size.js';
+import type { StreamClient, UsageReports } from '../usage-reports.js';
 
 /** Undefined if the caller may see everything. */
 function viewerOf({ services }: Api, { user: name }: CallContext): UsageViewer | undefined {
@@ -26,6 +29,35 @@ function viewerOf({ services }: Api, { user: name }: CallContext): UsageViewer |
 
 const idOf = (viewer: UsageViewer | undefined): string =>
   viewer === undefined ? '' : toName(UsageViewer.encode(viewer));
+
+export const streamClientOf = (context: CallContext): StreamClient => ({
+  peer: context.peer,
+  commonName: context.commonName,
+  user: () => (context instanceof InterceptedStream ? context.caller?.user.name : undefined),
+});
+
+/** Counts the messages of a RangeStream as traffic. Request observers see only unary calls. */
+export function countingRangeStream<Res>(
+  { usage }: Api,
+  handler: ServerStreamHandler<RangeRequest, Res>,
+): typeof handler {
+  if (usage === undefined) return handler;
+  return (request, out, context) => {
+    const client = streamClientOf(context);
+    let messages = 0;
+    const counted: ServerStream<Res> = {
+      send: (response) => {
+        const bytes = response instanceof Uint8Array ? response.length : encodedBytes(response);
+        usage.observer.rangeSent(client, request, bytes, messages++ === 0);
+        return out.send(response);
+      },
+      onDrain: (fn) => out.onDrain(fn),
+      end: () => out.end(),
+      fail: (error) => out.fail(error),
+    };
+    handler(request, counted, context);
+  };
+}
 
 export function createUsageMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, usage } = api;

@@ -6,8 +6,8 @@ import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import { eventBytes } from '../../watch/response.js';
 import type { Api } from '../api.js';
-import { InterceptedStream } from '../interceptor.js';
 import type { WatchClient } from '../usage-reports.js';
+import { streamClientOf } from './usage.js';
 
 /** Formats a cancel reason as a Go gRPC error string. etcd sends this form, and Go clients parse it. */
 const toGoErrorText = ({ code, message }: ReturnType<typeof statusOfError>): string =>
@@ -19,12 +19,7 @@ export function createWatchMethods(api: Api): RpcMethod[] {
   const traffic = api.usage?.observer;
   return [
     interceptor.bidi(WatchService.watch, (input, out, context) => {
-      const client: WatchClient = {
-        peer: context.peer,
-        commonName: context.commonName,
-        user: () => (context instanceof InterceptedStream ? context.caller?.user.name : undefined),
-        watches: () => stream.watchers,
-      };
+      const client: WatchClient = { ...streamClientOf(context), watches: () => stream.watchers };
       const close = (): void => {
         stream.close();
         traffic?.watchClosed(client);
