@@ -1,7 +1,9 @@
 // Tunes V8 for a server; its defaults suit web pages.
 
+import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { processorShare } from '../../src/runtime/cpu-quota.js';
+import { hasFewCores, isPoolSizeSet, lowerHelperPriority } from './v8-helpers.js';
 
 /**
  * Fraction of V8's default threshold for optimising a function. With the default, a new server needs thousands of
@@ -9,12 +11,6 @@ import { processorShare } from '../../src/runtime/cpu-quota.js';
  * argument types are known. V8 12 counts a function's calls instead of its executed bytecode.
  */
 const THRESHOLD_FRACTION = 1 / 4;
-
-/**
- * Width of the random variation of that threshold between members. Members run the same code equally often, so
- * otherwise all would optimise a function at the same moment and delay the same write.
- */
-const THRESHOLD_JITTER = 1 / 3;
 
 /** Returns the V8 flag that sets the optimisation threshold to `part` times its default. */
 export const compilation = (v8: string, part = 1): string =>
@@ -36,32 +32,30 @@ const WARM_POLL_MS = 5_000;
 const HEAP_GROWTH = '--heap-growing-percent=150';
 
 /**
- * Disables helper threads for garbage collection. They shorten pauses when cores are idle, but under a CPU limit they
- * use more of the quota than collecting on the main thread does. Concurrent marking stays on, because V8 cannot change
- * it after startup.
+ * Keeps helper threads out of garbage collection pauses. They shorten a pause when cores are idle. With few cores, the
+ * pause lasts until the last helper has been scheduled.
  */
-const NO_HELPERS = [
-  '--no-parallel-scavenge',
-  '--no-parallel-compaction',
-  '--no-parallel-pointer-update',
-  '--no-concurrent-sweeping',
-  '--no-concurrent-array-buffer-sweeping',
-];
+const NO_PARALLEL_PAUSES = ['--no-parallel-scavenge', '--no-parallel-compaction', '--no-parallel-pointer-update'];
 
 /**
- * Returns the V8 flags. `share` is the process's CPU quota as a fraction of one core; `chance` is a random number from
- * 0 to 1.
+ * Under a CPU limit, helper threads use more of the quota than sweeping on the main thread does. Concurrent marking
+ * stays on, because V8 cannot change it after startup.
  */
-export const flagsFor = (v8: string, share: number, chance = 0.5): readonly string[] => [
-  compilation(v8, THRESHOLD_FRACTION * (1 + THRESHOLD_JITTER * (chance - 0.5))),
+const NO_CONCURRENT_SWEEPING = ['--no-concurrent-sweeping', '--no-concurrent-array-buffer-sweeping'];
+
+/** Returns the V8 flags. `share` is the process's CPU quota as a fraction of one core. */
+export const flagsFor = (v8: string, share: number, cores: number): readonly string[] => [
+  compilation(v8, THRESHOLD_FRACTION),
   HEAP_GROWTH,
-  ...(share < 1 ? NO_HELPERS : []),
+  ...(share < 1 || hasFewCores(cores) ? NO_PARALLEL_PAUSES : []),
+  ...(share < 1 ? NO_CONCURRENT_SWEEPING : []),
 ];
 
-/** Applies the flags to this process. */
+/** Applies the settings to this process. None of them needs an option on Node's command line. */
 export function setV8Flags(): void {
-  const share = processorShare();
-  for (const flag of flagsFor(process.versions.v8, share, Math.random())) setFlagsFromString(flag);
+  const [share, cores] = [processorShare(), availableParallelism()];
+  for (const flag of flagsFor(process.versions.v8, share, cores)) setFlagsFromString(flag);
+  if (!isPoolSizeSet(process.execArgv, process.env['NODE_OPTIONS'])) lowerHelperPriority(cores);
   if (share === 1) return;
   const timer = setInterval(() => {
     if (process.cpuUsage().user < WARM_AFTER_US) return;
