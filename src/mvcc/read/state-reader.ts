@@ -60,7 +60,7 @@ export interface MvccOptions {
 }
 
 /** How long changes are collected before a flush. The fixed cost of a flush exceeds that of most of its records. */
-const WRITE_AFTER_MS = 50;
+const WRITE_AFTER_MS = 10;
 
 export class MvccReads {
   protected readonly state: GroupState;

@@ -38,12 +38,12 @@ it.each([
     await writes.end();
     waits.push([...waiting]);
   }
-  expect(waits).toEqual([[10_000], [10_000], [100], [100]]);
+  expect(waits).toEqual([[50_000], [50_000], [100], [100]]);
 });
 
 it.each([
-  [300, 5_000],
-  [100_000, 50],
+  [100, 5_000],
+  [100_000, 10],
 ])('puts to %i keys are flushed after %i ms', async (keys, ms) => {
   const waits: number[] = [];
   const after: Timers['after'] = (afterMs) => {

@@ -67,15 +67,19 @@ export class SharedView implements StateSnapshot {
   }
 }
 
-/** A flush starts at FLUSH_RECORDS changed records, or `afterMs` after the changes reach MANY_RECORDS or MANY_BYTES. */
+/**
+ * A flush starts at FLUSH_RECORDS changed records, or `afterMs` after the changes reach MANY_RECORDS or MANY_BYTES. It is
+ * built in one event-loop tick, on all members at about the same moment, so it should be small. At MANY_RECORDS its fixed
+ * cost is already a small part.
+ */
 const FLUSH_RECORDS = 2_000;
-const MANY_RECORDS = 200;
+const MANY_RECORDS = 64;
 const MANY_BYTES = 256 * 1024;
 /**
  * The flush delay is multiplied by this while changes are few or keep overwriting the same keys. A node has many
  * groups, and each flushes separately.
  */
-const FEW_WAIT_TIMES = 100;
+const FEW_WAIT_TIMES = 500;
 /** Limits on the changes that may accumulate during a flush, which LevelDB can stall for a long time. */
 const BACKLOG_RECORDS = 10_000;
 const BACKLOG_BYTES = 32 * 1024 * 1024;
