@@ -80,7 +80,7 @@ export function peer(text: string): 'etcd' | 'none' {
 
 /** Returns the path of kvd in `folder`, a built checkout of any release. */
 export function serverIn(folder: string): string {
-  const built = ['kvd.js', 'kvd.cjs']
+  const built = ['kvd.cjs', 'kvd.js']
     .map((name) => resolve(folder, 'dist', 'cli', name))
     .find((path) => existsSync(path));
   if (built === undefined)

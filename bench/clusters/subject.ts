@@ -10,7 +10,7 @@ import { profilingOptions } from '../measure/profile.js';
 import type { Measurement } from '../measure/result-table.js';
 import type { Row } from '../rows/row.js';
 import { auditFlags, guard } from './access-control.js';
-import type { Server } from './servers.js';
+import { clusterOptions, type Server } from './servers.js';
 
 let authority: TestAuthority | undefined;
 
@@ -40,12 +40,12 @@ export interface Subject {
 
 /** Starts a fresh cluster for each workload, so that the revisions written by one do not slow down the next. */
 export async function start(row: Row, server: Server, load: Load, profiles: string | undefined): Promise<Subject> {
-  const { name, kind, flags, kvd, isEncrypted = false, isGuarded = false } = server;
+  const { name, kind, flags, isEncrypted = false, isGuarded = false } = server;
   const into = kind === 'hexkeep' && profiles !== undefined ? join(profiles, row.name) : undefined;
   if (into !== undefined) mkdirSync(into, { recursive: true });
   const nodeOptions = into === undefined ? [] : profilingOptions(into);
   const tls = isEncrypted ? certificates() : { flags: [] };
-  const common = { kind, nodeOptions, isUntuned: true, ...(kvd !== undefined && { kvd }) };
+  const common = { ...clusterOptions(server), nodeOptions };
   const audit = isGuarded ? temporaryFolder('audit') : undefined;
   const more = audit === undefined ? [] : auditFlags(audit);
   const cluster = await Cluster.start({ ...common, ...tls, flags: [...flags, ...tls.flags, ...more] });

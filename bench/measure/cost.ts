@@ -1,17 +1,21 @@
 // Measures what one operation costs the servers, including the work that it leaves to the background.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { sleep } from '../../test/harness/wait.js';
 import { processCpuUs, residentBytes } from './cpu.js';
 
-/** The servers count as idle when they use less than this many cores for `IDLE_WINDOWS` windows in a row. */
+/**
+ * The servers count as idle when they use less than this many cores each for `IDLE_WINDOWS` windows in a row. It is twice
+ * what the heartbeats and timers of an idle member take on a slow machine.
+ */
 const IDLE_CORES = 0.1;
 const IDLE_WINDOW_MS = 200;
 const IDLE_WINDOWS = 2;
 const IDLE_WAIT_MS_MAX = 60_000;
 /** The error of `processCpuUs`: one tick each for user and system time. */
 const ROUNDING_US = 20_000;
-/** The resolution of `block-probe.ts`. */
+/** The resolution of `block-probe.cts`. */
 export const BLOCK_MS_MIN = 10;
 
 export interface Cost {
@@ -56,23 +60,19 @@ export async function untilIdle(pids: () => readonly number[], clock = cpuClock(
   for (let idle = 0, lastUs = busyUntilUs; idle < IDLE_WINDOWS && performance.now() < deadline; ) {
     await sleep(IDLE_WINDOW_MS);
     const nowUs = clock();
-    idle = nowUs - lastUs < IDLE_CORES * IDLE_WINDOW_MS * 1_000 ? idle + 1 : 0;
+    idle = nowUs - lastUs <= pids().length * IDLE_CORES * IDLE_WINDOW_MS * 1_000 ? idle + 1 : 0;
     if (idle === 0) busyUntilUs = nowUs;
     lastUs = nowUs;
   }
   return busyUntilUs;
 }
 
-/** Node options that make a member append its event-loop blocks to `file`. */
-export function blockProbeOptions(file: string): string[] {
-  const probe = new URL('./block-probe.js', import.meta.url);
-  probe.searchParams.set('file', file);
-  return [`--import=${probe}`];
-}
+/** The Node option that makes a member append its event-loop blocks to the file `blocks` in its cluster's folder. */
+export const BLOCK_PROBE = `--require=${fileURLToPath(new URL('./block-probe.cjs', import.meta.url))}`;
 
 export interface Measured {
   readonly pids: () => readonly number[];
-  /** The file of `blockProbeOptions`, if the members have the probe. */
+  /** The file of `BLOCK_PROBE`, if the members have the probe. */
   readonly blocksFile: string | undefined;
   /** Resolves when all members have applied all writes. */
   readonly applied: () => Promise<unknown>;

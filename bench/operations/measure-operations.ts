@@ -2,11 +2,10 @@
 
 import { join } from 'node:path';
 import { KVService } from '../../proto/gen/rpc.js';
-import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
 import { Cluster } from '../../test/harness/cluster.js';
-import type { Server } from '../clusters/servers.js';
+import { clusterOptions, type Server } from '../clusters/servers.js';
 import { Connection } from '../load/connection.js';
-import { blockProbeOptions, type Cost, costOf } from '../measure/cost.js';
+import { BLOCK_PROBE, type Cost, costOf } from '../measure/cost.js';
 import { leaderFirst } from '../measure/measure.js';
 import { withinSeconds } from '../measure/time-limit.js';
 import { note } from '../note.js';
@@ -30,7 +29,6 @@ export interface OperationResult {
 
 async function measureOn(
   cluster: Cluster,
-  blocksFile: string | undefined,
   operation: Operation,
   { keys, valueBytes, timeout, members }: Setup,
 ): Promise<Cost> {
@@ -48,7 +46,7 @@ async function measureOn(
     if (cluster.pids.length > 0) await withinSeconds(timeout, applied());
     const cost = await costOf(() => withinSeconds(timeout, operation.run(context)), {
       pids: () => cluster.pids,
-      blocksFile,
+      blocksFile: cluster.kind === 'hexkeep' ? join(cluster.folder, 'blocks') : undefined,
       applied: () => withinSeconds(timeout, applied()),
     });
     if (cluster.pids.length < members) throw new Error('a member has exited');
@@ -61,22 +59,10 @@ async function measureOn(
   }
 }
 
-async function startRunner({ kind, flags, kvd }: Server, setup: Setup): Promise<Runner> {
-  const folder = temporaryFolder('blocks');
-  const blocksFile = kind === 'hexkeep' ? join(folder, 'blocks') : undefined;
-  const nodeOptions = [
-    ...(blocksFile === undefined ? [] : blockProbeOptions(blocksFile)),
-    ...(setup.heapMiB === undefined ? [] : [`--max-old-space-size=${setup.heapMiB}`]),
-  ];
-  const options = { kind, flags, size: setup.members, nodeOptions, isUntuned: true };
-  const cluster = await Cluster.start({ ...options, ...(kvd !== undefined && { kvd }) });
-  return {
-    measure: (operation) => measureOn(cluster, blocksFile, operation, setup),
-    close: async () => {
-      await cluster.close();
-      removeFolder(folder);
-    },
-  };
+async function startRunner(server: Server, setup: Setup): Promise<Runner> {
+  const nodeOptions = [BLOCK_PROBE, ...(setup.heapMiB === undefined ? [] : [`--max-old-space-size=${setup.heapMiB}`])];
+  const cluster = await Cluster.start({ ...clusterOptions(server), size: setup.members, nodeOptions });
+  return { measure: (operation) => measureOn(cluster, operation, setup), close: () => cluster.close() };
 }
 
 export interface Column {

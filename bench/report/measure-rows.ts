@@ -1,7 +1,7 @@
 // Measures the rows of the published comparison.
 
 import { Cluster } from '../../test/harness/cluster.js';
-import type { Server } from '../clusters/servers.js';
+import { clusterOptions, type Server } from '../clusters/servers.js';
 import { type Load, measure, warmUp } from '../measure/measure.js';
 import { describeMeasurement, type Measurement } from '../measure/result-table.js';
 import { withinSeconds } from '../measure/time-limit.js';
@@ -30,7 +30,7 @@ type Limits = Load & { readonly timeout: number };
 /** After a failure, the next row gets a new cluster. */
 async function measureGroup(
   rows: readonly Row[],
-  { kind, flags }: Server,
+  server: Server,
   limits: Limits,
   report: (row: Row, outcome: Measurement | Failure) => void,
 ): Promise<void> {
@@ -38,7 +38,7 @@ async function measureGroup(
   const filled = new Set<Row['fill']>();
   for (const row of rows) {
     try {
-      cluster ??= await Cluster.start({ kind, flags, isUntuned: true });
+      cluster ??= await Cluster.start(clusterOptions(server));
       const target = { cluster, ca: undefined };
       await withinSeconds(limits.timeout, warmUp(row, target, limits, filled.has(row.fill)));
       filled.add(row.fill);
