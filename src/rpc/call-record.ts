@@ -106,6 +106,15 @@ export function onBehalfOf<A, B, Result>(
   }
 }
 
+/**
+ * Wraps `run` so that it runs on behalf of the call that is running now. Use it before an `await`, for the work after it
+ * that waits for a Raft group.
+ */
+export function carried<Args extends unknown[], Result>(run: (...args: Args) => Result): (...args: Args) => Result {
+  const call = current;
+  return call === undefined ? run : (...args) => onBehalfOf(call, () => run(...args), undefined, undefined);
+}
+
 /** Returns undefined if no client's call is running, as for a member's own proposals. */
 export function beginWait(kind: Wait['kind'], group: number, beganMs: number): Wait | undefined {
   if (current === undefined) return undefined;

@@ -288,9 +288,11 @@ export class Revisions {
         const first = this.#soleNumberer;
         if (first === undefined) {
           const wait = beginWait(PeerMethod.sequence, SYSTEM_GROUP, this.#now());
-          const newest = await this.#request(0, wait?.trace && [wait.trace]);
-          if (wait !== undefined) wait.endedMs = this.#now();
-          return newest;
+          try {
+            return await this.#request(0, wait?.trace && [wait.trace]);
+          } finally {
+            if (wait !== undefined) wait.endedMs = this.#now();
+          }
         }
         const revision = await first.reader.closedRevision();
         // C3: record the revision, so that later reads of any partition through this node include all writes up to it.

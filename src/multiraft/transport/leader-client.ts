@@ -136,13 +136,13 @@ export class LeaderClient {
       if (this.#closed) throw errors.stopped();
       const guess = this.#guess;
       try {
-        const response = await this.#callOnce(method, body, deadline, once, first, parents);
-        if (wait !== undefined) wait.endedMs = clock.monotonicMs();
-        return response;
+        return await this.#callOnce(method, body, deadline, once, first, parents);
       } catch (error) {
         const isUncertain = isAny(error, UNCERTAIN);
         if (!isUncertain && !isAny(error, NOT_STARTED)) throw error;
         if (once && isUncertain) throw errors.timeoutConnectionLost();
+      } finally {
+        if (wait !== undefined) wait.endedMs = clock.monotonicMs();
       }
       if (clock.monotonicMs() + RETRY_MS >= deadline) throw errors.timeout();
       // Retry almost at once if there is a new peer to try.

@@ -14,7 +14,7 @@ import { type Breakdown, rounded, totalsOf } from './stages.js';
 export interface SlowThresholds {
   /** For the whole request. */
   readonly requestMs: number;
-  /** For applying a write, and for a read from its ReadIndex request until its response is ready. */
+  /** For applying a write, and for a read without the time that it is queued and sent. */
   readonly applyMs: number;
 }
 
@@ -60,8 +60,8 @@ export class SlowRequestLog implements RequestObserver, SlowRequests {
   #examine(call: CallRecord, method: MethodInfo<unknown>): void {
     const breakdown = stagesOf(call, method, this.#groupOf);
     const stages = totalsOf(breakdown.intervals);
-    const { apply = 0, readIndex = 0, read = 0 } = stages;
-    const isSlowApply = (isRead(call, method) ? readIndex + apply + read : apply) > this.#thresholds.applyMs;
+    const { apply = 0, queue = 0, send = 0 } = stages;
+    const isSlowApply = (isRead(call, method) ? call.durationMs - queue - send : apply) > this.#thresholds.applyMs;
     if (!isSlowApply && call.durationMs <= this.#thresholds.requestMs) return;
     this.count++;
     if (isSlowApply) this.slowApplies++;

@@ -1,5 +1,6 @@
 // Divides a request's duration into stages, by joining its record with the times that its Raft group kept per batch.
 
+import { Code } from '../../errors.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import type { LogTimeline } from '../../multiraft/timing/log-timeline.js';
 import type { CallRecord, Wait } from '../../rpc/call-record.js';
@@ -14,12 +15,14 @@ export interface Interval {
 export interface Breakdown {
   /** In order. Invariant: they cover the request's duration without gaps or overlaps. */
   readonly intervals: readonly Interval[];
-  /** The request's longest wait for a Raft group, which is the one that `intervals` describes. */
+  /** The request's longest wait for a Raft group. */
   readonly wait: Wait | undefined;
 }
 
 /** A stage and when it ended; NaN if it never did, in which case the request ended in that stage. */
 type Step = readonly [stage: Stage, endMs: number];
+
+type TimelineOf = (group: number) => LogTimeline | undefined;
 
 const STAGE_OF_PEER_METHOD = new Map<number, Stage>([
   [PeerMethod.txnExecute, 'transaction'],
@@ -28,17 +31,14 @@ const STAGE_OF_PEER_METHOD = new Map<number, Stage>([
 ]);
 
 /** `isRead`: the request reads keys and writes none. */
-export function breakdownOf(
-  call: CallRecord,
-  isRead: boolean,
-  timelineOf: (group: number) => LogTimeline | undefined,
-): Breakdown {
+export function breakdownOf(call: CallRecord, isRead: boolean, timelineOf: TimelineOf): Breakdown {
   const endMs = call.receivedMs + call.durationMs;
   const handledMs = Number.isNaN(call.handledMs) ? endMs : call.handledMs;
-  const wait = longestWait(call, handledMs, timelineOf);
+  const waits = waitsOf(call, handledMs, timelineOf);
   const work = isRead ? 'read' : 'handle';
   const steps: Step[] = [['queue', call.startedMs]];
-  if (wait !== undefined) steps.push([isRead ? 'queue' : work, wait.beganMs], ...stepsOf(wait, timelineOf(wait.group)));
+  for (const { wait } of waits)
+    steps.push([isRead ? 'queue' : work, wait.beganMs], ...stepsOf(wait, timelineOf(wait.group)));
   steps.push([work, handledMs]);
 
   const intervals: Interval[] = [];
@@ -52,7 +52,8 @@ export function breakdownOf(
   };
   for (const [stage, untilMs] of steps) add(stage, Number.isNaN(untilMs) ? handledMs : Math.min(untilMs, handledMs));
   add('send', endMs);
-  return { intervals, wait };
+  const [longest] = waits.sort((a, b) => b.endedMs - b.wait.beganMs - (a.endedMs - a.wait.beganMs));
+  return { intervals, wait: longest?.wait };
 }
 
 /** Sums the intervals by stage, in milliseconds with three decimals. */
@@ -64,21 +65,20 @@ export function totalsOf(intervals: readonly Interval[]): Partial<Record<Stage, 
 
 export const rounded = (ms: number): number => Math.round(1000 * ms) / 1000;
 
-/** A request may wait for several partitions at once, or for one after another. */
-function longestWait(
-  call: CallRecord,
-  handledMs: number,
-  timelineOf: (group: number) => LogTimeline | undefined,
-): Wait | undefined {
-  if (call.wait?.previous === undefined) return call.wait;
-  let longest = call.wait;
-  let longestMs = Number.NEGATIVE_INFINITY;
-  for (let wait: Wait | undefined = call.wait; wait !== undefined; wait = wait.previous) {
+/**
+ * A request may wait for several partitions at once, or for one after another. Returns its waits in the order in which
+ * they ended, so that each explains the time since the one before.
+ */
+function waitsOf(call: CallRecord, handledMs: number, timelineOf: TimelineOf): { wait: Wait; endedMs: number }[] {
+  const waits = [];
+  for (let wait = call.wait; wait !== undefined; wait = wait.previous) {
     const endedMs = wait.index === 0 ? wait.endedMs : timelineOf(wait.group)?.timesOf(wait.index).appliedMs;
-    const ms = (endedMs !== undefined && endedMs < handledMs ? endedMs : handledMs) - wait.beganMs;
-    if (ms > longestMs) [longest, longestMs] = [wait, ms];
+    if (endedMs !== undefined && endedMs <= handledMs) waits.unshift({ wait, endedMs });
+    // A request can succeed without an earlier proposal that failed, or without a refresh that it began in the background.
+    else if (call.code !== Code.ok || (wait === call.wait && wait.kind === 'proposal'))
+      waits.unshift({ wait, endedMs: handledMs });
   }
-  return longest;
+  return waits.sort((a, b) => a.endedMs - b.endedMs);
 }
 
 function stepsOf(wait: Wait, timeline: LogTimeline | undefined): Step[] {

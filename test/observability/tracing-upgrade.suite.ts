@@ -1,0 +1,48 @@
+// Members of the previous release ignore the trace context in peer messages.
+
+import { expect, it } from 'vitest';
+import { KVService, MaintenanceService } from '../../proto/gen/rpc.js';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { Cluster } from '../harness/cluster.js';
+import { Collector } from '../harness/collector.js';
+import type { Member } from '../harness/member.js';
+import { KVD } from '../harness/paths.js';
+import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../harness/release.js';
+import { until } from '../harness/wait.js';
+
+it.runIf(hasRelease(PREVIOUS_RELEASE))(
+  'traces requests in a cluster with released members',
+  { timeout: 180_000 },
+  async ({ onTestFinished }) => {
+    const folder = temporaryFolder('release');
+    onTestFinished(() => removeFolder(folder));
+    using collector = await Collector.start();
+    const flags = ['--partitions=2', '--distributed-tracing-sampling-rate=1000000', ...collector.flags];
+    await using cluster = await Cluster.start({
+      kind: 'hexkeep',
+      flags,
+      kvd: await buildRelease(PREVIOUS_RELEASE, folder),
+    });
+    const [upgraded, released] = cluster.members as [Member, Member];
+    await upgraded.stop();
+    upgraded.kvd = KVD;
+    await cluster.startAll();
+
+    // The upgraded member sends contexts as a follower with its requests, and as the leader with its entries.
+    for (const leader of [released, upgraded]) {
+      const targetID = (await cluster.status(leader)).header?.memberId;
+      await cluster.caller(await cluster.leader()).unary(MaintenanceService.moveLeader, { targetID });
+      for (let i = 0; i < 8; i++) {
+        const key = Buffer.from(`${i}/${leader.name}`);
+        await cluster.caller(upgraded).unary(KVService.put, { key, value: key });
+        for (const member of cluster.members)
+          expect((await cluster.caller(member).unary(KVService.range, { key })).count).toBe(1);
+      }
+    }
+    await until('the spans', () => collector.spans.filter(({ name }) => name.endsWith('KV/Put')).length === 16);
+    expect(collector.spans.map(({ name }) => name)).toContain('raft.leader');
+    expect(new Set(collector.spans.map(({ attributes }) => attributes['service.instance.id']))).toEqual(
+      new Set(['n1']),
+    );
+  },
+);
