@@ -7,6 +7,7 @@ import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
 import type { Router } from '../placement/routing/router-types.js';
+import { carried } from '../rpc/call-record.js';
 import type { Runtime } from '../runtime/ports.js';
 import { HomeCalls, LeaderCalls, waitBeforeRetry } from './calls.js';
 import { ATTACHED, GONE } from './lease-messages.js';
@@ -57,11 +58,12 @@ export class Attacher {
   ): Promise<T> => {
     if (wanted.every(({ leases }) => leases.length === 0)) return write(timeoutMs);
     const deadlineMs = this.#nowMs() + timeoutMs;
+    const timedWrite = carried(write);
     for (;;) {
       // Write even if a lease is missing: it may be used only in a transaction branch that is not taken, so the state
       // machine decides.
       const attached = await Promise.all(wanted.map((one) => this.#attach(one, deadlineMs)));
-      const result = await write(Math.max(1, deadlineMs - this.#nowMs()));
+      const result = await timedWrite(Math.max(1, deadlineMs - this.#nowMs()));
       if (attached.includes(false) || !errors.leaseNotFound.is(result.error)) return result;
       // F5: the write was rejected because a lease is being revoked. Report "not found" only once the home partition
       // has deleted the lease.

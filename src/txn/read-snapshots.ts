@@ -7,6 +7,7 @@ import { Code, errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { fetchesAll, shapeRange } from '../mvcc/eval/range-response.js';
+import { carried } from '../rpc/call-record.js';
 import type { Clock } from '../runtime/ports.js';
 import type { Revisions } from '../sequencer/sequencer.js';
 
@@ -38,12 +39,13 @@ export async function newestSnapshot(
   groups: readonly GroupHandle[],
   revisions: CurrentRevision | undefined,
 ): Promise<ReadSnapshot & Newest> {
+  const closedRevisionOf = carried((group: GroupHandle) => group.reader.closedRevision());
   const newest = await newestOf(groups, revisions);
   const { revision } = newest;
   if (groups.length === 1) return { ...snapshotAt(groups, revision), ...newest };
   // Every partition must confirm, after the revision was obtained, that it has applied all its writes up to that
   // revision (C3).
-  const closed = await Promise.all(groups.map((group) => group.reader.closedRevision()));
+  const closed = await Promise.all(groups.map(closedRevisionOf));
   invariant(Math.min(...closed) >= revision, `snapshot revision ${revision} is above a closed revision: ${closed}`);
   return { ...snapshotAt(groups, revision), ...newest };
 }
@@ -86,7 +88,7 @@ export const atNewest = <T>(
   revisions: CurrentRevision | undefined,
   read: () => Promise<T>,
   revisionOf: (found: T) => number = Number,
-): Promise<T> => (revisions === undefined ? read() : readNewest(revisions, read, revisionOf));
+): Promise<T> => (revisions === undefined ? read() : readNewest(revisions, carried(read), revisionOf));
 
 async function readNewest<T>(
   revisions: CurrentRevision,
@@ -263,9 +265,10 @@ export class ReadSnapshots {
   }
 
   async #newest(groups: readonly GroupHandle[], named = 0): Promise<ReadSnapshot> {
+    const takeSnapshot = carried(newestSnapshot);
     if (this.#revisions !== undefined) await checkRequestedRevision(named, groups, this.#revisions);
     const asOfMs = this.#clock.monotonicMs();
-    const snapshot = await newestSnapshot(groups, this.#revisions);
+    const snapshot = await takeSnapshot(groups, this.#revisions);
     if (groups.length > 1)
       this.#addProof({
         groups: snapshot.coversAllPartitions ? undefined : groups,

@@ -43,9 +43,8 @@ export const drivers = [{ id: '1', cell: 'a' }, { id: '2', cell: 'b' }];
 export const show = (...what: unknown[]): void => void what;
 export const stop = (reason: unknown): void => void reason;
 export const standDown = (): void => {};
-export const tracer = {
-  startSpan: (name: string, options: object) => ({ recordException: (error: Error) => {}, end: () => {} }),
-};
+const spanContext = () => ({ traceId: '1'.repeat(32), spanId: '1'.repeat(16), traceFlags: 0 });
+export const tracer = { startSpan: () => ({ spanContext, setAttribute() {}, setStatus() {}, end() {} }) };
 `;
 const TAKEN =
   '{ client, session, lease, revision, seen, token, id, name, address, text, drivers, show, stop, standDown, tracer, endpoints }';

@@ -7,7 +7,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { Collector } from '../harness/collector.js';
 import { ROOT } from '../harness/paths.js';
+import { loadsSdk } from '../harness/sdk-loading.js';
 import { namesIn, RELEASED } from './released.js';
 
 const run = promisify(execFile);
@@ -145,6 +147,9 @@ describe('the package', () => {
       encoding: 'utf8',
     });
     expect(shipped.filter((path) => NOT_SHIPPED.test(path))).toEqual([]);
+    using collector = await Collector.start();
+    const kvd = join(project, 'node_modules', '.bin', 'kvd');
+    expect([await loadsSdk(kvd, []), await loadsSdk(kvd, collector.flags)]).toEqual([false, true]);
     const jepsenLite = join(project, 'node_modules', '.bin', 'jepsen-lite');
     for (const world of [[], ['--world', 'core'], ['--world', 'quiet']])
       await output(project, jepsenLite, 'sim', '--first', '1', '--seeds', '1', ...world);

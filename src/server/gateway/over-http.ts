@@ -51,16 +51,18 @@ export function lastLine(error: unknown): string {
 const METADATA = 'grpc-metadata-';
 
 /**
- * Extracts gRPC metadata from HTTP headers. The auth token and the idempotency key have their own headers; all others
- * use the `grpc-metadata-` prefix.
+ * Extracts gRPC metadata from HTTP headers. The auth token, the idempotency key and the trace context have their own
+ * headers; all others use the `grpc-metadata-` prefix.
  */
 export function metadataOf({ headers }: Pick<HttpRequest, 'headers'>): ReadonlyMap<string, string> {
   const metadata = new Map<string, string>();
   for (const [name, value = ''] of Object.entries(headers)) {
     if (name.startsWith(METADATA)) metadata.set(name.slice(METADATA.length), value);
   }
-  const { authorization, [IDEMPOTENCY_KEY]: key } = headers;
+  const { authorization, [IDEMPOTENCY_KEY]: key, traceparent, tracestate } = headers;
   if (authorization !== undefined) metadata.set('token', authorization);
   if (key !== undefined) metadata.set(IDEMPOTENCY_KEY, key);
+  if (traceparent !== undefined) metadata.set('traceparent', traceparent);
+  if (tracestate !== undefined) metadata.set('tracestate', tracestate);
   return metadata;
 }

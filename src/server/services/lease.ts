@@ -4,6 +4,7 @@ import { LeaseService } from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import { LEASE_COST_BYTES } from '../../kv/writes.js';
+import { carried } from '../../rpc/call-record.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { PendingResponses } from '../streams.js';
@@ -15,8 +16,9 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
 
   return [
     interceptor.unary(LeaseService.leaseGrant, async (request, context) => {
+      const grant = carried(() => lessor.grant(request.ID, request.TTL, auth.requesterOf(context)));
       await writes.admit(LEASE_COST_BYTES);
-      const lease = await lessor.grant(request.ID, request.TTL, auth.requesterOf(context));
+      const lease = await grant();
       return { header: answers.header(home, answers.newest(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };
     }),
     interceptor.unary(LeaseService.leaseRevoke, async (request, context) => {

@@ -5,6 +5,7 @@ import { LEASE_COST_BYTES } from '../../kv/writes.js';
 import type { Abandoned } from '../../lease/lease-messages.js';
 import type { Inspection } from '../../lease/lease-permissions.js';
 import type { Renewal } from '../../lease/lessor.js';
+import { carried } from '../../rpc/call-record.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { InterceptedStream } from '../interceptor.js';
@@ -47,8 +48,9 @@ export function createSessionMethods(api: Api): RpcMethod[] {
 
   return [
     interceptor.unary(SessionsService.grant, async ({ ttlMs, lease }, context) => {
+      const grant = carried(() => lessor.grantExactly(lease, ttlMs, auth.requesterOf(context)));
       await writes.admit(LEASE_COST_BYTES);
-      const granted = await lessor.grantExactly(lease, ttlMs, auth.requesterOf(context));
+      const granted = await grant();
       return { header: answers.header(router.system, answers.newest(granted.revision)), lease: granted.id, ttlMs };
     }),
     interceptor.bidi(SessionsService.keep, (input, out, context) => {
