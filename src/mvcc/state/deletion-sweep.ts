@@ -30,8 +30,7 @@ import type { PendingDeletions } from './pending-deletions.js';
 import type { WriteBehind } from './write-behind.js';
 
 /** Approximate bytes of values that one slice of a lease's keys reads. */
-const SLICE_BYTES = 4 * 1024 * 1024;
-const SLICE_KEYS_FIRST = 8;
+const SLICE_BYTES = 2 * 1024 * 1024;
 /** Keys of several leases that are sorted in one event-loop tick. */
 const MERGE_KEYS = 5_000;
 
@@ -118,20 +117,21 @@ async function* slicesOfLeases(
 ): AsyncGenerator<Slice> {
   const sets = leases.map((id) => pending.leaseKeys.get(id) as LeaseKeys);
   const all = sets.length === 1 ? (sets[0] as LeaseKeys) : await union(sets, writes);
-  for (let [from, count] = [start, SLICE_KEYS_FIRST]; ; ) {
-    const names = all.names(from, undefined, Math.min(count, limits.massDeletionSliceKeys));
+  for (let from = start; ; ) {
+    const names = all.names(from, undefined, limits.massDeletionSliceKeys);
     if (names.length === 0) return;
-    from = `${names.at(-1)}\0`;
-    const keys = names.map(fromName);
-    const records = await state.getMany(keys.map(currentKey));
     const slice: [string, Current][] = [];
-    let bytes = 1;
-    for (const [i, record] of records.entries()) {
+    let bytes = 0;
+    // Point reads, because other keys may lie between those of a lease.
+    for (const name of names) {
+      from = `${name}\0`;
+      const key = fromName(name);
+      const record = state.getSync(currentKey(key));
       if (record === undefined) continue;
-      slice.push([names[i] as string, decodeCurrent(keys[i] as Uint8Array, record)]);
+      slice.push([name, decodeCurrent(key, record)]);
       bytes += record.length;
+      if (bytes >= SLICE_BYTES) break;
     }
-    count = Math.ceil(names.length * Math.min(2, SLICE_BYTES / bytes));
     yield slice;
   }
 }
