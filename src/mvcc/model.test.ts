@@ -280,9 +280,9 @@ async function expectError(promise: Promise<unknown>, text: string): Promise<voi
 }
 
 describe('the state machine', () => {
-  const [{ rangeBatchKeys, rangeFastPathKeysMax }, { bytesMax }] = [limits, keyLogLimits];
+  const [usual, { bytesMax }] = [{ ...limits }, keyLogLimits];
   afterEach(() => {
-    Object.assign(limits, { rangeBatchKeys, rangeFastPathKeysMax });
+    Object.assign(limits, usual);
     keyLogLimits.bytesMax = bytesMax;
   });
 
@@ -294,6 +294,8 @@ describe('the state machine', () => {
       // Old revisions are read in several batches, and for a third of the seeds the key log soon drops them.
       (limits as { rangeBatchKeys: number }).rangeBatchKeys = [1, 2, 5, 1_000, 1_000][seed % 5] as number;
       keyLogLimits.bytesMax = seed % 3 === 0 ? 1_000 : 1_000_000;
+      // For a quarter of the seeds, deleting more than one key is a mass deletion.
+      Object.assign(limits, { massDeletionKeys: seed % 4 === 1 ? 1 : 2_000, massDeletionSliceKeys: 2 });
       const trial = new Trial(
         seed,
         new Driver(state, await Driver.open(state), await Driver.open(new MemoryState(), 2n)),

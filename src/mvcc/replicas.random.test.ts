@@ -151,6 +151,8 @@ describe('replicas that crash, lag or receive snapshots converge to the same sta
         (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = seed % 2 === 0 ? 0 : 1_000;
         // For two thirds of the seeds, keys are not cached, so commands must wait for disk reads.
         (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = seed % 3 === 0 ? 1_000_000 : 1;
+        // For a third of the seeds, every deletion of a range or of a lease's keys is swept in slices.
+        Object.assign(limits, { massDeletionKeys: seed % 3 === 1 ? 0 : 2_000, massDeletionSliceKeys: 1 });
         await run(seed, sequenced).catch((error: Error) => {
           throw new Error(`seed ${seed}: ${error.message}`, { cause: error });
         });

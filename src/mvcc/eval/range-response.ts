@@ -36,7 +36,8 @@ export function shapeRange(r: RangeRequest, kvs: KeyValue[], count: number): Ran
   return { header: undefined, kvs: out, more, count };
 }
 
-const isInKeyOrder = (r: RangeRequest): boolean => r.sortTarget === SortTarget.KEY && r.sortOrder !== SortOrder.DESCEND;
+export const isInKeyOrder = (r: RangeRequest): boolean =>
+  r.sortTarget === SortTarget.KEY && r.sortOrder !== SortOrder.DESCEND;
 
 const withoutValue = (kv: KeyValue): KeyValue => ({ ...kv, value: EMPTY });
 

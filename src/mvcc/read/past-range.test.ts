@@ -24,9 +24,9 @@ const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0)
 const shown = (kvs: readonly KeyValue[]): string[] => kvs.map(({ key, value }) => `${key}=${value}`);
 const old = (keys: number[]): string[] => keys.map((i) => `${keyOf(i)}=old`);
 
-const [{ rangeBatchKeys }, { bytesMax }] = [limits, keyLogLimits];
+const [{ rangeBatchKeys, keyIndexBytesMax }, { bytesMax }] = [limits, keyLogLimits];
 afterEach(() => {
-  Object.assign(limits, { rangeBatchKeys });
+  Object.assign(limits, { rangeBatchKeys, keyIndexBytesMax });
   keyLogLimits.bytesMax = bytesMax;
 });
 
@@ -90,6 +90,26 @@ it('continues with a full scan if the key log drops the revision during a read',
     await txn(replica, [del(kvs.length + 5), put(1_000 + kvs.length)]);
   });
   expect([shown(kvs), count]).toEqual([old(numbers(0, 100)), 100]);
+});
+
+it.each(['the key log', 'the key index'])('a paged list takes linear work without %s', async (missing) => {
+  if (missing === 'the key index') Object.assign(limits, { keyIndexBytesMax: 0 });
+  keyLogLimits.bytesMax = 1;
+  const [replica, state] = await filled(2_000);
+  const { revision } = replica.store;
+  if (missing === 'the key log') await txn(replica, [del(5), del(6), put(5_000)]);
+  Object.assign(limits, { rangeBatchKeys: 50 });
+  state.resetReads();
+  const kvs: KeyValue[] = [];
+  for (let [key, more] = [keyOf(0), true]; more; ) {
+    const page = await replica.store.range({ ...ALL, key, revision, limit: 50 });
+    expect(page.count).toBe(2_000 - kvs.length);
+    kvs.push(...page.kvs);
+    [key, more] = [Buffer.from(`${kvs.at(-1)?.key}\0`), page.more];
+  }
+  expect(shown(kvs)).toEqual(old(numbers(0, 2_000)));
+  // Counting the rest of the range for each page would read 41,000 records.
+  expect(state.reads.records).toBeLessThan(7_000);
 });
 
 it.each([false, true])('agrees with a full scan after random commands (several partitions: %s)', async (sequenced) => {

@@ -36,6 +36,7 @@ import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
 import { hashState, readHistory } from './history.js';
+import { PageCounts } from './page-counts.js';
 import { scanPast } from './past-range.js';
 import { readRevisionPage } from './revision-page.js';
 
@@ -69,6 +70,8 @@ export class MvccReads {
   protected readonly writes: WriteBehind;
   /** The member's storage quota, shared by all of its groups. */
   readonly quotaBytes: number;
+  /** By the counters of a state, which are replaced with it. */
+  readonly #pageCounts = new WeakMap<object, PageCounts>();
 
   constructor({ state, quotaBytes, sequenced = false, keyOwnershipOf, timers }: MvccOptions) {
     this.state = state;
@@ -321,7 +324,15 @@ export class MvccReads {
       return withRevision(shapeRange(r, [], await versions.counted(r.key, r.rangeEnd)), revision);
     }
     const count = versions.count(r.key, r.rangeEnd);
-    return withRevision(await shapeScan(versions.scan(r.key, r.rangeEnd), r, take, count), revision);
+    const scan = versions.scan(r.key, r.rangeEnd);
+    return withRevision(await this.#pages.shape(scan, r, revision, take, count), revision);
+  }
+
+  get #pages(): PageCounts {
+    const { counters } = this.memory;
+    const pages = this.#pageCounts.get(counters) ?? new PageCounts();
+    this.#pageCounts.set(counters, pages);
+    return pages;
   }
 
   /**
@@ -350,7 +361,8 @@ export class MvccReads {
         count === undefined
           ? scanAt(view, key, end, at, wanted)
           : scanPast(view, { key, end, revision: at, wanted: Math.min(wanted, count), namesFrom });
-      return withRevision(await shapeScan(scan, r, take, count), revision);
+      const pages = isSameState() ? this.#pages : new PageCounts();
+      return withRevision(await pages.shape(scan, r, at, take, count), revision);
     } finally {
       await view.close();
     }

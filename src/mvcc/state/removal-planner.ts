@@ -3,15 +3,17 @@
 // Changes are stored in revision order, and the versions that they replace in key order. So the planner reads a round of
 // many changes, sorts their keys, and finds all of their previous versions in one pass over the history records.
 
-import { fromName, toName } from '../../bytes.js';
+import { asBuffer, fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { Feed, firstBatch, keyAfter, unpinnedBatches } from '../format/feed.js';
+import { type Entry, Feed, firstBatch, keyAfter, unpinnedBatches } from '../format/feed.js';
 import { firstInHistory } from '../format/key-history.js';
 import {
   changeKey,
   changeRange,
   decodeChange,
   historyKey,
+  POSITION_BYTES,
+  readRevision,
   revisionOfChange,
   subOfChange,
 } from '../format/state-records.js';
@@ -67,6 +69,21 @@ type Disk = Memory['disk'];
 
 const compare = (a: Position, b: Position): number => a.revision - b.revision || a.sub - b.sub;
 
+const isUnresolved = ({ isFirst, previous }: PlannedChange): boolean => !isFirst && previous === undefined;
+
+/** Avoids the copy that unescaping makes, unless the key has a zero byte. */
+function nameInHistory(entry: Entry): string {
+  const place = asBuffer(entry[0]);
+  const escaped = place.toString('latin1', 1, place.length - POSITION_BYTES - 2);
+  return escaped.includes('\0') ? toName(firstInHistory(entry).key) : escaped;
+}
+
+function previousOf([record, value]: Entry): Previous {
+  const place = asBuffer(record);
+  const at = place.length - POSITION_BYTES;
+  return { revision: readRevision(place, at), sub: place.readUInt32BE(at + 8), tombstone: value[0] === 1, bytes: 0 };
+}
+
 async function* scanPlanned(disk: Disk, from: number, to: number): AsyncGenerator<PlannedChange[]> {
   for await (const entries of unpinnedBatches(disk, changeRange(from, to))) {
     yield entries.map(([place, record]) => {
@@ -114,6 +131,11 @@ export class RemovalPlanner {
       for (const change of step.changes) {
         bytes += CHANGE_BYTES + change.name.length;
         const ofKey = byName.get(change.name);
+        const earlier = ofKey?.at(-1);
+        // A put with its own record starts a history record, which lists all versions up to the key's next such change.
+        if (earlier?.type === 'put' && !change.isFirst) {
+          change.previous = { revision: earlier.revision, sub: earlier.sub, tombstone: false, bytes: earlier.bytes };
+        }
         if (ofKey === undefined) byName.set(change.name, [change]);
         else ofKey.push(change);
       }
@@ -148,7 +170,7 @@ export class RemovalPlanner {
    */
   async #findPrevious(byName: ReadonlyMap<string, readonly PlannedChange[]>): Promise<void> {
     const names: string[] = [];
-    for (const [name, changes] of byName) if (changes.some(({ isFirst }) => !isFirst)) names.push(name);
+    for (const [name, changes] of byName) if (changes.some(isUnresolved)) names.push(name);
     const lastName = names.sort().at(-1);
     if (lastName === undefined) return;
     const lt = historyKey(fromName(lastName), this.#to + 1, 0);
@@ -164,7 +186,7 @@ export class RemovalPlanner {
         for (; next < changes.length; next++) {
           const change = changes[next] as PlannedChange;
           if (wanted === name && compare(position as Position, change) < 0) return;
-          if (change.isFirst || before === undefined) continue;
+          if (!isUnresolved(change) || before === undefined) continue;
           change.previous = before;
           const earlier = changes[next - 1];
           if (earlier !== undefined && compare(earlier, before) === 0) before.bytes = earlier.bytes;
@@ -178,8 +200,7 @@ export class RemovalPlanner {
       if (last === undefined) return advance();
       let needed = 0;
       for (const entry of entries) {
-        const { key, revision, sub, tombstone } = firstInHistory(entry);
-        const [name, record] = [toName(key), { revision, sub, tombstone, bytes: 0 }];
+        const [name, record] = [nameInHistory(entry), previousOf(entry)];
         advance(name, record);
         if (names[at] !== name) continue;
         before = record;
