@@ -27,7 +27,6 @@ export const clusterOptions = ({ kind, flags, kvd = INSTALLED_KVD }: Server): Cl
   kind,
   flags,
   kvd,
-  isUntuned: true,
 });
 
 const KEY = '--encryption-key-command=echo 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef';

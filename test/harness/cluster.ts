@@ -20,8 +20,6 @@ export interface ClusterOptions {
   readonly ca?: string;
   /** Node.js options; only for Hexkeep. */
   readonly nodeOptions?: readonly string[];
-  /** Starts kvd as a user would, without the Node.js options that `kvctl cluster` adds. */
-  readonly isUntuned?: boolean;
   /** Path of another build of kvd; default: this build. */
   readonly kvd?: string;
 }
@@ -78,7 +76,6 @@ export class Cluster {
           flags: options.flags ?? [],
           scheme,
           nodeOptions: options.nodeOptions ?? [],
-          isUntuned: options.isUntuned ?? false,
         }),
     );
     if (options.kvd !== undefined) for (const member of members) member.kvd = options.kvd;

@@ -1,7 +1,6 @@
 // One server process, etcd or Hexkeep, started with the same flags.
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { nodeOptionsFor } from '../../cli/kvctl/cluster/node-options.js';
 import { track } from './cleanup.js';
 import { KVD } from './paths.js';
 import { until } from './wait.js';
@@ -23,8 +22,6 @@ export interface MemberOptions {
   readonly scheme?: 'http' | 'https';
   /** Node.js options; only for Hexkeep. */
   readonly nodeOptions: readonly string[];
-  /** Starts kvd as a user would, without the Node.js options that `kvctl cluster` adds. */
-  readonly isUntuned?: boolean;
 }
 
 const LOG_CHARS_MAX = 200_000;
@@ -88,11 +85,9 @@ export class Member {
   /** Starts the process; does not wait until it serves. */
   start(): void {
     if (this.#child !== undefined) throw new Error(`${this.name} is already running`);
-    const { kind, nodeOptions, isUntuned = false } = this.options;
+    const { kind, nodeOptions } = this.options;
     const [program, prefix] =
-      kind === 'etcd'
-        ? (['etcd', []] as const)
-        : ([process.execPath, [...(isUntuned ? [] : nodeOptionsFor()), ...nodeOptions, this.kvd]] as const);
+      kind === 'etcd' ? (['etcd', []] as const) : ([process.execPath, [...nodeOptions, this.kvd]] as const);
     const env = { ...process.env };
     for (const name of Object.keys(env)) if (name.startsWith('ETCD_') || name.startsWith('VITEST')) delete env[name];
     const child = spawn(program, [...prefix, ...this.args()], { stdio: ['ignore', 'pipe', 'pipe'], env });

@@ -9,7 +9,6 @@ import { fileURLToPath } from 'node:url';
 import { ConfigError, REMOVED } from '../../../src/errors.js';
 import { freePorts, isFree } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
-import { nodeOptionsFor } from './node-options.js';
 
 export interface LocalMember {
   readonly name: string;
@@ -241,7 +240,7 @@ export class LocalCluster {
     ];
     const log = openSync(member.logFile, 'a');
     const env = { ...process.env, ...this.environmentOf(member) };
-    const child = spawn(process.execPath, [...nodeOptionsFor(), ...args], {
+    const child = spawn(process.execPath, args, {
       detached: true,
       stdio: ['ignore', log, log],
       env,
