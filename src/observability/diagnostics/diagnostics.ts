@@ -41,15 +41,15 @@ export interface DiagnosticsSources extends ReporterSources {
   readonly usage: Pick<UsageReports, 'stored'>;
 }
 
-/** Callers share a running `work` and its result for SHARED_MS, so the cost does not grow with their number. */
-function shared<T>(clock: Clock, work: () => Promise<T>): () => Promise<T> {
+/** Callers share a running `work` and its result for `sharedMs`, so the cost does not grow with their number. */
+function shared<T>(clock: Clock, work: () => Promise<T>, sharedMs = SHARED_MS): () => Promise<T> {
   let result: Promise<T> | undefined;
   let untilMs = 0;
   return () => {
     if (result !== undefined && clock.monotonicMs() < untilMs) return result;
     untilMs = Number.POSITIVE_INFINITY;
     result = work().finally(() => {
-      untilMs = clock.monotonicMs() + SHARED_MS;
+      untilMs = clock.monotonicMs() + sharedMs;
     });
     return result;
   };
@@ -86,8 +86,9 @@ export class Diagnostics implements DiagnosticsSource {
       const { responses, absent } = await reports.all(EMPTY);
       return { reports: responses.map(({ body }) => MemberReport.decode(body)), absent };
     };
-    this.report = shared(clock, collect);
-    this.doctor = shared(clock, () => this.#diagnose(collect));
+    // An operator who checks again has just changed something, and must not get the earlier result.
+    this.report = shared(clock, collect, 0);
+    this.doctor = shared(clock, () => this.#diagnose(collect), 0);
 
     const samples = new MemberCall(services, PeerMethod.memberSamples, () =>
       MemberSamples.encode({ samples: reporter.sampler.samples }),
