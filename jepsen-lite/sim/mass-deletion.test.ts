@@ -1,6 +1,6 @@
 // Mass deletions in a simulated cluster, as clients and watchers see them.
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { limits } from '../../src/limits.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
@@ -52,11 +52,22 @@ async function scene(size: number, partitions: number) {
     );
     return watchers.map((one) => one.take().filter((line) => !line.endsWith('created')));
   };
-  return { wait, client, lease: ID, watch, finish };
+  const stores = () =>
+    ['n1', 'n2', 'n3'].flatMap((name) => cluster.node(name)?.services.router.groups.map(({ store }) => store) ?? []);
+  return { wait, client, stores, lease: ID, watch, finish };
 }
 
 const eventsOf = (lines: readonly string[], id: number): string =>
   lines.flatMap((line) => (line.startsWith(`${id}@`) ? line.split(' ').slice(1) : [])).join(' ');
+
+it('refuses a deletion over several partitions that cannot fit in a log entry, without reading its keys', async () => {
+  const { wait, client, stores } = await scene(3, 2);
+  Object.assign(limits, { txnChangesBytesMax: 500 });
+  const reads = stores().map((store) => vi.spyOn(store, 'rangeAt'));
+  const all = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+  await expect(wait(client.call(KVService.deleteRange, all, 'once'))).rejects.toThrow('split the transaction');
+  for (const read of reads) expect(read).not.toHaveBeenCalled();
+});
 
 describe.each([
   ['one partition', 3, 1],

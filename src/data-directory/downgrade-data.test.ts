@@ -6,6 +6,7 @@ import { LimitTable } from '../../proto/gen/limits.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { User, UserChange, UserTable } from '../../proto/gen/users.js';
 import { encodeCommand } from '../mvcc/format/command.js';
+import { putDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { putFirstLimits } from '../mvcc/tables/limit-table.js';
 import { putFirstTable } from '../mvcc/tables/routing-record.js';
@@ -75,6 +76,7 @@ const writeOf = (user: string): Contents => ({
   command: [CommandKind.once, OnceWrite.encode({ id: { name: 'a', user, isolated: true } })],
 });
 
+const DELETION = { revision: 2, sub: 0, start: 'a', end: 'b', leases: [] };
 const BCRYPT = { password: `$2a$10$${'a'.repeat(53)}` };
 const bcryptUsers = { ...users, users: [{ ...User.empty(), name: 'root', ...BCRYPT }] };
 
@@ -103,6 +105,12 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
     ['an anonymous idempotency key in the log', writeOf(''), '', []],
     ["a user's idempotency key in the log", writeOf('anna'), 'stop it cleanly', [2, 4]],
     ['a time sample in the log', { command: [CommandKind.recordTime] }, '', []],
+    [
+      'an interrupted mass deletion',
+      { state: (batch) => putDeferredDeletions(batch, [DELETION]) },
+      'interrupted',
+      [2, 4],
+    ],
     ['a newer command', { command: [63] }, 'command of kind 63', [2, 4]],
   ])('succeeds only if the target release can read the data: %s', async (_, contents, reason, refusedBy) => {
     const member = await memberWith(contents);
