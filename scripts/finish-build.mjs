@@ -1,4 +1,4 @@
-// The build steps after tsc: makes the commands executable, copies the pages' HTML and CSS, bundles the server into one
+// The build steps after tsc: makes the commands executable, builds the dashboard, bundles the server into one
 // file, makes the demo and jepsen-lite self-contained, and adds CommonJS versions of the package's exports.
 import {
   chmodSync,
@@ -22,12 +22,10 @@ const first = `#!/usr/bin/env node\nprocess.env.UV_THREADPOOL_SIZE ??= '16';\nim
 writeFileSync(join('dist', 'cli', 'kvd.cjs'), first);
 for (const file of [...Object.values(bin), join('dist', 'cli', 'kvd.js')]) if (existsSync(file)) chmodSync(file, 0o755);
 
-const pages = join('dist', 'ui');
-for (const folder of ['ui', join('examples', 'dispatch', 'page')])
-  for (const file of readdirSync(folder))
-    if (/\.(html|css)$/.test(file)) copyFileSync(join(folder, file), join('dist', folder, file));
-const files = readdirSync(pages).filter((file) => /\.(html|css|js)$/.test(file));
-writeFileSync(join(pages, 'files.json'), JSON.stringify(files));
+await import('./build-dashboard.mjs');
+const demoPage = join('examples', 'dispatch', 'page');
+for (const file of readdirSync(demoPage))
+  if (/\.(html|css)$/.test(file)) copyFileSync(join(demoPage, file), join('dist', demoPage, file));
 
 // Bundle the server, because loading six hundred modules would take half of its startup time. The bundle replaces its
 // entry module, so relative file paths still resolve.

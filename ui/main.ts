@@ -1,130 +1,178 @@
-// The dashboard's entry point: shows the view that the URL fragment selects, and the health of the member that serves
-// the page.
+// The dashboard's entry point: shows the view that the URL selects, and keeps it and the cluster's status up to date.
 
-import { onLoginNeeded } from './api.js';
-import { changes } from './changes.js';
-import { h } from './dom.js';
-import { keys } from './keys.js';
-import { locks } from './locks.js';
-import { logIn, setUpLogout } from './login.js';
-import { overview } from './overview.js';
-import { partitions } from './partitions.js';
-import { type ClusterStatus, fetchStatus, type KnownMember } from './standing.js';
-import { pause, type View } from './view.js';
+import { access } from './api/access.js';
+import { Denied, LoginNeeded, logOut, onLoginNeeded, session, spent } from './api/gateway.js';
+import { refreshStatus, status, statusEvents } from './api/status.js';
+import { element, h, update } from './components/dom.js';
+import { note } from './components/widgets.js';
+import { clock } from './model/format.js';
+import { pauseMsAfter } from './model/pacing.js';
+import { showHealth } from './shell/health.js';
+import { promptLogin } from './shell/login.js';
+import { setUpTheme } from './shell/theme.js';
+import { currentUrl } from './shell/url.js';
+import { type Page, pause, type View } from './shell/view.js';
+import { changes } from './views/changes.js';
+import { doctor } from './views/doctor.js';
+import { events } from './views/events.js';
+import { keys } from './views/keys.js';
+import { leases } from './views/leases.js';
+import { locks } from './views/locks.js';
+import { metrics } from './views/metrics.js';
+import { overview } from './views/overview.js';
+import { partitions } from './views/partitions.js';
+import { slowRequests } from './views/slow-requests.js';
+import { traffic } from './views/traffic.js';
+import { usage } from './views/usage.js';
 
-const VIEWS: readonly View[] = [overview, partitions, keys, locks, changes];
-const POLL_EVERY_MS = 1_500;
-const RETRY_MS = 1_000;
+const SECTIONS: Readonly<Record<string, readonly View[]>> = {
+  Cluster: [overview, doctor, metrics, events, partitions],
+  Load: [slowRequests, traffic, usage],
+  Data: [keys, leases, locks, changes],
+};
+const STATUS_EVERY_MS = 3_000;
+const RETRY_MS = 3_000;
 
-const element = (selector: string): HTMLElement => document.querySelector(selector) as HTMLElement;
-
-let shown = new AbortController();
-
-function open(): void {
-  const name = location.hash.slice(1);
-  const view = VIEWS.find((one) => one.name === name) ?? overview;
-  shown.abort();
-  shown = new AbortController();
-  document.title = `${view.title} – Hexkeep`;
-  element('nav').replaceChildren(
-    ...VIEWS.map((one) => h('a', { href: `#${one.name}`, ...(one === view && { 'aria-current': 'page' }) }, one.title)),
-  );
-  if (!isLoggingIn) void keepShowing(view, shown.signal);
-}
-
+let shown: { readonly view: View; readonly place: HTMLElement } | undefined;
+let shownHash = '';
+let running = new AbortController();
 let isLoggingIn = false;
 
+function setMenu(isOpen: boolean): void {
+  element('#menu').setAttribute('aria-expanded', String(isOpen));
+  element('#side').classList.toggle('open', isOpen);
+}
+
+function showFrame(title: string, current: View | undefined): void {
+  document.title = `${title} – Hexkeep`;
+  update(element('h1'), title);
+  update(element('#updated'));
+  update(element('#failure'));
+  element('#refresh').hidden = current === undefined;
+  const linkTo = (view: View): HTMLElement =>
+    h('li', {}, h('a', { href: `#${view.name}`, 'aria-current': view === current ? 'page' : undefined }, view.title));
+  update(
+    element('#views'),
+    Object.entries(SECTIONS).map(([name, views]) =>
+      h('div', {}, h('p', {}, name), h('ul', { 'aria-label': name }, views.map(linkTo))),
+    ),
+  );
+  const user = session()?.user;
+  element('#user').hidden = user === undefined;
+  update(element('#user'), `Log out ${user}`);
+}
+
+/** Loads a view until `signal` aborts. After a failure the last content stays, because it may explain the failure. */
+async function keepShowing(view: View, place: HTMLElement, isNavigation: boolean, signal: AbortSignal): Promise<void> {
+  const render: Page['render'] = (...children) => {
+    if (signal.aborted) return;
+    const hadFocus = place.contains(document.activeElement);
+    update(place, children);
+    // The focused element is gone, so keyboard users would otherwise start again from the top of the page.
+    if (hadFocus && !place.contains(document.activeElement)) element('h1').focus({ preventScroll: true });
+    place.removeAttribute('aria-busy');
+    update(element('#failure'));
+    update(element('#updated'), `Updated ${clock(Date.now())}`);
+  };
+  const { params } = currentUrl();
+  let refresh: (() => Promise<void>) | undefined;
+  while (!signal.aborted) {
+    const before = { ...spent, ms: performance.now() };
+    const statusBefore = status();
+    let pauseMs = view.everyMs ?? Number.POSITIVE_INFINITY;
+    try {
+      refresh ??= view.open({ params, isNavigation, signal, render, access: await access() });
+      await refresh();
+    } catch (error) {
+      if (signal.aborted || error instanceof LoginNeeded) return;
+      if (error instanceof Denied)
+        render(note('Your roles do not allow you to see this. They may have changed since you logged in.'));
+      else {
+        update(element('#failure'), `This view could not be updated: ${(error as Error).message}. Retrying …`);
+        pauseMs = RETRY_MS;
+      }
+    }
+    const cost = {
+      requests: spent.requests - before.requests,
+      bytes: spent.bytes - before.bytes,
+      ms: performance.now() - before.ms,
+    };
+    await pause(status() === statusBefore ? Math.max(pauseMs, pauseMsAfter(cost)) : 0, signal);
+  }
+}
+
+function open(): void {
+  if (isLoggingIn) return;
+  const name = currentUrl().view;
+  const view =
+    Object.values(SECTIONS)
+      .flat()
+      .find((one) => one.name === name) ?? overview;
+  running.abort();
+  running = new AbortController();
+  showFrame(view.title, view);
+  const isNavigation = shown?.view === view && shownHash !== location.hash;
+  shownHash = location.hash;
+  // Within one view the content is updated in place, which keeps the focus and the scroll position.
+  if (shown?.view !== view) {
+    if (shown !== undefined) element('h1').focus({ preventScroll: true });
+    shown = { view, place: h('div') };
+    element('#view').replaceChildren(shown.place);
+    scrollTo(0, 0);
+  }
+  shown.place.setAttribute('aria-busy', 'true');
+  void keepShowing(view, shown.place, isNavigation, running.signal);
+}
+
 /** Replaces the view with the login form, and reopens the view after the login. */
-async function promptLogin(): Promise<void> {
+async function logInAgain(): Promise<void> {
   if (isLoggingIn) return;
   isLoggingIn = true;
-  shown.abort();
-  const place = h('div');
-  element('#view').replaceChildren(place);
-  await logIn(place);
+  running.abort();
+  shown = undefined;
+  const hasExpired = session() !== undefined;
+  logOut();
+  showFrame('Log in', undefined);
+  await promptLogin(element('#view'), hasExpired);
+  await refreshStatus();
   isLoggingIn = false;
   open();
 }
 
-/** Shows a view until another one is opened. It retries after errors, because an unreachable member may come back. */
-async function keepShowing(view: View, signal: AbortSignal): Promise<void> {
-  // Each view gets a new container, so that late updates from the previous view are not visible.
-  const place = h('div');
-  element('#view').replaceChildren(place);
-  while (!signal.aborted) {
-    try {
-      await view.show(place, signal);
-      return;
-    } catch (error) {
-      if (signal.aborted) return;
-      place.replaceChildren(h('p', { class: 'bad', role: 'alert' }, `${(error as Error).message}: retrying …`));
-      await pause(RETRY_MS, signal).catch(() => {});
-    }
-  }
+function setUpControls(): void {
+  element('#refresh').addEventListener('click', open);
+  element('#skip').addEventListener('click', () => element('h1').focus());
+  element('#menu').addEventListener('click', () => setMenu(!element('#side').classList.contains('open')));
+  element('#views').addEventListener('click', () => setMenu(false));
+  element('#user').addEventListener('click', () => {
+    logOut();
+    // Reloading discards everything that the page has read as this user.
+    location.reload();
+  });
+  addEventListener('keydown', ({ key }) => {
+    if (key !== 'Escape' || !element('#side').classList.contains('open')) return;
+    setMenu(false);
+    element('#menu').focus();
+  });
 }
 
-const names = (members: readonly KnownMember[]): string => members.map(({ name }) => name).join(', ');
-
-/** The status text for the header, and whether it is a good state. */
-function stateOf({
-  responds,
-  needsLogin,
-  isHealthy,
-  hasLeader,
-  members,
-}: ClusterStatus): readonly [word: string, isGood: boolean] {
-  const down = members.filter(({ isDown }) => isDown);
-  if (!responds) return ['this member is not responding', false];
-  if (needsLogin) return ['log in to see the cluster status', true];
-  if (!hasLeader) return ['no leader', false];
-  if (down.length > 0) return [`degraded: ${names(down)} ${down.length === 1 ? 'is' : 'are'} down`, false];
-  return isHealthy ? ['healthy', true] : ['this member is not healthy', false];
-}
-
-/** The banner's content: what is wrong, what still works and what the user can do. Empty if no banner is needed. */
-function noticeOf({ self, responds, needsLogin, hasLeader, members }: ClusterStatus): readonly (Node | string)[] {
-  if (needsLogin) return [];
-  if (!responds) {
-    const others = members.filter(({ id, url }) => id !== self && url !== undefined);
-    const links = others.map(({ name, url }) => h('a', { href: `${url}/ui${location.hash}` }, name));
-    return links.length === 0
-      ? []
-      : ['Open the dashboard on another member: ', ...links.flatMap((link) => [link, ' '])];
-  }
-  if (hasLeader) return [];
-  const down = members.filter(({ isDown }) => isDown);
-  const needed = Math.floor(members.length / 2) + 1;
-  if (members.length - down.length >= needed) return ['A leader election is in progress; writes wait until it ends.'];
-  return [
-    `${names(down)} ${down.length === 1 ? 'is' : 'are'} down: writes, locks and elections wait until ${needed} of the ${members.length} members are up. `,
-    'Serializable reads still work and may be stale, as with ',
-    h('code', {}, 'kvctl get --consistency=s'),
-    '. This page shows the local state of this member.',
-  ];
-}
-
-async function pollStatus(): Promise<void> {
+async function main(): Promise<void> {
+  setUpTheme();
+  setUpControls();
+  showFrame('Hexkeep', undefined);
+  statusEvents.addEventListener('change', showHealth);
+  onLoginNeeded(() => void logInAgain());
+  await refreshStatus();
+  addEventListener('hashchange', open);
+  // The banner's links to other members include the current view.
+  addEventListener('hashchange', showHealth);
+  open();
   const forever = new AbortController().signal;
-  let shownText = '';
   for (;;) {
-    const status = await fetchStatus();
-    const [word, isGood] = stateOf(status);
-    const state = element('#state');
-    if (state.textContent !== word) state.textContent = word;
-    state.className = isGood ? 'good' : 'bad';
-    const notice = element('#notice');
-    const next = h('p', {}, ...noticeOf(status));
-    // Update the banner only when it changes, because screen readers announce every update.
-    const text = next.innerHTML;
-    if (text !== shownText) notice.replaceChildren(...next.childNodes);
-    shownText = text;
-    notice.hidden = !notice.hasChildNodes();
-    await pause(POLL_EVERY_MS, forever);
+    await pause(STATUS_EVERY_MS, forever);
+    // Without a login every request would fail, and would be recorded in the audit log.
+    if (!isLoggingIn) await refreshStatus();
   }
 }
 
-addEventListener('hashchange', open);
-setUpLogout(open);
-onLoginNeeded(() => void promptLogin());
-open();
-void pollStatus();
+void main();

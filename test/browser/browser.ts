@@ -1,5 +1,6 @@
 // Helpers for testing pages in a real browser.
 
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, chromium, type Page, type Request } from 'playwright-core';
 import { expect } from 'vitest';
@@ -19,7 +20,7 @@ const FLAGS = [
 /** Chromium aborts its requests with this error when a network interface appears or disappears, which other tests cause. */
 export const NETWORK_CHANGED = 'net::ERR_NETWORK_CHANGED';
 const LOADS_MAX = 10;
-const AXE = createRequire(import.meta.url).resolve('axe-core');
+const AXE = createRequire(import.meta.url).resolve('axe-core/axe.min.js');
 
 export const launch = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM, args: FLAGS });
 
@@ -50,8 +51,11 @@ interface Violation {
 
 /** Asserts that the page passes axe's accessibility checks and does not overflow horizontally. */
 export async function expectReadable(page: Page): Promise<void> {
-  await page.addScriptTag({ path: AXE });
-  const found = (await page.evaluate('axe.run().then(({ violations }) => violations)')) as Violation[];
+  // Unlike a script tag, this works under the page's content security policy.
+  if (await page.evaluate('window.axe === undefined')) await page.evaluate(readFileSync(AXE, 'utf8'));
+  const found = (await page.evaluate(
+    `axe.run({ resultTypes: ['violations'] }).then(({ violations }) => violations)`,
+  )) as Violation[];
   expect(found.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`)).toEqual([]);
   const overflow = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
   expect(await page.evaluate(overflow)).toBe(0);

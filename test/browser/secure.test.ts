@@ -36,9 +36,7 @@ it('shows the cluster status and live changes', async () => {
   )) as string[];
   expect([...new Set(asked)]).toEqual(['h2']);
   await load(page, `https://${cluster.endpoints[0]}/ui#changes`);
-  for (let i = 0; i < 50 && (await page.locator('li').count()) === 0; i++) {
-    await client.kv.put('live/key', `value ${i}`);
-    await page.waitForTimeout(50);
-  }
-  expect(await page.locator('li').first().textContent()).toMatch(/^\d+ PUT live\/key = value \d+$/);
+  await page.getByText('Watching for changes.').waitFor();
+  await client.kv.put('live/key', 'value');
+  expect(await page.locator('tbody tr').first().textContent()).toMatch(/live\/keyvalue$/);
 });
