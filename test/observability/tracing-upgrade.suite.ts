@@ -17,7 +17,7 @@ it.runIf(hasRelease(PREVIOUS_RELEASE))(
     const folder = temporaryFolder('release');
     onTestFinished(() => removeFolder(folder));
     using collector = await Collector.start();
-    const flags = ['--partitions=2', '--distributed-tracing-sampling-rate=1000000', ...collector.flags];
+    const flags = ['--partitions=2'];
     await using cluster = await Cluster.start({
       kind: 'hexkeep',
       flags,
@@ -26,6 +26,8 @@ it.runIf(hasRelease(PREVIOUS_RELEASE))(
     const [upgraded, released] = cluster.members as [Member, Member];
     await upgraded.stop();
     upgraded.kvd = KVD;
+    // The release refuses these flags. Only the member that starts next gets them.
+    flags.push('--distributed-tracing-sampling-rate=1000000', ...collector.flags);
     await cluster.startAll();
 
     // The upgraded member sends contexts as a follower with its requests, and as the leader with its entries.
