@@ -10,7 +10,7 @@ import { Extractor, ExtractorConfig } from '@microsoft/api-extractor';
 const SECTIONS = {
   'The client': [
     'Client Keys ConnectionOptions TlsOptions Credentials',
-    'CallOptions ReadOptions WriteOptions CallKind Attempt',
+    'CallOptions ReadOptions WriteOptions CallKind Attempt ClientTracer ClientSpan',
   ],
   'Keys and values': [
     'Kv Bytes KeyValue GetOptions RangeOptions PutOptions DeleteOptions',
