@@ -82,9 +82,13 @@ it('background writes occupy two threads, and other writes still get one', async
   const gate = new Gate();
   const patient = await Promise.all([open(true), open(true), open(true), open(true)]);
   const log = await open(false);
-  const batch = { put: () => batch, del: () => batch, length: 1, write: () => gate.wait() };
+  const batch = { _del: () => {}, _clear: () => {}, _write: () => gate.wait(), close: async () => {} };
   vi.spyOn(ClassicLevel.prototype, 'batch').mockImplementation((() => batch) as never);
-  const written = patient.map((store, i) => store.batch().write({ sync: i % 2 === 0 }));
+  const written = patient.map((store, i) => {
+    const one = store.batch();
+    one.del(FIRST);
+    return one.write({ sync: i % 2 === 0 });
+  });
   await settled();
   expect(gate.held).toHaveLength(2);
   written.push(log.batch().write({ sync: true }));
