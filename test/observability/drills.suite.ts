@@ -51,7 +51,8 @@ describe('drills', () => {
     for (let i = 0; i < 32; i++) await root.kv.put(`reports/${i}`, randomBytes(256 * KiB));
     await drill.enableAuth(['batch']);
     const batch = drill.client('n3', 'batch');
-    drill.repeat(100, () => batch.kv.prefix('reports/'));
+    // The links' proxies run in this process, so a reader that kept it busy would slow them.
+    drill.repeat(400, () => batch.kv.prefix('reports/'));
     expect(await drill.membersWithAlert('HexkeepLargeResponses')).toEqual(['n3']);
     const [finding] = await drill.expectCauses('large-ranges n3');
     expect(finding?.summary).toMatch(/^User "batch" at 127\.0\.0\.1:\d+ keeps reading huge ranges from n3\.$/);
