@@ -431,11 +431,14 @@ export class EncryptedStore implements OrderedStore {
   // ---- clearing, compaction and closing ----
 
   async clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
-    for (;;) {
-      const keys = this.iterate({ gte, lt, keysOnly: true });
+    for (let range: KeyRange = { gte, lt }; ; ) {
+      const keys = this.iterate({ ...range, keysOnly: true });
       const entries = await keys.nextMany(BATCH_RECORDS);
       await keys.close();
-      if (entries.length === 0) return;
+      const last = entries.at(-1);
+      if (last === undefined) return;
+      // Starting at `gte` again would step over all deletions that are not merged into the tree yet.
+      range = { gt: last[0], lt };
       const batch = this.batch();
       for (const [key] of entries) batch.del(key);
       await batch.write({ sync: false });
