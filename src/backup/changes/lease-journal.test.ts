@@ -50,7 +50,7 @@ async function scene() {
     return { granted: texts, ended: [...ended], isComplete };
   };
   expect(await poll()).toEqual({ granted: ['1 5 a'], ended: [], isComplete: true });
-  return { store, grant, revoke, poll, reset: () => observer?.reset() };
+  return { store, journal, grant, revoke, poll, reset: () => observer?.reset() };
 }
 
 it('reports short-lived leases and reused IDs once, without scanning the table', async () => {
@@ -79,4 +79,16 @@ it('lists all leases again after a Raft snapshot has replaced the state', async 
   store.appliedIndex += 10;
   reset();
   expect(await poll()).toMatchObject({ isComplete: true });
+});
+
+it('scans the table once for all pages of a listing, and keeps the pages current', async () => {
+  const { store, grant, revoke, journal } = await scene();
+  for (let id = 2n; id < 8n; id++) grant(id);
+  const { scans } = store;
+  const ids = (page: number): bigint[] => journal.read({ afterIndex: 0, pages: 3, page }).leases.map(({ ID }) => ID);
+  expect(ids(0)).toEqual([3n, 6n]);
+  revoke(4n);
+  grant(8n);
+  expect([...ids(1), ...ids(2)]).toEqual([1n, 7n, 2n, 5n, 8n]);
+  expect(store.scans).toBe(scans + 1);
 });

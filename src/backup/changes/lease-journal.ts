@@ -18,11 +18,18 @@ interface Entry {
   readonly lease: LeaseRecord | undefined;
 }
 
+type Page = Map<bigint, LeaseRecord>;
+
+const pageOf = (pages: readonly Page[], id: bigint): Page =>
+  pages[Number(BigInt.asUintN(64, id) % BigInt(pages.length))] as Page;
+
 export class LeaseJournal {
   readonly #store: Store;
   #entries: Entry[] = [];
   /** Invariant: `#entries` has every grant and end after this log index, in order. */
   #since: number;
+  /** While a listing is being read: the current leases by page, so that a page need not visit all of them. */
+  #pages: Page[] | undefined;
 
   constructor(store: Store) {
     this.#store = store;
@@ -34,12 +41,16 @@ export class LeaseJournal {
       revoked: (id) => this.#add(id, undefined),
       reset: () => {
         this.#entries = [];
+        this.#pages = undefined;
         this.#since = store.appliedIndex;
       },
     });
   }
 
   #add(id: bigint, lease: LeaseRecord | undefined): void {
+    const page = this.#pages && pageOf(this.#pages, id);
+    if (lease === undefined) page?.delete(id);
+    else page?.set(id, lease);
     // The applied index advances after the command has run.
     this.#entries.push({ index: this.#store.appliedIndex + 1, id, lease });
     if (this.#entries.length <= limits.leaseJournalEntriesMax) return;
@@ -49,13 +60,7 @@ export class LeaseJournal {
   read({ afterIndex, pages, page }: ReadLeaseChanges): LeaseChanges {
     const store = this.#store;
     const found: LeaseChanges = { index: store.appliedIndex, leases: [], endedLeases: [], pages: 0 };
-    if (pages > 0) {
-      const [modulus, rest] = [BigInt(pages), BigInt(page)];
-      for (const lease of store.leases()) {
-        if (BigInt.asUintN(64, lease.id) % modulus === rest) found.leases.push(toSnapshotLease(lease));
-      }
-      return found;
-    }
+    if (pages > 0) return { ...found, leases: this.#page(pages, page).map(toSnapshotLease) };
     if (afterIndex === 0 || afterIndex < this.#since) {
       let count = 0;
       for (const _ of store.leases()) count++;
@@ -74,6 +79,16 @@ export class LeaseJournal {
     }
     const index = Math.max(afterIndex, found.index);
     return { index, leases: [...granted.values()].map(toSnapshotLease), endedLeases: [...ended], pages: 0 };
+  }
+
+  #page(count: number, page: number): LeaseRecord[] {
+    let pages = this.#pages;
+    if (pages?.length !== count) {
+      pages = Array.from({ length: count }, (): Page => new Map());
+      for (const lease of this.#store.leases()) pageOf(pages, lease.id).set(lease.id, lease);
+    }
+    this.#pages = page < count - 1 ? pages : undefined;
+    return [...(pages[page]?.values() ?? [])];
   }
 }
 
