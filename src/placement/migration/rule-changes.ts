@@ -226,9 +226,9 @@ export class RuleChanges {
     const pace = new MovePace();
     for (;;) {
       const { table } = system.store.routing;
+      if (term.isOver) return;
       // I5: stop if another change began during the last pause, since not every partition knows of it yet.
-      if (term.isOver || table.version !== version) return;
-      if (!table.moving) break;
+      if (table.version !== version || !table.moving) break;
       if (system.store.alarms.length > 0) {
         if (table.step === 0) return this.#drop(table, term);
         // Pause the move during an alarm: moved keys keep their old revisions in the old partition until compaction,
@@ -248,7 +248,8 @@ export class RuleChanges {
       if (system.store.routing.table.moving) await sleep(timers, pauseMs);
     }
     logger.info({}, 'all keys have moved');
-    this.#broadcast(system.store.routing.table, term);
+    const { table } = system.store.routing;
+    if (table.version === version) this.#broadcast(table, term);
   }
 
   /**

@@ -90,13 +90,25 @@ function checkRouting({ routes, partitions }: PlanInput, partition: number, own:
   const before = new RoutingView(partitions, own);
   const neverOwned = !before.owners.includes(partition) && routes.heldUntil(partition) === 0;
   // Across two changes, keys may have left the partition and returned.
-  const missesOneChange = table.version <= own.version + (own.pending ? 0 : 1);
+  const missesOneChange = table.version - leaseVersionsBetween(own, table) <= own.version + (own.pending ? 0 : 1);
   const hasSameKeys =
     sameRules(own.rules, table.rules) && slotsOf(before, partition).join() === slotsOf(routes, partition).join();
   if (neverOwned || (missesOneChange && hasSameKeys)) return;
   refuse(
     `the surviving replicas of partition ${partition} have missed a move of its keys: start one of the lost members again, or restore a backup`,
   );
+}
+
+/**
+ * A lower bound on the versions after `older` that only assign lease IDs (F10), and so move no keys. A range is reserved
+ * in one version and activated in another.
+ */
+function leaseVersionsBetween(older: RoutingTable, newer: RoutingTable): number {
+  const steps = ({ leaseRanges }: RoutingTable, partition: number): number => {
+    const range = leaseRanges.find((one) => one.partition === partition);
+    return range === undefined ? 0 : range.active ? 2 : 1;
+  };
+  return Math.max(0, ...newer.leaseRanges.map(({ partition }) => steps(newer, partition) - steps(older, partition)));
 }
 
 /** A partition's slots, as pairs of first and last slot. */

@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { RecoveryReport } from '../../../proto/gen/placement.js';
+import { RoutingTable } from '../../../proto/gen/routing.js';
+import { RoutingView } from '../routing/routing-view.js';
+import { planRecovery } from './recovery-plan.js';
+
+const slots = [
+  { first: 0, partition: 1 },
+  { first: 8_192, partition: 2 },
+];
+const afterSplit: RoutingTable = { ...RoutingTable.empty(), version: 3, hasMoved: true, leaseHomes: 1, slots };
+const withRange = (version: number, active: boolean): RoutingTable => ({
+  ...afterSplit,
+  version,
+  leaseRanges: [{ prefix: 7, partition: 2, active }],
+});
+
+/** Plans the recovery of partition 2 from one replica with the table `own`. */
+function recovered(own: RoutingTable, newest: RoutingTable): number[] {
+  const replica = { partition: 2, configuration: { voters: [1n, 2n, 3n] }, routing: own };
+  const report = RecoveryReport.decode(RecoveryReport.encode({ replicas: [replica] }));
+  const survivors = [{ memberId: 1n, name: 'n1', isCorrupt: false, report }];
+  const input = { survivors, existing: [2], unfinished: [], routes: new RoutingView(2, newest), partitions: 2 };
+  return planRecovery(input).map(({ partition }) => partition);
+}
+
+it('accepts a replica that has missed only the assignment of lease IDs, or one change besides', () => {
+  expect(recovered(afterSplit, withRange(5, true))).toEqual([2]);
+  expect(recovered(afterSplit, withRange(6, true))).toEqual([2]);
+  expect(recovered(withRange(4, false), withRange(6, true))).toEqual([2]);
+});
+
+it('refuses a replica that has missed two changes that may have moved keys', () => {
+  expect(() => recovered(afterSplit, withRange(7, true))).toThrow('missed a move');
+  expect(() => recovered(afterSplit, withRange(6, false))).toThrow('missed a move');
+  expect(() => recovered(withRange(5, true), withRange(7, true))).toThrow('missed a move');
+});
