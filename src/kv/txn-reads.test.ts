@@ -2,13 +2,19 @@ import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { type RangeResponse, type RequestOpInit, TxnRequest } from '../../proto/gen/rpc.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
+import type { TakeKeys } from '../mvcc/state-machine-types.js';
 import type { Router } from '../placement/routing/router-types.js';
 import { bounded, checkReads } from './txn-reads.js';
 
 const MiB = 1024 * 1024;
 const stored = { key: Buffer.from('k'), value: Buffer.alloc(40 * MiB) } as unknown as KeyValue;
 const found: RangeResponse = { header: undefined, kvs: [stored], more: false, count: 1 };
-const group = { isHere: true, store: { sizeBytes: 41 * MiB, range: async () => found } } as unknown as GroupHandle;
+const scan = async (_: unknown, take: TakeKeys): Promise<RangeResponse> => {
+  await take(found.kvs);
+  return { ...found, kvs: [] };
+};
+const store = { sizeBytes: 41 * MiB, rangeFast: () => undefined, range: scan };
+const group = { isHere: true, store } as unknown as GroupHandle;
 const router = { groups: [group], routes: { forRange: () => [group] } } as unknown as Router;
 
 const range: RequestOpInit = { requestRange: { key: Buffer.from('a'), rangeEnd: Buffer.from('z') } };

@@ -2,13 +2,15 @@
 // until all ranges are read, and with an idempotency key every replica stores the response. A logged entry must always
 // be applied, so the check happens before the proposal.
 
-import { RangeRequest, type RangeResponse, type TxnRequest } from '../../proto/gen/rpc.js';
+import type { KeyValue } from '../../proto/gen/kv.js';
+import { RangeRequest, type TxnRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type Span, spansOf } from '../mvcc/eval/request-checks.js';
 import { isSingle } from '../mvcc/format/key-range.js';
+import type { TakeKeys } from '../mvcc/state-machine-types.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
@@ -26,7 +28,7 @@ const READ_BYTES = 1_024;
 /** Memory overhead of the objects for one key-value. */
 const KV_BYTES = 300;
 
-export const bytesOf = ({ kvs }: RangeResponse): number =>
+export const bytesOf = ({ kvs }: { readonly kvs: readonly KeyValue[] }): number =>
   kvs.reduce((sum, { key, value }) => sum + key.length + value.length, READ_BYTES);
 
 /** All ranges that a transaction may read: those of its compares and of both branches. */
@@ -77,7 +79,15 @@ async function measure({ routes }: Router, reads: readonly Span[], bytesMax: num
 /** Returns the size of a range in one partition. Read errors are ignored; the transaction itself reports them. */
 async function lengthIn({ isHere, store, reader }: GroupHandle, range: RangeRequest): Promise<number> {
   try {
-    return bytesOf(isHere ? await store.range(range) : (await reader.range(range)).response);
+    if (!isHere) return bytesOf((await reader.range(range)).response);
+    // Add up a long range while it is read, because it may not fit in memory.
+    let bytes = 0;
+    const take: TakeKeys = (kvs) => {
+      bytes += bytesOf({ kvs }) - READ_BYTES;
+      return undefined;
+    };
+    const rest = store.rangeFast(range) ?? (await store.range(range, take));
+    return bytes + bytesOf(rest);
   } catch {
     return READ_BYTES;
   }
