@@ -2,7 +2,7 @@
 // partitions it touches (rules C1 to C4 of docs/design/rules.md).
 
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { RangeRequest, type RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
+import { type RangeRequest, type RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
 import { Code, errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -157,21 +157,19 @@ async function rangeOver(groups: readonly GroupHandle[], request: RangeRequest, 
 }
 
 /**
- * The request to send to each partition. It fetches enough for `shapeRange` to filter, sort and limit the merged
- * result.
+ * The request to send to each partition. The first keys of the whole range, in any order, are among the first keys of
+ * its parts, so each partition filters, sorts and limits its own part. `shapeRange` then does so for the merged result.
  */
 function partOf(request: RangeRequest, groups: number): RangeRequest {
   if (groups === 1) return request;
-  const { key, rangeEnd, revision, countOnly, limit } = request;
+  const { limit, keysOnly, sortTarget } = request;
   return {
-    ...RangeRequest.empty(),
-    key,
-    rangeEnd,
-    revision,
-    countOnly,
-    limit: fetchesAll(request) ? 0 : limit + 1,
-    sortOrder: SortOrder.NONE,
-    sortTarget: SortTarget.KEY,
+    ...request,
+    // One key beyond the limit is needed to set `more`.
+    limit: limit > 0 ? Math.min(limit + 1, Number.MAX_SAFE_INTEGER) : 0,
+    keysOnly: keysOnly && sortTarget !== SortTarget.VALUE,
+    // Such a request sorts only the first keys in key order.
+    ...(!fetchesAll(request) && { sortOrder: SortOrder.NONE, sortTarget: SortTarget.KEY }),
   };
 }
 

@@ -4,6 +4,9 @@
 // watcher whose position is inside it, and those watchers move to the end of the queue. Rounds run one at a time, each
 // in its own event-loop tick, so that writers and synced watchers proceed between them.
 //
+// Watchers at different positions would advance at the same pace and never meet, so each would read the rest of the
+// history on its own. Every second round therefore starts at the lowest position, and collects the others on its way.
+//
 // Events applied while a chunk is being read are buffered and delivered right after it. Otherwise a watcher would never
 // catch up with a writer that is faster than one read.
 
@@ -44,6 +47,8 @@ export class CatchUp {
   readonly #queue = new Set<Watcher>();
   #running = false;
   #closed = false;
+  /** Whether the next round starts at the lowest position. */
+  #servesLowest = false;
   /** Incremented to invalidate the read in progress. */
   #epoch = 0;
   /** Events applied since the current read began; undefined if no read is in progress or there were too many. */
@@ -115,8 +120,17 @@ export class CatchUp {
     return undefined;
   }
 
+  #lowest(): Watcher | undefined {
+    let lowest: Watcher | undefined;
+    for (const watcher of this.#queue) {
+      if ((lowest === undefined || watcher.nextRevision < lowest.nextRevision) && watcher.receiver.hasRoom)
+        lowest = watcher;
+    }
+    return lowest;
+  }
+
   async #round(): Promise<void> {
-    const head = this.#closed ? undefined : this.#next();
+    const head = this.#closed ? undefined : this.#servesLowest ? this.#lowest() : this.#next();
     let delayMs = 0;
     if (head !== undefined) {
       try {
@@ -127,6 +141,7 @@ export class CatchUp {
         delayMs = this.#readFailed(head, error);
       }
     }
+    this.#servesLowest = !this.#servesLowest && this.#queue.size > 0;
     this.#running = false;
     if (delayMs === 0) this.kick();
     else this.#runtime.timers.after(delayMs, () => this.kick());

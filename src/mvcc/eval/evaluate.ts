@@ -26,7 +26,7 @@ import { errors } from '../../errors.js';
 export interface TxnSource<Ask, Found> {
   /** The revision that a read sees at this point of the transaction. */
   readonly readRevision: number;
-  /** Reads the keys that a compare applies to. */
+  /** Reads the keys that a compare applies to, or only enough of them to decide it. */
   compared(c: Compare): Generator<Ask, readonly KeyValue[], Found>;
   range(r: RangeRequest): Generator<Ask, RangeResponse, Found>;
   put(r: PutRequest): PutResponse;
@@ -127,7 +127,7 @@ const compareHolds = (c: Compare, kvs: readonly KeyValue[]): boolean =>
   kvs.length > 0 ? kvs.every((kv) => compareOne(c, kv)) : c.target !== CompareTarget.VALUE && compareOne(c, undefined);
 
 /** Whether one key satisfies `c`. `kv` is undefined for a missing key, which is not allowed for a VALUE compare. */
-function compareOne(c: Compare, kv: KeyValue | undefined): boolean {
+export function compareOne(c: Compare, kv: KeyValue | undefined): boolean {
   // As in etcd, a compare with an unknown operator is always true.
   if (c.result < CompareResult.EQUAL || c.result > CompareResult.NOT_EQUAL) return true;
   switch (order(c, kv)) {

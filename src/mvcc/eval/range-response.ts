@@ -13,7 +13,8 @@ export function hasFilters(r: RangeRequest): boolean {
  * Whether the whole range is fetched before the limit is applied. A sort target without a sort order does not cause
  * this: etcd then sorts only the keys within the limit (apply.go), and clients may rely on that.
  */
-export const fetchesAll = (r: RangeRequest): boolean => r.limit <= 0 || r.sortOrder !== SortOrder.NONE || hasFilters(r);
+export const fetchesAll = (r: RangeRequest): boolean =>
+  r.limit <= 0 || hasFilters(r) || (r.sortOrder !== SortOrder.NONE && !isInKeyOrder(r));
 
 /** How many versions to fetch. One beyond the limit is needed to set `more`. */
 const fetchMax = (r: RangeRequest): number => (fetchesAll(r) ? Number.POSITIVE_INFINITY : r.limit + 1);
@@ -87,7 +88,8 @@ async function rangeSorted(
 ): Promise<RangeResponse> {
   const fetched = fetchMax(r);
   const needsValues = !r.keysOnly || r.sortTarget === SortTarget.VALUE;
-  const kvs: KeyValue[] = [];
+  const keptMax = r.limit > 0 && fetchesAll(r) ? r.limit + 1 : Number.POSITIVE_INFINITY;
+  let kvs: KeyValue[] = [];
   let count = 0;
   for await (const batch of scan) {
     for (const kv of batch) {
@@ -95,6 +97,8 @@ async function rangeSorted(
       if (!r.countOnly && kvs.length < fetched && passes(r, kv)) kvs.push(needsValues ? kv : withoutValue(kv));
     }
     if (known !== undefined && kvs.length >= fetched) break;
+    // Drop the keys that can no longer be within the limit. The sort is stable, so ties stay in key order.
+    if (kvs.length >= 2 * keptMax) kvs = sorted(r, kvs).slice(0, keptMax);
   }
   return shapeRange(r, kvs, known ?? count);
 }

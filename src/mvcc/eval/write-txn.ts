@@ -19,8 +19,8 @@ import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { type Interval, isEmptyRange, isSingle, isToLast, NO_END, rangeContains } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import { nextVersion, own } from '../state-machine-types.js';
-import type { TxnSource } from './evaluate.js';
-import { shapeRange } from './range-response.js';
+import { compareOne, type TxnSource } from './evaluate.js';
+import { shapeRange, versionsRead } from './range-response.js';
 
 /** A request to read [key, end) as it was before the transaction, at `revision` (0 for the newest). */
 export interface Scan {
@@ -34,6 +34,10 @@ export interface Scan {
   readonly consume?: (name: string, current: Current) => void;
   /** If set, the reader passes only the number of keys to this callback, and returns an empty list. */
   readonly counted?: (count: number) => void;
+  /** Only for reads at the newest revision. The reader may leave out the versions for which this returns false. */
+  readonly keeps?: (kv: KeyValue) => boolean;
+  /** The reader may return only the first `wanted` versions, and then passes the number of all keys to `total`. */
+  readonly first?: { readonly wanted: number; total(count: number): void };
 }
 
 export type Evaluation<T> = Generator<Scan, T, KeyValue[]>;
@@ -177,8 +181,23 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     return this.overlay(parts.flat(), key, end);
   }
 
-  compared({ key, rangeEnd }: Compare): Evaluation<KeyValue[]> {
-    return this.#read(key, rangeEnd);
+  compared(c: Compare): Evaluation<KeyValue[]> {
+    const { key, rangeEnd } = c;
+    const isPlainRange = !isSingle(rangeEnd) && !isEmptyRange(key, rangeEnd) && this.readRevision !== this.revision;
+    return isPlainRange ? this.#deciding(c) : this.#read(key, rangeEnd);
+  }
+
+  /** Every replica evaluates a compare, so a large range is reduced to its first key and the first one that fails. */
+  *#deciding(c: Compare): Evaluation<KeyValue[]> {
+    let [isFirst, hasFailed] = [true, false];
+    const keeps = (kv: KeyValue): boolean => {
+      if (hasFailed) return false;
+      hasFailed = !compareOne(c, kv);
+      const isKept = isFirst || hasFailed;
+      isFirst = false;
+      return isKept;
+    };
+    return yield { key: c.key, end: c.rangeEnd, revision: 0, keeps };
   }
 
   *range(r: RangeRequest): Evaluation<RangeResponse> {
@@ -187,8 +206,24 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     if (revision > 0 && revision < this.#base.compactRevision) throw errors.compacted();
     if (!this.isHeard) return { header: undefined, kvs: [], more: false, count: 0 };
     const isPast = revision > 0 && revision < this.readRevision;
+    const isPartial = versionsRead(r) < Number.POSITIVE_INFINITY && !isSingle(rangeEnd) && !isEmptyRange(key, rangeEnd);
+    if (isPartial && (isPast || this.deferred.length === 0)) return yield* this.#firstKeys(r, isPast ? revision : 0);
     const kvs = isPast ? yield { key, end: rangeEnd, revision } : yield* this.#read(key, rangeEnd);
     return shapeRange(r, kvs, kvs.length);
+  }
+
+  /** Serves a range with a limit, or a count, without reading the other keys. */
+  *#firstKeys(r: RangeRequest, revision: number): Evaluation<RangeResponse> {
+    const { key, rangeEnd: end } = r;
+    const changes = revision > 0 ? [] : this.changes.filter(({ kv }) => rangeContains(key, end, kv.key));
+    let before: number | undefined;
+    const total = (count: number): void => {
+      before = count;
+    };
+    // Each change can remove one of the first keys.
+    const kvs = yield { key, end, revision, first: { wanted: versionsRead(r) + changes.length, total } };
+    const added = changes.reduce((sum, { type, old }) => sum + Number(type === 'put') - Number(old !== null), 0);
+    return shapeRange(r, changes.length > 0 ? this.overlay(kvs, key, end) : kvs, (before ?? kvs.length) + added);
   }
 
   *delete(r: DeleteRangeRequest): Evaluation<DeleteRangeResponse> {

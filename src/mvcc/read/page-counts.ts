@@ -11,41 +11,76 @@ const LISTS_MAX = 256;
 /** Longer bounds are not remembered. */
 const NAME_BYTES_MAX = 4_096;
 
-const nameOf = (revision: number, from: string, end: Uint8Array): string => `${revision} ${from}\uffff${toName(end)}`;
+/** The number of keys in [from, end) at a revision. */
+interface Rest {
+  readonly revision: number;
+  readonly from: string;
+  readonly end: string;
+  readonly count: number;
+}
+
+type Batches = AsyncIterable<readonly KeyValue[]>;
 
 /** Belongs to one state: the keys at a revision never change, unless the state is replaced. */
 export class PageCounts {
   /** Oldest first. */
-  readonly #counts = new Map<string, number>();
+  readonly #rests = new Set<Rest>();
 
   /** Like `shapeScan`, for a scan of the keys at `revision`. */
   async shape(
-    scan: AsyncIterable<readonly KeyValue[]>,
+    scan: Batches,
     r: RangeRequest,
     revision: number,
     take: TakeKeys | undefined,
     count: number | undefined,
   ): Promise<RangeResponse> {
     if (r.limit <= 0 || r.countOnly || hasFilters(r) || !isInKeyOrder(r)) return shapeScan(scan, r, take, count);
-    const name = nameOf(revision, toName(r.key), r.rangeEnd);
+    const end = toName(r.rangeEnd);
+    const rest = this.#nearest(revision, toName(r.key), end);
     let last: KeyValue | undefined;
     const taking: TakeKeys = (kvs) => {
       last = kvs.at(-1);
       return take?.(kvs);
     };
-    const response = await shapeScan(scan, r, take && taking, count ?? this.#counts.get(name));
+    let before = 0;
+    async function* upTo({ from }: Rest): Batches {
+      let seen = 0;
+      for await (const batch of scan) {
+        const at = seen > before ? 0 : batch.findIndex(({ key }) => toName(key) >= from);
+        before += at < 0 ? batch.length : at;
+        seen += batch.length;
+        yield batch;
+        if (seen > before && seen > r.limit) return;
+      }
+    }
+    const usesRest = count === undefined && rest !== undefined;
+    const response = await shapeScan(usesRest ? upTo(rest) : scan, r, take && taking, count);
+    if (usesRest) response.count = before + rest.count;
     last ??= response.kvs.at(-1);
-    this.#counts.delete(name);
+    if (rest !== undefined) this.#rests.delete(rest);
     if (response.more && last !== undefined) {
-      this.#remember(nameOf(revision, `${toName(last.key)}\0`, r.rangeEnd), response.count - r.limit);
+      this.#remember({ revision, from: `${toName(last.key)}\0`, end, count: response.count - r.limit });
     }
     return response;
   }
 
-  #remember(name: string, count: number): void {
-    if (name.length > NAME_BYTES_MAX) return;
-    const [oldest] = this.#counts.keys();
-    if (oldest !== undefined && this.#counts.size >= LISTS_MAX) this.#counts.delete(oldest);
-    this.#counts.set(name, count);
+  /**
+   * The first known rest that starts at or after `from`. In a list over several partitions, a page starts before the end
+   * of this partition's previous one, because the merged page had no space for all of its keys.
+   */
+  #nearest(revision: number, from: string, end: string): Rest | undefined {
+    let nearest: Rest | undefined;
+    for (const rest of this.#rests) {
+      if (rest.revision !== revision || rest.end !== end || rest.from < from) continue;
+      if (nearest === undefined || rest.from < nearest.from) nearest = rest;
+    }
+    return nearest;
+  }
+
+  #remember(rest: Rest): void {
+    if (rest.from.length + rest.end.length > NAME_BYTES_MAX) return;
+    const [oldest] = this.#rests;
+    if (oldest !== undefined && this.#rests.size >= LISTS_MAX) this.#rests.delete(oldest);
+    this.#rests.add(rest);
   }
 }

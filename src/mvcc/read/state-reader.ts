@@ -13,7 +13,7 @@ import { hasFilters, shapeRange, shapeScan, versionsRead, withRevision } from '.
 import type { Scan } from '../eval/write-txn.js';
 import type { Interval } from '../format/key-range.js';
 import { isEmptyRange, isSingle, isToLast, NO_END } from '../format/key-range.js';
-import { rangeAt, scanAt } from '../format/scan.js';
+import { scanAt } from '../format/scan.js';
 import type { Current } from '../format/state-records.js';
 import { Memory } from '../state/memory.js';
 import type { PendingDeletions } from '../state/pending-deletions.js';
@@ -35,6 +35,7 @@ import type { KeyOwnershipOf, RoutingRecordView } from '../tables/routing-record
 import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
+import { readNewest, readPast } from './command-reads.js';
 import { hashState, readHistory } from './history.js';
 import { PageCounts } from './page-counts.js';
 import { scanPast } from './past-range.js';
@@ -374,18 +375,19 @@ export class MvccReads {
   }
 
   /** Reads a range for the command being applied. */
-  protected async scan({ key, end, revision, consume, counted }: Scan): Promise<KeyValue[]> {
+  protected async scan(scan: Scan): Promise<KeyValue[]> {
+    const { key, end, revision, consume, counted } = scan;
     if (counted !== undefined) {
       counted(this.memory.versions.count(key, end) ?? (await this.memory.versions.counted(key, end)));
       return [];
     }
     if (consume !== undefined) return this.memory.versions.each(key, end, consume).then(() => []);
-    if (revision === 0) return this.memory.versions.all(key, end);
+    if (revision === 0) return readNewest(this.memory.versions, scan);
     // Historical reads use only the disk, so the changes of earlier commands must be flushed first.
     await this.writes.settle();
     const view = this.state.snapshot();
     try {
-      return await rangeAt(view, key, end, revision);
+      return await readPast(this.memory.versions, view, scan);
     } finally {
       await view.close();
     }
