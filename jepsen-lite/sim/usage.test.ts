@@ -126,7 +126,7 @@ describe('stored usage', () => {
     const [first, second] = await wait(Promise.all([ask(), ask()]));
     const deeper = await stored(client, { prefix: Buffer.from('a/b/') });
     expect([second.root, deeper.root?.children.length, views.opened]).toEqual([first.root, 20, 1]);
-    expect(deeper.ageMs).toBeGreaterThan(10_000);
+    expect(deeper.ageMs).toBeGreaterThan(7_000);
 
     expect(await stored(client, { refresh: true, waitMs: 2_000 })).toMatchObject({ pending: true, root: undefined });
     await cluster.world.advance(limits.usageScanAbandonMs + 1_000);

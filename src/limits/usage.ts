@@ -15,6 +15,9 @@ export const usageLimits = {
   usageChildrenDefault: 20,
   usageChildrenMax: 1_000,
   usageResponsePrefixesMax: 2_000,
+  /** A scan looks up old versions one by one if there are at most this many, plus one per so many bytes of the store. */
+  usageLookupsMin: 64,
+  usageLookupBytes: 4_096,
   /** A scan pauses after it has run for this long, for `usageScanPauseFactor` times as long, up to a maximum. */
   usageScanSliceMs: 10,
   usageScanPauseFactor: 1,
@@ -48,14 +51,14 @@ export const usageLimits = {
   trafficWindowMsDefault: 60_000,
   /** Longer keys are truncated in samples. */
   trafficKeyBytesMax: 256,
-  /** Watches beyond this number count for their caller and prefix, but not for their key. */
-  trafficWatchedKeysMax: 10_000,
+  /** Watches that a report examines. If there are more, these are a sample. */
+  trafficWatchSamples: 5_000,
   /** Rows of each list in a response, and in the report of one member. */
   trafficRowsDefault: 10,
   trafficRowsMax: 100,
   trafficMemberRows: 200,
   /** A report yields to the event loop after this many samples or watches. */
   trafficSliceSamples: 256,
-  /** Reports that wait on one member, which computes one at a time. */
+  /** Reports that wait on one member: for root, and for all other users together. Each queue computes one at a time. */
   trafficReportsWaitingMax: 64,
 } as const;

@@ -50,7 +50,7 @@ export class ClusterUsage implements UsageReports {
     this.#stored = new StoredUsage(services);
     this.#members = new MemberCall(services, PeerMethod.usageTraffic, async (body) => {
       const { request = TrafficRequest.empty(), viewer } = MemberTrafficRequest.decode(Buffer.from(body));
-      return TrafficResponse.encode(await this.observer.report(request, viewer));
+      return TrafficResponse.encode(await this.observer.report(checked(request, TrafficOrder), viewer));
     });
   }
 
@@ -70,6 +70,8 @@ export class ClusterUsage implements UsageReports {
     const keptMs = viewer === undefined ? limits.trafficWindowMsMax : limits.trafficUserWindowMsMax;
     const request = { ...checked(given, TrafficOrder), windowMs: Math.min(wantedMs, keptMs) };
     const { responses, absent } = await this.#members.all(MemberTrafficRequest.encode({ request, viewer }));
+    // This member is never down, so it has refused. A report of no members would look like an idle cluster.
+    if (responses.length === 0) throw errors.tooManyRequests();
     const table = new TrafficTable(request);
     let windowMs = 1;
     for (const { body } of responses) {

@@ -157,6 +157,38 @@ describe('the traffic of a member', () => {
     expect(alone.total?.writtenBytes).toBe(0);
   });
 
+  it('reports to root while a user floods it with reports', async () => {
+    const scene = new Scene();
+    scene.get('a/1', { user: 'anna' });
+    const flood = Array.from({ length: 100 }, () => scene.report({}, { user: 'anna', ranges: [] }));
+    const [root, ...others] = await Promise.allSettled([scene.report(), ...flood]);
+    expect(root).toMatchObject({ value: { callers: [{ name: 'anna' }] } });
+    expect(others.filter(({ status }) => status === 'fulfilled')).toHaveLength(limits.trafficReportsWaitingMax);
+  });
+
+  it('estimates 100,000 watches from a sample', async () => {
+    const scene = new Scene();
+    let examined = 0;
+    const watch = (name: string) => ({
+      end: undefined,
+      get key(): string {
+        examined++;
+        return name;
+      },
+    });
+    const watches = Array.from({ length: 20 }, (_, i) => watch(i < 15 ? `many/${i}` : `few/${i}`));
+    for (let i = 0; i < 5_000; i++)
+      scene.traffic.watchOpened({
+        peer: `h:${i}`,
+        commonName: undefined,
+        user: () => undefined,
+        watches: () => watches,
+      });
+    const { total, prefixes } = await scene.report();
+    expect([total?.watches, total?.requestsError, examined]).toEqual([100_000, 0, limits.trafficWatchSamples]);
+    expect(prefixes.map(({ counts }) => Math.round((counts?.watches ?? 0) / 5_000))).toEqual([15, 5]);
+  });
+
   it('keeps a bounded number of samples', () => {
     const sample = new PrioritySample(8, 20_000, 1);
     for (let atMs = 0; atMs < 100_000; atMs++) {

@@ -5,7 +5,7 @@ import type { RangeRequest } from '../../../proto/gen/rpc.js';
 import { CallerKind, type TrafficRequest, type TrafficResponseInit } from '../../../proto/gen/usage.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { isWithin } from '../../mvcc/format/key-range.js';
+import { isWithin, type KeySpan } from '../../mvcc/format/key-range.js';
 import type { CallRecord } from '../../rpc/call-record.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { MethodInfo } from '../../server/method-info.js';
@@ -56,7 +56,9 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
   readonly #byUser = new Map<string, PrioritySample<Sample>>();
   #sweepAtMs = 0;
   readonly #watchClients = new Set<WatchClient>();
-  readonly #reports = new SerialQueue();
+  /** Separate queues, so that a user who floods the member with reports cannot keep root from seeing that. */
+  readonly #rootReports = new SerialQueue();
+  readonly #userReports = new SerialQueue();
 
   /** Members need different seeds, or their errors would not be independent. */
   constructor(runtime: Pick<Runtime, 'clock' | 'timers'>, seed: number) {
@@ -145,8 +147,9 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
 
   /** `request` must have its defaults filled in. Rejects with tooManyRequests. */
   async report(request: TrafficRequest, viewer: Viewer): Promise<TrafficResponseInit> {
-    if (this.#reports.length >= limits.trafficReportsWaitingMax) throw errors.tooManyRequests();
-    return this.#reports.run(async () => {
+    const reports = viewer === undefined ? this.#rootReports : this.#userReports;
+    if (reports.length >= limits.trafficReportsWaitingMax) throw errors.tooManyRequests();
+    return reports.run(async () => {
       const { clock, timers } = this.#runtime;
       const nowMs = clock.monotonicMs();
       const readable = readableBy(viewer);
@@ -167,11 +170,27 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
   *#activities(user: string | undefined, sinceMs: number): Generator<[Activity, number]> {
     // A user who asks gets a sample from now on, even if that displaces another.
     yield* (user === undefined ? this.#all : (this.#byUser.get(user) ?? this.#addUser(user))).since(sinceMs);
-    for (const client of [...this.#watchClients]) {
+    yield* this.#watches(user);
+  }
+
+  /** Of many watches, only one in each run of equal length is examined, and stands for that run. */
+  *#watches(user: string | undefined): Generator<[Activity, number]> {
+    const clients: WatchClient[] = [];
+    const spans: KeySpan[] = [];
+    for (const client of this.#watchClients) {
       if (user !== undefined && client.user() !== user) continue;
-      const origin = originOf(client.user(), client);
-      for (const { key, end } of [...client.watches()])
-        yield [sampleOf(origin, 'watch', spanOfNames(key, end), 0, 0, 0, 0), 1];
+      for (const span of client.watches()) {
+        clients.push(client);
+        spans.push(span);
+      }
+    }
+    const runLength = Math.ceil(spans.length / limits.trafficWatchSamples);
+    for (let first = 0; first < spans.length; first += runLength) {
+      const weight = Math.min(runLength, spans.length - first);
+      // A fixed position would always pick the same watch of clients that all open the same ones.
+      const at = first + Math.floor((Math.imul(first, first ^ 0x9e3779b1) >>> 0) / (2 ** 32 / weight));
+      const [client, { key, end }] = [clients[at] as WatchClient, spans[at] as KeySpan];
+      yield [sampleOf(originOf(client.user(), client), 'watch', spanOfNames(key, end), 0, 0, 0, 0), weight];
     }
   }
 }

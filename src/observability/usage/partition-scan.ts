@@ -1,25 +1,17 @@
 // Counts one partition's keys and versions by prefix: in the local replica if there is one, and otherwise at the leader.
 
-import { KeyValue } from '../../../proto/gen/kv.js';
 import { PartitionScanRequest, PartitionScanResponse, type PrefixNode } from '../../../proto/gen/usage.js';
-import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { atLeader, localOrRemote, ReplicaView } from '../../multiraft/remote/replica-view.js';
-import { isKeyWithin } from '../../mvcc/format/key-range.js';
-import { scanCurrent } from '../../mvcc/format/scan.js';
-import { changeBytes, decodeChange } from '../../mvcc/format/state-records.js';
-import { scanChanges } from '../../mvcc/format/version-blocks.js';
 import { sleep } from '../../runtime/sleep.js';
+import { countVersions } from './count-versions.js';
 import { PrefixTree } from './prefix-tree.js';
 import { SerialQueue } from './serial-queue.js';
 import { type ScanControl, SharedScan } from './shared-scan.js';
-import { rangeEndOf, readableBelow } from './viewer.js';
-
-/** What a stored version takes in addition to its key and value. */
-export const VERSION_OVERHEAD_BYTES = changeBytes({ type: 'put', kv: KeyValue.empty() });
+import { readableBelow } from './viewer.js';
 
 export class PartitionScans {
   readonly #runtime: NodeServices['runtime'];
@@ -80,24 +72,22 @@ export class PartitionScans {
     // Include the writes that were acknowledged before the request. Without a leader, the replica's state must do: a
     // cluster that has lost its quorum to full disks is one that an operator wants to examine.
     if (group.leadership.leader !== 0n) await group.readIndex(limits.usageLeaderTimeoutMs).catch(() => 0);
-    return this.#queue.run(() => this.#count(group, request, control));
+    return this.#queue.run(
+      () => this.#count(group, request, control),
+      () => control.check(),
+    );
   }
 
   async #count(group: GroupHandle, request: PartitionScanRequest, control: ScanControl): Promise<PrefixNode> {
-    control.check();
     const tree = new PrefixTree(request.prefix, request.separator[0]);
-    // Invariant: no other key reaches the tree, so none can affect a figure, an error bound or what is dropped.
-    const readable = readableBelow(request.viewer, request.prefix);
-    if (readable.length === 0) return tree.finish();
-    const isUnfiltered = request.viewer === undefined && request.prefix.length === 0;
-    const { store } = group;
-    const bytesToRead = Math.max(1, store.sizeBytes + store.sizeInUseBytes);
-    let bytesRead = 0;
+    // No other key reaches the tree, so none can affect a figure, an error bound or what is dropped.
+    const intervals = readableBelow(request.viewer, request.prefix);
+    if (intervals.length === 0) return tree.finish();
     const { clock, timers } = this.#runtime;
     let resumedMs = clock.monotonicMs();
-    const pace = async (): Promise<void> => {
+    const pace = async (fraction: number): Promise<void> => {
       // The fraction depends on the size of all keys, so a restricted user sees only how many partitions are done.
-      if (request.viewer === undefined) control.progress = Math.min(1, bytesRead / bytesToRead);
+      if (request.viewer === undefined) control.progress = Math.min(1, fraction || 0);
       const ranMs = clock.monotonicMs() - resumedMs;
       if (ranMs >= limits.usageScanSliceMs) {
         await sleep(timers, Math.min(ranMs * limits.usageScanPauseFactor, limits.usageScanPauseMsMax));
@@ -105,26 +95,11 @@ export class PartitionScans {
       }
       control.check();
     };
+    const { store } = group;
     const view = await store.frozen();
     try {
-      // Versions are stored in revision order, so all must be read, whatever the prefix.
-      for await (const entries of scanChanges(view, 0, store.revision)) {
-        for (const [, record] of entries) {
-          const { key } = decodeChange(0, record).kv;
-          if (isUnfiltered || isKeyWithin(readable, toName(key))) tree.addVersion(key, record.length);
-          bytesRead += record.length;
-        }
-        await pace();
-      }
-      for (const { start, end } of readable) {
-        for await (const kvs of scanCurrent(view, fromName(start), rangeEndOf(end))) {
-          for (const { key, value } of kvs) {
-            tree.addKey(key, key.length + value.length, VERSION_OVERHEAD_BYTES);
-            bytesRead += key.length + value.length;
-          }
-          await pace();
-        }
-      }
+      const { revision, sizeBytes, sizeInUseBytes: currentBytes } = store;
+      await countVersions({ view, revision, sizeBytes, currentBytes, intervals, tree, pace });
     } finally {
       await view.close();
     }

@@ -21,13 +21,12 @@ export class Prefix {
   children: Map<string, Prefix> | undefined;
   isDropped = false;
 
-  constructor(segment: string, isKey: boolean, parent: Prefix | undefined) {
+  constructor(segment: string, isKey: boolean, parent: Prefix | undefined, errorBytes: number) {
     this.segment = segment;
     this.isKey = isKey;
     this.parent = parent;
-    // The prefix may have been counted and dropped before, together with its children.
-    this.errorBytes = parent?.droppedBytesMax ?? 0;
-    this.droppedBytesMax = this.errorBytes;
+    this.errorBytes = errorBytes;
+    this.droppedBytesMax = errorBytes;
   }
 
   get bytesMax(): number {
@@ -49,11 +48,15 @@ export function endOfSegment(key: Uint8Array, from: number, separator: number | 
 
 const { latin1Slice } = Buffer.prototype as unknown as { latin1Slice(start: number, end: number): string };
 
+/** A string of its own. A slice of a string would keep the whole key in memory. */
+const segmentOf = (key: Uint8Array, from: number, end: number): string =>
+  end === from + 1 ? String.fromCharCode(key[from] as number) : latin1Slice.call(key, from, end);
+
 const byTotal = (a: Prefix, b: Prefix): number => b.totalBytes - a.totalBytes;
 const byUpperBound = (a: Prefix, b: Prefix): number => b.bytesMax - a.bytesMax || byTotal(a, b);
 
 export class PrefixTree {
-  readonly root = new Prefix('', false, undefined);
+  readonly root = new Prefix('', false, undefined, 0);
   readonly prefix: Uint8Array;
   /** Undefined if each byte is a level. */
   readonly separator: number | undefined;
@@ -100,26 +103,41 @@ export class PrefixTree {
     this.#shrink(leaf);
   }
 
+  /**
+   * Counts a version, which is the current one if `liveBytes` is given. Use it instead of the two methods above if all
+   * versions come in key order: a dropped prefix then never returns, so all that remain are exact.
+   */
+  addInKeyOrder(key: Uint8Array, bytes: number, liveBytes?: number): void {
+    const leaf = this.#leafOf(key, false);
+    for (let node: Prefix | undefined = leaf; node !== undefined; node = node.parent) {
+      node.totalBytes += bytes;
+      if (liveBytes === undefined) continue;
+      node.keys++;
+      node.liveBytes += liveBytes;
+    }
+    this.#shrink(leaf);
+  }
+
   /** Returns the deepest prefix of `key`, and creates those that are missing. */
-  #leafOf(key: Uint8Array): Prefix {
+  #leafOf(key: Uint8Array, mayReturn = true): Prefix {
     let node = this.root;
     let from = this.prefix.length;
     for (const level of this.#levels) {
       const end = endOfSegment(key, from, this.separator);
       const isKey = end > key.length;
-      // Slicing the bytes makes a string of its own. A slice of a string would keep the whole key in memory.
-      node = this.#childOf(node, latin1Slice.call(key, from, isKey ? key.length : end), isKey, level);
+      node = this.#childOf(node, segmentOf(key, from, isKey ? key.length : end), isKey, level, mayReturn);
       if (isKey) break;
       from = end;
     }
     return node;
   }
 
-  #childOf(parent: Prefix, segment: string, isKey: boolean, level: Prefix[]): Prefix {
+  /** `mayReturn`: a missing child may have been counted and dropped before, together with its children. */
+  #childOf(parent: Prefix, segment: string, isKey: boolean, level: Prefix[], mayReturn = true): Prefix {
     parent.children ??= new Map();
     let child = parent.children.get(segment);
     if (child === undefined) {
-      child = new Prefix(segment, isKey, parent);
+      child = new Prefix(segment, isKey, parent, mayReturn ? parent.droppedBytesMax : 0);
       parent.children.set(segment, child);
       level.push(child);
     }

@@ -3,7 +3,7 @@
 import { StoredOrder, type StoredPrefix, type StoredSize } from '../../../proto/gen/usage.js';
 import { fromName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { VERSION_OVERHEAD_BYTES } from './partition-scan.js';
+import { VERSION_OVERHEAD_BYTES } from './count-versions.js';
 import type { Prefix } from './prefix-tree.js';
 
 export interface ViewOptions {

@@ -10,7 +10,6 @@ import {
   type TrafficResponse,
 } from '../../../proto/gen/usage.js';
 import { fromName, toName } from '../../bytes.js';
-import { limits } from '../../limits.js';
 import { groupOf, type Span } from './key-span.js';
 
 export type TrafficLists = Pick<TrafficResponse, 'total' | 'callers' | 'prefixes' | 'hotKeys'>;
@@ -74,14 +73,14 @@ class Row {
   add({ type, sentBytes, writtenBytes, load }: Activity, weight: number): void {
     if (type === 'read') this.reads += weight;
     else if (type === 'write') this.writes += weight;
-    else if (type === 'watch') this.watches++;
+    else if (type === 'watch') this.watches += weight;
     this.sentBytes += sentBytes * weight;
     this.writtenBytes += writtenBytes * weight;
     this.load += load * weight;
     // The Horvitz-Thompson estimate of the variance.
     const variance = weight * (weight - 1);
     this.#loadVariance += variance * load * load;
-    if (type !== 'stream') this.#requestsVariance += variance;
+    if (type === 'read' || type === 'write') this.#requestsVariance += variance;
   }
 
   /** Members sample independently, so their variances add up. */
@@ -155,11 +154,7 @@ export class TrafficTable {
     if (span === undefined) return;
     const group = groupOf(span, this.#prefix, this.#separator, this.#request.depth);
     byCaller.counterpart.add(group, load);
-    const rows = [this.#prefixes.of(1, group)];
-    // Watches can far outnumber samples, so they add no keys beyond as many as there can be samples.
-    if (activity.type !== 'watch' || this.#total.watches <= limits.trafficWatchedKeysMax)
-      rows.push(this.#keys.of(Number(span.isPrefix), span.name));
-    for (const row of rows) {
+    for (const row of [this.#prefixes.of(1, group), this.#keys.of(Number(span.isPrefix), span.name)]) {
       row.add(activity, weight);
       row.counterpart.add(caller, load);
     }

@@ -1,7 +1,7 @@
 // The part of the key space that the caller of a usage report may see.
 
 import type { UsageViewer } from '../../../proto/gen/usage.js';
-import { fromName, toName } from '../../bytes.js';
+import { toName } from '../../bytes.js';
 import { type Interval, NO_END } from '../../mvcc/format/key-range.js';
 
 /** Undefined for root and when authentication is disabled. */
@@ -32,6 +32,3 @@ export function readableBelow(viewer: Viewer, prefix: Uint8Array): Interval[] {
       end: interval.end.startsWith(first) ? interval.end : last,
     }));
 }
-
-/** An interval's end as the range_end of a request. */
-export const rangeEndOf = (end: string): Uint8Array => fromName(end === NO_END ? '\0' : end);
