@@ -132,6 +132,7 @@ export interface DoctorResponse {
   membersResponding: number;
   failuresTolerated: number;
   timeMs: number;
+  lacksUsage: boolean;
 }
 
 /** DoctorResponse as input to the encoder: omitted fields have their zero value. */
@@ -142,13 +143,14 @@ export interface DoctorResponseInit {
   membersResponding?: number | undefined;
   failuresTolerated?: number | undefined;
   timeMs?: number | undefined;
+  lacksUsage?: boolean | undefined;
 }
 
 export const DoctorResponse: Codec<DoctorResponse, DoctorResponseInit> = {
   name: 'hexkeep.diagnostics.v1.DoctorResponse',
-  fields: { findings: [() => Finding], checks: ['string'], members: 'number', membersResponding: 'number', failuresTolerated: 'number', timeMs: 'number' },
+  fields: { findings: [() => Finding], checks: ['string'], members: 'number', membersResponding: 'number', failuresTolerated: 'number', timeMs: 'number', lacksUsage: 'bool' },
   empty(): DoctorResponse {
-    return { findings: [], checks: [], members: 0, membersResponding: 0, failuresTolerated: 0, timeMs: 0 };
+    return { findings: [], checks: [], members: 0, membersResponding: 0, failuresTolerated: 0, timeMs: 0, lacksUsage: false };
   },
   encodeTo(m: DoctorResponseInit, w: Writer): Writer {
     if (m.findings !== undefined) for (const v of m.findings) Finding.encodeTo(v, w.uint32(10).fork()).ldelim();
@@ -157,6 +159,7 @@ export const DoctorResponse: Codec<DoctorResponse, DoctorResponseInit> = {
     if (m.membersResponding !== undefined && m.membersResponding !== 0) w.uint32(32).uint32(m.membersResponding);
     if (m.failuresTolerated !== undefined && m.failuresTolerated !== 0) w.uint32(40).uint32(m.failuresTolerated);
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(48), m.timeMs);
+    if (m.lacksUsage === true) w.uint32(56).bool(m.lacksUsage);
     return w;
   },
   encode(m: DoctorResponseInit): Uint8Array {
@@ -189,8 +192,11 @@ export const DoctorResponse: Codec<DoctorResponse, DoctorResponseInit> = {
         case 48:
           m.timeMs = readUint64(r);
           break;
+        case 56:
+          m.lacksUsage = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.DoctorResponse');

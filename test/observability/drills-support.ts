@@ -142,7 +142,7 @@ export class Drill {
   }
 
   kvctl(...args: string[]): Promise<Outcome> {
-    return run('kvctl', [`--endpoints=${this.#endpoints.join()}`, ...this.#login, ...args]);
+    return run('kvctl', [`--endpoints=${this.#endpoints.join()}`, ...this.#login, ...args], { isLasting: true });
   }
 
   /** Waits until the alert fires `count` times, and returns the members that it names. */

@@ -6,10 +6,11 @@ import type { Connection } from '../../../src/client/connection/connection.js';
 import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import { Code, errors, statusOfError } from '../../../src/errors.js';
 import { highest } from '../../../src/observability/doctor/evidence.js';
-import { startTimer } from '../../../src/timer.js';
+import { pause, startTimer } from '../../../src/timer.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError } from '../exit.js';
 import { tlsOptions } from '../identity.js';
+import { withProgress } from '../progress.js';
 import { diagnoseEndpoint, httpGetter } from '../reach.js';
 import { errorText } from '../rpc-error.js';
 import { fromUtf8, inline } from '../text.js';
@@ -19,6 +20,8 @@ import { diagnoseFromMetrics } from './from-metrics.js';
 const GRACE_MS = 500;
 /** If that response reports a lost quorum. The side with the quorum may wait two seconds for the member that sent it. */
 const MINORITY_GRACE_MS = 2_500;
+const SCAN_WAIT_MS_MAX = 20_000;
+const SCAN_POLL_MS = 250;
 const METRICS_BYTES_MAX = 16 * 2 ** 20;
 const NAMES_TIMEOUT_MS = 1_000;
 
@@ -128,12 +131,32 @@ async function explainFailure(
   return new ExitError(isReachable ? Exit.error : Exit.badConnection, inline(text, process.stderr));
 }
 
+/** Asks again until the member knows what fills the store. It does not delay the news that a member is missing. */
+function awaitUsage(connection: Connection, first: DoctorResponse): Promise<DoctorResponse> {
+  const isWorthWaiting = ({ lacksUsage, members, membersResponding }: DoctorResponse): boolean =>
+    lacksUsage && membersResponding === members;
+  if (!isWorthWaiting(first)) return Promise.resolve(first);
+  return withProgress('Waiting for the scan of the store', 'seconds', async (progress) => {
+    const startMs = performance.now();
+    let response = first;
+    while (isWorthWaiting(response) && performance.now() - startMs < SCAN_WAIT_MS_MAX) {
+      progress.update(Math.floor((performance.now() - startMs) / 1_000), SCAN_WAIT_MS_MAX / 1_000);
+      await pause(SCAN_POLL_MS);
+      const next = await connection.unary(DiagnosticsService.doctor, {}, 'read').catch(() => undefined);
+      if (next === undefined) break;
+      response = next;
+    }
+    return response;
+  });
+}
+
 /** Throws ExitError if there is nothing to go on. */
 export async function consult(context: Context): Promise<Diagnosis> {
   const attempts = await askAll(context);
   const best = highest(attempts, ({ response }) => response?.membersResponding ?? 0);
   if (best?.response !== undefined) {
-    const { response, connection } = best;
+    const { connection } = best;
+    const response = await awaitUsage(connection, best.response);
     const more = await endpointFindings(
       context,
       attempts.filter((attempt) => attempt.response === undefined),

@@ -51,6 +51,7 @@ export function diagnoseFromMetrics(
     members: all.size,
     membersResponding: responding.size,
     failuresTolerated: 0,
+    lacksUsage: false,
     timeMs,
   };
 }

@@ -366,6 +366,12 @@ describe('diagnose', () => {
     expect(diagnose(evidenceOf(scene)).failuresTolerated).toBe(expected);
   });
 
+  it('says when the usage of a large store is missing', () => {
+    const store = { sizeBytes: 85 * MiB };
+    const scenes = [{}, { store }, { store, stored: usage(80, 0) }];
+    expect(scenes.map((scene) => diagnose(evidenceOf(scene)).lacksUsage)).toEqual([false, true, false]);
+  });
+
   it('needs the usage only of a large store', () => {
     expect([1, 30].map((mib) => needsStoredUsage(evidenceOf({ store: { sizeBytes: mib * MiB } }).reports))).toEqual([
       false,

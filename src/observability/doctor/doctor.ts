@@ -23,7 +23,16 @@ import {
   settingsSkew,
   versionSkew,
 } from './member-checks.js';
-import { alarms, backup, certificates, compaction, diskSpace, noFsync, quota } from './storage-checks.js';
+import {
+  alarms,
+  backup,
+  certificates,
+  compaction,
+  diskSpace,
+  needsStoredUsage,
+  noFsync,
+  quota,
+} from './storage-checks.js';
 
 /** Causes come before their symptoms, and findings of equal severity keep this order. Scripts match on the names. */
 export const CHECKS: Readonly<Record<string, Check>> = {
@@ -70,5 +79,6 @@ export function diagnose(evidence: Evidence): DoctorResponse {
     membersResponding: evidence.reports.length,
     failuresTolerated: failuresTolerated(evidence),
     timeMs: evidence.endMs,
+    lacksUsage: evidence.stored === undefined && needsStoredUsage(evidence.reports),
   };
 }

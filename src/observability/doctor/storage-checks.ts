@@ -45,7 +45,10 @@ function explainSpace({ stored }: Evidence, store: StoreReport): Pick<Problem, '
   }
   if (stored === undefined) {
     const action = `"kvctl du" shows what takes the space. Delete keys, compact and defragment, ${raise}`;
-    return { cause: `It holds ${countText(store.keys, 'key')}.`, action };
+    return {
+      cause: `It holds ${countText(store.keys, 'key')}. The scan for the largest prefixes has not finished.`,
+      action,
+    };
   }
   const { total, largest } = stored;
   const { keys, liveBytes, historyBytes } = largest ?? total;
