@@ -119,7 +119,7 @@ async function photograph(cluster, origin) {
     await sleep(1_000);
     await page.screenshot({ path: join('docs', 'images', `dashboard-${name}.png`) });
   };
-  const short = { viewport: { ...DESKTOP, height: 640 } };
+  const short = { viewport: { ...DESKTOP, height: 660 } };
   await shoot('overview', 'overview', 'canvas', { viewport: { ...DESKTOP, height: 1_000 } });
   await shoot('metrics', 'metrics?minutes=5', 'h2:text("Machines")', { colorScheme: 'dark' });
   await shoot('usage', 'usage?open=registry/&open=registry/pods/', 'code:text("staging/")');

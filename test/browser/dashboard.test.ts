@@ -330,19 +330,17 @@ describe('the page', () => {
     await idle.page.clock.install();
     await idle.page.reload();
     await idle.rows('Usage by prefix').first().waitFor();
-    const requestsInAMinute = async (): Promise<string[]> => {
+    const requestsInAMinute = async (atLeast = 0): Promise<string[]> => {
       idle.requests.length = 0;
       for (let i = 0; i < 6; i++) {
         await idle.page.clock.fastForward(10_000);
         await sleep(50);
       }
+      await until('the requests', () => idle.requests.length >= atLeast);
       return [...new Set(idle.requests)].sort();
     };
-    expect(await requestsInAMinute()).toEqual([
-      'cluster/member/list',
-      'hexkeep/diagnostics/overview',
-      'maintenance/status',
-    ]);
+    const polled = await requestsInAMinute(3);
+    expect(polled).toEqual(['cluster/member/list', 'hexkeep/diagnostics/overview', 'maintenance/status']);
     await idle.page.evaluate(`void Object.defineProperty(document, 'hidden', { value: true })`);
     // Requests that had begun may still be reported.
     await requestsInAMinute();
@@ -468,6 +466,14 @@ describe('when members die', () => {
       await tab.go(url);
       await tab.sees(text);
     }
+  });
+
+  it('says that nothing can be read without a quorum if the user has a login', async () => {
+    // The tab still has root's login. A member with authentication enabled would now refuse it in this way.
+    const refusal = { status: 503, json: { message: 'etcdserver: no leader', code: 14 } };
+    await page.route('**/v3/hexkeep/diagnostics/overview', (route) => route.fulfill(refusal));
+    await page.reload();
+    await tab.sees('n2, n3 are down: logins cannot be checked');
   });
 
   it('links to the other members when its own stops responding', async () => {

@@ -1,7 +1,7 @@
 // The cluster's status as seen by the member that serves this page. It is available even without a quorum.
 
 import { hexId, num } from '../model/format.js';
-import { call, type Header, LoginNeeded, NoResponse } from './gateway.js';
+import { call, type Header, LoginNeeded, NoResponse, session } from './gateway.js';
 
 export interface Member {
   readonly id: string;
@@ -101,7 +101,11 @@ async function fetchLocalState(): Promise<LocalState> {
       () => '',
     );
     const disconnectedHexIds = [...text.matchAll(/^hexkeep_peer_up\{peer="(\w+)"\} 0$/gm)].map(([, id = '']) => id);
-    return { disconnectedHexIds, isAuthEnabled: current.isAuthEnabled, quotaBytes: current.quotaBytes };
+    return {
+      disconnectedHexIds,
+      isAuthEnabled: current.self === undefined ? session() !== undefined : current.isAuthEnabled,
+      quotaBytes: current.quotaBytes,
+    };
   }
 }
 

@@ -46,8 +46,11 @@ function noticeOf({ self, responds, needsLogin, problem, hasLeader, members }: C
   const down = voters.filter(({ state }) => state !== 'up');
   const needed = Math.floor(voters.length / 2) + 1;
   if (voters.length - down.length >= needed) return 'A leader election is in progress; writes wait until it ends.';
+  const quorum = `${needed} of the ${voters.length} members are up`;
+  if (status().isAuthEnabled)
+    return `${areDown(down)}: logins cannot be checked, so requests fail and this page is out of date until ${quorum}.`;
   return [
-    `${areDown(down)}: writes, locks and elections wait until ${needed} of the ${voters.length} members are up. `,
+    `${areDown(down)}: writes, locks and elections wait until ${quorum}. `,
     'Serializable reads still work and may be stale, as with ',
     h('code', {}, 'kvctl get --consistency=s'),
     '. This page shows the local state of this member.',
