@@ -4,7 +4,7 @@ import { chromium } from 'playwright-core';
 import { percentiles } from '../measure/latencies.js';
 
 const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
-const VIEWS = ['overview', 'partitions', 'keys', 'locks', 'changes', 'map'];
+const VIEWS = ['overview', 'partitions', 'keys', 'locks', 'changes'];
 const ROUNDS = 5;
 const TIMEOUT_MS = 30_000;
 
