@@ -294,6 +294,8 @@ export const limits = {
   massDeletionKeys: 2_000,
   massDeletionBytes: 32 * MiB,
   massDeletionSliceKeys: 500,
+  /** Keep-alives are acknowledged during those slices while the entries behind them have at most this size. */
+  heldUpEntriesBytesMax: 64 * MiB,
   /** A revision with more events than this is read from history in pages. Large events count as several. */
   historyRevisionEventsMax: 2_000,
   /** Keys that a range request reads from disk per batch. */

@@ -30,7 +30,9 @@ export const isPoolSizeSet = (execArgv: readonly string[], nodeOptions = ''): bo
 function helperThreads(): number[] {
   const folder = opendirSync('/proc/self/task');
   try {
-    return Array.from({ length: 2 + HELPERS }, () => Number(folder.readSync()?.name)).slice(2);
+    const threads = Array.from({ length: 2 + HELPERS }, () => Number(folder.readSync()?.name));
+    // A /proc of another PID namespace has IDs that belong to other processes here.
+    return threads[0] === process.pid ? threads.slice(2) : [];
   } finally {
     folder.closeSync();
   }

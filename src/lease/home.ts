@@ -10,8 +10,10 @@ import { decodeCheck } from '../mvcc/apply/authorization.js';
 import { decodeLeaseIds, encodeRegistration } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import { versionOf } from '../mvcc/tables/lease-table.js';
+import type { Entry } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { Deadlines, type LeaseDeadline } from './deadlines.js';
+import { leasesEndedBy } from './ending-leases.js';
 import { Expiry, RateLimit } from './expiry.js';
 import { decodeAbandoned, decodePartitionIds, GONE, UNDECIDED } from './lease-messages.js';
 import { Revocations, type RevocationsOptions } from './revocations.js';
@@ -142,14 +144,23 @@ export class LeaseHome {
       lease.renewals++;
       renewing.push(lease);
     }
+    // A mass deletion can hold up later entries for longer than a TTL. Only the leases that they may change must wait.
+    let ending: ReadonlySet<bigint> | undefined;
+    const heldUp = (entries: readonly Entry[]): void => {
+      ending = leasesEndedBy(entries);
+    };
     try {
-      await this.#group.confirmState(); // F7: one quorum round, begun after all these keep-alives arrived
+      await this.#group.confirmState(heldUp); // F7: one quorum round, begun after all these keep-alives arrived
     } finally {
       for (const lease of renewing) lease.renewals--;
     }
     term.check();
     const nowMs = this.#clock.monotonicMs();
-    return packNumbers(...ids.flatMap((id) => this.#renew(deadlines, id, arrivedMs, nowMs)));
+    // An unknown lease may have a grant among those entries.
+    const mustWait = (id: bigint): boolean => ending !== undefined && (ending.has(id) || !deadlines.get(id));
+    return packNumbers(
+      ...ids.flatMap((id) => (mustWait(id) ? [UNDECIDED, 0] : this.#renew(deadlines, id, arrivedMs, nowMs))),
+    );
   }
 
   #renew(deadlines: Deadlines, id: bigint, arrivedMs: number, nowMs: number): number[] {

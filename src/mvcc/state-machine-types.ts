@@ -295,3 +295,6 @@ export interface ExportedSnapshot {
 
 /** Receives the keys of a range response in order, in batches. A returned promise is awaited before the next batch. */
 export type TakeKeys = (kvs: readonly KeyValue[]) => Promise<void> | undefined;
+
+/** Whether a revision may have changed a key in [start, end). Keys are in the string form of `toName`. */
+export type MayChange = (range: { readonly start: string; readonly end: string }) => boolean;

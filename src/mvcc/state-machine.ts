@@ -31,7 +31,14 @@ import { sweepDeletions } from './state/deletion-sweep.js';
 import { Removal } from './state/history-compaction.js';
 import { loadTables } from './state/memory.js';
 import type { PendingDeletions } from './state/pending-deletions.js';
-import type { ApplyResult, Command, ExportedSnapshot, Outcome, RevisionEvents } from './state-machine-types.js';
+import type {
+  ApplyResult,
+  Command,
+  ExportedSnapshot,
+  MayChange,
+  Outcome,
+  RevisionEvents,
+} from './state-machine-types.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
 import type { StandbyView } from './tables/standby-table.js';
 
@@ -55,7 +62,7 @@ export class MvccStore extends MvccReads {
   readonly #moveListeners: ((events: RevisionEvents) => void)[] = [];
   readonly #compactListeners: ((revision: number) => void)[] = [];
   readonly #resetListeners: (() => void)[] = [];
-  readonly #massDeletionListeners: (() => void)[] = [];
+  readonly #massDeletionListeners: ((mayChange: MayChange) => void)[] = [];
   #indexBuild: Promise<unknown> = Promise.resolve();
   #generation = 0;
 
@@ -148,7 +155,7 @@ export class MvccStore extends MvccReads {
   }
 
   /** Registers a listener that is called when a mass deletion becomes visible, before any part of its events. */
-  onMassDeletion(fn: () => void): void {
+  onMassDeletion(fn: (mayChange: MayChange) => void): void {
     this.#massDeletionListeners.push(fn);
   }
 

@@ -1,6 +1,6 @@
 // The interface between a feed and the source of its events. See source.ts for the implementations.
 
-import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
+import type { MayChange, MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 
 /** Receives a source's notifications. */
 export interface SourceListener {
@@ -10,9 +10,9 @@ export interface SourceListener {
   compacted(revision: number): void;
   /**
    * Called when the changes since the last event are available only from history. Any history read in progress is
-   * invalid.
+   * invalid. If `mayChange` is given, ranges that it rejects have had no changes.
    */
-  reset(): void;
+  reset(mayChange?: MayChange): void;
 }
 
 export interface FeedSource {

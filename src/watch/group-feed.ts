@@ -7,7 +7,8 @@
 
 import { toName } from '../bytes.js';
 import { invariant } from '../errors.js';
-import type { RevisionEvents } from '../mvcc/state-machine-types.js';
+import { intervalOf } from '../mvcc/format/key-range.js';
+import type { MayChange, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { CatchUp } from './catch-up.js';
 import type { FeedSource } from './feed-source.js';
@@ -38,7 +39,7 @@ export class GroupFeed implements Feed {
         this.#catchUp.cancelCompacted(revision);
         this.advancePast(revision);
       },
-      reset: () => this.#onReset(),
+      reset: (mayChange) => this.#onReset(mayChange),
     });
   }
 
@@ -171,14 +172,15 @@ export class GroupFeed implements Feed {
   }
 
   /** Handles a reset of the source, such as a snapshot. The skipped revisions are available only from history. */
-  #onReset(): void {
+  #onReset(mayChange: MayChange = () => true): void {
     const next = this.#lastRevision + 1;
     const { revision } = this.source;
     invariant(revision >= this.#lastRevision, `watch: snapshot at ${revision} is behind ${this.#lastRevision}`);
     this.#lastRevision = revision;
     this.#catchUp.restart();
     for (const watcher of this.#live.all()) {
-      if (watcher.nextRevision <= revision) this.#leave(watcher, next);
+      // A watcher of other keys stays synced. Otherwise the next compaction could cancel it.
+      if (watcher.nextRevision <= revision && mayChange(intervalOf(watcher))) this.#leave(watcher, next);
     }
     this.#catchUp.cancelCompacted(this.source.compactRevision);
     this.#notifyWaiting();

@@ -60,7 +60,7 @@ export class GroupSource implements FeedSource {
     const { store, closed } = this.#group;
     this.#listener = listener;
     // Watchers read a mass deletion from history, where it is whole.
-    store.onMassDeletion(() => listener.reset());
+    store.onMassDeletion((mayChange) => listener.reset(mayChange));
     store.onEvents((batch) => void (batch.isPart || listener.events(batch)));
     closed.onAdvance(() => listener.advanced(this.revision));
     store.onCompact((revision) => listener.compacted(revision));
@@ -178,7 +178,7 @@ export class PlacedSource implements FeedSource {
       events: (batch) => void (isLocalActive() && listener.events(batch)),
       advanced: (revision) => void (isLocalActive() && listener.advanced(revision)),
       compacted: (revision) => void (isLocalActive() && listener.compacted(revision)),
-      reset: () => void (isLocalActive() && listener.reset()),
+      reset: (mayChange) => void (isLocalActive() && listener.reset(mayChange)),
     });
   }
 

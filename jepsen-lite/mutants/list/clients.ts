@@ -34,7 +34,7 @@ export const clientsMutants: readonly Mutant[] = [
       },
       {
         file: 'src/lease/home.ts',
-        find: '      await this.#group.confirmState(); // F7: one quorum round, begun after all these keep-alives arrived',
+        find: '      await this.#group.confirmState(heldUp); // F7: one quorum round, begun after all these keep-alives arrived',
         replace: '      await Promise.resolve();',
       },
     ],

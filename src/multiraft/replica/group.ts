@@ -83,7 +83,7 @@ export class Group implements GroupHandle {
   readonly #now = (): number => this.#host.runtime.clock.monotonicMs();
   readonly isLeased = (): boolean => this.reads.isLeased();
   readonly confirmLeadership = (): Promise<void> => this.reads.confirmLeadership();
-  readonly confirmState = (): Promise<void> => this.reads.confirmState();
+  readonly confirmState: GroupHandle['confirmState'] = (heldUp) => this.reads.confirmState(heldUp);
   readonly whenApplied = (index: number): Promise<void> => this.reads.whenApplied(index);
 
   constructor(parts: GroupParts, host: GroupHost<Group>) {
@@ -131,7 +131,8 @@ export class Group implements GroupHandle {
       retryLater: retryTimer(host.runtime.timers, () => host.schedule(this)),
     };
     this.#proposer = new Proposer({ ...replica, proposals: this.proposals, rounds, append, isHere: () => this.#here });
-    this.reads = new GroupReads({ ...replica, openWork: () => this.#openWork });
+    this.reads = new GroupReads({ ...replica, log: parts.log, openWork: () => this.#openWork });
+    parts.store.onMassDeletion(() => this.reads.passSweep());
     this.closed = this.reads.closed;
     this.#applier = new Applier(parts.raft, parts.store, {
       visible: () => this.#applied(),

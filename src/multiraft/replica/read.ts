@@ -8,9 +8,10 @@ import type { PeerCall } from '../../../proto/gen/peer.js';
 import { errors, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
-import type { RaftCore, Ready } from '../../raft/raft-types.js';
+import type { Entry, RaftCore, Ready } from '../../raft/raft-types.js';
 import type { Wait } from '../../rpc/call-record.js';
 import type { TraceContext } from '../../rpc/tracer.js';
+import type { GroupLog } from '../../storage/storage-types.js';
 import { type OpenWork, PeerMethod } from '../group-handle.js';
 import type { SeenRevision } from '../seen-revision.js';
 import { toPeerTraces } from '../timing/peer-spans.js';
@@ -182,7 +183,8 @@ export interface GroupReadsHost {
   readonly seen: SeenRevision;
   openWork(): OpenWork | undefined;
   readonly leader: Pick<LeaderClient, 'followed'>;
-  readonly store: Pick<MvccStore, 'revision' | 'appliedIndex' | 'appliedTerm' | 'routing'>;
+  readonly store: Pick<MvccStore, 'revision' | 'appliedIndex' | 'appliedTerm' | 'routing' | 'massDeletion'>;
+  readonly log: Pick<GroupLog, 'lastIndex' | 'entries'>;
   /** Monotonic ms. */
   now(): number;
   schedule(): void;
@@ -199,6 +201,8 @@ interface Applying {
   readonly index: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
+  /** See GroupHandle.confirmState. */
+  readonly heldUp?: ((entries: readonly Entry[]) => void) | undefined;
 }
 
 export interface CloseRevisionCallbacks {
@@ -248,9 +252,9 @@ export class GroupReads extends Reads {
   }
 
   /** See GroupHandle.confirmState. */
-  confirmState(): Promise<void> {
+  confirmState(heldUp?: Applying['heldUp']): Promise<void> {
     return new Promise((resolve, reject) => {
-      const confirmed = (index: number): void => this.#afterApplied(index, resolve, reject);
+      const confirmed = (index: number): void => this.#afterApplied({ index, resolve, reject, heldUp });
       const started = this.#startRound({ confirmed, dropped: () => reject(errors.leaderChanged()) });
       if (!started) reject(errors.notLeader());
     });
@@ -258,12 +262,30 @@ export class GroupReads extends Reads {
 
   /** See TxnGroup (txn/participant.ts). */
   whenApplied(index: number): Promise<void> {
-    return new Promise((resolve, reject) => this.#afterApplied(index, resolve, reject));
+    return new Promise((resolve, reject) => this.#afterApplied({ index, resolve, reject }));
   }
 
-  #afterApplied(index: number, resolve: () => void, reject: (error: Error) => void): void {
-    if (this.#host.store.appliedIndex >= index) resolve();
-    else this.#applying.push({ index, resolve, reject });
+  #afterApplied(waiter: Applying): void {
+    if (this.#host.store.appliedIndex >= waiter.index) waiter.resolve();
+    else if (!this.#passesSweep(waiter)) this.#applying.push(waiter);
+  }
+
+  /** Call when a mass deletion has become visible. Resolves the waiters that need not wait for its sweep. */
+  passSweep(): void {
+    this.#applying = this.#applying.filter((waiter) => !this.#passesSweep(waiter));
+  }
+
+  /** Returns true if it has resolved the waiter. */
+  #passesSweep({ index, resolve, heldUp }: Applying): boolean {
+    const { store, log } = this.#host;
+    if (heldUp === undefined || store.massDeletion === undefined || index > log.lastIndex) return false;
+    if (index > store.appliedIndex) {
+      const entries = log.entries(store.appliedIndex + 1, index + 1, limits.heldUpEntriesBytesMax);
+      if (entries.at(-1)?.index !== index) return false;
+      heldUp(entries);
+    }
+    resolve();
+    return true;
   }
 
   #failApplying(error: () => RpcError): void {

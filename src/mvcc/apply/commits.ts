@@ -8,7 +8,7 @@ import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { NO_END } from '../format/key-range.js';
 import type { Memory } from '../state/memory.js';
 import { PendingDeletions } from '../state/pending-deletions.js';
-import { type MvccEvent, type RevisionEvents, SUB_BY_KEY } from '../state-machine-types.js';
+import { type MayChange, type MvccEvent, type RevisionEvents, SUB_BY_KEY } from '../state-machine-types.js';
 
 export interface CommitHost {
   readonly memory: Memory;
@@ -17,12 +17,15 @@ export interface CommitHost {
   /** Called synchronously when keys move in from, or out to, another partition. */
   readonly moveListeners: readonly ((events: RevisionEvents) => void)[];
   /** Called synchronously when a mass deletion becomes visible. */
-  readonly massDeletionListeners: readonly (() => void)[];
+  readonly massDeletionListeners: readonly ((mayChange: MayChange) => void)[];
   /** See MvccOptions. */
   mayDeferDeletions(): boolean;
 }
 
 export type Changes = Pick<WriteTxn, 'revision' | 'changes'> & Partial<Pick<WriteTxn, 'deferred'>>;
+
+/** Up to this many other changes of a mass deletion's revision are compared with each watched range. */
+const SEARCHED_CHANGES_MAX = 128;
 
 export class Commits {
   readonly #host: CommitHost;
@@ -51,7 +54,7 @@ export class Commits {
       versions.record(change, batch, counters, leases);
       if (change.moved !== true) events.push({ type: change.type, sub: change.sub, kv: change.kv, prev: change.prev });
     }
-    if (isPart) this.#defer(deferred);
+    if (isPart) this.#defer(deferred, changes);
     if (events.length < changes.length) {
       const moved = { revision, events: changes.filter((change) => change.moved === true) };
       for (const listener of moveListeners) listener(moved);
@@ -61,11 +64,16 @@ export class Commits {
     for (const listener of listeners) listener(changed);
   }
 
-  #defer(deletions: readonly DeferredDeletion[]): void {
+  #defer(deletions: readonly DeferredDeletion[], changes: Changes['changes']): void {
     const { memory, massDeletionListeners } = this.#host;
     memory.deletions ??= new PendingDeletions();
-    for (const deletion of deletions) memory.deletions.add(deletion, (id) => memory.leases.takeKeys(id));
-    for (const listener of massDeletionListeners) listener();
+    const pending = memory.deletions;
+    for (const deletion of deletions) pending.add(deletion, (id) => memory.leases.takeKeys(id));
+    const mayChange: MayChange = ({ start, end }) =>
+      changes.length > SEARCHED_CHANGES_MAX ||
+      changes.some(({ name }) => start <= name && name < end) ||
+      pending.overlaps(start, end);
+    for (const listener of massDeletionListeners) listener(mayChange);
   }
 
   /**
@@ -85,10 +93,7 @@ export class Commits {
       return this.commit(txn);
     }
     // Earlier releases left attachments of missing keys. A lease that has only those takes no revision.
-    const exists = (name: string): boolean => {
-      const current = memory.current(name);
-      return current !== null && memory.deletions?.hides(current.kv) !== true;
-    };
+    const exists = (name: string): boolean => memory.current(name) !== null && memory.deletions?.deletes(name) !== true;
     if (!leases.some((id) => memory.leases.someKey(id, exists))) return;
     const deletion = { revision: txn.revision, sub: SUB_BY_KEY, start: '', end: NO_END, leases };
     this.commit({ revision: txn.revision, changes: [], deferred: [deletion] });

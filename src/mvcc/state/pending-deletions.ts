@@ -3,8 +3,11 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
-import type { Interval } from '../format/key-range.js';
+import { type Interval, NO_END } from '../format/key-range.js';
 import type { LeaseKeys } from '../tables/lease-keys.js';
+
+/** Up to this many leases are searched for a key or a range. With more, each search would be too slow for a read. */
+const SEARCHED_LEASES_MAX = 8;
 
 /** The deletions of one command. It does not change as the sweep advances, so a scan may keep using it. */
 export class PendingDeletions {
@@ -37,7 +40,14 @@ export class PendingDeletions {
 
   hides({ key, lease }: KeyValue): boolean {
     const name = toName(key);
+    if (this.leaseKeys.size <= SEARCHED_LEASES_MAX) return this.deletes(name);
     return this.isInRange(name) || this.leaseKeys.get(lease)?.has(name) === true;
+  }
+
+  /** Searches all leases, because an attachment that an earlier release left may not match the key's lease. */
+  deletes(name: string): boolean {
+    for (const keys of this.leaseKeys.values()) if (keys.has(name)) return true;
+    return this.isInRange(name);
   }
 
   isInRange(name: string): boolean {
@@ -57,7 +67,10 @@ export class PendingDeletions {
 
   /** Whether a key in [start, end) may be hidden. */
   overlaps(start: string, end: string): boolean {
-    return this.leaseKeys.size > 0 || this.#ranges.some((range) => range.start < end && start < range.end);
+    if (this.leaseKeys.size > SEARCHED_LEASES_MAX) return true;
+    const bound = end === NO_END ? undefined : end;
+    for (const keys of this.leaseKeys.values()) if (keys.names(start, bound, 1).length > 0) return true;
+    return this.#ranges.some((range) => range.start < end && start < range.end);
   }
 
   async *filter(scan: AsyncIterable<readonly KeyValue[]>): AsyncGenerator<KeyValue[]> {
