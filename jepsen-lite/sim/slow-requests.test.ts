@@ -1,6 +1,7 @@
 // The slow-request log names the stage that a fault delays.
 
 import { describe, expect, it } from 'vitest';
+import { DiagnosticsService, SlowRequestsResponse } from '../../proto/gen/diagnostics.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { Client } from '../../src/client/index.js';
 import { op } from '../../src/client/index.js';
@@ -46,6 +47,36 @@ const put = ({ kv }: Client): Promise<unknown> => kv.put('orders/1', 'value');
 const get = ({ kv }: Client): Promise<unknown> => kv.get('orders/1');
 
 describe('the slow-request log', () => {
+  it('names the user, shows no password or value, and is closed to other users', async () => {
+    const { cluster, leader, followers, logged } = await started();
+    await logged(leader, async ({ users, roles }) => {
+      for (const name of ['root', 'anna']) await users.add(name, 'secret-password');
+      await roles.add('anna');
+      await roles.grant('anna', 'readwrite', { prefix: 'orders/' });
+      for (const name of ['root', 'anna']) await users.grantRole(name, name);
+      await users.enable();
+    });
+    const as = (username: string): Client =>
+      cluster.client(username, {
+        endpoints: [`${leader}:2379`],
+        credentials: { username, password: 'secret-password' },
+        callTimeoutMs: 1_000,
+      });
+    const [root, anna] = [as('root'), as('anna')];
+    await logged(leader, () => Promise.all([get(root), get(anna)]));
+    for (const name of followers) cluster.crash(name);
+    const lines = await logged(leader, () =>
+      Promise.allSettled([anna.kv.put('orders/1', 'secret-value'), root.users.add('bob', 'secret-password')]),
+    );
+    expect(lines).toContainEqual(expect.objectContaining({ user: 'anna', key: 'orders/1' }));
+    const report = await cluster.world.wait(root.call(DiagnosticsService.slowRequests, {}, 'read'), 20_000);
+    expect(report.requests).toContainEqual(expect.objectContaining({ user: 'anna' }));
+    expect(JSON.stringify(lines) + Buffer.from(SlowRequestsResponse.encode(report))).not.toContain('secret');
+    const { doctor, report: memberReport, slowRequests, logs, profile } = DiagnosticsService;
+    for (const method of [doctor, memberReport, slowRequests, logs, profile] as (typeof doctor)[])
+      await expect(cluster.world.wait(anna.call(method, {}, 'read'), 20_000)).rejects.toThrow('permission denied');
+  });
+
   it('is empty on a healthy cluster, also while a request waits for a lock', async () => {
     const { cluster, leader, followers, logged } = await started();
     expect([...(await logged(leader, put)), ...(await logged(followers[0], get))]).toEqual([]);

@@ -39,6 +39,8 @@ export const usageLimits = {
 
   /** The load of a request without its messages, in bytes. */
   trafficRequestLoadBytes: 256,
+  /** The load of each key that a range reads in order to count, filter or sort it. */
+  trafficScannedKeyLoadBytes: 32,
   /** Requests are sampled separately for each interval of this length. */
   trafficIntervalMs: 5_000,
   /** Samples kept per interval, and for how long: of all requests, and of each user's own. */

@@ -1,5 +1,6 @@
 // Counters of the gRPC server, named as in Go's gRPC interceptors because etcd's dashboards use those names.
 
+import { KVService } from '../../proto/gen/rpc.js';
 import { CODE_NAMES, Code } from '../errors.js';
 import { limits } from '../limits.js';
 import type { CallObserver, ConnectionCounts, RpcMethod } from '../rpc/handlers.js';
@@ -19,6 +20,7 @@ const COMMON_METHODS: readonly Pick<RpcMethod, 'kind' | 'path'>[] = [
   ...['KV/Range', 'KV/Put', 'KV/DeleteRange', 'KV/Txn', 'Lease/LeaseGrant', 'Lease/LeaseRevoke'].map(
     (name) => ({ kind: 'unary', path: `/etcdserverpb.${name}` }) as const,
   ),
+  { kind: 'serverStream', path: KVService.rangeStream.path },
   { kind: 'bidi', path: '/etcdserverpb.Watch/Watch' },
   { kind: 'bidi', path: '/etcdserverpb.Lease/LeaseKeepAlive' },
 ];
@@ -36,6 +38,8 @@ const COMMON_CODES: ReadonlySet<number> = new Set([
 class Counts implements MethodFigures {
   readonly labels: readonly string[];
   readonly isUnary: boolean;
+  /** Whether `timed` is called for the method. */
+  readonly isTimed: boolean;
   started = 0;
   readonly finished = new Float64Array(CODE_NAMES.length);
   readonly latency = new Distribution(BUCKETS.request);
@@ -45,6 +49,7 @@ class Counts implements MethodFigures {
     const [, service = '', name = ''] = path.split('/');
     this.labels = [TYPE_NAMES[kind], service, name];
     this.isUnary = kind === 'unary';
+    this.isTimed = this.isUnary || path === KVService.rangeStream.path;
   }
 
   *byCode(): Generator<Series> {
@@ -92,11 +97,11 @@ export class CallMetrics implements CallObserver {
     sources.add(
       {
         name: 'hexkeep_large_response_bytes_total',
-        help: 'Bytes sent in unary responses of 1 MiB or more.',
+        help: 'Bytes sent in unary responses and range streams of 1 MiB or more.',
         type: 'counter',
         labels,
       },
-      () => unary().map((counts) => [counts.labels, counts.largeBytes]),
+      () => all().flatMap(({ labels, isTimed, largeBytes }): Series[] => (isTimed ? [[labels, largeBytes]] : [])),
     );
     sources.counter(
       'etcd_network_client_grpc_received_bytes_total',

@@ -35,6 +35,8 @@ export class CallRecord {
   user: string | undefined;
   requestBytes = 0;
   responseBytes = 0;
+  /** Keys that a range read in order to count, filter or sort them. The size of its response does not show that work. */
+  scannedKeys = 0;
   /** The gRPC status. */
   code = 0;
   /** The call's latest wait for a Raft group. */

@@ -219,7 +219,7 @@ export interface CallObserver {
   started(method: RpcMethod): void;
   /** The call has ended; `code` is the gRPC status sent to the client. */
   finished(method: RpcMethod, code: number): void;
-  /** A unary call took `durationMs`, including the sending of its response. `method` is the object passed to `started`. */
+  /** A unary call or a range stream took `durationMs`, including the sending of its response. */
   timed?(method: RpcMethod, durationMs: number, responseBytes: number): void;
   /** Counts message bytes, excluding framing. */
   received(bytes: number): void;

@@ -1,11 +1,12 @@
 // Admission for every request, whatever its transport: health checks, authorization, limits and auditing.
 
+import { KVService } from '../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Principal } from '../auth/permissions.js';
 import { Code, errors, statusOfError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
-import { type CallRecord, onBehalfOf } from '../rpc/call-record.js';
+import { CallRecord, onBehalfOf } from '../rpc/call-record.js';
 import type {
   BidiHandler,
   CallContext,
@@ -26,6 +27,7 @@ import { LeaderlessStreams } from './leaderless-streams.js';
 import { CallLimits } from './limits/call-limits.js';
 import { isAuthMethod, isServedInQuarantine, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
+import { RecordedStream } from './recorded-stream.js';
 import type { RequestObserver } from './request-observer.js';
 import { checkServedByStandby } from './standby-admission.js';
 
@@ -123,7 +125,7 @@ export class Interceptor {
     return response;
   };
 
-  /** Adds an observer of all unary requests. */
+  /** Adds an observer of all unary requests and range streams. */
   observe(observer: RequestObserver): void {
     this.#observers.push(observer);
   }
@@ -160,9 +162,7 @@ export class Interceptor {
       kind: 'unary',
       ...descriptor,
       isBulk: method.isBulk,
-      completed: (call) => {
-        for (const observer of this.#observers) observer.completed(call, method as MethodInfo<unknown>);
-      },
+      completed: (call) => this.#completed(call, method as MethodInfo<unknown>),
       handler:
         audit === undefined
           ? serve
@@ -175,21 +175,36 @@ export class Interceptor {
     for (const observer of this.#observers) observer.started?.(call, method);
   }
 
+  #completed(call: CallRecord, method: MethodInfo<unknown>): void {
+    for (const observer of this.#observers) observer.completed(call, method);
+  }
+
   serverStream<Req, ReqInit, Res, ResInit>(
     descriptor: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     handler: ServerStreamHandler<Req, ResInit>,
   ): RpcMethod {
     const method = methodInfo(descriptor);
-    return {
+    const { clock } = this.#services.runtime;
+    // The other streams last as long as their clients want, so their duration and size mean nothing.
+    const isRecorded = descriptor.path === KVService.rangeStream.path;
+    const entry: RpcMethod = {
       kind: 'serverStream',
       ...descriptor,
+      completed: (call) => this.#completed(call, method as MethodInfo<unknown>),
       handler: (message: Req, out, context) => {
         const who = this.#audited(method, message, context, () => this.admit(method, message, context));
-        const call = this.#streamOf(method, context, out);
+        const record = isRecorded ? new CallRecord(entry, context, clock.monotonicMs()) : undefined;
+        if (record !== undefined) {
+          this.#started(record, method as MethodInfo<unknown>);
+          record.request = message;
+          record.user = who?.user.name;
+        }
+        const call = this.#streamOf(method, context, record ? new RecordedStream(out, context, record, clock) : out);
         call.caller = who;
-        this.#open(call, () => handler(message, call, call));
+        this.#open(call, () => onBehalfOf(record, () => handler(message, call, call), undefined, undefined));
       },
     };
+    return entry;
   }
 
   bidi<Req, ReqInit, Res, ResInit>(

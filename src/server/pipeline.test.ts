@@ -65,6 +65,20 @@ describe('pipelined calls', () => {
     expect(RangeResponse.decode(answers(stream).at(-1)?.response as Uint8Array).count).toBe(1);
   });
 
+  it('are counted as DeadlineExceeded when their deadline passes, as other calls are', async () => {
+    const codes: number[] = [];
+    const observer = {
+      started() {},
+      finished: (_: RpcMethod, code: number) => codes.push(code),
+    } as unknown as CallObserver;
+    const handler = (): Promise<never> => new Promise(() => {});
+    const hung: RpcMethod = { kind: 'unary', path: RANGE, request: RangeRequest, response: RangeResponse, handler };
+    const stream = new FakeCaller([createPipelineMethod([hung], node.services.runtime, observer)]).stream(RUN);
+    stream.write({ calls: [{ number: 1, method: RANGE, timeoutMs: 100 }] });
+    await node.scheduler.advance(5_000);
+    expect(codes).toEqual([Code.deadlineExceeded]);
+  });
+
   it('get a large response whole, in its own message', async () => {
     const pieces = [Buffer.alloc(100_000, 1), Buffer.alloc(100_000, 2)];
     const handler = (): LongMessage => new LongMessage(pieces, 200_000, () => {});

@@ -173,7 +173,7 @@ class Pipeline {
     const endsAtMs = timeoutMs === 0 ? undefined : runtime.clock.monotonicMs() + timeoutMs;
     const call = new OpenCall(request, metadata, this.#context, runtime.clock, endsAtMs, (code) => {
       this.#open.delete(number);
-      observer?.finished(method, Code.canceled);
+      observer?.finished(method, code);
       record.handled(code, runtime.clock.monotonicMs(), call.raw.length, 0);
       record.complete(record.handledMs);
     });

@@ -7,7 +7,7 @@ export interface RequestObserver {
   /** Called before a request is admitted. Requests that are rejected for lack of memory never start. */
   started?(call: CallRecord, method: MethodInfo<unknown>): void;
   /**
-   * Called once for each unary request (gRPC, pipelined or JSON), after its response was sent or it was cancelled.
+   * Called once for each unary request (gRPC, pipelined or JSON) and each admitted RangeStream, when it has ended.
    * `method.keys(call.request)` gives its key ranges, unless `call.request` is undefined. This runs for every put and get,
    * so it must not allocate in the common case. It must not throw, and must copy any bytes that it retains.
    */

@@ -6,7 +6,7 @@ export interface MethodFigures {
   readonly started: number;
   /** Completed calls, indexed by gRPC status code. */
   readonly finished: ArrayLike<number>;
-  /** Only unary calls are recorded. */
+  /** Only unary calls and range streams are recorded. */
   readonly latency: Distribution;
 }
 

@@ -23,8 +23,9 @@ export interface TimedGroup {
 
 export type GroupOf = (id: number) => TimedGroup | undefined;
 
+/** RangeStream is the only stream that has a record. */
 export const isRead = ({ request }: CallRecord, method: MethodInfo<unknown>): boolean =>
-  method.isBulk && request !== undefined && !method.isWrite(request);
+  (method.isBulk || method.isStream) && request !== undefined && !method.isWrite(request);
 
 export function stagesOf(call: CallRecord, method: MethodInfo<unknown>, groupOf: GroupOf): Breakdown {
   return breakdownOf(call, isRead(call, method), (id) => {

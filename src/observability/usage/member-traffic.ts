@@ -69,7 +69,10 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
   }
 
   completed(call: CallRecord, method: MethodInfo<unknown>): void {
-    const load = limits.trafficRequestLoadBytes + call.requestBytes + call.responseBytes;
+    // `rangeSent` has counted the stream while it ran.
+    if (method.isStream) return;
+    const scanLoad = limits.trafficScannedKeyLoadBytes * call.scannedKeys;
+    const load = limits.trafficRequestLoadBytes + call.requestBytes + call.responseBytes + scanLoad;
     const nowMs = call.receivedMs + call.durationMs;
     const own = call.user === undefined ? undefined : this.#sampleOf(call.user, nowMs);
     const priority = this.#all.draw(load, nowMs);

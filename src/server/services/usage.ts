@@ -36,7 +36,7 @@ export const streamClientOf = (context: CallContext): StreamClient => ({
   user: () => (context instanceof InterceptedStream ? context.caller?.user.name : undefined),
 });
 
-/** Counts the messages of a RangeStream as traffic. Request observers see only unary calls. */
+/** Counts the messages of a RangeStream as traffic. Request observers see a stream only when it has ended. */
 export function countingRangeStream<Res>(
   { usage }: Api,
   handler: ServerStreamHandler<RangeRequest, Res>,
