@@ -55,14 +55,13 @@ async function fill(): Promise<void> {
 
 /** Holds up one put for longer than the slow-request threshold, by stopping the members that must confirm it. */
 async function putSlowly(key: string): Promise<void> {
+  // Connect first, so that the put arrives at once.
+  await cluster.status(member(0), 10_000);
   for (const index of [1, 2]) member(index).pause();
-  const put = fetch(`http://${cluster.endpoints[0]}/v3/kv/put`, {
-    method: 'POST',
-    body: JSON.stringify({ key: btoa(key) }),
-  });
+  const put = cluster.caller(member(0)).unary(KVService.put, { key: Buffer.from(key) }, 10_000);
   await sleep(600);
   for (const index of [1, 2]) member(index).resume();
-  await (await put).text();
+  await put;
 }
 
 beforeAll(async () => {
@@ -235,7 +234,11 @@ describe('the views of the load', () => {
     await tab.go('slow?order=slowest');
     const row = tab.rows('Slow requests').filter({ hasText: 'Put slow/put' });
     await row.locator('summary').click();
-    expect(await row.textContent()).toMatch(/\d% (queued|sequencer|forwarding|replicating).*n1/);
+    const stages = await row.locator('.stages li > :first-child').allTextContents();
+    expect(stages).toEqual(expect.arrayContaining(['log sync', 'applying']));
+    // Which stage is the longest depends on which member leads, and on the machine.
+    expect(await row.locator('summary').textContent()).toMatch(new RegExp(`^[\\d.]+% (${stages.join('|')})$`));
+    expect(await row.locator('.member').textContent()).toBe('n1');
     await tab.expectReadable();
   });
 });
@@ -276,6 +279,8 @@ describe('the views of the cluster', () => {
       .toEqual(Array(3).fill(expect.stringMatching(/^[\d.]+ MiB$/)));
     expect(await page.locator('figure canvas').count()).toBe(17);
     await chart.getByRole('img').press('End');
+    await page.locator('figure', { hasText: 'Event-loop utilization' }).getByRole('img').hover();
+    await page.mouse.move(0, 0);
     expect(await chart.locator('figcaption .quiet').textContent()).toMatch(/^\d\d:\d\d:\d0$/);
     await tab.expectReadable();
   });

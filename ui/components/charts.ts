@@ -1,4 +1,4 @@
-// Line charts with one line per member. The pointer or the arrow keys select a time, and all legends show its values.
+// Line charts with one line per member. The pointer selects a time in all charts, and the arrow keys in one.
 
 import uPlot from 'uplot';
 import type { History } from '../api/diagnostics.js';
@@ -94,6 +94,8 @@ class Chart {
   #members: readonly Member[] = [];
   #data: uPlot.AlignedData = [[]];
   #plot: uPlot | undefined;
+  /** The time that the keyboard selected. uPlot's cursor cannot hold it, because scrolling under a resting pointer moves that. */
+  #selected: number | undefined;
 
   constructor(place: Element, measure: Measure, signal: AbortSignal) {
     this.#measure = measure;
@@ -105,7 +107,11 @@ class Chart {
       'aria-label': label,
       onkeydown: (event) => this.#step(event as KeyboardEvent),
     });
-    this.#area.addEventListener('blur', () => this.#plot?.setCursor({ left: -1, top: -1 }, true));
+    for (const type of ['blur', 'pointerdown'])
+      this.#area.addEventListener(type, () => {
+        this.#selected = undefined;
+        this.#plot?.setCursor({ left: -1, top: -1 });
+      });
     place.replaceChildren(h('figcaption', {}, h('span', {}, measure.title), this.#time), this.#area, this.#legend);
     const resizes = new ResizeObserver(() => this.#plot?.setSize({ width: this.#area.clientWidth, height: HEIGHT_PX }));
     resizes.observe(this.#area);
@@ -136,12 +142,19 @@ class Chart {
     if (step === undefined || this.#plot === undefined) return;
     event.preventDefault();
     const [times] = this.#data;
-    const index = Math.max(0, Math.min(times.length - 1, (this.#plot.cursor.idx ?? times.length) + step));
+    const index = Math.max(0, Math.min(times.length - 1, (this.#index() ?? times.length) + step));
+    this.#selected = times[index];
     this.#plot.setCursor({ left: this.#plot.valToPos(times[index] ?? 0, 'x'), top: 0 });
+    this.#showLegend();
+  }
+
+  #index(): number | undefined {
+    const index = this.#selected === undefined ? -1 : this.#data[0].indexOf(this.#selected);
+    return index >= 0 ? index : (this.#plot?.cursor.idx ?? undefined);
   }
 
   #showLegend(): void {
-    const index = this.#plot?.cursor.idx ?? undefined;
+    const index = this.#index();
     const [times, ...lines] = this.#data;
     update(this.#time, index === undefined ? 'now' : clock(1_000 * (times[index] ?? 0)));
     // Announce the values that the user selects, but not every refresh.
