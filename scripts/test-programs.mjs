@@ -19,7 +19,7 @@ const PACKAGES = {
   curl: 'curl',
 };
 /** Programs that only slow suites need. */
-const SUITE_PACKAGES = { prometheus: 'prometheus', promtool: 'promtool' };
+const SUITE_PACKAGES = { prometheus: 'prometheus', promtool: 'prometheus' };
 
 const has = (program, path) => path.split(delimiter).some((folder) => existsSync(join(folder, program)));
 const works = (command, ...args) => spawnSync(command, args, { stdio: 'ignore' }).status === 0;
@@ -46,7 +46,9 @@ export function preparePrograms(path, programs = Object.keys(PACKAGES)) {
   return { missing: missing(), canInstall: true };
 }
 
-export const packagesOf = (programs) => programs.map((program) => PACKAGES[program] ?? SUITE_PACKAGES[program]);
+export const packagesOf = (programs) => [
+  ...new Set(programs.map((program) => PACKAGES[program] ?? SUITE_PACKAGES[program])),
+];
 
 /** Test files that need one of `programs`. */
 export function filesThatNeed(programs) {
