@@ -6,6 +6,7 @@ import type { Connection } from '../load/connection.js';
 import { Keys, randomBelow, randomValue, VALUE_BYTES } from '../load/data.js';
 import { fill, inParallel, inTransactions } from '../load/fill.js';
 import { CountingWatch, pagedList } from '../load/reads.js';
+import { despiteTimeouts } from './despite-timeouts.js';
 import type { Operation, OperationContext, Scenario, Size } from './operation.js';
 
 const PODS = new Keys('/registry/pods/');
@@ -40,7 +41,7 @@ const fillSmall: Step = (leader, { keys }) => fill(leader, PODS, keys, VALUE_BYT
 /** A server may respond before it has removed the keys, and delay the next write instead. So a put follows. */
 const deleteAll: Step = async (leader, { keys }) => {
   expectCount('keys deleted', (await leader.unary(KVService.deleteRange, PODS.range)).deleted, keys);
-  await put(leader, OTHER_KEY);
+  await despiteTimeouts(() => put(leader, OTHER_KEY));
 };
 
 const compact: Step = async (leader) =>
@@ -160,7 +161,7 @@ const revoke: Operation = {
   }),
   run: onLeader(async (leader) => {
     await leader.unary(LeaseService.leaseRevoke, { ID: LEASE });
-    await put(leader, OTHER_KEY);
+    await despiteTimeouts(() => put(leader, OTHER_KEY));
     await count(leader, 0);
   }),
 };

@@ -9,6 +9,7 @@ import { BLOCK_PROBE, type Cost, costOf } from '../measure/cost.js';
 import { leaderFirst } from '../measure/measure.js';
 import { withinSeconds } from '../measure/time-limit.js';
 import { note } from '../note.js';
+import { despiteTimeouts } from './despite-timeouts.js';
 import type { Operation, OperationContext, Scenario, Size } from './operation.js';
 import { type Failure, isFailure, type Runner, runScenario } from './run-scenario.js';
 
@@ -39,7 +40,11 @@ async function measureOn(
   };
   const context = { cluster, keys, valueBytes, connect };
   const applied = async (): Promise<unknown> =>
-    Promise.all((await connect()).map((member) => member.unary(KVService.range, { key: Buffer.from('none') })));
+    Promise.all(
+      (await connect()).map((member) =>
+        despiteTimeouts(() => member.unary(KVService.range, { key: Buffer.from('none') })),
+      ),
+    );
   try {
     if (operation.prepare !== undefined) await withinSeconds(timeout, operation.prepare(context));
     // Connect before the measurement, unless the operation starts the members.

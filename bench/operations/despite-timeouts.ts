@@ -1,0 +1,15 @@
+// Waits for a member that is still applying an earlier request.
+
+/**
+ * Repeats `request` while the server reports a timeout. Removing a million keys can take longer than the server lets the
+ * next request wait, and that time is what is being measured. The operation's own time limit still applies.
+ */
+export async function despiteTimeouts<T>(request: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await request();
+    } catch (error) {
+      if (!(error as Error).message.endsWith('etcdserver: request timed out')) throw error;
+    }
+  }
+}
