@@ -31,8 +31,10 @@ export const memberName = ({ router }: Pick<NodeServices, 'router'>, id: bigint)
 export const isUnknownMethod = (error: unknown): boolean =>
   errors.notLeaderOfTerm.is(error) || statusOfError(error).code === Code.unimplemented;
 
-function absenceOf(error: unknown): Absence {
-  if (errors.connectionLost.is(error)) return Absence.DISCONNECTED;
+function absenceOf(error: unknown, wasConnected: boolean): Absence {
+  // The transport closes the connection to a silent member before the request times out. The reports of the others
+  // are older than that and show it as connected, which for a DISCONNECTED member would mean that it is running.
+  if (errors.connectionLost.is(error)) return wasConnected ? Absence.NO_RESPONSE : Absence.DISCONNECTED;
   if (errors.timeout.is(error)) return Absence.NO_RESPONSE;
   return isUnknownMethod(error) ? Absence.OLDER_VERSION : Absence.FAILED;
 }
@@ -76,10 +78,11 @@ export class MemberCall {
     await Promise.all(
       ids.map(async (memberId) => {
         const name = memberName(this.#services, memberId);
+        const wasConnected = this.#services.peer(memberId)?.up === true;
         try {
           responses.push({ memberId, name, body: await this.one(memberId, body, timeoutMs) });
         } catch (error) {
-          const absence = absenceOf(error);
+          const absence = absenceOf(error, wasConnected);
           const hasNeverStarted = absence === Absence.DISCONNECTED && members.get(memberId)?.name === '';
           const reason = hasNeverStarted ? Absence.NOT_STARTED : absence;
           absent.push({ memberId, name, reason, error: reason === Absence.FAILED ? statusOfError(error).message : '' });

@@ -98,7 +98,7 @@ function describeAbsence(evidence: Evidence, member: AbsentMember): Omit<Problem
   if (reason === Absence.NO_RESPONSE) {
     return {
       summary: `Member ${name} does not respond.`,
-      cause: `${evidence.collector} is connected to it, but its report did not arrive in time.`,
+      cause: `${evidence.collector} was connected to it, but its report did not arrive in time.`,
       action: 'Check whether its process is stopped, swapping or short of CPU, and whether its network drops packets.',
     };
   }
