@@ -2,6 +2,7 @@
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { RoutingEdit } from '../../proto/gen/routing.js';
+import { KVService } from '../../proto/gen/rpc.js';
 import { StoredRequest, type StoredRequestInit, UsageService } from '../../proto/gen/usage.js';
 import { toName } from '../../src/bytes.js';
 import type { Client } from '../../src/client/index.js';
@@ -133,7 +134,7 @@ describe('stored usage', () => {
     expect(views).toEqual({ opened: 2, closed: 2 });
 
     await wait(client.kv.put('new', ''));
-    await cluster.world.advance(limits.usageCacheMsMax);
+    await cluster.world.advance(limits.usageCacheFactor * deeper.ageMs);
     const usage = new ClusterUsage(services('n1'));
     expect(await wait(largestPrefixes(usage, { count: 1, waitMs: 100 }))).toBeUndefined();
     await cluster.world.advance(30_000);
@@ -171,6 +172,20 @@ it('traffic covers all members and their watches, and names a member that is dow
   cluster.crash('n2');
   await cluster.world.advance(10_000);
   expect(await traffic(writer)).toMatchObject({ missingMembers: ['n2'], total: { reads: 0, writes: 20, watches: 0 } });
+  cluster.closeClients();
+});
+
+it('traffic ranks a count of many keys above a small write, although its response is smaller', async () => {
+  const { cluster, wait, at, traffic } = await scene(1, { partitions: 2 });
+  const client = at('n1');
+  await wait(client.cluster.members());
+  for (let i = 0; i < 100; i++) await wait(client.kv.put(`p${i}/k`, ''));
+  await wait(
+    client.call(KVService.range, { key: Buffer.from('p'), rangeEnd: Buffer.from('q'), countOnly: true }, 'read'),
+  );
+  const [heaviest] = (await traffic(client)).hotKeys;
+  expect(heaviest).toMatchObject({ key: Buffer.from('p'), isPrefix: true, counts: { reads: 1 } });
+  expect(heaviest?.counts?.load).toBeGreaterThan(100 * limits.trafficScannedKeyLoadBytes);
   cluster.closeClients();
 });
 

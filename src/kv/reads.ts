@@ -15,6 +15,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { ReadAnswer } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
+import { hasFilters } from '../mvcc/eval/range-response.js';
 import { checkRange, checkTxn } from '../mvcc/eval/request-checks.js';
 import { areClosedRevisionsUsable, groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
@@ -38,6 +39,13 @@ const shownBy = ({ revision }: ReadAnswer): number => revision;
 const STREAMED_SCANS = 16;
 const isInKeyOrder = ({ sortTarget, sortOrder }: RangeRequest): boolean =>
   sortTarget === SortTarget.KEY && sortOrder !== SortOrder.DESCEND;
+
+/** Records the keys that a scan has read if the size of the response does not show them, for the usage report. */
+function scanned(request: RangeRequest, response: RangeResponse, { record }: CallContext): RangeResponse {
+  if (record !== undefined && (request.countOnly || hasFilters(request) || !isInKeyOrder(request)))
+    record.scannedKeys = response.count;
+  return response;
+}
 
 /** The read handlers. Each rejects with misrouted if the routing rules change during the read. */
 export class Reads {
@@ -82,7 +90,7 @@ export class Reads {
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, request.revision, groupsBy);
     const read = (now: ReadSnapshot) =>
       this.#withMemoryLimit(context, [request], async () =>
-        this.#encodeRange(await now.range(request), group, now.revision, context),
+        this.#encodeRange(scanned(request, await now.range(request), context), group, now.revision, context),
       );
     return readAt(snapshot, read).then(({ response }) => response);
   };
@@ -167,7 +175,12 @@ export class Reads {
       if (hasWaited && replica?.isGone !== false) throw errors.misrouted();
       const cached = hasWaited || isQueued ? store.rangeFast(request) : fast;
       if (cached !== undefined) return this.#encodeRange(cached, group, Math.max(revision, store.revision), context);
-      return this.#responses.rangeFrom((take) => store.range(request, take), group, revision, context);
+      return this.#responses.rangeFrom(
+        async (take) => scanned(request, await store.range(request, take), context),
+        group,
+        revision,
+        context,
+      );
     };
     const response = isInKeyOrder(request)
       ? this.#withMemoryLimit(context, [request], scan, { concurrentMin: STREAMED_SCANS })
@@ -210,7 +223,7 @@ export class Reads {
       const { response, revision } = await atNewest(this.#services.revisions, read, shownBy);
       this.#checkRoutes(routes);
       if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], revision);
-      return this.#encodeRange(response, group, revision, context);
+      return this.#encodeRange(scanned(request, response, context), group, revision, context);
     };
     return this.#withMemoryLimit(context, [request], forward, { isStalled: () => lacksLeader(group) });
   }

@@ -31,10 +31,13 @@ export const usageLimits = {
   usageScanPollMs: 500,
   /** How long a scan waits for a partition's leader. */
   usageLeaderTimeoutMs: 2_000,
-  /** A result is cached for `usageCacheFactor` times the duration of its scan, within these bounds. */
+  /**
+   * A result is cached for `usageCacheFactor` times the duration of its scan, within these bounds. An open dashboard asks
+   * again and again, so this is also what keeps a member from scanning a large store most of the time.
+   */
   usageCacheFactor: 10,
   usageCacheMsMin: 3_000,
-  usageCacheMsMax: 300_000,
+  usageCacheMsMax: 3_600_000,
   usageCachedScansMax: 8,
 
   /** The load of a request without its messages, in bytes. */

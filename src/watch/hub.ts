@@ -55,7 +55,7 @@ export type WatchHub = Pick<
   | 'streams'
   | 'watchers'
   | 'slowWatchers'
-  | 'allWatchers'
+  | 'laggingWatchers'
   | 'countBelow'
   | 'cancelBelow'
   | 'close'
@@ -195,6 +195,15 @@ export class Hub implements StreamHost, ReroutingHost {
 
   *allWatchers(): Generator<Watcher> {
     for (const { watchers } of [...this.#streams, ...this.#subscriptions]) yield* [...watchers];
+  }
+
+  /** Skips the streams without a lagging watcher. Nothing may open or close a watch during the iteration. */
+  *laggingWatchers(): Generator<Watcher> {
+    if (this.slowWatchers === 0) return;
+    for (const receivers of [this.#streams, this.#subscriptions])
+      for (const receiver of receivers)
+        if (receiver.lagging > 0)
+          for (const watcher of receiver.watchers) if (watcher.state === 'lagging') yield watcher;
   }
 
   added(watcher: Watcher): void {

@@ -103,6 +103,9 @@ export class FakeStore {
   lease(id: bigint): LeaseRecord | undefined {
     return this.#leases.get(id);
   }
+  get leaseCount(): number {
+    return this.#leases.size;
+  }
   leases(): Iterable<LeaseRecord> {
     return this.#leases.all();
   }

@@ -180,6 +180,10 @@ export class MvccReads {
     return this.memory.leases.get(id);
   }
 
+  get leaseCount(): number {
+    return this.memory.leases.size;
+  }
+
   leases(): Iterable<LeaseRecord> {
     return this.memory.leases.all();
   }

@@ -35,7 +35,7 @@ export class RangeReaders implements RequestObserver {
 
   completed(call: CallRecord, method: MethodInfo<unknown>): void {
     const { responseBytes: bytes } = call;
-    if (bytes < LARGE_RESPONSE_BYTES || !method.isBulk || call.request === undefined) return;
+    if (bytes < LARGE_RESPONSE_BYTES || !(method.isBulk || method.isStream) || call.request === undefined) return;
     this.#advance();
     const reads = method.keys(call.request).filter(({ access }) => access === 'read');
     const { key = EMPTY, rangeEnd = EMPTY } = reads.find((read) => read.rangeEnd.length > 0) ?? reads[0] ?? {};

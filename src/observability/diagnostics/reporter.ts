@@ -179,11 +179,7 @@ export class Reporter {
       revision: Math.max(...router.groups.map(({ store }) => store.revision)),
       watchers: watch.watchers,
       slowWatchers: watch.slowWatchers,
-      leases: sum((store) => {
-        let count = 0;
-        for (const _ of store.leases()) count++;
-        return count;
-      }),
+      leases: sum((store) => store.leaseCount),
       peerRoundTripMicros: Math.max(0, ...this.peers.reports().map((peer) => peer.roundTripMicros)),
     };
   }

@@ -9,7 +9,7 @@ import { shortened } from './range-readers.js';
 
 const REPORTED_MAX = 20;
 
-type Hub = Pick<WatchHub, 'slowWatchers' | 'allWatchers'>;
+type Hub = Pick<WatchHub, 'laggingWatchers'>;
 
 const behind = ({ feed, position }: Watcher): number => Math.max(0, feed.lastRevision + 1 - position);
 
@@ -27,9 +27,8 @@ export class SlowWatchers {
   /** The watch of each client stream that is furthest behind. All watches of a blocked stream lag for one reason. */
   #worstByStream(): Map<Receiver, Watcher> {
     const worst = new Map<Receiver, Watcher>();
-    if (this.#hub.slowWatchers === 0) return worst;
-    for (const watcher of this.#hub.allWatchers()) {
-      if (watcher.state !== 'lagging' || watcher.receiver.client === undefined) continue;
+    for (const watcher of this.#hub.laggingWatchers()) {
+      if (watcher.receiver.client === undefined) continue;
       const other = worst.get(watcher.receiver);
       if (other === undefined || behind(watcher) > behind(other)) worst.set(watcher.receiver, watcher);
     }

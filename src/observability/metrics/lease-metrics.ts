@@ -11,11 +11,9 @@ export function addLeaseMetrics(sources: Sources, { router, lessor }: NodeServic
     group.store.observeLeases({ granted: () => granted++, revoked: () => revoked++, revoking() {}, reset() {} });
   const takeover = new Distribution(BUCKETS.wait);
   lessor.onExpired((lateMs) => takeover.observeMs(lateMs));
-  sources.gauge('hexkeep_leases', 'Leases that are granted and not yet revoked.', () => {
-    let count = 0;
-    for (const group of router.groups) for (const _ of group.store.leases()) count++;
-    return count;
-  });
+  sources.gauge('hexkeep_leases', 'Leases that are granted and not yet revoked.', () =>
+    router.groups.reduce((count, { store }) => count + store.leaseCount, 0),
+  );
   sources.counter('etcd_debugging_lease_granted_total', 'Lease grants that this member has applied.', () => granted);
   sources.counter(
     'etcd_debugging_lease_revoked_total',

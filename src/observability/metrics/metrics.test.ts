@@ -1,6 +1,14 @@
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
-import { AlarmRequest, AlarmType, PutRequest } from '../../../proto/gen/rpc.js';
+import {
+  AlarmRequest,
+  AlarmType,
+  KVService,
+  LeaseGrantRequest,
+  PutRequest,
+  WatchService,
+} from '../../../proto/gen/rpc.js';
+import { FakeCaller } from '../../../test/fakes/call.js';
 import { FakeNode, MEMBER } from '../../../test/fakes/node.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { limits } from '../../limits.js';
@@ -90,6 +98,20 @@ describe('the metrics of a member', () => {
     expect(await value(`hexkeep_large_response_bytes_total{${labels}}`)).toBe(8_000_000);
   });
 
+  it('count leases, and find a lagging watcher among others', async () => {
+    const { node, value } = await start();
+    const caller = new FakeCaller(createMethods(createApi(node.services)));
+    const key = Buffer.from('k');
+    await node.group.propose(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 1n, TTL: 60 }));
+    for (let i = 0; i < 5; i++) await caller.unary(KVService.put.path, { key });
+    const [synced, stalled] = [caller.stream(WatchService.watch.path), caller.stream(WatchService.watch.path)];
+    synced.write({ createRequest: { key } });
+    stalled.full = true;
+    for (const startRevision of [0, 2]) stalled.write({ createRequest: { key, startRevision } });
+    await node.scheduler.advance(100);
+    expect([await value('hexkeep_leases'), await value('hexkeep_watch_lag_revisions')]).toEqual([1, 5]);
+  });
+
   it('record the duration of a backend commit', async () => {
     let onWrite = (_: Promise<void>): void => {};
     const { node, value } = await start({ state: { onWrite: (fn) => (onWrite = fn) } });
@@ -133,7 +155,7 @@ describe('the metrics of a member', () => {
 it('the watch lag grows until the watcher has passed what an earlier scrape saw', async () => {
   const registry = new Registry();
   const watcher = { state: 'lagging', position: 11, feed: { lastRevision: 30 } };
-  const hub = { streams: 1, watchers: 1, slowWatchers: 1, allWatchers: () => [watcher] } as unknown as WatchHub;
+  const hub = { streams: 1, watchers: 1, slowWatchers: 1, laggingWatchers: () => [watcher] } as unknown as WatchHub;
   let nowMs = 0;
   addWatchMetrics(new Sources(registry), hub, { monotonicMs: () => nowMs, wallMs: () => 0 });
   const lagAt = async (ms: number, position: number): Promise<number[]> => {

@@ -15,8 +15,7 @@ export function addWatchMetrics(sources: Sources, watch: WatchHub, clock: Clock)
   const missing = new WeakMap<Watcher, Missing>();
   const greatest = (value: (watcher: Watcher) => number) => (): number => {
     let max = 0;
-    if (watch.slowWatchers === 0) return max;
-    for (const watcher of watch.allWatchers()) if (watcher.state === 'lagging') max = Math.max(max, value(watcher));
+    for (const watcher of watch.laggingWatchers()) max = Math.max(max, value(watcher));
     return max;
   };
   // Events carry no time. A revision that was missing at an earlier scrape is at least as old as that scrape.
