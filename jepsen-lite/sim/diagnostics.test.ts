@@ -130,3 +130,14 @@ it('records each event once, and samples every ten seconds', async () => {
   const { members } = await world.wait(diagnostics.samples(), 500);
   expect(members.map(({ samples }) => samples[1]?.keys)).toEqual([1, 1]);
 });
+
+it('redacts log lines before they leave a member', async () => {
+  const { cluster, world, servicesOf, connect } = await start(3);
+  const { memberId, runtime } = servicesOf('n2');
+  runtime.logger.recentLines = () => [JSON.stringify({ error: 'cannot reach https://anna:hunter2@store/backups' })];
+  for (const name of ['n1', 'n2']) {
+    const { lines } = await world.wait(connect(name).unary(DiagnosticsService.logs, { memberId }, 'read'), 3_000);
+    expect(lines).toEqual([JSON.stringify({ error: 'cannot reach https://[redacted]@store/backups' })]);
+  }
+  cluster.closeClients();
+});

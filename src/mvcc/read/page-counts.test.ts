@@ -24,3 +24,18 @@ it.each([LIMIT, 3])('a list that advances by %i keys per page counts the rest on
     if (from > 0) expect(read).toBeLessThanOrEqual(LIMIT + BATCH);
   }
 });
+
+it.each([
+  ['end', 100, 5],
+  ['revision', 200, 6],
+])('does not use the count of a list with another %s', async (_, end, revision) => {
+  const counts = new PageCounts();
+  const countOf = async (keys: number, rangeEnd: number, at: number): Promise<number> => {
+    async function* scan(): AsyncGenerator<KeyValue[]> {
+      for (let i = 0; i < keys; i++) yield [{ ...KeyValue.empty(), key: Buffer.of(i) }];
+    }
+    const request = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(rangeEnd), limit: LIMIT };
+    return (await counts.shape(scan(), request, at, undefined, undefined)).count;
+  };
+  expect([await countOf(200, 200, 5), await countOf(100, end, revision)]).toEqual([200, 100]);
+});

@@ -111,3 +111,14 @@ it('borrows memory only for a state that needs it, and gives it back', () => {
   first.clear();
   expect(kibAfterFilling(second)).toBe(3072);
 });
+
+it('does not confuse keys that have the same length and hash', () => {
+  const random = new SimRandom(1);
+  const randomName = (first: string): string => first + random.uint64().toString(16).padStart(16, '0');
+  const cache = new CurrentCache(64 * 1024 * KiB);
+  // Among this many pairs of names, about nine have the same 32-bit hash.
+  const count = 200_000;
+  for (let i = 0; i < count; i++) cache.set(randomName('a'), null);
+  const others = Array.from({ length: count }, () => randomName('b'));
+  expect(hits(cache, others)).toBe(0);
+});

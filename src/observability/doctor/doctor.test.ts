@@ -401,3 +401,14 @@ describe('wording', () => {
     expect(keyText(Buffer.alloc(10_000, 'k'))).toHaveLength(125);
   });
 });
+
+it.each(['data', 'log'])('finds a full %s disk beside another that has space', (full) => {
+  const disks = ['data', 'log'].map((directory) => ({
+    directory,
+    availableBytes: (directory === full ? 100 : 9_000) * MiB,
+    sizeBytes: 10_000 * MiB,
+  }));
+  expect(diagnose(evidenceOf({ report: { 3: { disks } } })).findings).toMatchObject([
+    { severity: Severity.CRITICAL, members: ['n3'], cause: expect.stringContaining(`its ${full} directory`) },
+  ]);
+});
