@@ -311,6 +311,7 @@ const SERVED_IN_QUARANTINE: ReadonlySet<string> = new Set(
     DiagnosticsService.overview,
     DiagnosticsService.samples,
     DiagnosticsService.events,
+    DiagnosticsService.slowRequests,
     DiagnosticsService.logs,
     MaintenanceService.alarm,
     MaintenanceService.status,
