@@ -170,13 +170,14 @@ class Tree {
           tile('Total', size(total.total_bytes), 'counts toward the quota'),
           tile('Keys', whole(total.keys)),
           tile('Live', size(total.live_bytes), 'current keys and values'),
-          tile('History', size(total.history_bytes), 'freed by a compaction'),
+          tile('History', size(total.history_bytes), 'a compaction would free it'),
         ),
         card(
           undefined,
           this.#table(total),
           footnote(
-            `The scan was ${duration(num(stored.age_ms))} old when it was loaded. The striped part of a bar is history.`,
+            `The scan was ${duration(num(stored.age_ms))} old when it was loaded.`,
+            h('span', { class: 'extra' }, ' The striped part of a bar is history.'),
           ),
         ),
       ],
