@@ -345,6 +345,7 @@ describe('errors', () => {
     await expect(client.kv.put('a', 'b', { ttl: 5 } as never)).rejects.toThrow(
       'options.ttl is not known: did you mean ttlSeconds?',
     );
+    await expect(async () => client.kv.scan('a', { limit: 5 } as never).next()).rejects.toThrow('leave its loop');
     expect(() => when.modRevision('a', '==' as never, 1)).toThrow("operator is '==': give =, !=, < or >");
     expect(make({ callTimeoutMS: 5 })).toThrow('options.callTimeoutMS is not known: did you mean callTimeoutMs?');
     expect(make({ endpoints: 'a:1' })).toThrow("options.endpoints is 'a:1': give an array of strings");

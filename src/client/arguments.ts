@@ -158,6 +158,7 @@ export function refuseOptions<T extends object>(target: T, names: readonly (keyo
 
 /** Advice for options that other etcd clients have, or that only `Kv` has. */
 const ADVICE: ReadonlyMap<string, string> = new Map([
+  ['limit', 'only reads of a range take it; to end a scan early, leave its loop'],
   ['prefix', 'use a function for prefixes or ranges, such as kv.prefix, op.prefix, op.deletePrefix or when.all'],
   ['ttlSeconds', 'only kv.put takes it; elsewhere, grant a lease and pass that'],
 ]);

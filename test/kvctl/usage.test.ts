@@ -78,6 +78,8 @@ test('top blames the readers of large ranges, not the client with the most reque
   ]);
   expect(prefixes[0]).toMatchObject({ prefix: 'big/', caller: callers[0].caller });
   const { stdout } = await kvctl('top --interval=100ms --sort=writes');
+  expect(stdout).toMatch(/\n\nLOAD .* PREFIX +MAIN CALLER\n/);
+  expect(stdout.endsWith('\n')).toBe(true);
   expect(stdout).toMatch(/HOT KEY +MAIN CALLER\n.* hot\/k +127\.0\.0\.1:\d+\n/);
   expect(stdout).not.toContain('\x1b');
 });

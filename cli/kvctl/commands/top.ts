@@ -93,7 +93,7 @@ async function print(context: Context, seen: Seen): Promise<void> {
     title: 'members',
     records: seen.members.map(recordOf),
     more,
-    picture: picture(seen, Number.POSITIVE_INFINITY, context.global.hex),
+    picture: `${picture(seen, Number.POSITIVE_INFINITY, context.global.hex)}\n`,
   });
 }
 

@@ -42,8 +42,10 @@ export function trafficLines(traffic: TrafficResponse, rowsMax: number, isHex: b
       whole(watches),
     ];
   };
+  // A screen has no lines to spare, but printed lists are long and need a gap between them.
+  const gap = Number.isFinite(rowsMax) ? [] : [''];
   const list = (names: readonly string[], rows: readonly string[][]): string[] =>
-    rows.length === 0 ? [] : columns([...HEAD, ...names], rows.slice(0, rowsMax), HEAD.length);
+    rows.length === 0 ? [] : [...gap, ...columns([...HEAD, ...names], rows.slice(0, rowsMax), HEAD.length)];
   const keyRow = ({ key, isPrefix, counts, caller }: KeyTraffic): string[] => [
     ...figures(counts),
     keyText(key, isPrefix, isHex),
