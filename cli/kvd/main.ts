@@ -3,7 +3,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { identityFileIn } from '../../src/data-directory/member-identity.js';
-import { lowerMergingThread } from '../../src/disk/leveldb/compaction-thread.js';
 import { ConfigError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { createFront } from '../../src/net/listener/listener.js';
@@ -94,7 +93,6 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   if (!hasData(config.dataDir)) await checkResolvedOwnUrls(config);
   const signalled = untilSignal();
   await checkClientTls(config);
-  await lowerMergingThread();
   const runtime = await openRuntime(config, {
     isProxied: process.env['grpc_proxy'] !== undefined,
     logLevel: log.level,
