@@ -35,7 +35,7 @@ export const isRefusal = (error: unknown): boolean =>
 
 /** Hints for an Unimplemented error, by the service that its message names. */
 const MISSING: readonly (readonly [RegExp, string])[] = [
-  [/hexkeep\.v1/, 'this command needs Hexkeep, and the server is etcd or an older release'],
+  [/hexkeep\.(\w+\.)?v1/, 'this command needs Hexkeep, and the server is etcd or an older release'],
   [/etcdserverpb/, 'this may be the peer port; use the client port'],
 ];
 

@@ -412,3 +412,12 @@ it.each(['data', 'log'])('finds a full %s disk beside another that has space', (
     { severity: Severity.CRITICAL, members: ['n3'], cause: expect.stringContaining(`its ${full} directory`) },
   ]);
 });
+
+it('suggests removing a member only while the cluster has the quorum for that', () => {
+  const actionsWith = (absent: Record<number, typeof DOWN>): string =>
+    diagnose(evidenceOf({ absent }))
+      .findings.map(({ action }) => action)
+      .join();
+  expect(actionsWith({ 3: DOWN })).toContain('kvctl member remove n3');
+  expect(actionsWith({ 2: DOWN, 3: DOWN })).not.toContain('member remove');
+});

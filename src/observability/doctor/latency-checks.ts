@@ -221,7 +221,7 @@ export const slowRequests: Check = ({ reports }) => {
       severity: verySlow.length > VERY_SLOW_REQUESTS_MAX ? Severity.WARNING : Severity.NOTE,
       summary: `The last minute has ${countText(requests.length, 'slow request')} in the log.`,
       cause: `The slowest took ${microsText(slowest.durationMicros)} on ${slowest.member}: ${slowest.method}${keys} by ${callerText(slowest)}.${slowestStage(requests)}`,
-      action: 'Deal with the other findings first. The log of that member has the stages of each request.',
+      action: 'The log of that member has the stages of each request. Any other finding may be their cause.',
     },
   ];
 };

@@ -104,10 +104,13 @@ function describeAbsence(evidence: Evidence, member: AbsentMember): Omit<Problem
   }
   const views = evidence.reports.flatMap(({ peers }) => peers.filter((peer) => peer.memberId === memberId));
   const downMs = Math.max(0, ...views.map((peer) => peer.downMs));
+  // Removing a member needs a quorum.
+  const hasQuorum = groupsOf(evidence).every((group) => spareVoters(evidence, group) >= 0);
+  const replace = hasQuorum ? ` If its data is lost, run "kvctl member remove ${name}" and add a new member.` : '';
   return {
     summary: `Member ${name} is down.`,
     cause: `No member that responded is connected to it${downMs > 0 ? `, for at least ${durationText(downMs)}` : ''}.`,
-    action: `Read its log and start it again, or fix its network. If its data is lost, run "kvctl member remove ${name}" and add a new member.`,
+    action: `Read its log and start it again, or fix its network.${replace}`,
   };
 }
 

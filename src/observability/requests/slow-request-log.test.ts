@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
 import { KVService, RangeRequest } from '../../../proto/gen/rpc.js';
 import { beginWait, CallRecord, onBehalfOf } from '../../rpc/call-record.js';
 import type { LogFields, Logger } from '../../runtime/ports.js';
@@ -44,6 +45,15 @@ describe('the slow-request log', () => {
       { message: 'request took too long', user: 'alice', tookMs: 301, stagesMs: { read: 1, send: 300 } },
     ]);
     expect([log.count, log.slowApplies]).toEqual([2, 1]);
+  });
+
+  it("omits the doctor's own request", () => {
+    const { lines, log } = setup();
+    const doctor = methodInfo(DiagnosticsService.doctor) as MethodInfo<unknown>;
+    const call = new CallRecord(doctor, { peer: 'app:1', commonName: undefined, metadata: new Map() }, 0);
+    call.complete(2_000);
+    log.completed(call, doctor);
+    expect([lines, log.count]).toEqual([[], 0]);
   });
 
   it('describes the slowest of several partitions that a read waits for', () => {
