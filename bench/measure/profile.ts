@@ -94,6 +94,14 @@ function top(map: ReadonlyMap<string, number>, count: number, total: number): st
     .map(([name, us]) => `${((100 * us) / total).toFixed(1).padStart(6)} %  ${name}`);
 }
 
+/** The files that record metrics, request timing and usage. */
+const OBSERVING = /observability\/|multiraft\/timing\/|call-record|recorded-stream|request-observer|prom-client/;
+
+function observingShare(byFile: ReadonlyMap<string, number>, total: number): string {
+  const us = [...byFile].reduce((sum, [file, one]) => (OBSERVING.test(file) ? sum + one : sum), 0);
+  return `${((100 * us) / total).toFixed(1)} %`;
+}
+
 const ALL: Span = { fromUs: 0, toUs: Number.POSITIVE_INFINITY };
 
 /**
@@ -112,7 +120,7 @@ export function summarizeProfiles(folder: string, span = ALL): string {
     .sort((a, b) => b.total - a.total);
   return profiles
     .flatMap(({ name, total, byFunction, byFile }) => [
-      `${name}: ${(total / 1e6).toFixed(2)} s busy`,
+      `${name}: ${(total / 1e6).toFixed(2)} s busy, ${observingShare(byFile, total)} of it in metrics, request timing and usage`,
       ' by function',
       ...top(byFunction, 25, total),
       ' by file',

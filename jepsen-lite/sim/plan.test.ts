@@ -46,7 +46,8 @@ describe('tight limits', () => {
     for (const tight of plans) {
       for (const [name, value] of Object.entries(tight)) {
         expect(value, name).toBeLessThan(limits[name as keyof typeof limits]);
-        expect(value, name).toBeGreaterThan(0);
+        // A threshold of 0 sweeps every deletion. Any other limit of 0 would stop the server.
+        expect(value, name).toBeGreaterThanOrEqual(name === 'massDeletionKeys' ? 0 : 1);
       }
     }
   });
