@@ -33,7 +33,8 @@ it.runIf(hasRelease(PREVIOUS_RELEASE))(
     // The upgraded member sends contexts as a follower with its requests, and as the leader with its entries.
     for (const leader of [released, upgraded]) {
       const targetID = (await cluster.status(leader)).header?.memberId;
-      await cluster.caller(await cluster.leader()).unary(MaintenanceService.moveLeader, { targetID });
+      const current = await cluster.leader();
+      if (current !== leader) await cluster.caller(current).unary(MaintenanceService.moveLeader, { targetID });
       for (let i = 0; i < 8; i++) {
         const key = Buffer.from(`${i}/${leader.name}`);
         await cluster.caller(upgraded).unary(KVService.put, { key, value: key });
