@@ -88,34 +88,49 @@ function nextPageKeys(keys: number, bytes: number, chunkBytes: number): number {
   return 2 * bytes <= chunkBytes ? Math.min(PAGE_KEYS_MAX, 2 * keys) : keys;
 }
 
+/** The state of a stream between two pages. It must not refer to a page, whose memory has been returned. */
+interface Position {
+  readonly key: Uint8Array;
+  readonly revision: number;
+  /** The keys that the request's limit still allows. */
+  readonly left: number;
+  readonly pageKeys: number;
+  /** The first page's response, without its key-values. */
+  readonly first?: RangeResponse;
+}
+
+/** Reads and sends one page. Resolves to undefined after the last. */
+async function sendPage(request: RangeRequest, at: Position, parts: RangeStreamParts): Promise<Position | undefined> {
+  const limit = Math.min(at.pageKeys, at.left);
+  let page: Page;
+  try {
+    page = split(await parts.read({ ...request, key: at.key, revision: at.revision, limit }), parts.chunkBytes);
+  } catch (error) {
+    // Large values can follow many small ones.
+    if (limit === 1 || !isBeyondMemoryBudget(error)) throw error;
+    return { ...at, pageKeys: Math.ceil(limit / 4) };
+  }
+  const { chunks, keys, bytes, lastKey, rest } = page;
+  const { first = rest } = at;
+  const left = at.left - keys;
+  const isLast = !rest.more || left === 0 || lastKey === undefined;
+  if (isLast) chunks.at(-1)?.push(RangeResponse.encode({ ...first, more: rest.more }));
+  for (const fields of chunks) await parts.send(wrap(fields));
+  if (isLast) return undefined;
+  const revision = at.revision > 0 ? at.revision : (first.header?.revision ?? 0);
+  return { key: keyAfter(lastKey), revision, left, pageKeys: nextPageKeys(keys, bytes, parts.chunkBytes), first };
+}
+
 /**
  * Sends the range. Only the last chunk has the header, `more` and `count`, so merging all chunks gives the response of
  * KV.Range. Rejects like KV.Range, also with "compacted" if the revision is compacted meanwhile.
  */
 export async function streamRange(request: RangeRequest, parts: RangeStreamParts): Promise<void> {
-  let { key, revision } = request;
-  let left = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
-  let first: RangeResponse | undefined;
-  for (let pageKeys = FIRST_PAGE_KEYS; ; parts.endPage()) {
-    const limit = Math.min(pageKeys, left);
-    let page: Page;
-    try {
-      page = split(await parts.read({ ...request, key, revision, limit }), parts.chunkBytes);
-    } catch (error) {
-      // Large values can follow many small ones.
-      if (limit === 1 || !isBeyondMemoryBudget(error)) throw error;
-      pageKeys = Math.ceil(limit / 4);
-      continue;
-    }
-    first ??= page.rest;
-    left -= page.keys;
-    const { chunks, lastKey, rest } = page;
-    const isLast = !rest.more || left === 0 || lastKey === undefined;
-    if (isLast) chunks.at(-1)?.push(RangeResponse.encode({ ...first, more: rest.more }));
-    for (const fields of chunks) await parts.send(wrap(fields));
-    if (isLast) return;
-    if (revision <= 0) revision = first.header?.revision ?? 0;
-    key = keyAfter(lastKey);
-    pageKeys = nextPageKeys(page.keys, page.bytes, parts.chunkBytes);
+  const { key, revision, limit } = request;
+  const left = limit > 0 ? limit : Number.POSITIVE_INFINITY;
+  let at = await sendPage(request, { key, revision, left, pageKeys: FIRST_PAGE_KEYS }, parts);
+  while (at !== undefined) {
+    parts.endPage();
+    at = await sendPage(request, at, parts);
   }
 }

@@ -1,6 +1,7 @@
 // Sends one request many times at once. grpc-js would copy it for each call; node:http2 sends all from one buffer.
 
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
+import { KVService } from '../../proto/gen/rpc.js';
 
 export interface Outcome {
   /** A gRPC status; -1: the stream ended without one. */
@@ -55,7 +56,9 @@ export class Flood {
       };
       stream.on('response', onStatus).on('trailers', onStatus);
       stream.on('error', () => {}).on('close', () => settle(-1, `closed with ${stream.rstCode}`));
-      if (reads) stream.on('data', () => isStream && settle(0, ''));
+      // Concurrent RangeStream calls take turns page by page, so all of them end late. A first chunk shows progress.
+      const isServedByMessage = isStream || path === KVService.rangeStream.path;
+      if (reads) stream.on('data', () => isServedByMessage && settle(0, ''));
       if (isStream) stream.write(body);
       else stream.end(body);
     }
