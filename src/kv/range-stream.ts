@@ -2,9 +2,10 @@
 // one has been sent, so a slow client holds one page of memory and no view of the disk.
 
 import { KeyValue } from '../../proto/gen/kv.js';
-import { type RangeRequest, RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
+import { type RangeRequest, RangeResponse } from '../../proto/gen/rpc.js';
 import { Reader, Writer } from '../../proto/wire.js';
 import { errors, isBeyondMemoryBudget } from '../errors.js';
+import { isInKeyOrder } from '../mvcc/eval/range-response.js';
 import { checkRange } from '../mvcc/eval/request-checks.js';
 import { keyAfter } from '../mvcc/format/feed.js';
 import { LongMessage } from '../rpc/handlers.js';
@@ -19,8 +20,7 @@ const RESPONSE_TAG = 0x0a;
 /** Throws RpcError if the request is invalid, or needs an order or a filter that pages cannot provide. */
 export function checkRangeStream(request: RangeRequest): void {
   checkRange(request);
-  if (request.sortTarget !== SortTarget.KEY || request.sortOrder === SortOrder.DESCEND)
-    throw errors.rangeStreamSorted();
+  if (!isInKeyOrder(request)) throw errors.rangeStreamSorted();
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   if (minModRevision || maxModRevision || minCreateRevision || maxCreateRevision) throw errors.rangeStreamFiltered();
 }

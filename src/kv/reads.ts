@@ -1,21 +1,14 @@
 // Serves ranges and read-only transactions: validates the request, routes it, reads all its partitions at one revision,
 // and encodes the response.
 
-import {
-  type RangeRequest,
-  type RangeResponse,
-  SortOrder,
-  SortTarget,
-  type TxnRequest,
-  TxnResponse,
-} from '../../proto/gen/rpc.js';
+import { type RangeRequest, type RangeResponse, type TxnRequest, TxnResponse } from '../../proto/gen/rpc.js';
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { ReadAnswer } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
-import { hasFilters } from '../mvcc/eval/range-response.js';
+import { hasFilters, isInKeyOrder } from '../mvcc/eval/range-response.js';
 import { checkRange, checkTxn } from '../mvcc/eval/request-checks.js';
 import { areClosedRevisionsUsable, groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
@@ -37,8 +30,6 @@ const shownBy = ({ revision }: ReadAnswer): number => revision;
  * ticks.
  */
 const STREAMED_SCANS = 16;
-const isInKeyOrder = ({ sortTarget, sortOrder }: RangeRequest): boolean =>
-  sortTarget === SortTarget.KEY && sortOrder !== SortOrder.DESCEND;
 
 /** Records the keys that a scan has read if the size of the response does not show them, for the usage report. */
 function scanned(request: RangeRequest, response: RangeResponse, { record }: CallContext): RangeResponse {

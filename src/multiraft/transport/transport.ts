@@ -36,7 +36,8 @@ const GREETING_TIMEOUT_MS = 5_000;
 const PROBE_TIMEOUT_MS = 2_000;
 /** A refused member should close the stream itself. After this delay it is closed anyway. */
 const REFUSAL_LINGER_MS = 1_000;
-const NO_GROUP = 2 ** 32 - 1;
+/** No member has this group, so every release responds at once with an error. */
+export const NO_GROUP = 2 ** 32 - 1;
 const NOTHING = Buffer.alloc(0);
 const REPEATED_WARNING_MS = 60_000;
 const WARNINGS_KNOWN_MAX = 100;

@@ -2,12 +2,11 @@
 // each other, and the response to an append includes the follower's log sync.
 
 import { limits } from '../../limits.js';
+import { NO_GROUP } from '../../multiraft/transport/transport.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
 import { BUCKETS, Distribution } from './distribution.js';
 import type { PeerFigures } from './figures.js';
 
-/** No member has this group, so every release responds at once with an error. */
-const NO_GROUP = 2 ** 32 - 1;
 const NOTHING = Buffer.alloc(0);
 
 export interface ProbedPeer {
