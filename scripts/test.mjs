@@ -5,8 +5,8 @@
 // the last line ends with `, N skipped`. With CI set, skipping is a failure if apt-get was available to install the
 // program.
 //
-// With --procedures, --recovery or --observability as the first argument, it builds and runs the slow suite in the
-// folder of that name in test/ instead.
+// With the name of a slow suite as the first argument (--recovery), it builds and runs the suite in the folder of that
+// name in test/ instead.
 //
 // HEXKEEP_ALSO_NODE=24 also runs the demo under that version of Node.
 import { spawn, spawnSync } from 'node:child_process';
@@ -17,7 +17,13 @@ import { delimiter, join, relative } from 'node:path';
 import { filesThatNeed, packagesOf, preparePrograms } from './test-programs.mjs';
 
 /** The slow suites, and the Debian programs that each needs. */
-const SUITES = { procedures: ['etcd'], recovery: ['etcd'], observability: ['prometheus', 'promtool'] };
+const SUITES = {
+  procedures: ['etcd'],
+  recovery: ['etcd'],
+  observability: ['prometheus', 'promtool'],
+  kubernetes: ['etcd'],
+  dispatch: ['etcd'],
+};
 const suite = Object.keys(SUITES).find((name) => process.argv[2] === `--${name}`);
 const isSuite = suite !== undefined;
 const vitestArgs = isSuite

@@ -41,7 +41,7 @@ export function addPlanOptions(command: Command): Command {
     .addOption(
       new Option(
         '--profile <name>',
-        'operations: emptied disks, chains of replacements, concurrent maintenance, and replica moves during key moves',
+        'operations: emptied disks, chains of replacements, concurrent maintenance, and replica moves during key moves; recipes: the workloads of the client recipes',
       ).choices(PROFILES),
     )
     .option(

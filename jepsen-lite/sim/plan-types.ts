@@ -36,7 +36,7 @@ export interface Plan {
 }
 
 /** Alternative fault mixes. `operations` centres each plan on one operator action or accident (operations-plan.ts). */
-export const PROFILES = ['operations'] as const;
+export const PROFILES = ['operations', 'recipes'] as const;
 export type Profile = (typeof PROFILES)[number];
 
 export interface PlanOptions {

@@ -13,6 +13,7 @@ import { SimRandom } from '../runtime/random.js';
 import { LATER_WORKLOADS, USUAL_WORKLOADS, workloadNamed } from '../workloads/index.js';
 import { withOperations } from './operations-plan.js';
 import type { Plan, PlanOptions } from './plan-types.js';
+import { withRecipes } from './recipes-plan.js';
 import {
   checkLimits,
   smallPages,
@@ -62,7 +63,8 @@ const SAFETY_MS: readonly [least: number, spread: number] = [4_000, 5_000];
 
 export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   if (options.profile === undefined) return generalPlan(seed, options);
-  return withOperations(seed, options, (chosen) => generalPlan(seed, chosen));
+  const general = (chosen: PlanOptions): Plan => generalPlan(seed, chosen);
+  return options.profile === 'recipes' ? withRecipes(seed, options, general) : withOperations(seed, options, general);
 }
 
 function generalPlan(seed: number, options: PlanOptions): Plan {

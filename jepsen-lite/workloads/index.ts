@@ -39,6 +39,9 @@ export const LATER_WORKLOADS: readonly Workload[] = [
   past,
 ];
 
+/** The workloads of the client recipes. Only the `recipes` profile chooses them. */
+export const RECIPE_WORKLOADS: readonly Workload[] = [];
+
 /** Workloads whose guarantees must hold under every fault. */
 export const WORKLOADS: readonly Workload[] = [...USUAL_WORKLOADS, ...LATER_WORKLOADS];
 
@@ -46,7 +49,7 @@ export const WORKLOADS: readonly Workload[] = [...USUAL_WORKLOADS, ...LATER_WORK
  * All workloads, including one for plans that change routing rules, one that is expected to fail, and one that runs only
  * on request and in the simulator.
  */
-export const ALL_WORKLOADS: readonly Workload[] = [...WORKLOADS, cells, unfencedLock, restore];
+export const ALL_WORKLOADS: readonly Workload[] = [...WORKLOADS, ...RECIPE_WORKLOADS, cells, unfencedLock, restore];
 
 export function workloadNamed(name: string): Workload {
   const found = ALL_WORKLOADS.find((w) => w.name === name);

@@ -1,4 +1,4 @@
-// The third-party programs of the recovery suite. They come from PATH, or are installed from conda-forge.
+// The third-party programs of the recovery and Kubernetes suites. They come from PATH, or are installed from conda-forge.
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -9,7 +9,10 @@ const PACKAGES = {
   weed: 'seaweedfs',
   'kube-apiserver': 'kubernetes-server',
   'kube-controller-manager': 'kubernetes-server',
+  'kube-scheduler': 'kubernetes-server',
+  kubeadm: 'kubernetes-server',
   kubectl: 'kubernetes-client',
+  helm: 'kubernetes-helm',
 } as const;
 
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/conda-forge', import.meta.url));
