@@ -18,6 +18,8 @@ export const limits = {
   memoryStallMs: 2_000,
   /** The retry delay for a request that the memory budget rejected. */
   memoryRetryMs: 500,
+  /** Pause after a failed attempt to enable authentication at startup. */
+  authSetupRetryMs: 500,
   /** Memory charged for each unary request, open stream and watch, in addition to its messages. */
   callOverheadBytes: 4 * KiB,
   streamOverheadBytes: 8 * KiB,

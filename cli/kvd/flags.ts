@@ -2,6 +2,7 @@
 // variable is ETCD_ followed by the name in upper case, with underscores.
 
 import { ETCD_VERSION } from '../../src/version.js';
+import { AUTH_FLAGS } from './auth-flags.js';
 import { BACKUP_FLAGS } from './backup-flags.js';
 import { ALIASES } from './flag-aliases.js';
 import { NO_OP_FLAGS } from './no-op-flags.js';
@@ -250,6 +251,7 @@ export const FLAGS: readonly Flag[] = [
     ],
   ]),
   ...used(CLUSTERING, STANDBY_FLAGS),
+  ...used(SECURITY, AUTH_FLAGS),
   ...used(SECURITY, [
     [
       'auth-token',

@@ -21,6 +21,7 @@ import { textOf } from './file-text.js';
 import { helpText, versionText } from './help.js';
 import { expandPath, expandPaths } from './home-paths.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
+import { rootPasswordOf } from './root-password.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
 import { standbySourceOf } from './standby-source.js';
 import { notifyReady } from './systemd.js';
@@ -89,6 +90,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   const slowThresholds = slowThresholdsOf(settings);
   const tracing = tracingOf(settings, config.name);
   const backup = await backupOf(settings, config, env, warn);
+  const rootPassword = rootPasswordOf(settings);
   const standbyOf = standbySourceOf(settings, config);
   if (!hasData(config.dataDir)) await checkResolvedOwnUrls(config);
   const signalled = untilSignal();
@@ -120,6 +122,7 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
     auditFile,
     backup,
     standbyOf,
+    rootPassword,
     slowThresholds,
     tracer,
   });

@@ -1,6 +1,7 @@
 // Wires a node together, and starts and stops it: data directory, Raft groups, services and listeners.
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
+import { ensureAuthentication } from '../auth/initial-root.js';
 import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
 import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
 import { applyPasswordReset } from '../backup/offline/password-reset.js';
@@ -58,6 +59,8 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
   readonly backup?: MemberBackupSettings | undefined;
   /** Makes a new cluster a standby of this source. It has no effect after promotion. */
   readonly standbyOf?: StandbySource | undefined;
+  /** Enables authentication before the member serves clients. A missing user root is created with this password. */
+  readonly rootPassword?: string | undefined;
 }
 
 export interface Node {
@@ -319,6 +322,8 @@ class RunningNode implements Node {
     const groups = [...this.#host.groups];
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
     await checks.start();
+    if (this.#deps.rootPassword !== undefined)
+      await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, () => this.#stopping !== undefined);
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();

@@ -1,0 +1,28 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
+import { rootPasswordOf } from './root-password.js';
+import { parseArguments } from './settings.js';
+
+const folder = temporaryFolder('root-password');
+afterAll(() => removeFolder(folder));
+
+const read = (...flags: string[]): string | undefined => rootPasswordOf(parseArguments(flags).settings);
+
+function flagFor(text: string): string {
+  writeFileSync(join(folder, 'password'), text);
+  return `--auth-root-password-file=${join(folder, 'password')}`;
+}
+
+it('reads the first line of the file', () => {
+  expect(read()).toBeUndefined();
+  expect(read(flagFor('two words'))).toBe('two words');
+  expect(read(flagFor('secret\r\nmore'))).toBe('secret');
+});
+
+it('refuses an empty password, a missing file and a standby', () => {
+  expect(() => read(flagFor('\nsecret'))).toThrow(/first line .* is empty/);
+  expect(() => read(`--auth-root-password-file=${join(folder, 'missing')}`)).toThrow(/password-file: ENOENT/);
+  expect(() => read(flagFor('secret'), '--standby-of=http://127.0.0.1:1')).toThrow(/conflicts with --standby-of/);
+});
