@@ -11,15 +11,20 @@ export type Entry = readonly [key: Uint8Array, value: Uint8Array];
 /** Approximate bytes of values in a batch that is merged from several scans. Other work can run between batches. */
 export const BATCH_BYTES = 256 * 1024;
 
-/** Yields all entries of an iterator in batches, then closes it. */
+/**
+ * Yields all entries of an iterator in batches, then closes it. A batch ends after the first `wanted` entries, so a
+ * caller that stops there has read no others.
+ */
 export async function* batches(
   iterator: StoreIterator,
   countMax: number = limits.rangeBatchKeys,
+  wanted = 0,
 ): AsyncGenerator<Entry[]> {
   try {
-    for (;;) {
-      const entries = await iterator.nextMany(countMax);
+    for (let left = wanted; ; ) {
+      const entries = await iterator.nextMany(left > 0 ? Math.min(left, countMax) : countMax);
       if (entries.length === 0) return;
+      left -= entries.length;
       yield entries;
     }
   } finally {

@@ -29,13 +29,14 @@ export function scanCurrent(
   key: Uint8Array,
   end: Uint8Array,
   batchKeys?: number,
+  wanted?: number,
 ): AsyncGenerator<KeyValue[]> {
   // Create the iterator here: a generator's body would not run until its first batch is requested.
-  return readCurrent(view.iterate(currentRange(key, upperBound(end))), batchKeys);
+  return readCurrent(view.iterate(currentRange(key, upperBound(end))), batchKeys, wanted);
 }
 
-async function* readCurrent(iterator: StoreIterator, batchKeys?: number): AsyncGenerator<KeyValue[]> {
-  for await (const entries of batches(iterator, batchKeys)) {
+async function* readCurrent(iterator: StoreIterator, batchKeys?: number, wanted?: number): AsyncGenerator<KeyValue[]> {
+  for await (const entries of batches(iterator, batchKeys, wanted)) {
     yield entries.map(([k, v]) => decodeCurrent(keyOfCurrent(k), v).kv);
   }
 }

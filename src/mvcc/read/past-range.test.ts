@@ -1,4 +1,4 @@
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { RangeRequest, type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
@@ -50,6 +50,17 @@ it('a page at an old revision reads only the page, and a count reads nothing', a
   const { kvs, count, more } = await replica.store.range({ ...ALL, revision, limit: 10 });
   expect([shown(kvs), count, more]).toEqual([old(numbers(0, 10)), 2_000, true]);
   expect(state.reads.records).toBeLessThan(15);
+});
+
+it('an uncached page of the current state reads each of its keys once, and no others', async () => {
+  const [{ state }] = await filled(2_000);
+  const replica = await Replica.on(state);
+  await vi.waitFor(() => expect(replica.store.rangeFast({ ...ALL, countOnly: true })).toBeDefined());
+  const [counting, getSync] = [state as CountingState, vi.spyOn(state, 'getSync')];
+  counting.resetReads();
+  const { kvs, count, more } = await replica.store.range({ ...ALL, limit: 300 });
+  expect([shown(kvs), count, more]).toEqual([old(numbers(0, 300)), 2_000, true]);
+  expect([counting.reads.records, getSync.mock.calls.length]).toEqual([301, 0]);
 });
 
 it('does not read the history of keys that were deleted before the revision', async () => {

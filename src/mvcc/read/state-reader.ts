@@ -329,7 +329,7 @@ export class MvccReads {
       return withRevision(shapeRange(r, [], await versions.counted(r.key, r.rangeEnd)), revision);
     }
     const count = versions.count(r.key, r.rangeEnd);
-    const scan = versions.scan(r.key, r.rangeEnd);
+    const scan = versions.scan(r.key, r.rangeEnd, undefined, versionsRead(r));
     return withRevision(await this.#pages.shape(scan, r, revision, take, count), revision);
   }
 

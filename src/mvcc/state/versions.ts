@@ -153,12 +153,13 @@ export class Versions {
 
   /**
    * Scans the newest versions in [key, end), in order, as of this call, by merging unflushed changes over the disk. A
-   * flush in flight is harmless, because all of its changes are merged too.
+   * flush in flight is harmless, because all of its changes are merged too. `wanted` is the number of versions after
+   * which the caller expects to stop.
    */
-  scan(key: Uint8Array, end: Uint8Array, batchKeys?: number): AsyncGenerator<KeyValue[]> {
+  scan(key: Uint8Array, end: Uint8Array, batchKeys?: number, wanted?: number): AsyncGenerator<KeyValue[]> {
     const over = this.#changesIn(key, end);
     // The iterator takes its snapshot here, in the same tick as `over` was collected.
-    const disk = scanCurrent(this.#disk, key, end, batchKeys);
+    const disk = scanCurrent(this.#disk, key, end, batchKeys, wanted);
     return over.length === 0 ? disk : merge(disk, over.sort(byName));
   }
 
@@ -241,8 +242,12 @@ export class Versions {
     if (count === undefined || Math.min(count, wanted) > limits.rangeFastPathKeysMax) return undefined;
     const kvs: KeyValue[] = [];
     const read = { keys: 0, bytes: 0 };
+    // A list reads each of its pages once, so it should not displace cached keys. Point reads for an uncached page would
+    // only be repeated by the scan.
+    const isLongPage = wanted < count && wanted > READ_AT_ONCE_MAX.keys;
+    if (isLongPage && this.unread(this.#index.names(toName(key), endOf(end), 1)).length > 0) return undefined;
     for (const name of this.#index.names(toName(key), endOf(end), wanted)) {
-      const found = this.#inMemory(name);
+      const found = this.#inMemory(name, isLongPage);
       // Each read fills the cache, so a range that is requested often ends up in memory.
       const current = found ?? this.current(name);
       invariant(current !== null, `"${name}" is in the key index but does not exist`);
