@@ -22,7 +22,9 @@ function examplesOf(page: string): Example[] {
   }));
 }
 
-const guide = readdirSync(join(ROOT, 'docs/guide')).map((page) => `docs/guide/${page}`);
+const guide = readdirSync(join(ROOT, 'docs/guide'), { recursive: true, encoding: 'utf8' })
+  .filter((page) => page.endsWith('.md'))
+  .map((page) => `docs/guide/${page}`);
 const examples = ['README.md', ...guide].flatMap(examplesOf);
 
 /** Variables that the examples use without declaring them, because the surrounding text introduces them. */
