@@ -1,0 +1,168 @@
+import { describe, expect, it } from 'vitest';
+import { Balancer, type Move } from './balancer.js';
+import type { Traits } from './layout.js';
+
+/** A balancer whose moves are stored at once. */
+class Group {
+  readonly balancer = new Balancer();
+  readonly workers = new Map<string, Traits>();
+  readonly resources = new Map<string, Traits>();
+  readonly owners = new Map<string, string>();
+
+  constructor(workers: number, resources: number, ofWorker = (_: number) => ({}), ofResource = (_: number) => ({})) {
+    for (let i = 0; i < workers; i++) this.join(`w${i}`, ofWorker(i));
+    for (let i = 0; i < resources; i++) this.add(`r${i}`, ofResource(i));
+    this.settle();
+  }
+
+  join(id: string, traits: Partial<Traits> = {}): void {
+    this.workers.set(id, { weight: 1, zone: '', ...traits });
+    this.balancer.setWorker(id, this.workers.get(id));
+  }
+
+  add(id: string, traits: Partial<Traits> = {}): void {
+    this.resources.set(id, { weight: 1, zone: '', ...traits });
+    this.balancer.setResource(id, this.resources.get(id));
+  }
+
+  crash(id: string): void {
+    this.workers.delete(id);
+    this.balancer.setWorker(id, undefined);
+    for (const resource of this.ownedBy(id)) this.owners.delete(resource);
+  }
+
+  ownedBy(worker: string): string[] {
+    return [...this.owners].filter(([, owner]) => owner === worker).map(([id]) => id);
+  }
+
+  settle(): Move[] {
+    const all: Move[] = [];
+    for (let moves = this.balancer.plan(120); moves.length > 0; moves = this.balancer.plan(120)) {
+      expect(moves.flatMap(({ from, to }) => [from, to]).filter(Boolean).length).toBeLessThanOrEqual(120);
+      expect(new Set(moves.map(({ resource }) => resource)).size).toBe(moves.length);
+      for (const { resource, from, to } of moves) {
+        if (from !== undefined) this.balancer.setAssigned(from, resource, false);
+        if (to !== undefined) this.balancer.setAssigned(to, resource, true);
+        if (to === undefined) this.owners.delete(resource);
+        else this.owners.set(resource, to);
+      }
+      expect(all.push(...moves)).toBeLessThan(50_000);
+    }
+    return all;
+  }
+
+  /** The largest deviation of a worker's load from its share, as a fraction of the share. */
+  get imbalance(): number {
+    const sum = (all: Map<string, Traits>): number =>
+      [...all.values()].reduce((total, { weight }) => total + weight, 0);
+    const loads = new Map<string, number>();
+    for (const [id, owner] of this.owners)
+      loads.set(owner, (loads.get(owner) ?? 0) + (this.resources.get(id)?.weight ?? 0));
+    const mean = sum(this.resources) / sum(this.workers);
+    return Math.max(...[...this.workers].map(([id, { weight }]) => Math.abs((loads.get(id) ?? 0) / weight / mean - 1)));
+  }
+
+  get misplaced(): number {
+    return [...this.owners].filter(([id, owner]) => this.resources.get(id)?.zone !== this.workers.get(owner)?.zone)
+      .length;
+  }
+}
+
+const zoned = (zones: number) => (i: number) => ({ zone: `z${i % zones}` });
+
+describe('10,000 resources over 50 workers', () => {
+  it('are shared evenly, and only a joining or crashed worker’s share moves', () => {
+    const group = new Group(50, 10_000);
+    expect([group.owners.size, group.imbalance]).toEqual([10_000, 0]);
+    group.join('new');
+    const joined = group.settle();
+    expect(joined.filter(({ to }) => to !== 'new')).toEqual([]);
+    expect(joined.length).toBeLessThanOrEqual(10_000 / 51);
+    expect(group.imbalance).toBeLessThan(0.03);
+    const orphans = group.ownedBy('w7');
+    group.crash('w7');
+    expect(new Set(group.settle().map(({ resource }) => resource))).toEqual(new Set(orphans));
+    expect(group.imbalance).toBeLessThan(0.03);
+  });
+
+  it('follow the weights of workers and resources', () => {
+    const group = new Group(
+      50,
+      10_000,
+      (i) => ({ weight: 1 + (i % 3) }),
+      (i) => ({ weight: 1 + ((i * 7) % 20) }),
+    );
+    expect(group.imbalance).toBeLessThan(0.05);
+    group.join('new', { weight: 2 });
+    expect(group.settle().length).toBeLessThan(200);
+    expect(group.imbalance).toBeLessThan(0.05);
+  });
+
+  it('stay within 10% of even when most prefer one zone', () => {
+    const group = new Group(50, 10_000, zoned(5), (i) => ({ zone: i % 10 === 0 ? 'z1' : 'z0' }));
+    expect(group.imbalance).toBeLessThanOrEqual(0.1);
+    expect(group.ownedBy('w0').length).toBeGreaterThan(205);
+  });
+});
+
+describe('a preferred zone', () => {
+  it.each([6, 30, 3_000])('gets back its share of %i resources after an outage', (count) => {
+    const group = new Group(3, count, zoned(3), zoned(3));
+    expect(group.misplaced).toBe(0);
+    group.crash('w1');
+    group.settle();
+    expect([group.owners.size, group.misplaced]).toEqual([count, count / 3]);
+    group.join('back', { zone: 'z1' });
+    expect([group.settle().length, group.misplaced]).toEqual([count / 3, 0]);
+  });
+
+  it('makes evenly loaded workers exchange resources', () => {
+    const group = new Group(2, 8, zoned(2), zoned(2));
+    for (let i = 0; i < 8; i++) group.add(`r${i}`, zoned(2)(i + 1));
+    expect([group.settle().length, group.misplaced]).toEqual([8, 0]);
+  });
+});
+
+it('leaves a very heavy resource alone on its worker', () => {
+  const group = new Group(3, 60);
+  group.add('r0', { weight: 100 });
+  group.settle();
+  expect(group.ownedBy(group.owners.get('r0') as string)).toEqual(['r0']);
+});
+
+it('moves nothing else when a few resources are removed', () => {
+  const group = new Group(5, 1_000);
+  const removed = group.ownedBy('w0').slice(0, 4);
+  for (const id of removed) group.balancer.setResource(id, undefined);
+  expect(group.settle()).toEqual(removed.map((resource) => ({ resource, from: 'w0' })));
+});
+
+it('removes a second assignment of a resource', () => {
+  const group = new Group(2, 2);
+  group.balancer.setAssigned('w1', 'r0', true);
+  expect(group.balancer.plan(120)).toEqual([{ resource: 'r0', from: 'w1' }]);
+});
+
+it('plans the same number of moves again if they were not stored', () => {
+  const group = new Group(1, 10);
+  group.join('new');
+  expect([group.balancer.plan(120).length, group.balancer.plan(120).length]).toEqual([5, 5]);
+});
+
+it('assigns everything and comes to rest after any sequence of changes', () => {
+  let state = 1;
+  const below = (bound: number): number => {
+    state = (state * 48_271) % 2_147_483_647;
+    return state % bound;
+  };
+  const group = new Group(1, 0);
+  for (let i = 0; i < 1_000; i++) {
+    const traits = { weight: 1 + below(9), zone: ['', 'a', 'b'][below(3)] as string };
+    const kind = below(10);
+    if (kind === 0) group.crash(`w${1 + below(8)}`);
+    else if (kind === 1) group.join(`w${below(9)}`, traits);
+    else group.add(`r${below(200)}`, traits);
+    group.settle();
+    expect(group.owners.size).toBe(group.resources.size);
+  }
+});

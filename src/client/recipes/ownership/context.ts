@@ -1,0 +1,43 @@
+// What the parts of one worker share during one session.
+
+import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
+import type { Connection } from '../../connection/connection.js';
+import { backoffMs, pause } from '../../connection/timing.js';
+import type { Kv } from '../../kv.js';
+import type { Session } from '../../lease/session.js';
+import type { Watches } from '../../watch/watch.js';
+import type { Layout } from './layout.js';
+
+/** One group's keys, and the means to reach them. */
+export interface GroupAccess {
+  readonly connection: Connection;
+  readonly kv: Kv;
+  readonly watches: Watches;
+  readonly layout: Layout;
+}
+
+export interface Context extends GroupAccess {
+  readonly session: Session;
+  /** Reports an error from which the worker recovers by itself. */
+  readonly report: (error: unknown) => void;
+}
+
+/** The operations in one transaction. The default limit of Hexkeep and etcd is 128. */
+export const WRITES_PER_TXN_MAX = 120;
+/** A nested transaction counts against the same limit as its parent, so a list of them must leave space. */
+export const NESTED_PER_TXN_MAX = 60;
+
+const RETRY_MS_MIN = 20;
+const RETRY_MS_MAX = 1_000;
+
+/** Waits before the retry after `failures` consecutive failures. Resolves early when `signal` aborts. */
+export const backOff = ({ environment }: Connection, failures: number, signal: AbortSignal): Promise<void> =>
+  pause(environment, backoffMs(environment, failures, RETRY_MS_MIN, RETRY_MS_MAX), signal).catch(() => {});
+
+/** Sends a transaction whose comparisons make it safe to repeat, so it is retried like a read, also on etcd. */
+export const commit = (
+  connection: Connection,
+  request: TxnRequestInit,
+  signal: AbortSignal,
+  onUncertain?: () => void,
+): Promise<TxnResponse> => connection.unary(KVService.txn, request, 'read', { signal }, onUncertain);

@@ -1,0 +1,238 @@
+// Acquires, runs and releases the resources that are assigned to one worker during one session. Each resource has one
+// sequential loop, so a claim never overlaps a release of the same key.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { LeaseService } from '../../../../proto/gen/rpc.js';
+import { ownershipErrors } from '../../../errors/ownership.js';
+import { Code, RpcError } from '../../../errors.js';
+import { nameOf, toBytes } from '../../bytes.js';
+import { pause, whenAborted } from '../../connection/timing.js';
+import { anchorKey } from '../../guard.js';
+import { op, when } from '../../txn.js';
+import { WatchCompactedError } from '../../watch/watcher.js';
+import { Batches } from './batches.js';
+import { backOff, type Context } from './context.js';
+import { OwnedResource } from './owned.js';
+
+/** How often a worker checks that nobody has deleted its owner keys. */
+const AUDIT_EVERY_MS = 5_000;
+/** A failure after this long without one starts the backoff again. */
+const STABLE_MS = 10_000;
+
+export interface Handling {
+  readonly name: string;
+  readonly run: (resource: OwnedResource) => unknown;
+  readonly handoverTimeoutMs: number;
+}
+
+interface Slot {
+  readonly id: string;
+  readonly key: Uint8Array;
+  isAssigned: boolean;
+  /** A claim had an unknown outcome, so it may create the key at any later time in this session. */
+  isUncertain: boolean;
+  /** Interrupts the current step of the loop. While a handler runs, this is its signal. */
+  step: AbortController;
+  /** Set while the handler runs. `finished` resolves when the key may be released. */
+  running: { readonly token: number; readonly finished: Promise<unknown> } | undefined;
+}
+
+const isCancellation = (error: unknown, { reason }: AbortSignal): boolean =>
+  error === reason ||
+  (error instanceof RpcError ? error.code === Code.canceled : (error as Error | undefined)?.name === 'AbortError');
+
+export class Holdings {
+  readonly #context: Context;
+  readonly #handling: Handling;
+  readonly #batches: Batches;
+  readonly #slots = new Map<string, Slot>();
+  #isStopped = false;
+
+  constructor(context: Context, handling: Handling) {
+    this.#context = context;
+    this.#handling = handling;
+    this.#batches = new Batches(context.connection, context.session.signal);
+    void this.#auditRegularly();
+  }
+
+  /** The resources whose handlers are running and have not been told to finish. */
+  get owned(): string[] {
+    return [...this.#slots.values()].filter(({ running, step }) => running && !step.signal.aborted).map(({ id }) => id);
+  }
+
+  setAssigned(id: string, isAssigned: boolean): void {
+    if (this.#isStopped) return;
+    const slot = this.#slots.get(id);
+    if (slot === undefined) {
+      if (isAssigned) void this.#loop(id);
+    } else if (slot.isAssigned !== isAssigned) {
+      slot.isAssigned = isAssigned;
+      slot.step.abort(ownershipErrors.unassigned());
+    }
+  }
+
+  /** Aborts all handlers with `reason`, and resolves when they have returned or timed out. The caller ends the session. */
+  async stop(reason: unknown): Promise<void> {
+    this.#isStopped = true;
+    const slots = [...this.#slots.values()];
+    for (const { step } of slots) step.abort(reason);
+    await Promise.all(slots.map(({ running }) => running?.finished));
+  }
+
+  async #loop(id: string): Promise<void> {
+    const { connection, layout, report } = this.#context;
+    const key = anchorKey(toBytes(layout.owner(id)), connection.namespace?.prefix);
+    const slot: Slot = {
+      id,
+      key,
+      isAssigned: true,
+      isUncertain: false,
+      step: new AbortController(),
+      running: undefined,
+    };
+    this.#slots.set(id, slot);
+    for (let failures = 0; !this.#isStopped && (slot.isAssigned || slot.isUncertain); ) {
+      const beganMs = connection.environment.nowMs();
+      slot.step = new AbortController();
+      try {
+        await (slot.isAssigned ? this.#acquire(slot, failures > 0) : this.#removeLateClaim(slot));
+        failures = 0;
+      } catch (error) {
+        if (this.#context.session.signal.aborted) break;
+        report(error);
+        if (connection.environment.nowMs() - beganMs > STABLE_MS) failures = 0;
+        slot.step = new AbortController();
+        if (!this.#isStopped) await backOff(connection, failures++, slot.step.signal);
+      }
+    }
+    this.#slots.delete(id);
+  }
+
+  /** Claims the key, runs the handler and releases the key. If another worker has the key, it waits for a change instead. */
+  async #acquire(slot: Slot, isAlone: boolean): Promise<void> {
+    const { key, step } = slot;
+    const { lease } = this.#context.session;
+    const success = [op.put(key, this.#handling.name, { lease })];
+    const request = { compare: [when.missing(key)], success, failure: [op.get(key)] };
+    const onUncertain = (): void => {
+      slot.isUncertain = true;
+    };
+    const { response, revision } = await this.#batches.send({ request, isAlone, onUncertain });
+    const existing = response.succeeded ? undefined : (response.responses[0]?.responseRange?.kvs[0] as KeyValue);
+    // An existing key with this session's lease comes from an earlier attempt, whose response was lost.
+    if (existing !== undefined && existing.lease !== lease) return this.#nextChange(slot, revision);
+    const token = existing?.createRevision ?? revision;
+    try {
+      if (!step.signal.aborted && this.#context.session.alive) await this.#run(slot, token);
+    } finally {
+      await this.#release(slot, token);
+    }
+  }
+
+  /** Resolves when the step has been interrupted and the handler has returned. Rejects if the handler fails before. */
+  async #run(slot: Slot, token: number): Promise<void> {
+    const { id, key, step } = slot;
+    const { connection, session, report } = this.#context;
+    const { run, handoverTimeoutMs } = this.#handling;
+    let failure: { readonly error: unknown } | undefined;
+    // The handler starts after `running` is set, because it may call `leave` at once.
+    const returned = Promise.resolve(new OwnedResource(id, key, token, step.signal, session))
+      .then(run)
+      .catch((error: unknown) => {
+        if (!step.signal.aborted) {
+          failure = { error };
+          step.abort(ownershipErrors.handlerFailed(error));
+        } else if (!isCancellation(error, step.signal)) report(error);
+      });
+    const finished = new Promise<void>((resolve) => {
+      whenAborted(step.signal, () => {
+        // Without a session there is nothing left to release, and a timer would keep the process alive.
+        if (session.signal.aborted) return resolve();
+        const timer = connection.environment.after(handoverTimeoutMs, () => {
+          report(ownershipErrors.handoverTimedOut(id, handoverTimeoutMs));
+          finish();
+        });
+        const stopListening = whenAborted(session.signal, () => finish());
+        const finish = (): void => {
+          timer.cancel();
+          stopListening();
+          resolve();
+        };
+        void returned.then(finish);
+      });
+    });
+    slot.running = { token, finished };
+    await finished;
+    slot.running = undefined;
+    if (failure !== undefined) throw failure.error;
+  }
+
+  /**
+   * Deletes the key if it still has this token, so that a delayed attempt cannot delete a later owner's key. It retries
+   * until that is confirmed: a claim in between could adopt a key that is about to be deleted.
+   */
+  async #release({ key }: Slot, token: number): Promise<void> {
+    const { connection, session, report } = this.#context;
+    const request = { compare: [when.held({ key, token })], success: [op.delete(key)] };
+    for (let failures = 0; !session.signal.aborted; failures++) {
+      try {
+        await this.#batches.send({ request, isAlone: failures > 0 });
+        return;
+      } catch (error) {
+        if (!session.signal.aborted) report(error);
+        await backOff(connection, failures, session.signal);
+      }
+    }
+  }
+
+  /** A claim that is applied after its resource has moved on would block the next owner for the rest of the session. */
+  async #removeLateClaim(slot: Slot): Promise<void> {
+    const { kv, session } = this.#context;
+    const { responses, header } = await kv.txn().do(op.get(slot.key)).commit({ signal: session.signal });
+    const existing = responses[0]?.responseRange?.kvs[0];
+    if (existing?.lease === session.lease) await this.#release(slot, existing.createRevision);
+    else await this.#nextChange(slot, header?.revision ?? 0);
+  }
+
+  /** Resolves when the key changes after `revision`, when that is no longer known, or when the step is interrupted. */
+  async #nextChange({ key, step }: Slot, revision: number): Promise<void> {
+    try {
+      const watch = this.#context.watches.key(key, { startRevision: revision + 1, signal: step.signal });
+      for await (const { events } of watch) if (events.length > 0) return;
+    } catch (error) {
+      if (!(error instanceof WatchCompactedError)) throw error;
+    }
+  }
+
+  async #auditRegularly(): Promise<void> {
+    const { connection, session, report } = this.#context;
+    while (!session.signal.aborted) {
+      try {
+        await pause(connection.environment, AUDIT_EVERY_MS, session.signal);
+        await this.#audit();
+      } catch (error) {
+        if (!session.signal.aborted) report(error);
+      }
+    }
+  }
+
+  /**
+   * Restarts the resources whose owner keys were deleted, for example with the rest of their data. Their guards would
+   * fail forever. One request lists the keys of the lease, which costs much less than a watch on each key.
+   */
+  async #audit(): Promise<void> {
+    const { connection, kv, session } = this.#context;
+    const { lease: ID, signal } = session;
+    const held = [...this.#slots.values()].flatMap(({ key, step, running }) =>
+      running ? [{ key, step, ...running }] : [],
+    );
+    if (held.length === 0) return;
+    const { keys } = await connection.unary(LeaseService.leaseTimeToLive, { ID, keys: true }, 'read', { signal });
+    const attached = new Set(keys.map(nameOf));
+    for (const { key, step, token } of held) {
+      if (attached.has(nameOf(key)) || step.signal.aborted) continue;
+      // The list of keys is not linearizable.
+      if ((await kv.get(key, { signal }))?.createRevision !== token) step.abort(ownershipErrors.ownerKeyDeleted());
+    }
+  }
+}

@@ -1,0 +1,181 @@
+// Balanced ownership: the workers of a group share a changing set of resources. See docs/design/ownership.md.
+
+import { callback, check, checkOptions, type Fields, type Kind, refuseOptions, text } from '../../arguments.js';
+import type { Connection } from '../../connection/connection.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import type { Kv } from '../../kv.js';
+import type { Session } from '../../lease/session.js';
+import { op, when } from '../../txn.js';
+import type { Watches } from '../../watch/watch.js';
+import { type GroupAccess, NESTED_PER_TXN_MAX, WRITES_PER_TXN_MAX } from './context.js';
+import { decode, GROUP_SEGMENT, isWeight, Layout, WEIGHT_MAX } from './layout.js';
+import type { OwnedResource } from './owned.js';
+import { OwnershipWorker } from './worker.js';
+
+export interface ResourceSpec {
+  /** A non-empty string without `/`. */
+  readonly id: string;
+  /** The load that the resource puts on its owner, as a whole number. Default: 1. */
+  readonly weight?: number;
+  /** The zone whose workers should own the resource, as far as the balance allows. */
+  readonly zone?: string;
+}
+
+export interface JoinOptions {
+  /** Identifies the worker in `ownerOf` and `workers`. It need not be unique. */
+  readonly name: string;
+  /** Opens a new session. It is called again whenever one is lost, and the worker closes the sessions. */
+  readonly session: () => Promise<Session>;
+  /** The worker's capacity, as a whole number: twice the weight gets twice the load. Default: 1. */
+  readonly weight?: number;
+  readonly zone?: string;
+  /** How long a handler may run after its signal has aborted, before its resource is released anyway. Default: 10,000. */
+  readonly handoverTimeoutMs?: number;
+  /** Receives the errors of handlers, lost sessions and failed requests. The worker retries. Default: a process warning. */
+  readonly onError?: (error: unknown) => void;
+}
+
+const HANDOVER_TIMEOUT_MS_DEFAULT = 10_000;
+
+const isName = (value: unknown): value is string => typeof value === 'string' && value !== '' && value.isWellFormed();
+
+const groupName: Kind = {
+  takes: 'a non-empty string that does not end with "/"',
+  accepts: (value) => isName(value) && !value.endsWith('/'),
+};
+const resourceId: Kind = {
+  takes: `a non-empty string without "/", other than "${GROUP_SEGMENT}"`,
+  accepts: (value) => isName(value) && !value.includes('/') && value !== GROUP_SEGMENT,
+};
+const workerName: Kind = { takes: 'a non-empty string', accepts: isName };
+const weight: Kind = { takes: `a whole number from 1 to ${WEIGHT_MAX}`, accepts: isWeight };
+const list: Kind = { takes: 'an array', accepts: Array.isArray };
+const duration: Kind = {
+  takes: 'a number of milliseconds, 0 or more',
+  accepts: (value) => Number.isFinite(value) && (value as number) >= 0,
+};
+
+const resourceFields: Fields<ResourceSpec> = { id: resourceId, weight, zone: text };
+const joinOptions: Fields<JoinOptions> = {
+  name: workerName,
+  session: callback,
+  weight,
+  zone: text,
+  handoverTimeoutMs: duration,
+  onError: callback,
+};
+
+export class Ownership {
+  readonly #access: Omit<GroupAccess, 'layout'>;
+  readonly #closing = new AbortController();
+
+  constructor(connection: Connection, kv: Kv, watches: Watches) {
+    this.#access = { connection, kv, watches };
+  }
+
+  /** Returns the group whose keys are under `name/`. It sends no request. */
+  group(name: string): OwnershipGroup {
+    check('name', name, groupName);
+    return new OwnershipGroup({ ...this.#access, layout: new Layout(name) }, this.#closing.signal);
+  }
+
+  /** Stops all workers without a handover, so their resources move when their leases expire. `Keys.close` calls it. */
+  close(): void {
+    this.#closing.abort();
+  }
+}
+
+/** A set of resources, and the workers that share them. Any client may change the set, without being a worker. */
+export class OwnershipGroup {
+  readonly #access: GroupAccess;
+  readonly #closed: AbortSignal;
+
+  constructor(access: GroupAccess, closed: AbortSignal) {
+    this.#access = access;
+    this.#closed = closed;
+  }
+
+  /**
+   * Adds resources, or replaces their weights and zones. Unchanged ones are not written, so every worker may call this
+   * when it starts. A long list takes several transactions: if the call rejects, repeat it.
+   */
+  async add(resources: readonly (string | ResourceSpec)[], options: CallOptions = {}): Promise<void> {
+    check('resources', resources, list);
+    checkOptions(options, callOptions);
+    const values = new Map<string, string>();
+    for (const [i, resource] of resources.entries()) {
+      const isId = typeof resource === 'string';
+      if (!isId) checkOptions(resource, resourceFields, `resources[${i}]`);
+      const { id, weight = 1, zone = '' }: ResourceSpec = isId ? { id: resource } : resource;
+      check(isId ? `resources[${i}]` : `resources[${i}].id`, id, resourceId);
+      values.set(this.#access.layout.resource(id), JSON.stringify({ weight, zone }));
+    }
+    const writes = [...values].map(([key, value]) => ({
+      requestTxn: { compare: [when.value(key, '=', value)], failure: [op.put(key, value)] },
+    }));
+    await this.#write(writes, NESTED_PER_TXN_MAX, options);
+  }
+
+  /** Removes resources. Their owners finish as in a handover, and their other keys stay. Unknown IDs are ignored. */
+  async remove(ids: readonly string[], options: CallOptions = {}): Promise<void> {
+    check('ids', ids, list);
+    checkOptions(options, callOptions);
+    for (const [i, id] of ids.entries()) check(`ids[${i}]`, id, resourceId);
+    const deletes = [...new Set(ids)].map((id) => op.delete(this.#access.layout.resource(id)));
+    await this.#write(deletes, WRITES_PER_TXN_MAX, options);
+  }
+
+  async #write(ops: readonly ReturnType<typeof op.put>[], perTxn: number, options: CallOptions): Promise<void> {
+    for (let at = 0; at < ops.length; at += perTxn) {
+      const txn = this.#access.kv.txn().do(...ops.slice(at, at + perTxn));
+      await txn.commit(options);
+    }
+  }
+
+  /**
+   * Joins the group, and calls `run` for each resource that the worker acquires. The resource is released when its signal
+   * has aborted and `run` has returned. If `run` fails before that, the resource is acquired anew after a backoff.
+   *
+   * Resolves once the worker is registered, and rejects if that fails. From then on the worker recovers from every error
+   * until `leave` is called or the client is closed.
+   */
+  async join(options: JoinOptions, run: (resource: OwnedResource) => unknown): Promise<OwnershipWorker> {
+    checkOptions(options, joinOptions);
+    const { name, session, weight = 1, zone = '', handoverTimeoutMs = HANDOVER_TIMEOUT_MS_DEFAULT, onError } = options;
+    check('options.name', name, workerName);
+    check('options.session', session, callback);
+    check('run', run, callback);
+    const settings = { name, session, weight, zone, handoverTimeoutMs, onError, run };
+    return OwnershipWorker.start(this.#access, settings, this.#closed);
+  }
+
+  /** Reads the name and fencing token of a resource's owner. Resolves to undefined while it has none. */
+  async ownerOf(id: string, options: CallOptions = {}): Promise<{ name: string; token: number } | undefined> {
+    check('id', id, resourceId);
+    checkOptions(options, callOptions);
+    const owner = await this.#access.kv.get(this.#access.layout.owner(id), options);
+    return owner && { name: Buffer.from(owner.value).toString(), token: owner.createRevision };
+  }
+
+  /** Lists the resources, ordered by ID. An empty zone means none. */
+  async resources(options: CallOptions = {}): Promise<Required<ResourceSpec>[]> {
+    checkOptions(options, callOptions);
+    const { kv, layout } = this.#access;
+    const found: Required<ResourceSpec>[] = [];
+    for await (const { key, value } of kv.scan(layout.resources, options)) {
+      const [parsed, { weight, zone }] = [layout.parse(key), decode(value)];
+      if (parsed?.kind === 'resource') found.push({ id: parsed.resource, weight, zone });
+    }
+    return found;
+  }
+
+  /** Lists the workers, oldest first. Revoking a worker's lease moves its resources at once. */
+  async workers(options: CallOptions = {}): Promise<{ name: string; weight: number; zone: string; lease: bigint }[]> {
+    checkOptions(options, callOptions);
+    const { kvs } = await this.#access.kv.prefix(this.#access.layout.workers, options);
+    const workers = kvs.filter(({ lease }) => lease !== 0n).sort((a, b) => a.createRevision - b.createRevision);
+    return workers.map(({ value, lease }) => ({ ...decode(value), lease }));
+  }
+}
+
+refuseOptions(Ownership.prototype, ['group']);

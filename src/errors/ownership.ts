@@ -1,0 +1,17 @@
+// The errors of the ownership recipe. They are the reasons with which the signal of an owned resource aborts.
+
+import { Code, RpcError } from './rpc-error.js';
+
+export const ownershipErrors = {
+  unassigned: (): RpcError => new RpcError(Code.canceled, 'the resource was reassigned or removed'),
+  left: (): RpcError => new RpcError(Code.canceled, 'the worker left the group'),
+  handlerFailed: (cause: unknown): RpcError =>
+    new RpcError(Code.aborted, 'the handler of the resource failed', false, { cause }),
+  ownerKeyDeleted: (): RpcError => new RpcError(Code.aborted, 'the owner key of the resource was deleted'),
+  workerKeyDeleted: (): RpcError => new RpcError(Code.aborted, 'the key of the worker was deleted'),
+  handoverTimedOut: (resource: string, timeoutMs: number): RpcError =>
+    new RpcError(
+      Code.deadlineExceeded,
+      `the handler of ${JSON.stringify(resource)} did not return within ${timeoutMs} ms after its signal aborted; the resource is released anyway`,
+    ),
+} as const;
