@@ -22,6 +22,7 @@ const SECTIONS = {
   ],
   'Leases and sessions': ['Leases Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
+  'Ownership of resources': ['Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource'],
   'Members and maintenance': ['Cluster Maintenance Times'],
   'Users and roles': ['Users Roles PermissionKind KeysOfPermission Permission'],
   Errors: ['RpcError Code'],

@@ -15,6 +15,7 @@ import { Elections } from './locks/election.js';
 import { Locks, Semaphores } from './locks/lock.js';
 import { Maintenance } from './maintenance.js';
 import { NamespacedConnection } from './namespace.js';
+import { Ownership } from './recipes/ownership/ownership.js';
 import { atomically, type StmAttempt, type StmOptions } from './stm.js';
 import { Times } from './time.js';
 import { Roles, Users } from './users.js';
@@ -55,6 +56,9 @@ export { Fence } from './locks/fence.js';
 export { Held, type WaitOptions } from './locks/held.js';
 export { HeldLock, type LockOptions, Locks, Semaphores } from './locks/lock.js';
 export { Maintenance } from './maintenance.js';
+export { OwnedResource } from './recipes/ownership/owned.js';
+export { type JoinOptions, Ownership, OwnershipGroup, type ResourceSpec } from './recipes/ownership/ownership.js';
+export { OwnershipWorker } from './recipes/ownership/worker.js';
 export { StmAttempt, type StmOptions } from './stm.js';
 export { Times } from './time.js';
 export { type Operator, op, Txn, when } from './txn.js';
@@ -72,6 +76,7 @@ export class Keys {
   readonly lock: Locks;
   readonly semaphore: Semaphores;
   readonly election: Elections;
+  readonly ownership: Ownership;
   readonly #connection: Connection;
   readonly #children = new Set<{ close(): void }>();
 
@@ -83,6 +88,8 @@ export class Keys {
     this.lock = new Locks(candidates);
     this.semaphore = new Semaphores(candidates);
     this.election = new Elections(connection, candidates, this.watch);
+    this.ownership = new Ownership(connection, this.kv, this.watch);
+    this.#children.add(this.ownership);
   }
 
   /**
@@ -126,7 +133,7 @@ export class Keys {
     return cache;
   }
 
-  /** Closes all watches, caches and namespaces. */
+  /** Closes all watches, caches and namespaces, and stops the workers of ownership groups. */
   close(): void {
     for (const child of this.#children) child.close();
     this.watch.close();
