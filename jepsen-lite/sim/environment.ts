@@ -21,6 +21,7 @@ type Resolver = (endpoint: string) => string;
 export function simEnvironment(runtime: Runtime, resolve: Resolver = (endpoint) => endpoint): ClientEnvironment {
   return {
     nowMs: () => runtime.clock.monotonicMs(),
+    wallMs: () => runtime.clock.wallMs(),
     random: () => runtime.random.float(),
     after: (delayMs, fn) => runtime.timers.after(delayMs, fn),
     defer: (fn) => runtime.timers.defer(fn),

@@ -44,6 +44,8 @@ export interface ChannelSettings {
 export interface ClientEnvironment {
   /** Returns monotonic milliseconds, which may be fractional and are unrelated to the time of day. */
   nowMs(): number;
+  /** Returns milliseconds since 1970, for due times that processes share. Default: the system's clock. */
+  wallMs?(): number;
   /** Returns a uniformly distributed number in [0, 1). */
   random(): number;
   after(delayMs: number, fn: () => void): ClientTimer;

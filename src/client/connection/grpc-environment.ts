@@ -16,8 +16,9 @@ import type {
 } from './environment.js';
 import { createCredentials } from './tls.js';
 
-export const grpcEnvironment: ClientEnvironment = {
+export const grpcEnvironment: Required<ClientEnvironment> = {
   nowMs: () => performance.now(),
+  wallMs: () => Date.now(),
   random: () => Math.random(),
   after: startTimer,
   defer: (fn) => void setImmediate(fn),
