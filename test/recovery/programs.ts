@@ -13,6 +13,7 @@ const PACKAGES = {
   kubeadm: 'kubernetes-server',
   kubectl: 'kubernetes-client',
   helm: 'kubernetes-helm',
+  bwrap: 'bubblewrap',
 } as const;
 
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/conda-forge', import.meta.url));
