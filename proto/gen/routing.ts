@@ -586,6 +586,8 @@ export interface SlotMove {
   from: number;
   to: number;
   all: boolean;
+  firstSlot: number;
+  endSlot: number;
 }
 
 /** SlotMove as input to the encoder: omitted fields have their zero value. */
@@ -593,18 +595,22 @@ export interface SlotMoveInit {
   from?: number | undefined;
   to?: number | undefined;
   all?: boolean | undefined;
+  firstSlot?: number | undefined;
+  endSlot?: number | undefined;
 }
 
 export const SlotMove: Codec<SlotMove, SlotMoveInit> = {
   name: 'hexkeep.routing.v1.SlotMove',
-  fields: { from: 'number', to: 'number', all: 'bool' },
+  fields: { from: 'number', to: 'number', all: 'bool', firstSlot: 'number', endSlot: 'number' },
   empty(): SlotMove {
-    return { from: 0, to: 0, all: false };
+    return { from: 0, to: 0, all: false, firstSlot: 0, endSlot: 0 };
   },
   encodeTo(m: SlotMoveInit, w: Writer): Writer {
     if (m.from !== undefined && m.from !== 0) w.uint32(8).uint32(m.from);
     if (m.to !== undefined && m.to !== 0) w.uint32(16).uint32(m.to);
     if (m.all === true) w.uint32(24).bool(m.all);
+    if (m.firstSlot !== undefined && m.firstSlot !== 0) w.uint32(32).uint32(m.firstSlot);
+    if (m.endSlot !== undefined && m.endSlot !== 0) w.uint32(40).uint32(m.endSlot);
     return w;
   },
   encode(m: SlotMoveInit): Uint8Array {
@@ -628,8 +634,14 @@ export const SlotMove: Codec<SlotMove, SlotMoveInit> = {
         case 24:
           m.all = r.bool();
           break;
+        case 32:
+          m.firstSlot = r.uint32();
+          break;
+        case 40:
+          m.endSlot = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.SlotMove');

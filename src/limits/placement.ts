@@ -94,6 +94,8 @@ export const placementLimits = {
   growthSamplesToMerge: 120,
   /** A partition whose keys a split would not divide is not considered for splitting again for this long. */
   growthIndivisibleMs: 10 * 60_000,
+  /** The stored keys, and the latest writes, that are sampled to decide how to divide a partition. */
+  growthSampleKeys: 4_096,
   /** Voters per partition unless an operator sets the replication factor. In a smaller cluster every member is a voter. */
   replicationFactorDefault: 5,
   /** Partitions whose replicas may be moved concurrently. */

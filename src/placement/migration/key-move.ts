@@ -3,7 +3,7 @@
 
 import type { KeyMove, SlotRun } from '../../../proto/gen/hexkeep.js';
 import type { RoutingPast, RoutingStamp, RoutingTable, SlotMove } from '../../../proto/gen/routing.js';
-import { prefixEnd, SLOTS, type SlotMap } from '../../../proto/slots.js';
+import { prefixEnd, SLOTS, SlotMap } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import { differing, isUndecided, outermost, sameRules } from '../routing/routing-rules.js';
@@ -89,8 +89,9 @@ export function currentKeyMove(view: Pick<RoutingView, 'table' | 'slots' | 'next
   return { from, to: then.partitionOfSlot(run.first), all: then.slotsOf(from) === 0, keysMoved };
 }
 
-/** Returns the slot table after half or all of the slots of `from` have moved to `to`. */
-export function movedSlots(now: SlotMap, { from, to, all }: SlotMove): SlotRun[] {
+/** Returns the slot table after half, all or a range of the slots of `from` have moved to `to`. */
+export function movedSlots(now: SlotMap, move: Pick<SlotMove, 'from' | 'to' | 'all'> & Partial<SlotMove>): SlotRun[] {
+  const { from, to, all, firstSlot = 0, endSlot = 0 } = move;
   const known = (partition: number): boolean => partition >= 1 && partition <= now.partitions;
   if (!known(from) || !known(to)) throw errors.noSuchPartition();
   const total = now.slotsOf(from);
@@ -102,6 +103,14 @@ export function movedSlots(now: SlotMap, { from, to, all }: SlotMove): SlotRun[]
   const add = (first: number, partition: number): void => {
     if (runs.at(-1)?.partition !== partition) runs.push({ first, partition });
   };
+  if (endSlot > 0) {
+    for (let slot = 0; slot < SLOTS; slot++) {
+      const owner = now.partitionOfSlot(slot);
+      add(slot, owner === from && slot >= firstSlot && slot < endSlot ? to : owner);
+    }
+    if (movedRuns(now, new SlotMap(now.partitions, [], runs)).length === 0) throw errors.noSlots();
+    return runs;
+  }
   for (const [i, { first, partition }] of now.runs.entries()) {
     if (partition !== from) {
       add(first, partition);

@@ -188,7 +188,11 @@ export class RuleChanges {
     const holdersKnown = table.holdersKnown || mover?.supportsHolders() === true;
     const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
     await this.#write(table, begun, term, caller);
-    const what = slots && { from: slots.from, to: slots.to, slots: slots.all ? 'all' : 'half' };
+    const what = slots && {
+      from: slots.from,
+      to: slots.to,
+      slots: slots.all ? 'all' : slots.endSlot ? 'some' : 'half',
+    };
     this.#options.runtime.logger.info(what ?? { rules: formatRules(next) }, 'moving keys between partitions');
     await this.#follow(begun, term);
     return { table: begun };

@@ -57,6 +57,13 @@ describe('the startup rules of a node', () => {
     expect(mismatch(table({ rules: two, first: one }), given)).toBeUndefined();
   });
 
+  it('may lack the rules that a cluster with --partitions auto can derive', () => {
+    const grown = (rules: string): RoutingTable => table({ rules: parseRules(rules), first: one, leaseHomes: 1 });
+    expect(mismatch(grown('a/ +2,/registry/ +1'), ['a/ +2'])).toBeUndefined();
+    expect(mismatch(grown('a/ +2,/registry/ +2'), ['a/ +2'])).toBeDefined();
+    expect(mismatch(grown('/registry/ +1'), ['a/ +1'])).toBeDefined();
+  });
+
   it.each<[string, RoutingTableInit, string[], string]>([
     ['others', { rules: one, first: one }, ['x/ +1'], 'of the cluster are "cells/ +1", not "x/ +1"'],
     ['set and the cluster has none', {}, ['x/ +1'], 'are none, not "x/ +1": start this node without --routing-rules'],

@@ -129,11 +129,14 @@ function removed(rules: readonly RoutingRule[], { remove }: RoutingEdit): Routin
 const RETRY_MS = 50;
 
 /** Why the `given` startup rules (in formatRule's format) conflict with the cluster's, or undefined if they match. */
-export function mismatch({ rules, first }: RoutingTable, given: readonly string[]): string | undefined {
+export function mismatch({ rules, first, leaseHomes }: RoutingTable, given: readonly string[]): string | undefined {
   const isGiven = (those: readonly RoutingRule[]): boolean =>
     those.length === given.length && those.every((rule) => given.includes(formatRule(rule)));
   // Also accept the cluster's initial rules: operators need not update the flag when the rules change later.
   if (isGiven(rules) || isGiven(first)) return undefined;
+  // A cluster with `--partitions auto` adds `+1` rules by itself, which must not keep a member from restarting.
+  const withoutDerived = rules.filter((rule) => rule.segments > 1 || given.includes(formatRule(rule)));
+  if (leaseHomes > 0 && isGiven(withoutDerived)) return undefined;
   const texts = given.length === 0 ? 'none' : given.map((text) => `"${text}"`).join(', ');
   return `the routing rules of the cluster are ${formatRules(rules)}, not ${texts}: start this node without --routing-rules, and change them with "kvctl routing add" and "kvctl routing remove"`;
 }

@@ -186,3 +186,20 @@ it('returns every partition that may hold a key of a range, under any rules', ()
     expect({ table, from: `${from}`, to: `${to}`, wrong }).toEqual({ table, from: `${from}`, to: `${to}`, wrong: [] });
   }
 });
+
+it('moves a range of slots, but only those of the source partition', () => {
+  const now = new SlotMap(
+    3,
+    [],
+    [
+      { first: 0, partition: 1 },
+      { first: 100, partition: 2 },
+      { first: 200, partition: 1 },
+    ],
+  );
+  const move = (firstSlot: number, endSlot: number): string[] =>
+    movedSlots(now, { from: 1, to: 3, all: false, firstSlot, endSlot }).map((run) => `${run.first}:${run.partition}`);
+  expect(move(0, 250)).toEqual(['0:3', '100:2', '200:3', '250:1']);
+  expect(move(50, 16_384)).toEqual(['0:1', '50:3', '100:2', '200:3']);
+  expect(() => move(100, 200)).toThrow();
+});
