@@ -15,6 +15,11 @@ import { growthOf, SCALING_FACTOR } from './report/targets.js';
 const HEAP_MIB = 256;
 /** The deletion in a small heap has this many times the keys of the smaller size: two million by default. */
 const HEAP_FACTOR = 20;
+/**
+ * Runs at the smaller size. An operation of that size causes one LevelDB compaction or none, depending on the randomly
+ * sized write buffer, so a single run can be a third above or below the mean. The larger size has dozens.
+ */
+const SMALL_RUNS = 3;
 
 const options = new Command('bench:scaling')
   .description('Compares the cost of each operation at two sizes, and deletes many keys within a 256 MiB heap.')
@@ -44,7 +49,7 @@ async function measure(): Promise<Scaling> {
   const server = encrypted ? ENCRYPTED : HEXKEEP;
   const setup = { members, timeout, valueBytes: VALUE_BYTES };
   const sizes = [
-    { name: 'small', server, setup: { ...setup, keys } },
+    { name: 'small', server, setup: { ...setup, keys }, runs: SMALL_RUNS },
     { name: 'large', server, setup: { ...setup, keys: keys * SCALING_FACTOR } },
   ];
   const wanted = options.heapOnly ? [] : (options.operations ?? operationNames);

@@ -10,6 +10,7 @@ import { leaderFirst } from '../measure/measure.js';
 import { withinSeconds } from '../measure/time-limit.js';
 import { note } from '../note.js';
 import { despiteTimeouts } from './despite-timeouts.js';
+import { meanCost } from './mean-cost.js';
 import type { Operation, OperationContext, Scenario, Size } from './operation.js';
 import { type Failure, isFailure, type Runner, runScenario } from './run-scenario.js';
 
@@ -74,6 +75,8 @@ export interface Column {
   readonly name: string;
   readonly server: Server;
   readonly setup: Setup;
+  /** How often each scenario runs, on a new cluster each time. The column has the mean. Default 1. */
+  readonly runs?: number;
 }
 
 /** Runs each scenario for one column after the other, so that the figures of a row are measured close in time. */
@@ -85,14 +88,18 @@ export async function measureOperations(
   const results = new Map<string, OperationResult>();
   for (const scenario of scenarios)
     for (const column of columns) {
+      const measured = new Map<string, (Cost | Failure)[]>();
       const report = ({ name, title }: Operation, outcome: Cost | Failure): void => {
-        results.set(name, { name, title, outcomes: { ...results.get(name)?.outcomes, [column.name]: outcome } });
+        const all = [...(measured.get(name) ?? []), outcome];
+        measured.set(name, all);
+        results.set(name, { name, title, outcomes: { ...results.get(name)?.outcomes, [column.name]: meanCost(all) } });
         const text = isFailure(outcome)
           ? `FAILED: ${outcome.error}`
           : `${outcome.cpuSeconds.toFixed(2)} s CPU, ${outcome.wallSeconds.toFixed(2)} s`;
         note(`${name} ${column.name}: ${text}`);
       };
-      await runScenario(scenario, wanted, () => startRunner(column.server, column.setup), report);
+      for (let run = 0; run < (column.runs ?? 1); run++)
+        await runScenario(scenario, wanted, () => startRunner(column.server, column.setup), report);
     }
   return [...results.values()];
 }
