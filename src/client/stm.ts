@@ -57,13 +57,30 @@ interface Write {
 /** The current lease of each of some keys, or 0n if a key has none or does not exist. */
 type LeasesByWrite = ReadonlyMap<Write, bigint>;
 
+/** What a recipe adds to a commit, such as the acknowledgement of a job. */
+export interface StmPart {
+  readonly op: RequestOpInit;
+  /** Has the effect of `StmOptions.guard`. */
+  readonly guard?: CompareInit | readonly CompareInit[];
+  /** Called once the commit has succeeded. */
+  readonly onCommit?: () => void;
+}
+
+export const stmAttempt: Kind = {
+  takes: 'the attempt that atomically passes to its function',
+  accepts: (value) => typeof (value as { include?: unknown } | null)?.include === 'function',
+};
+
 /** The reads and writes of one attempt. All reads see the revision of the first read, plus the attempt's own writes. */
 export class StmAttempt {
   readonly #kv: Kv;
   readonly #options: CallOptions;
-  readonly #guards: readonly CompareInit[];
+  readonly #guards: CompareInit[];
   readonly #reads = new Map<string, KeyValue | undefined>();
   readonly #writes = new Map<string, Write>();
+  readonly #included: ((options: CallOptions) => StmPart | Promise<StmPart>)[] = [];
+  #parts: readonly StmPart[] = [];
+  #hasEnded = false;
   #revision = 0;
 
   constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[] = []) {
@@ -119,11 +136,27 @@ export class StmAttempt {
     this.#writes.set(nameOf(bytes), { key: bytes, value: undefined, lease: 0n });
   }
 
+  /**
+   * Adds an operation to the commit. `part` is called just before the commit, with the options for its requests. The
+   * attempt's reads do not see what the operation writes. Throws TypeError once the commit has begun.
+   */
+  include(part: (options: CallOptions) => StmPart | Promise<StmPart>): void {
+    check('part', part, callback);
+    if (this.#hasEnded) throw new TypeError('the attempt has ended: use it only inside the function of atomically');
+    this.#included.push(part);
+  }
+
   /** Resolves to false if a key that was read has changed. Rejects with FAILED_PRECONDITION if a guard does not hold. */
   async commit(): Promise<boolean> {
+    this.#hasEnded = true;
+    if (this.#included.length > 0) this.#parts = await Promise.all(this.#included.map((part) => part(this.#options)));
+    this.#guards.push(...this.#parts.flatMap(({ guard = [] }) => guard));
     // An attempt without writes cannot conflict, because all its reads saw one revision.
-    const isReadOnly = this.#writes.size === 0;
-    if (!isReadOnly && (await this.#commitWrites())) return true;
+    const isReadOnly = this.#writes.size === 0 && this.#parts.length === 0;
+    if (!isReadOnly && (await this.#commitWrites())) {
+      for (const { onCommit } of this.#parts) onCommit?.();
+      return true;
+    }
     await this.#checkGuards();
     return isReadOnly;
   }
@@ -179,7 +212,7 @@ export class StmAttempt {
     const { succeeded, responses } = await this.#kv
       .txn()
       .if(...unchanged, ...verified.map(([{ key }, lease]) => when.lease(key, '=', lease)), ...this.#guards)
-      .do(...ops)
+      .do(...ops, ...this.#parts.map((part) => part.op))
       .else(...verified.map(([{ key }]) => op.get(key, { keysOnly: true })))
       .commit(this.#options);
     const leases = new Map(verified.map(([write], i) => [write, responses[i]?.responseRange?.kvs[0]?.lease ?? 0n]));
