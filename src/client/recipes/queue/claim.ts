@@ -1,0 +1,89 @@
+// One attempt at a job, and the transactions that end it. Each is fenced by the claim key's create revision.
+
+import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { queueErrors } from '../../../errors/queue-errors.js';
+import type { CallOptions } from '../../connection/options.js';
+import type { Session } from '../../lease/session.js';
+import { op, when } from '../../txn.js';
+import { ACTIVE, CLAIM, DATA, DEAD, describeError, encodeState, type JobState, offerOp, retryOp } from './layout.js';
+import type { Space } from './space.js';
+import { persistently, within } from './waiting.js';
+
+interface Claimed {
+  readonly id: string;
+  /** Counts this attempt. */
+  readonly state: JobState;
+  readonly token: number;
+  /** Undefined if the key was deleted from outside. */
+  readonly data: Uint8Array | undefined;
+}
+
+export class Claim {
+  readonly session: Session;
+  readonly job: Claimed;
+  /** How this process ended the claim, if it is known to have done so. */
+  outcome: 'acknowledged' | 'returned' | undefined;
+  readonly #space: Space;
+
+  constructor(space: Space, session: Session, job: Claimed) {
+    this.#space = space;
+    this.session = session;
+    this.job = job;
+  }
+
+  #key(kind: string): Uint8Array {
+    return this.#space.key(kind, this.job.id);
+  }
+
+  guard(): CompareInit {
+    return when.createRevision(this.#key(CLAIM), '=', this.job.token);
+  }
+
+  #endOps(last: RequestOpInit): RequestOpInit[] {
+    return [op.delete(this.#key(CLAIM)), op.delete(this.#key(ACTIVE)), last];
+  }
+
+  /** Has its own guard, so that a caller who forgets the guard cannot delete the job of another worker. */
+  ackOp(): RequestOpInit {
+    return op.txn({ compare: [this.guard()], success: this.#endOps(op.delete(this.#key(DATA))) });
+  }
+
+  ack(options: CallOptions): Promise<void> {
+    return this.#end('acknowledged', op.delete(this.#key(DATA)), options);
+  }
+
+  fail(error: unknown, delayMs: number, options: CallOptions): Promise<void> {
+    const { id, state } = this.job;
+    return this.#end('returned', retryOp(this.#space, id, { ...state, error: describeError(error) }, delayMs), options);
+  }
+
+  /** Makes the job a dead letter, whatever attempts it has left. */
+  bury(error: unknown, options: CallOptions): Promise<void> {
+    const state = encodeState({ ...this.job.state, error: describeError(error) });
+    return this.#end('returned', op.put(this.#key(DEAD), state), options);
+  }
+
+  release(options: CallOptions): Promise<void> {
+    const { id, state } = this.job;
+    return this.#end('returned', offerOp(this.#space, id, { ...state, attempts: state.attempts - 1 }), options);
+  }
+
+  async #end(outcome: 'acknowledged' | 'returned', last: RequestOpInit, options: CallOptions): Promise<void> {
+    if (this.outcome === outcome) return;
+    const { environment, kv } = this.#space;
+    const txn = kv
+      .txn()
+      .if(this.guard())
+      .do(...this.#endOps(last))
+      .else(op.get(this.#key(DATA), { countOnly: true }));
+    const send = async (call: CallOptions, isRetry: boolean): Promise<boolean> => {
+      const { succeeded, responses } = await txn.commit(call);
+      // An earlier request may have been applied. The job is then in the state that the caller wanted.
+      return succeeded || (isRetry && (outcome === 'returned' || responses[0]?.responseRange?.count === 0));
+    };
+    const { signal: lifetime } = this.session;
+    const hasEnded = await within(environment, lifetime, options, (signal) => persistently(environment, signal, send));
+    if (!hasEnded) throw queueErrors.claimLost(this.job.id);
+    this.outcome = outcome;
+  }
+}

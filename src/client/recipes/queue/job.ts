@@ -1,0 +1,87 @@
+// A claimed job, as its worker sees it.
+
+import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { check, checkOptions, type Fields, flag, refuseOptions } from '../../arguments.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import { type StmAttempt, stmAttempt } from '../../stm.js';
+import type { Claim } from './claim.js';
+import { delay } from './layout.js';
+
+export interface FailOptions extends CallOptions {
+  /** How long the job waits before its next attempt. Default: 0. */
+  readonly delayMs?: number;
+  /** False makes the job a dead letter even if it has attempts left. Default: true. */
+  readonly retry?: boolean;
+}
+
+const failOptions: Fields<FailOptions> = { ...callOptions, delayMs: delay, retry: flag };
+
+/**
+ * A job that no other worker gets until this one acknowledges, fails or releases it, or its session ends.
+ *
+ * `ack`, `fail` and `release` retry until they have a response. They reject with FAILED_PRECONDITION if the claim has
+ * ended, and with the session's reason if the session has; a request that was already sent may still be applied then.
+ */
+export class Job<T = unknown> {
+  readonly id: string;
+  readonly value: T;
+  /** 1 for the first attempt. */
+  readonly attempt: number;
+  /** Why the previous attempt failed. */
+  readonly lastError: string | undefined;
+  /** The fencing token. Each later claim of the job has a larger one. */
+  readonly token: number;
+  /** Aborts when the session ends. */
+  readonly signal: AbortSignal;
+  readonly #claim: Claim;
+
+  constructor(claim: Claim, value: T) {
+    this.#claim = claim;
+    this.id = claim.job.id;
+    this.value = value;
+    this.attempt = claim.job.state.attempts;
+    this.lastError = claim.job.state.error;
+    this.token = claim.job.token;
+    this.signal = claim.session.signal;
+  }
+
+  /** A comparison that is true only while this claim lasts. It is valid in every namespace. */
+  guard(): CompareInit {
+    return this.#claim.guard();
+  }
+
+  /** Removes the finished job from the queue. */
+  async ack(options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callOptions);
+    await this.#claim.ack(options);
+  }
+
+  /** The acknowledgement as an operation: `txn().if(job.guard()).do(job.ackOp(), …)`. It is valid in every namespace. */
+  ackOp(): RequestOpInit {
+    return this.#claim.ackOp();
+  }
+
+  /** Acknowledges the job in the commit of `atomically`, which fails with FAILED_PRECONDITION if the claim has ended. */
+  ackIn(attempt: StmAttempt): void {
+    check('attempt', attempt, stmAttempt);
+    const onCommit = (): void => {
+      this.#claim.outcome = 'acknowledged';
+    };
+    attempt.include(() => ({ guard: this.guard(), op: this.ackOp(), onCommit }));
+  }
+
+  /** Ends this attempt. The job is retried, or becomes a dead letter if this was its last attempt. */
+  async fail(error: unknown, options: FailOptions = {}): Promise<void> {
+    checkOptions(options, failOptions);
+    const { delayMs = 0, retry = true, ...call } = options;
+    await (retry ? this.#claim.fail(error, delayMs, call) : this.#claim.bury(error, call));
+  }
+
+  /** Returns the job to its place in the queue without counting this attempt, for example at shutdown. */
+  async release(options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callOptions);
+    await this.#claim.release(options);
+  }
+}
+
+refuseOptions(Job.prototype, ['guard', 'ackOp', 'ackIn']);

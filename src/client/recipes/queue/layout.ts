@@ -1,0 +1,95 @@
+// The keys of a work queue (docs/design/queue.md).
+//
+// Invariant: a job has its `data` key and exactly one of `ready`, `scheduled`, `active` and `dead`, whose value is its
+// JobState. A `claim` key exists only beside an `active` key. An `active` key without one belongs to a lost session.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { type Kind, milliseconds } from '../../arguments.js';
+import { jsonOf } from '../../bytes.js';
+import type { ClientEnvironment } from '../../connection/environment.js';
+import { grpcEnvironment } from '../../connection/grpc-environment.js';
+import { op } from '../../txn.js';
+import { NUMBER_DIGITS, type Space, sortable } from './space.js';
+
+export const DATA = 'data';
+export const READY = 'ready';
+/** Follows READY in key order, so that one watch covers both. */
+export const SCHEDULED = 'scheduled';
+export const ACTIVE = 'active';
+export const CLAIM = 'claim';
+export const DEAD = 'dead';
+export const WAITING = 'waiting';
+
+export const ATTEMPTS_MAX_DEFAULT = 5;
+const ERROR_CHARS_MAX = 500;
+/** About 30 years, which keeps due times within the digits of a key. */
+const DELAY_MS_MAX = 1e12;
+
+export const delay: Kind = {
+  takes: `a number of milliseconds from 0 to ${DELAY_MS_MAX}`,
+  accepts: (value) => milliseconds.accepts(value) && (value as number) >= 0 && (value as number) <= DELAY_MS_MAX,
+};
+export const attemptLimit: Kind = {
+  takes: 'a whole number, 1 or more',
+  accepts: (value) => Number.isSafeInteger(value) && (value as number) >= 1,
+};
+
+export interface JobState {
+  /** The claims so far, without those that were released. */
+  readonly attempts: number;
+  readonly attemptsMax: number;
+  /** Why the latest failed attempt failed. */
+  readonly error?: string | undefined;
+}
+
+/** The state of a new job with the default limit is empty, because every claim reads the states of several jobs. */
+export function encodeState({ attempts, attemptsMax, error }: JobState): string {
+  const isNew = attempts === 0 && attemptsMax === ATTEMPTS_MAX_DEFAULT && error === undefined;
+  return isNew ? '' : JSON.stringify({ attempts, attemptsMax, error });
+}
+
+/** A malformed state counts as that of a new job, so that it cannot block the queue. */
+export function stateOf({ value }: KeyValue): JobState {
+  try {
+    const state = value.length === 0 ? undefined : jsonOf<JobState>(value);
+    if (Number.isSafeInteger(state?.attempts) && attemptLimit.accepts(state?.attemptsMax)) return state as JobState;
+  } catch {
+    // Falls through to the default.
+  }
+  return { attempts: 0, attemptsMax: ATTEMPTS_MAX_DEFAULT };
+}
+
+/** The text that is stored for a thrown value. */
+export const describeError = (error: unknown): string =>
+  String(error instanceof Error ? error.message : error).slice(0, ERROR_CHARS_MAX);
+
+export const wallMs = (environment: ClientEnvironment): number => environment.wallMs?.() ?? grpcEnvironment.wallMs();
+
+/** Makes a job ready, now or after `delayMs`. */
+export function offerOp(space: Space, id: string, state: JobState, delayMs = 0): RequestOpInit {
+  if (delayMs === 0) return op.put(space.key(READY, id), encodeState(state));
+  const dueMs = Math.ceil(wallMs(space.environment) + delayMs);
+  return op.put(space.key(SCHEDULED, `${sortable(dueMs)}-${id}`), encodeState(state));
+}
+
+/** Decodes a SCHEDULED key. A malformed one is due. */
+export function scheduleOf(space: Space, kv: KeyValue): { readonly id: string; readonly dueMs: number } {
+  const name = space.idOf(SCHEDULED, kv);
+  return { id: name.slice(NUMBER_DIGITS + 1), dueMs: Number(`0x${name.slice(0, NUMBER_DIGITS)}`) || 0 };
+}
+
+/** After a failed attempt: offers the job again, or makes it a dead letter if it has no attempts left. */
+export const retryOp = (space: Space, id: string, state: JobState, delayMs = 0): RequestOpInit =>
+  state.attempts >= state.attemptsMax
+    ? op.put(space.key(DEAD, id), encodeState(state))
+    : offerOp(space, id, state, delayMs);
+
+/** The operations that create a job. `json` is its value. */
+export const createOps = (
+  space: Space,
+  id: string,
+  json: string,
+  attemptsMax: number,
+  delayMs = 0,
+): RequestOpInit[] => [op.put(space.key(DATA, id), json), offerOp(space, id, { attempts: 0, attemptsMax }, delayMs)];

@@ -1,0 +1,224 @@
+// The line of workers that wait for a job. The worker at rank n claims the ready job at rank n, so no two of them compete
+// for a job. A claim removes a worker and its job together, which leaves all other pairs as they were.
+//
+// The line only avoids conflicts. Safety rests on the comparison in the claim alone.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { RangeResponse, RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { textOf } from '../../bytes.js';
+import { whenAborted } from '../../connection/timing.js';
+import type { Session } from '../../lease/session.js';
+import { op, when } from '../../txn.js';
+import { Claim } from './claim.js';
+import { ACTIVE, CLAIM, DATA, encodeState, READY, SCHEDULED, scheduleOf, stateOf, WAITING, wallMs } from './layout.js';
+import type { Space } from './space.js';
+import { promoteDue, recoverAbandoned } from './upkeep.js';
+import { persistently, unlessAborted } from './waiting.js';
+import { RECHECK_MS, Wakeups } from './wakeups.js';
+
+/** How long the first ready job may stay unclaimed, plus two round trips, before the line is dissolved. */
+const STALLED_MS = 500;
+/** An idle worker reads the queue this often, because a timer does not follow a step of the wall clock. */
+const IDLE_MS = 10_000;
+const LEAVE_TIMEOUT_MS = 1_000;
+/** How many ready jobs a worker reads beyond its expected rank. */
+const WINDOW_SLACK = 8;
+
+/** What a worker knows about the queue at one revision. */
+interface View {
+  readonly revision: number;
+  /** The number of workers ahead, or -1 if the worker is not in the line. */
+  readonly rank: number;
+  /** The first ready jobs. */
+  readonly ready: readonly KeyValue[];
+  readonly readyCount: number;
+  /** When the earliest delayed job is due, on the wall clock. */
+  readonly dueMs: number;
+  readonly hasAbandoned: boolean;
+}
+
+interface Waiter {
+  readonly id: string;
+  readonly session: Session;
+  readonly signal: AbortSignal;
+}
+
+export class Line {
+  readonly #space: Space;
+  readonly #counts: readonly RequestOpInit[];
+  /** How many ready jobs to read. It follows the length of the line. */
+  #window = 2 * WINDOW_SLACK;
+  /** The first ready job, if it was last seen waiting for another worker. */
+  #watched: { readonly job: KeyValue; readonly cancel: () => void } | undefined;
+
+  constructor(space: Space) {
+    this.#space = space;
+    this.#counts = [
+      op.prefix(space.prefix(SCHEDULED), { limit: 1, keysOnly: true }),
+      op.prefix(space.prefix(ACTIVE), { countOnly: true }),
+      op.prefix(space.prefix(CLAIM), { countOnly: true }),
+    ];
+  }
+
+  /** Claims a job. Without `mayWait`, resolves to undefined if none is ready. Rejects when `signal` aborts. */
+  async claim(session: Session, signal: AbortSignal, mayWait: boolean): Promise<Claim | undefined> {
+    const space = this.#space;
+    const waiter = { id: space.unique(), session, signal };
+    if (!mayWait && this.#isEmpty(await this.#read(waiter, false))) return undefined;
+    const wakeups = new Wakeups(space);
+    let claim: Claim | undefined;
+    try {
+      for (let view = await this.#read(waiter, true); ; view = await this.#refresh(waiter)) {
+        if (await this.#tend(view, signal, mayWait)) view = await this.#refresh(waiter);
+        const job = view.ready[view.rank];
+        if (job !== undefined) claim = await this.#take(waiter, job);
+        if (claim !== undefined || (!mayWait && this.#isEmpty(view))) return claim;
+        if (view.rank >= view.readyCount) await this.#wait(wakeups, view, signal, mayWait);
+      }
+    } finally {
+      wakeups.close();
+      if (claim === undefined && session.alive) await this.#leave(waiter);
+    }
+  }
+
+  #isEmpty({ readyCount, hasAbandoned, dueMs }: View): boolean {
+    return readyCount === 0 && !hasAbandoned && dueMs > wallMs(this.#space.environment);
+  }
+
+  /** Reads the queue. With `joins`, the same transaction puts the worker at the end of the line. */
+  async #read(waiter: Waiter, joins: boolean): Promise<View> {
+    const space = this.#space;
+    const { environment } = space;
+    const txn = space.kv.txn();
+    if (joins) txn.do(op.put(space.key(WAITING, waiter.id), '', { lease: waiter.session.lease }));
+    txn.do(
+      op.prefix(space.prefix(WAITING), joins ? { countOnly: true } : { keysOnly: true }),
+      op.prefix(space.prefix(READY), { limit: this.#window }),
+      ...this.#counts,
+    );
+    const sentAtMs = environment.nowMs();
+    const { header, responses } = await persistently(environment, waiter.signal, (options) => txn.commit(options));
+    type Ranges = [RangeResponse, RangeResponse, RangeResponse, RangeResponse, RangeResponse];
+    const [line, ready, scheduled, active, claims] = responses.slice(-5).map((one) => one.responseRange) as Ranges;
+    const rank = joins ? line.count - 1 : this.#rankOf(waiter, line.kvs);
+    this.#window = Math.max(rank + WINDOW_SLACK, this.#window - 1);
+    this.#watchFirst(rank > 0 ? ready.kvs[0] : undefined, waiter.session, environment.nowMs() - sentAtMs);
+    const [earliest] = scheduled.kvs;
+    return {
+      revision: header?.revision ?? 0,
+      rank,
+      ready: ready.kvs,
+      readyCount: ready.count,
+      dueMs: earliest === undefined ? Number.POSITIVE_INFINITY : scheduleOf(space, earliest).dueMs,
+      hasAbandoned: active.count > claims.count,
+    };
+  }
+
+  #rankOf({ id }: Waiter, line: readonly KeyValue[]): number {
+    const own = line.find((kv) => this.#space.idOf(WAITING, kv) === id);
+    return own === undefined ? -1 : line.filter((kv) => kv.createRevision < own.createRevision).length;
+  }
+
+  async #refresh(waiter: Waiter): Promise<View> {
+    const view = await this.#read(waiter, false);
+    return view.rank >= 0 ? view : this.#read(waiter, true);
+  }
+
+  /**
+   * Dissolves the line if `job` stays unclaimed, which means that the worker ahead is dead or slow. Live workers join
+   * again, so one step removes any number of stalled ones. The check outlasts the caller's own claim, because the caller
+   * may not return to the line for a long time.
+   */
+  #watchFirst(job: KeyValue | undefined, session: Session, roundTripMs: number): void {
+    const watched = this.#watched;
+    if (
+      job !== undefined &&
+      watched?.job.modRevision === job.modRevision &&
+      Buffer.compare(watched.job.key, job.key) === 0
+    )
+      return;
+    watched?.cancel();
+    if (job === undefined || !session.alive) return;
+    const space = this.#space;
+    const dissolve = (): void => {
+      cancel();
+      const txn = space.kv.txn().if(when.modRevision(job.key, '=', job.modRevision));
+      // After a failure, the next read of any worker starts the check again.
+      txn
+        .do(op.deletePrefix(space.prefix(WAITING)))
+        .commit({ signal: session.signal })
+        .catch(() => {});
+    };
+    const cancel = (): void => {
+      timer.cancel();
+      stopListening();
+      this.#watched = undefined;
+    };
+    const timer = space.environment.after(STALLED_MS + 2 * Math.min(roundTripMs, STALLED_MS), dissolve);
+    // Closing the client ends its sessions, and must leave no timer behind.
+    const stopListening = whenAborted(session.signal, cancel);
+    this.#watched = { job, cancel };
+  }
+
+  /** Due jobs are left to the first worker for a moment, so that the others do not all send the same transaction. */
+  #promotesAtMs({ dueMs, rank }: View, mayWait: boolean): number {
+    return rank === 0 || !mayWait ? dueMs : dueMs + RECHECK_MS;
+  }
+
+  /** Offers abandoned and due jobs. Resolves to whether there were any. */
+  async #tend(view: View, signal: AbortSignal, mayWait: boolean): Promise<boolean> {
+    const space = this.#space;
+    const isDue = this.#promotesAtMs(view, mayWait) <= wallMs(space.environment);
+    if (view.hasAbandoned) await persistently(space.environment, signal, (options) => recoverAbandoned(space, options));
+    if (isDue) await persistently(space.environment, signal, (options) => promoteDue(space, options));
+    return isDue || view.hasAbandoned;
+  }
+
+  #wait(wakeups: Wakeups, view: View, signal: AbortSignal, mayWait: boolean): Promise<void> {
+    const { revision, rank, readyCount, hasAbandoned } = view;
+    const untilDueMs = Math.max(1, this.#promotesAtMs(view, mayWait) - wallMs(this.#space.environment));
+    const waitMsMax = Math.min(untilDueMs, readyCount > 0 || hasAbandoned ? RECHECK_MS : IDLE_MS);
+    return wakeups.wait({ revision, jobs: rank + 1 - readyCount, isFirst: rank === 0, waitMsMax }, signal);
+  }
+
+  /** A claim that was sent may be applied after the caller has given up. It is then released in the background. */
+  async #take(waiter: Waiter, job: KeyValue): Promise<Claim | undefined> {
+    waiter.signal.throwIfAborted();
+    const sent = this.#sendClaim(waiter, job);
+    try {
+      return await unlessAborted(sent, waiter.signal);
+    } catch (error) {
+      sent.then((claim) => claim?.release({})).catch(() => {});
+      throw error;
+    }
+  }
+
+  /** Retries until the outcome is known: a claim that its live session does not know of would never end. */
+  async #sendClaim({ id: waiterId, session }: Waiter, job: KeyValue): Promise<Claim | undefined> {
+    const space = this.#space;
+    const id = space.idOf(READY, job);
+    const before = stateOf(job);
+    const state = { ...before, attempts: before.attempts + 1 };
+    const reads = [op.get(space.key(CLAIM, id)), op.get(space.key(DATA, id))];
+    const txn = space.kv
+      .txn()
+      .if(when.modRevision(job.key, '=', job.modRevision))
+      .do(
+        op.delete(job.key),
+        op.delete(space.key(WAITING, waiterId)),
+        op.put(space.key(ACTIVE, id), encodeState(state)),
+        op.put(space.key(CLAIM, id), waiterId, { lease: session.lease }),
+        ...reads,
+      )
+      .else(...reads);
+    const { responses } = await persistently(space.environment, session.signal, (options) => txn.commit(options));
+    const [claim, data] = responses.slice(-2).map(({ responseRange }) => responseRange?.kvs[0]);
+    if (claim === undefined || textOf(claim.value) !== waiterId) return undefined;
+    return new Claim(space, session, { id, state, token: claim.createRevision, data: data?.value });
+  }
+
+  /** If this fails, the other workers remove the key as that of a stalled worker. */
+  async #leave({ id }: Waiter): Promise<void> {
+    await this.#space.kv.delete(this.#space.key(WAITING, id), { timeoutMs: LEAVE_TIMEOUT_MS }).catch(() => {});
+  }
+}

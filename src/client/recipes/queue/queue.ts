@@ -1,0 +1,264 @@
+// Work queues: each job goes to one worker at a time, until it is acknowledged or has used up its attempts.
+
+import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { Code, RpcError } from '../../../errors.js';
+import {
+  callback,
+  check,
+  checkOptions,
+  type Fields,
+  refuseOptions,
+  session as sessionKind,
+  signal,
+} from '../../arguments.js';
+import { jsonOf, jsonText, prefixEnd } from '../../bytes.js';
+import type { Connection } from '../../connection/connection.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import { backoffMs } from '../../connection/timing.js';
+import type { Session } from '../../lease/session.js';
+import { type StmAttempt, stmAttempt } from '../../stm.js';
+import { op, when } from '../../txn.js';
+import type { Watches } from '../../watch/watch.js';
+import type { Claim } from './claim.js';
+import { Job } from './job.js';
+import {
+  ACTIVE,
+  ATTEMPTS_MAX_DEFAULT,
+  attemptLimit,
+  createOps,
+  DATA,
+  DEAD,
+  delay,
+  offerOp,
+  READY,
+  SCHEDULED,
+  stateOf,
+} from './layout.js';
+import { Line } from './line.js';
+import { nonEmptyText, Space } from './space.js';
+import { within } from './waiting.js';
+
+export interface EnqueueOptions extends CallOptions {
+  /** The job is not claimed before this time has passed, by the wall clocks of the producer and the workers. */
+  readonly delayMs?: number;
+  /** The job becomes a dead letter after this many failed attempts. A lost session counts as one. Default: 5. */
+  readonly attemptsMax?: number;
+}
+
+export interface WorkOptions<T = unknown> {
+  /** Stops the worker after its current job. */
+  readonly signal?: AbortSignal;
+  /** The longest delay before the first retry. It doubles with each attempt, up to 64 times as much. Default: 1,000. */
+  readonly retryDelayMs?: number;
+  /** Called with each error that the handler throws. */
+  readonly onError?: (error: unknown, job: Job<T>) => void;
+}
+
+export interface DeadLetter<T = unknown> {
+  readonly id: string;
+  /** Undefined if the stored value is missing or malformed. */
+  readonly value: T | undefined;
+  readonly attempts: number;
+  /** Why the last attempt failed. */
+  readonly error: string | undefined;
+}
+
+/** The number of jobs in each state. */
+export interface QueueCounts {
+  readonly ready: number;
+  /** Includes due jobs until a worker asks for a job. */
+  readonly delayed: number;
+  /** Includes the jobs of lost sessions until a worker asks for a job. */
+  readonly active: number;
+  readonly dead: number;
+}
+
+const enqueueOptions: Fields<EnqueueOptions> = { ...callOptions, delayMs: delay, attemptsMax: attemptLimit };
+const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError: callback };
+
+export const RETRY_DELAY_MS_DEFAULT = 1_000;
+const RETRY_DELAY_FACTOR_MAX = 64;
+const PAGE_KEYS = 100;
+
+export const isClaimLost = (error: unknown): boolean =>
+  error instanceof RpcError && error.code === Code.failedPrecondition;
+
+export const retryDelayOf = ({ environment }: Space, attempt: number, firstMs: number): number =>
+  backoffMs(environment, attempt - 1, firstMs, firstMs * RETRY_DELAY_FACTOR_MAX);
+
+function parsed<T>(data: Uint8Array | undefined): T | undefined {
+  try {
+    return data && jsonOf<T>(data);
+  } catch {
+    return undefined;
+  }
+}
+
+export class Queues {
+  readonly #connection: Connection;
+  readonly #watch: Watches;
+
+  constructor(connection: Connection, watch: Watches) {
+    this.#connection = connection;
+    this.#watch = watch;
+  }
+
+  /** The queue whose keys are under `<name>/`. It sends no request. Values are JSON, and are not validated against `T`. */
+  open<T = unknown>(name: string): Queue<T> {
+    return new Queue(new Space(this.#connection, this.#watch, name));
+  }
+}
+
+refuseOptions(Queues.prototype, ['open']);
+
+export class Queue<T = unknown> {
+  readonly #space: Space;
+  readonly #line: Line;
+
+  constructor(space: Space) {
+    this.#space = space;
+    this.#line = new Line(space);
+  }
+
+  async #create(value: T, options: EnqueueOptions): Promise<{ id: string; create: RequestOpInit; call: CallOptions }> {
+    checkOptions(options, enqueueOptions);
+    const { attemptsMax = ATTEMPTS_MAX_DEFAULT, delayMs = 0, ...call } = options;
+    const space = this.#space;
+    const json = jsonText('value', value);
+    const id = await space.newId(call);
+    // Without the comparison, an operation that is sent twice could make a claimed job ready.
+    const compare = [when.missing(space.key(DATA, id))];
+    return { id, create: op.txn({ compare, success: createOps(space, id, json, attemptsMax, delayMs) }), call };
+  }
+
+  /** Adds a job, and resolves to its ID. As with a put, the job may exist although the call timed out. */
+  async enqueue(value: T, options: EnqueueOptions = {}): Promise<string> {
+    const { id, create, call } = await this.#create(value, options);
+    await this.#space.kv.txn().do(create).commit(call);
+    return id;
+  }
+
+  /** An operation that adds one job in the caller's transaction. The job's place and delay count from this call. */
+  async enqueueOp(value: T, options: EnqueueOptions = {}): Promise<RequestOpInit> {
+    return (await this.#create(value, options)).create;
+  }
+
+  /** Adds a job in the commit of `atomically`. */
+  enqueueIn(attempt: StmAttempt, value: T, options: Omit<EnqueueOptions, keyof CallOptions> = {}): void {
+    check('attempt', attempt, stmAttempt);
+    checkOptions(options, { delayMs: delay, attemptsMax: attemptLimit });
+    const copy = JSON.parse(jsonText('value', value)) as T;
+    attempt.include(async (call) => ({ op: await this.enqueueOp(copy, { ...options, ...call }) }));
+  }
+
+  /**
+   * Waits for a job and claims it under the session's lease. Rejects with the session's reason if the session ends, with
+   * DEADLINE_EXCEEDED after `timeoutMs` (by default there is no limit), and with CANCELLED if `signal` aborts.
+   */
+  async claim(session: Session, options: CallOptions = {}): Promise<Job<T>> {
+    return (await this.#next(session, options, true))?.job as Job<T>;
+  }
+
+  /** Like `claim`, but resolves to undefined if no job is ready. */
+  async tryClaim(session: Session, options: CallOptions = {}): Promise<Job<T> | undefined> {
+    return (await this.#next(session, options, false))?.job;
+  }
+
+  #next(session: Session, options: CallOptions, mayWait: boolean): Promise<{ job: Job<T>; claim: Claim } | undefined> {
+    check('session', session, sessionKind);
+    checkOptions(options, callOptions);
+    return within(this.#space.environment, session.signal, options, async (stop) => {
+      for (;;) {
+        const claim = await this.#line.claim(session, stop, mayWait);
+        if (claim === undefined) return undefined;
+        const value = parsed<T>(claim.job.data);
+        if (value !== undefined) return { job: new Job(claim, value), claim };
+        await claim.bury('the value of the job is missing or is not JSON', {});
+      }
+    });
+  }
+
+  /**
+   * Runs `handler` for one job after another. Unless the handler has ended the claim itself, the job is acknowledged when
+   * it returns, and fails when it throws. Resolves after `signal` aborts, and rejects when the session ends. To handle
+   * several jobs at once, call it several times.
+   */
+  async work(session: Session, handler: (job: Job<T>) => unknown, options: WorkOptions<T> = {}): Promise<void> {
+    check('handler', handler, callback);
+    checkOptions(options, workOptions);
+    const { signal: stop, retryDelayMs = RETRY_DELAY_MS_DEFAULT, onError } = options;
+    for (;;) {
+      const next = await this.#next(session, stop === undefined ? {} : { signal: stop }, true).catch((error) => {
+        if (stop?.aborted !== true) throw error;
+      });
+      if (next === undefined) return;
+      const { job, claim } = next;
+      let failure: { readonly error: unknown } | undefined;
+      try {
+        await handler(job);
+      } catch (error) {
+        failure = { error };
+      }
+      try {
+        if (claim.outcome !== undefined) continue;
+        if (failure === undefined) await claim.ack({});
+        else await claim.fail(failure.error, retryDelayOf(this.#space, job.attempt, retryDelayMs), {});
+      } catch (error) {
+        // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
+        if (!isClaimLost(error)) throw error;
+      } finally {
+        if (failure !== undefined) onError?.(failure.error, job);
+      }
+    }
+  }
+
+  async counts(options: CallOptions = {}): Promise<QueueCounts> {
+    checkOptions(options, callOptions);
+    const space = this.#space;
+    const ops = [READY, SCHEDULED, ACTIVE, DEAD].map((kind) => op.prefix(space.prefix(kind), { countOnly: true }));
+    const { responses } = await space.kv
+      .txn()
+      .do(...ops)
+      .commit(options);
+    const [ready = 0, delayed = 0, active = 0, dead = 0] = responses.map(({ responseRange }) => responseRange?.count);
+    return { ready, delayed, active, dead };
+  }
+
+  /** Lists the dead letters in queue order. It is not a snapshot, so the loop may requeue and discard them. */
+  async *deadLetters(options: CallOptions = {}): AsyncGenerator<DeadLetter<T>> {
+    checkOptions(options, callOptions);
+    const space = this.#space;
+    const prefix = space.prefix(DEAD);
+    for (let from = prefix, more = true; more; ) {
+      const page = await space.kv.range(from, prefixEnd(prefix), { ...options, limit: PAGE_KEYS });
+      more = page.more;
+      for (const kv of page.kvs) {
+        const id = space.idOf(DEAD, kv);
+        const { attempts, error } = stateOf(kv);
+        from = `${prefix}${id}\0`;
+        yield { id, value: parsed<T>((await space.kv.get(space.key(DATA, id), options))?.value), attempts, error };
+      }
+    }
+  }
+
+  /** Returns a dead letter to its place in the queue, with all its attempts. Resolves to false if there is none. */
+  async requeue(id: string, options: CallOptions = {}): Promise<boolean> {
+    check('id', id, nonEmptyText);
+    checkOptions(options, callOptions);
+    const space = this.#space;
+    const dead = await space.kv.get(space.key(DEAD, id), options);
+    if (dead === undefined) return false;
+    const txn = space.kv.txn().if(when.modRevision(dead.key, '=', dead.modRevision));
+    txn.do(op.delete(dead.key), offerOp(space, id, { ...stateOf(dead), attempts: 0 }));
+    return (await txn.commit(options)).succeeded;
+  }
+
+  /** Deletes a dead letter. Resolves to false if there is none. */
+  async discard(id: string, options: CallOptions = {}): Promise<boolean> {
+    check('id', id, nonEmptyText);
+    checkOptions(options, callOptions);
+    const space = this.#space;
+    const txn = space.kv.txn().if(when.exists(space.key(DEAD, id)));
+    return (await txn.do(op.delete(space.key(DEAD, id)), op.delete(space.key(DATA, id))).commit(options)).succeeded;
+  }
+}

@@ -1,0 +1,88 @@
+// The keys under the name of one queue, outbox or saga, and the IDs that order its entries.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { queueErrors } from '../../../errors/queue-errors.js';
+import { check, type Kind } from '../../arguments.js';
+import { jsonOf, toBytes } from '../../bytes.js';
+import type { Connection } from '../../connection/connection.js';
+import type { ClientEnvironment } from '../../connection/environment.js';
+import type { CallOptions } from '../../connection/options.js';
+import { absoluteKeyOf, anchorKey } from '../../guard.js';
+import { Kv } from '../../kv.js';
+import type { Watches } from '../../watch/watch.js';
+
+export const nonEmptyText: Kind = {
+  takes: 'a string that is not empty',
+  accepts: (value) => typeof value === 'string' && value !== '' && value.isWellFormed(),
+};
+
+/** Enough for every safe integer. */
+export const NUMBER_DIGITS = 14;
+
+/** Formats a whole number so that the order of the texts is the order of the numbers. */
+export const sortable = (number: number): string => number.toString(16).padStart(NUMBER_DIGITS, '0');
+
+/** The value of a stored record. Throws DATA_LOSS, with the key, if it is not JSON. */
+export function recordOf<T>(kv: KeyValue): T {
+  try {
+    return jsonOf<T>(kv.value);
+  } catch (cause) {
+    throw queueErrors.malformedRecord(Buffer.from(kv.key).toString(), cause);
+  }
+}
+
+/** The number of IDs that each client has created. Its namespaces share the count. */
+const idCounts = new WeakMap<Connection, number>();
+
+export class Space {
+  readonly name: string;
+  readonly connection: Connection;
+  readonly environment: ClientEnvironment;
+  readonly kv: Kv;
+  readonly watch: Watches;
+
+  /** Throws TypeError for an invalid name. */
+  constructor(connection: Connection, watch: Watches, name: string) {
+    check('name', name, nonEmptyText);
+    this.name = name;
+    this.connection = connection;
+    this.environment = connection.environment;
+    this.kv = new Kv(connection);
+    this.watch = watch;
+  }
+
+  /** The prefix of one kind of key, relative to the namespace. */
+  prefix(kind: string): string {
+    return `${this.name}/${kind}/`;
+  }
+
+  /** A key that means the same in every namespace, so that a caller can use it in any transaction. */
+  key(kind: string, id: string): Uint8Array {
+    return absoluteKeyOf(anchorKey(toBytes(this.prefix(kind) + id), this.connection.namespace?.prefix));
+  }
+
+  /** The rest of a key that was read under `prefix(kind)`. */
+  idOf(kind: string, { key }: KeyValue): string {
+    return Buffer.from(key).toString('utf8', Buffer.byteLength(this.prefix(kind)));
+  }
+
+  /** A unique text. Those of one client sort in the order of their creation. */
+  unique(): string {
+    const client = this.connection.namespace?.root ?? this.connection;
+    const count = (idCounts.get(client) ?? 0) + 1;
+    idCounts.set(client, count);
+    const digits = count.toString(36);
+    return `${digits.length.toString(36)}${digits}-${Math.floor(this.environment.random() * 2 ** 52).toString(36)}`;
+  }
+
+  /**
+   * An ID that starts with the store's current revision. It sorts after the ID of every entry that was committed before
+   * this call, and its revision is below that of its own commit. Unlike a shared counter, it never causes a conflict.
+   */
+  async newId(options: CallOptions): Promise<string> {
+    const unique = this.unique();
+    const key = this.prefix('revision');
+    const { header } = await this.kv.range(key, `${key}\0`, { ...options, countOnly: true });
+    return `${sortable(header?.revision ?? 0)}-${unique}`;
+  }
+}

@@ -1,0 +1,61 @@
+// The work that waiting workers do for their queue: they offer delayed jobs that are due, and the jobs of lost sessions.
+// Every move is conditional, so any number of workers may try it at once.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { prefixEnd, toBytes } from '../../bytes.js';
+import type { CallOptions } from '../../connection/options.js';
+import { op, when } from '../../txn.js';
+import { ACTIVE, CLAIM, offerOp, retryOp, SCHEDULED, scheduleOf, stateOf, wallMs } from './layout.js';
+import { type Space, sortable } from './space.js';
+
+/** The jobs that one transaction moves: well below the default limit of 128 operations. */
+const MOVES_MAX = 48;
+const PAGE_KEYS = 512;
+
+export const SESSION_LOST = 'the session of the worker ended';
+
+async function commitAll(space: Space, moves: readonly RequestOpInit[], options: CallOptions): Promise<void> {
+  for (let at = 0; at < moves.length; at += MOVES_MAX) {
+    const batch = moves.slice(at, at + MOVES_MAX);
+    await space.kv
+      .txn()
+      .do(...batch)
+      .commit(options);
+  }
+}
+
+/** Makes the earliest due jobs ready. */
+export async function promoteDue(space: Space, options: CallOptions): Promise<void> {
+  const prefix = space.prefix(SCHEDULED);
+  const end = prefix + sortable(Math.floor(wallMs(space.environment)) + 1);
+  const { kvs } = await space.kv.range(prefix, end, { ...options, limit: MOVES_MAX });
+  const move = (kv: KeyValue): RequestOpInit =>
+    op.txn({
+      compare: [when.modRevision(kv.key, '=', kv.modRevision)],
+      success: [op.delete(kv.key), offerOp(space, scheduleOf(space, kv).id, stateOf(kv))],
+    });
+  await commitAll(space, kvs.map(move), options);
+}
+
+/** Ends the attempts whose claims disappeared with their sessions. It reads the jobs in progress, and no others. */
+export async function recoverAbandoned(space: Space, options: CallOptions): Promise<void> {
+  const move = (kv: KeyValue): RequestOpInit => {
+    const id = space.idOf(ACTIVE, kv);
+    return op.txn({
+      compare: [when.modRevision(kv.key, '=', kv.modRevision), when.missing(space.key(CLAIM, id))],
+      success: [op.delete(kv.key), retryOp(space, id, { ...stateOf(kv), error: SESSION_LOST })],
+    });
+  };
+  const page = (kind: string, from: string): RequestOpInit =>
+    op.range(toBytes(space.prefix(kind) + from), prefixEnd(space.prefix(kind)), { limit: PAGE_KEYS });
+  for (let from = ''; ; ) {
+    // Every claim has an active key, so the page of claims reaches at least as far as the other page.
+    const { responses } = await space.kv.txn().do(page(ACTIVE, from), page(CLAIM, from)).commit(options);
+    const [active = [], claims = []] = responses.map(({ responseRange }) => responseRange?.kvs);
+    const claimed = new Set(claims.map((kv) => space.idOf(CLAIM, kv)));
+    await commitAll(space, active.filter((kv) => !claimed.has(space.idOf(ACTIVE, kv))).map(move), options);
+    if (active.length < PAGE_KEYS) return;
+    from = `${space.idOf(ACTIVE, active.at(-1) as KeyValue)}\0`;
+  }
+}
