@@ -1,0 +1,189 @@
+// Transactional outboxes: a message is committed together with the change that it reports, and one consumer at a time
+// delivers the messages in commit order. Deleting a message is the consumer's record of progress.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { queueErrors } from '../../../errors/queue-errors.js';
+import { callback, check, checkOptions, refuseOptions, session as sessionKind, signal } from '../../arguments.js';
+import { jsonText } from '../../bytes.js';
+import type { Connection } from '../../connection/connection.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import type { Session } from '../../lease/session.js';
+import type { HeldLock, Locks } from '../../locks/lock.js';
+import { type StmAttempt, stmAttempt } from '../../stm.js';
+import { op, when } from '../../txn.js';
+import type { Watches } from '../../watch/watch.js';
+import { nonEmptyText, recordOf, Space } from '../queue/space.js';
+import { firstEvent, persistently, within } from '../queue/waiting.js';
+import { MESSAGES, oldestMessages } from './commit-order.js';
+
+/** A message that is being delivered. */
+export interface OutboxMessage<T = unknown> {
+  /** The same in every delivery, so that a receiver can drop duplicates. */
+  readonly id: string;
+  readonly value: T;
+  /** The revision of the transaction that added the message. */
+  readonly revision: number;
+  /** The consumer's fencing token. Each later consumer has a larger one. */
+  readonly token: number;
+  /** Aborts when this process stops being the consumer. */
+  readonly signal: AbortSignal;
+  /** Comparisons that hold only while this process is the consumer and the message is not acknowledged. */
+  guards(): CompareInit[];
+  /** The acknowledgement as an operation: `txn().if(...message.guards()).do(message.ackOp(), …)`. */
+  ackOp(): RequestOpInit;
+  /** Acknowledges the message in the commit of `atomically`, which fails with FAILED_PRECONDITION unless `guards` hold. */
+  ackIn(attempt: StmAttempt): void;
+}
+
+export class Outboxes {
+  readonly #connection: Connection;
+  readonly #watch: Watches;
+  readonly #locks: Locks;
+
+  constructor(connection: Connection, watch: Watches, locks: Locks) {
+    this.#connection = connection;
+    this.#watch = watch;
+    this.#locks = locks;
+  }
+
+  /** The outbox whose keys are under `<name>/`. It sends no request. Values are JSON, and are not validated against `T`. */
+  open<T = unknown>(name: string): Outbox<T> {
+    return new Outbox(new Space(this.#connection, this.#watch, name), this.#locks);
+  }
+}
+
+refuseOptions(Outboxes.prototype, ['open']);
+
+export class Outbox<T = unknown> {
+  readonly #space: Space;
+  readonly #locks: Locks;
+
+  constructor(space: Space, locks: Locks) {
+    this.#space = space;
+    this.#locks = locks;
+  }
+
+  async #putOp(json: string, options: CallOptions): Promise<RequestOpInit> {
+    return op.put(this.#space.key(MESSAGES, await this.#space.newId(options)), json);
+  }
+
+  /** An operation that adds one message in the caller's transaction. It is valid in every namespace. */
+  async addOp(value: T, options: CallOptions = {}): Promise<RequestOpInit> {
+    checkOptions(options, callOptions);
+    return this.#putOp(jsonText('value', value), options);
+  }
+
+  /** Adds a message in the commit of `atomically`. */
+  addIn(attempt: StmAttempt, value: T): void {
+    check('attempt', attempt, stmAttempt);
+    const json = jsonText('value', value);
+    attempt.include(async (options) => ({ op: await this.#putOp(json, options) }));
+  }
+
+  /** Adds a message in a transaction of its own. */
+  async add(value: T, options: CallOptions = {}): Promise<void> {
+    await this.#space.kv
+      .txn()
+      .do(await this.addOp(value, options))
+      .commit(options);
+  }
+
+  /** The number of messages that are not acknowledged yet. */
+  async count(options: CallOptions = {}): Promise<number> {
+    checkOptions(options, callOptions);
+    return (await this.#space.kv.prefix(this.#space.prefix(MESSAGES), { ...options, countOnly: true })).count;
+  }
+
+  /** Deletes a message that cannot be delivered. Resolves to false if there is none. */
+  async discard(id: string, options: CallOptions = {}): Promise<boolean> {
+    check('id', id, nonEmptyText);
+    checkOptions(options, callOptions);
+    return (await this.#space.kv.delete(this.#space.key(MESSAGES, id), options)).deleted > 0;
+  }
+
+  /**
+   * Waits until this session is the outbox's only consumer, and then calls `handler` for each message in commit order. A
+   * message is deleted when the handler returns. Resolves after `signal` aborts and the current message is done. Rejects
+   * when the session ends, or with the error that the handler throws; the next consumer then starts with that message.
+   */
+  async consume(
+    session: Session,
+    handler: (message: OutboxMessage<T>) => unknown,
+    options: { readonly signal?: AbortSignal } = {},
+  ): Promise<void> {
+    check('session', session, sessionKind);
+    check('handler', handler, callback);
+    checkOptions(options, { signal });
+    const unlessStopped = (error: unknown): undefined => {
+      if (options.signal?.aborted !== true) throw error;
+    };
+    const lock = await this.#locks.acquire(`${this.#space.name}/consumer`, session, options).catch(unlessStopped);
+    if (lock === undefined) return;
+    const read = <R>(action: (stop: AbortSignal) => Promise<R>): Promise<R | undefined> =>
+      within(this.#space.environment, lock.signal, options, action).catch(unlessStopped);
+    try {
+      while (options.signal?.aborted !== true) {
+        for (const { key } of (await read((stop) => this.#waitForMessages(stop))) ?? []) {
+          const kv = await read((stop) => this.#fetch(key, lock, stop));
+          if (kv !== undefined) await this.#deliver(kv, lock, handler);
+        }
+      }
+    } finally {
+      // An error here would hide the reason for stopping. The lock ends with the session at the latest.
+      await lock.release().catch(() => {});
+    }
+  }
+
+  async #waitForMessages(stop: AbortSignal): Promise<readonly KeyValue[]> {
+    const space = this.#space;
+    for (;;) {
+      const { kvs, revision } = await persistently(space.environment, stop, (call) => oldestMessages(space, call));
+      if (kvs.length > 0) return kvs;
+      const from = { startRevision: revision + 1, ignoreDeletes: true, signal: stop };
+      await firstEvent(space.watch.prefix(space.prefix(MESSAGES), from));
+    }
+  }
+
+  /** Reads one value at a time, which bounds memory. The guard keeps a replaced consumer from starting a delivery. */
+  async #fetch(key: Uint8Array, lock: HeldLock, stop: AbortSignal): Promise<KeyValue | undefined> {
+    const { environment, kv, name } = this.#space;
+    const txn = kv.txn().if(lock.guard()).do(op.get(key));
+    const { succeeded, responses } = await persistently(environment, stop, (call) => txn.commit(call));
+    if (!succeeded) throw queueErrors.consumerReplaced(name);
+    return responses[0]?.responseRange?.kvs[0];
+  }
+
+  async #deliver(kv: KeyValue, lock: HeldLock, handler: (message: OutboxMessage<T>) => unknown): Promise<void> {
+    const space = this.#space;
+    const id = space.idOf(MESSAGES, kv);
+    const key = space.key(MESSAGES, id);
+    const guards = (): CompareInit[] => [lock.guard(), when.createRevision(key, '=', kv.createRevision)];
+    const ackOp = (): RequestOpInit => op.txn({ compare: guards(), success: [op.delete(key)] });
+    let isAcknowledged = false;
+    const onCommit = (): void => {
+      isAcknowledged = true;
+    };
+    const ackIn = (attempt: StmAttempt): void => {
+      check('attempt', attempt, stmAttempt);
+      attempt.include(() => ({ guard: guards(), op: ackOp(), onCommit }));
+    };
+    const { token, signal: lifetime } = lock;
+    await handler({
+      id,
+      value: recordOf<T>(kv),
+      revision: kv.createRevision,
+      token,
+      signal: lifetime,
+      guards,
+      ackOp,
+      ackIn,
+    });
+    if (isAcknowledged) return;
+    const txn = space.kv.txn().if(lock.guard()).do(op.delete(key));
+    const { succeeded } = await within(space.environment, lifetime, {}, (stop) =>
+      persistently(space.environment, stop, (call) => txn.commit(call)),
+    );
+    if (!succeeded) throw queueErrors.consumerReplaced(space.name);
+  }
+}

@@ -1,0 +1,59 @@
+// The stored record of a saga, and its transitions.
+
+/** `stuck` means that a compensation has used up its attempts. The last three states do not change by themselves. */
+export type SagaState = 'running' | 'compensating' | 'completed' | 'compensated' | 'stuck';
+
+export interface SagaStatus<Input = unknown> {
+  readonly id: string;
+  readonly state: SagaState;
+  /** The step that runs or is compensated next. Undefined once the saga is completed or compensated. */
+  readonly step: string | undefined;
+  readonly input: Input;
+  /** The results of the completed steps, by name. */
+  readonly results: Readonly<Record<string, unknown>>;
+  /** Why the saga is or was compensated. */
+  readonly error: string | undefined;
+  /** Why the saga is stuck. */
+  readonly compensationError: string | undefined;
+}
+
+export interface Progress<Input> {
+  readonly state: SagaState;
+  readonly input: Input;
+  /** The names of the steps when the saga was started, so that a later definition cannot change its course. */
+  readonly steps: readonly string[];
+  /** The index of the step that runs or is compensated next. */
+  readonly at: number;
+  readonly results: Readonly<Record<string, unknown>>;
+  /** The attempts of the saga's job that failed in earlier steps. The others belong to this step. */
+  readonly spent: number;
+  readonly error?: string | undefined;
+  readonly compensationError?: string | undefined;
+}
+
+export const isActive = ({ state }: { readonly state: SagaState }): boolean =>
+  state === 'running' || state === 'compensating';
+
+const compensateFrom = <Input>(progress: Progress<Input>, at: number): Progress<Input> => ({
+  ...progress,
+  at,
+  state: at < 0 ? 'compensated' : 'compensating',
+});
+
+export function afterSuccess<Input>(progress: Progress<Input>, result: unknown): Progress<Input> {
+  const { state, steps, at, results } = progress;
+  if (state === 'compensating') return compensateFrom(progress, at - 1);
+  const next = { ...progress, at: at + 1, results: { ...results, [steps[at] as string]: result } };
+  return next.at === steps.length ? { ...next, state: 'completed' } : next;
+}
+
+/** After a step or compensation has failed for good. With `includesStep`, the failed step is compensated too. */
+export function afterFailure<Input>(progress: Progress<Input>, error: string, includesStep: boolean): Progress<Input> {
+  if (progress.state === 'compensating') return { ...progress, state: 'stuck', compensationError: error };
+  return compensateFrom({ ...progress, error }, includesStep ? progress.at : progress.at - 1);
+}
+
+export function statusOf<Input>(id: string, progress: Progress<Input>): SagaStatus<Input> {
+  const { state, steps, at, input, results, error, compensationError } = progress;
+  return { id, state, step: steps[at], input, results, error, compensationError };
+}

@@ -1,0 +1,128 @@
+// Runs one saga while its job is claimed. Each step commits with the saga's record, fenced by the claim.
+
+import { queueErrors } from '../../../errors/queue-errors.js';
+import { jsonText } from '../../bytes.js';
+import { atomically, type StmAttempt } from '../../stm.js';
+import { op } from '../../txn.js';
+import type { Job } from '../queue/job.js';
+import { describeError } from '../queue/layout.js';
+import { isClaimLost, retryDelayOf } from '../queue/queue.js';
+import { recordOf, type Space } from '../queue/space.js';
+import { persistently } from '../queue/waiting.js';
+import { afterFailure, afterSuccess, isActive, type Progress } from './progress.js';
+
+/** Sorts before the keys that waiting workers watch, so that a saga's progress does not wake them. */
+export const RECORDS = 'progress';
+
+/** What a step or a compensation is called with. */
+export interface SagaContext<Input = unknown> {
+  readonly id: string;
+  readonly input: Input;
+  /** The results of the completed steps, by name. */
+  readonly results: Readonly<Record<string, unknown>>;
+  /** 1 for the first attempt of this step or compensation. */
+  readonly attempt: number;
+  /** The same in every attempt of this step or compensation. Pass it to external services. */
+  readonly idempotencyKey: string;
+  /** Aborts when the session ends. */
+  readonly signal: AbortSignal;
+  /** Its writes commit exactly once, together with the saga's progress. A conflict runs the function again. */
+  readonly tx: StmAttempt;
+  /** Fails without further attempts, by throwing. */
+  abort(reason: string): never;
+}
+
+export interface SagaStep<Input = unknown> {
+  readonly name: string;
+  /** Its result, which must be JSON or undefined, is stored under the step's name. If it throws, it is retried. */
+  readonly run: (step: SagaContext<Input>) => unknown;
+  /** Undoes the step after a later one has failed. */
+  readonly compensate?: (step: SagaContext<Input>) => unknown;
+  /** Also compensates this step if it fails itself, because an external effect may precede a failure. Default: false. */
+  readonly compensateOnFailure?: boolean;
+}
+
+export interface Definition<Input> {
+  readonly steps: ReadonlyMap<string, SagaStep<Input>>;
+  readonly attemptsMax: number;
+  readonly retryDelayMs: number;
+}
+
+class Aborted extends Error {}
+
+const abort = (reason: string): never => {
+  throw new Aborted(reason);
+};
+
+export class Runner<Input> {
+  readonly #space: Space;
+  readonly #definition: Definition<Input>;
+  /** Its value is the saga's ID. */
+  readonly #job: Job<string>;
+
+  constructor(space: Space, definition: Definition<Input>, job: Job<string>) {
+    this.#space = space;
+    this.#definition = definition;
+    this.#job = job;
+  }
+
+  /** Advances the saga until it ends, a step fails or `stop` aborts. */
+  async run(stop: AbortSignal | undefined, onError: ((error: unknown, id: string) => void) | undefined): Promise<void> {
+    const [space, job] = [this.#space, this.#job];
+    const { attemptsMax, retryDelayMs } = this.#definition;
+    const key = space.key(RECORDS, job.value);
+    const stored = await persistently(space.environment, job.signal, (options) => space.kv.get(key, options));
+    if (stored === undefined) return;
+    for (let progress = recordOf<Progress<Input>>(stored); isActive(progress); ) {
+      if (stop?.aborted === true) return job.release();
+      const attempt = job.attempt - progress.spent;
+      try {
+        progress = await this.#advance(progress, attempt);
+      } catch (error) {
+        // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
+        const delayMs = attempt === attemptsMax ? 0 : retryDelayOf(space, attempt, retryDelayMs);
+        await job.fail(error, { delayMs }).catch((failure) => {
+          if (!isClaimLost(failure)) throw failure;
+        });
+        return onError?.(error, job.value);
+      }
+    }
+  }
+
+  async #advance(progress: Progress<Input>, attempt: number): Promise<Progress<Input>> {
+    const job = this.#job;
+    const name = progress.steps[progress.at] as string;
+    const step = this.#definition.steps.get(name);
+    // Without the step's definition, nothing shows that its compensation can be skipped.
+    const includesStep = step === undefined || step.compensateOnFailure === true;
+    const giveUp = (error: string) => this.#commit(async () => afterFailure(progress, error, includesStep));
+    if (attempt > this.#definition.attemptsMax) return giveUp(job.lastError ?? 'no attempts are left');
+    if (step === undefined) throw queueErrors.unknownStep(name);
+    const action = progress.state === 'running' ? 'run' : 'compensate';
+    const idempotencyKey = [this.#space.name, job.value, name, action].map(encodeURIComponent).join('/');
+    try {
+      return await this.#commit(async (tx) => {
+        // The step gets a copy, so that it sees the same data whether or not the saga was resumed.
+        const { input, results } = JSON.parse(JSON.stringify(progress)) as Progress<Input>;
+        const context = { id: job.value, input, results, attempt, idempotencyKey, signal: job.signal, tx, abort };
+        return afterSuccess(progress, await step[action]?.(context));
+      });
+    } catch (error) {
+      if (error instanceof Aborted) return giveUp(describeError(error));
+      throw error;
+    }
+  }
+
+  #commit(next: (tx: StmAttempt) => Promise<Progress<Input>>): Promise<Progress<Input>> {
+    const [space, job] = [this.#space, this.#job];
+    const action = async (tx: StmAttempt): Promise<Progress<Input>> => {
+      job.signal.throwIfAborted();
+      const progress = { ...(await next(tx)), spent: job.attempt - 1 };
+      const put = op.put(space.key(RECORDS, job.value), jsonText('the result of the step', progress));
+      tx.include(() => ({ guard: job.guard(), op: put }));
+      if (!isActive(progress)) job.ackIn(tx);
+      return progress;
+    };
+    return atomically(space.connection, space.kv, action, { signal: job.signal });
+  }
+}
