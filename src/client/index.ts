@@ -15,7 +15,10 @@ import { Elections } from './locks/election.js';
 import { Locks, Semaphores } from './locks/lock.js';
 import { Maintenance } from './maintenance.js';
 import { NamespacedConnection } from './namespace.js';
+import { Outboxes } from './recipes/outbox/outbox.js';
 import { Ownership } from './recipes/ownership/ownership.js';
+import { Queues } from './recipes/queue/queue.js';
+import { Sagas } from './recipes/saga/saga.js';
 import { atomically, type StmAttempt, type StmOptions } from './stm.js';
 import { Times } from './time.js';
 import { Roles, Users } from './users.js';
@@ -56,10 +59,23 @@ export { Fence } from './locks/fence.js';
 export { Held, type WaitOptions } from './locks/held.js';
 export { HeldLock, type LockOptions, Locks, Semaphores } from './locks/lock.js';
 export { Maintenance } from './maintenance.js';
+export { Outbox, Outboxes, type OutboxMessage } from './recipes/outbox/outbox.js';
 export { OwnedResource } from './recipes/ownership/owned.js';
 export { type JoinOptions, Ownership, OwnershipGroup, type ResourceSpec } from './recipes/ownership/ownership.js';
 export { OwnershipWorker } from './recipes/ownership/worker.js';
-export { StmAttempt, type StmOptions } from './stm.js';
+export { type FailOptions, Job } from './recipes/queue/job.js';
+export {
+  type DeadLetter,
+  type EnqueueOptions,
+  Queue,
+  type QueueCounts,
+  Queues,
+  type WorkOptions,
+} from './recipes/queue/queue.js';
+export type { SagaState, SagaStatus } from './recipes/saga/progress.js';
+export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
+export { Saga, type SagaOptions, Sagas, type SagaWorkOptions } from './recipes/saga/saga.js';
+export { StmAttempt, type StmOptions, type StmPart } from './stm.js';
 export { Times } from './time.js';
 export { type Operator, op, Txn, when } from './txn.js';
 export { type KeysOfPermission, type PermissionKind, Roles, Users } from './users.js';
@@ -76,6 +92,9 @@ export class Keys {
   readonly lock: Locks;
   readonly semaphore: Semaphores;
   readonly election: Elections;
+  readonly queue: Queues;
+  readonly outbox: Outboxes;
+  readonly saga: Sagas;
   readonly ownership: Ownership;
   readonly #connection: Connection;
   readonly #children = new Set<{ close(): void }>();
@@ -88,6 +107,9 @@ export class Keys {
     this.lock = new Locks(candidates);
     this.semaphore = new Semaphores(candidates);
     this.election = new Elections(connection, candidates, this.watch);
+    this.queue = new Queues(connection, this.watch);
+    this.outbox = new Outboxes(connection, this.watch, this.lock);
+    this.saga = new Sagas(connection, this.watch);
     this.ownership = new Ownership(connection, this.kv, this.watch);
     this.#children.add(this.ownership);
   }
