@@ -171,6 +171,8 @@ export interface NodeConfig {
   readonly autoCompaction: AutoCompaction;
   /** Whether this member, as leader, extends the map from time to revision. Default true. */
   readonly recordsTimes?: boolean;
+  /** Whether this member, as leader, records the remaining time of long leases and continues from it. Default true. */
+  readonly leaseCheckpoints?: boolean | undefined;
   readonly watchProgressIntervalMs: number;
   /**
    * The state hash comparison at startup. True: it runs before clients are served. False: it is skipped. Default: it

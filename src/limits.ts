@@ -1,6 +1,7 @@
 // All limits and timeouts of the server, each with its unit in its name. For those that users can configure, the value here is
 // the default.
 
+import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
 import { placementLimits } from './limits/placement.js';
 import { KiB, MiB } from './limits/units.js';
 import { usageLimits } from './limits/usage.js';
@@ -269,6 +270,7 @@ export const limits = {
 
   ...placementLimits,
   ...usageLimits,
+  ...leaseCheckpointLimits,
 
   /** Bytes queued for one peer; beyond this, Raft messages to the peer are dropped (Raft retransmits them). */
   peerQueueBytesMax: 64 * MiB,

@@ -10,7 +10,7 @@ import type { LogRotation } from '../../src/runtime/logging/log-rotation.js';
 import type { RotatingFileOptions } from '../../src/runtime/logging/rotating-file.js';
 import { AuditFilter } from '../../src/server/audit/filter.js';
 import { authToken } from './auth-token.js';
-import { corruptionCheckOf } from './corruption-check.js';
+import { corruptionCheckOf, flagOrGate } from './corruption-check.js';
 import { durationFlagMs } from './duration.js';
 import { encryptionOf, encryptionWarnings } from './encryption-key.js';
 import { flagByName } from './flags.js';
@@ -178,6 +178,7 @@ export function toNodeConfig(
     authProtectStatus: read.bool('auth-protect-status'),
     ...snapshotFormatOf(read.text('snapshot-format')),
     ...corruptionCheckOf(settings),
+    leaseCheckpoints: flagOrGate(settings, 'experimental-enable-lease-checkpoint', 'LeaseCheckpoint'),
     auditFilter: auditFilter(read),
     encryption: encryptionOf(read),
     forceNewCluster: read.bool('force-new-cluster'),

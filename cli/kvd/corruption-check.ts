@@ -19,7 +19,7 @@ function featureGate(settings: Settings, name: string): boolean | undefined {
 }
 
 /** A switch that etcd 3.5 has as a flag and 3.6 as a feature gate; undefined if neither is given. */
-function flagOrGate(settings: Settings, flag: string, gate: string): boolean | undefined {
+export function flagOrGate(settings: Settings, flag: string, gate: string): boolean | undefined {
   const byGate = featureGate(settings, gate);
   if (!settings.has(flag)) return byGate;
   const byFlag = settings.get(flag) === 'true';

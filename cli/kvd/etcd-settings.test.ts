@@ -21,6 +21,8 @@ describe('a command line', () => {
   it.each<Case>([
     ['--enable-v2', {}, '--enable-v2 is ignored: the v2 API'],
     ['--enable-v2=false --proxy=off', {}],
+    ['--experimental-enable-lease-checkpoint=false', { leaseCheckpoints: false }],
+    ['--feature-gates=LeaseCheckpoint=false', { leaseCheckpoints: false }],
     ['--proxy-read-timeout=5', {}, '--proxy-read-timeout is ignored'],
     ['--discovery-fallback=exit', {}, '--discovery-fallback is ignored'],
     ['--experimental-enable-distributed-tracing', {}],

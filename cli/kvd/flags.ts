@@ -423,11 +423,12 @@ export const FLAGS: readonly Flag[] = [
       'false',
       'true: compare state hashes before serving clients. Not set: compare them in the background after the start. false: do not compare them at the start.',
     ],
+    ['experimental-enable-lease-checkpoint', 'bool', 'true', 'Keep the remaining TTL of leases across leader changes.'],
     [
       'feature-gates',
       'string',
       '',
-      'InitialCorruptCheck and CompactHashCheck work like the two experimental switches above; other gates are ignored.',
+      'InitialCorruptCheck, CompactHashCheck and LeaseCheckpoint work like the experimental switches above; other gates are ignored.',
     ],
   ]),
   ...used(MONITORING, TRACING_FLAGS),

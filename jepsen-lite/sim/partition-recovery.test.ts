@@ -5,6 +5,7 @@ import { type PartitionRecoverResponse, PartitionsService, RecoveryPhase } from 
 import { memberSource } from '../../src/backup/changes/member-source.js';
 import { type Client, op } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
+import { checkpointChange, encodeCheckpoints } from '../../src/mvcc/format/lease-checkpoints.js';
 import { encodeSource, encodeStep } from '../../src/mvcc/format/standby-commands.js';
 import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { SimCluster } from './cluster.js';
@@ -120,6 +121,19 @@ class Scene {
 }
 
 describe('partition recovery', { timeout: 120_000 }, () => {
+  it('F8: clears lease checkpoints, because the lost entries may have done so', async () => {
+    const scene = await new Scene(1, GROWING).start();
+    const { lessor, router } = scene.services(scene.kept[0]);
+    const { id } = await scene.wait(lessor.grant(0n, 3_600));
+    const home = router.forLease(id);
+    const payload = encodeCheckpoints([checkpointChange(home.store.lease(id)!, 1_000_000)]);
+    await scene.wait(home.propose(CommandKind.leaseCheckpoint, payload));
+    await scene.lose();
+    await scene.begin();
+    await scene.finish();
+    expect((await scene.wait(lessor.timeToLive(id, false))).ttlSeconds).toBeGreaterThan(3_500);
+  });
+
   it.each([
     ['four partitions', FIXED],
     ['a partition that assigns its own revisions', GROWING],

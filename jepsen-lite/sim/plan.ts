@@ -18,6 +18,7 @@ import {
   checkLimits,
   smallPages,
   smallTables,
+  tightCheckpoints,
   tightDeletions,
   tightLimits,
   tightParts,
@@ -29,6 +30,7 @@ export { type Plan, type PlanOptions, PROFILES, type Profile } from './plan-type
 const WORKLOADS_AT_ONCE = 2;
 /** Limits are drawn from a separate random stream. */
 const LIMITS_SEED = 0x6c696d74;
+const CHECKPOINTS_SEED = 0x63686b70;
 const DELETIONS_SEED = 0x64656c73;
 /** Share of the eligible plans that have membership changes, and the mean time between changes. */
 const MEMBER_SHARE = 0.25;
@@ -121,6 +123,7 @@ function generalPlan(seed: number, options: PlanOptions): Plan {
       ...(grows ? { partitionsGrownMax: partitions } : {}),
       ...tightLimits(new SimRandom(seed ^ LIMITS_SEED)),
       ...tightDeletions(new SimRandom(seed ^ DELETIONS_SEED)),
+      ...(options.workloads?.includes('lease-checkpoints') && tightCheckpoints(new SimRandom(seed ^ CHECKPOINTS_SEED))),
       ...(moves ? tightPlacement(new SimRandom(memberSeed)) : {}),
       ...(moves ? tightParts(new SimRandom(memberSeed ^ PARTS_SEED)) : {}),
       ...(movesKeys ? smallPages(new SimRandom(seed ^ PAGES_SEED)) : {}),

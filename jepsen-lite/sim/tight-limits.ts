@@ -63,7 +63,14 @@ const DELETION_RANGES: typeof RANGES = {
   historyRevisionEventsMax: [1, 3],
 };
 const DELETION_RUNS = 0.3;
+/** For the `lease-checkpoints` workload. Its leases last seconds, so only tiny intervals give them checkpoints. */
+const CHECKPOINT_RANGES: typeof RANGES = {
+  leaseCheckpointIntervalMs: [50, 400],
+  leaseCheckpointGraceMs: [1, 100],
+  leaseCheckpointsPerEntryMax: [1, 5],
+};
 const ALL_RANGES = {
+  ...CHECKPOINT_RANGES,
   ...DELETION_RANGES,
   ...RANGES,
   ...PLACEMENT_RANGES,
@@ -82,6 +89,8 @@ export const smallTables = (random: SimRandom): TightLimits =>
   drawn(ENCRYPTION_RANGES, Object.keys(ENCRYPTION_RANGES), random);
 export const tightDeletions = (random: SimRandom): TightLimits =>
   random.float() < DELETION_RUNS ? drawn(DELETION_RANGES, Object.keys(DELETION_RANGES), random) : {};
+export const tightCheckpoints = (random: SimRandom): TightLimits =>
+  drawn(CHECKPOINT_RANGES, Object.keys(CHECKPOINT_RANGES), random);
 export const tightParts = (random: SimRandom): TightLimits => tightOf(PARTS_RANGES, random);
 
 function tightOf(ranges: typeof RANGES, random: SimRandom): TightLimits {

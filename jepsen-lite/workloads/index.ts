@@ -3,6 +3,7 @@ import { backup } from './backup.js';
 import { bank } from './bank.js';
 import { election } from './election.js';
 import { lease } from './lease.js';
+import { leaseCheckpoints } from './lease-checkpoints.js';
 import { lock, lockService, sessionLock, sharedLock, sharedLockService, unfencedLock } from './lock.js';
 import { past } from './past.js';
 import { register } from './register.js';
@@ -40,7 +41,7 @@ export const LATER_WORKLOADS: readonly Workload[] = [
 ];
 
 /** The workloads of the client recipes. Only the `recipes` profile chooses them. */
-export const RECIPE_WORKLOADS: readonly Workload[] = [];
+export const RECIPE_WORKLOADS: readonly Workload[] = [leaseCheckpoints];
 
 /** Workloads whose guarantees must hold under every fault. */
 export const WORKLOADS: readonly Workload[] = [...USUAL_WORKLOADS, ...LATER_WORKLOADS];

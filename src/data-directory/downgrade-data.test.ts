@@ -125,6 +125,8 @@ it.each([
   [CommandKind.put, true, 1],
   [CommandKind.recordTime, true, 0],
   [CommandKind.recordTime, false, 0],
+  [CommandKind.leaseCheckpoint, true, 0],
+  [CommandKind.leaseCheckpoint, false, 0],
 ])('a downgrade leaves no entry that would stop a member (kind %i, applied: %s)', async (kind, isApplied, commands) => {
   const { downgrade, log } = await memberWith({ command: [kind], isApplied });
   await downgrade(4);

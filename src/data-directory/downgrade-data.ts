@@ -45,6 +45,9 @@ const COMMANDS_BY_FORMAT: ReadonlyMap<number, readonly number[]> = new Map([
   [4, [...FIRST_COMMANDS, 30, 31]],
 ]);
 
+/** Commands that only maintain records that a downgrade removes. */
+const DISPENSABLE: readonly number[] = [CommandKind.recordTime, CommandKind.leaseCheckpoint];
+
 const MOVED = 'keys have moved between its partitions, by a split, a merge or a routing rule';
 const USERS = 'it has users or roles, which that release would not enforce';
 const BCRYPT = 'it has users with bcrypt passwords, which that release cannot verify (set their passwords again)';
@@ -100,9 +103,9 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
     if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
     if (kind === CommandKind.changeUsers && hasBcrypt(UserChange.decode(payload))) return BCRYPT;
     if (commands.includes(kind)) continue;
-    if (kind === CommandKind.recordTime && isRewritable) continue;
-    if (kind === CommandKind.recordTime)
-      return 'its log has an unapplied time sample: start the member, let it catch up, and stop it while the cluster is idle';
+    if (DISPENSABLE.includes(kind) && isRewritable) continue;
+    if (DISPENSABLE.includes(kind))
+      return 'its log has an unapplied time sample or lease checkpoint: start the member, let it catch up, and stop it while the cluster is idle';
     if (kind === CommandKind.changeUsers) return USERS;
     if (kind === CommandKind.changeLimits) return LIMITS;
     return `its log has an unapplied command of kind ${kind}, which that release does not know`;
@@ -110,13 +113,13 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
   return undefined;
 }
 
-/** Replaces unapplied time samples with empty entries. Any member that stops under load may have one. */
-async function blankTimeSamples(log: GroupLog, appliedIndex: number): Promise<void> {
-  const isSample = ({ type, data }: Entry): boolean =>
-    type === EntryType.normal && data.length > 0 && decodeCommand(data).kind === CommandKind.recordTime;
+/** Replaces unapplied time samples and lease checkpoints with empty entries. Any member that stops under load may have one. */
+async function blankDispensable(log: GroupLog, appliedIndex: number): Promise<void> {
+  const isDispensable = ({ type, data }: Entry): boolean =>
+    type === EntryType.normal && data.length > 0 && DISPENSABLE.includes(decodeCommand(data).kind);
   const unapplied = unappliedEntries(log, appliedIndex) ?? [];
-  if (!unapplied.some(isSample)) return;
-  const entries = unapplied.map((entry) => (isSample(entry) ? { ...entry, data: EMPTY } : entry));
+  if (!unapplied.some(isDispensable)) return;
+  const entries = unapplied.map((entry) => (isDispensable(entry) ? { ...entry, data: EMPTY } : entry));
   await new Promise<void>((done) => log.submit({ entries, hardState: undefined, snapshot: undefined }, true, done));
 }
 
@@ -227,7 +230,7 @@ async function convert(
       // A write that fails never resolves.
       await new Promise<void>((resolve, reject) => {
         log.onFailure(reject);
-        blankTimeSamples(groupLog, group.appliedIndex)
+        blankDispensable(groupLog, group.appliedIndex)
           .then(() => dropNewerEntries(groupLog, group, commands))
           .then(resolve, reject);
       });

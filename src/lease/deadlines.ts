@@ -169,7 +169,12 @@ export class Deadlines {
     lease.renewed++;
   }
 
-  /** Shortens the deadline to `graceMs` from now, because the holder disconnected after its last renewal. */
+  /** Keeps a lease from expiring while its keep-alive waits for a retry. Nothing is promised to the holder yet. */
+  postpone(lease: LeaseDeadline, nowMs: number): void {
+    lease.deadlineMs = nowMs + lease.ttlMs;
+  }
+
+  /** Shortens the deadline to `graceMs` from now, because the holder has disconnected or the lease has a checkpoint. */
   shorten(lease: LeaseDeadline, graceMs: number): void {
     const deadlineMs = this.#clock.monotonicMs() + graceMs;
     if (deadlineMs >= lease.deadlineMs || lease.ending) return;

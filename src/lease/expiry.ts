@@ -85,7 +85,7 @@ export class Expiry {
       () => false,
     );
     this.#confirming = false;
-    // This node was deposed meanwhile. The new leader gives every lease a full TTL.
+    // This node was deposed meanwhile. The new leader sets its own deadlines.
     if (term.isOver) return;
     this.#expire(this.#decide(due, confirmed));
     this.wake();

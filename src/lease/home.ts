@@ -12,6 +12,7 @@ import { CommandKind, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import { versionOf } from '../mvcc/tables/lease-table.js';
 import type { Entry } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
+import { type CheckpointPolicy, Checkpoints } from './checkpoints.js';
 import { Deadlines, type LeaseDeadline } from './deadlines.js';
 import { leasesEndedBy } from './ending-leases.js';
 import { Expiry, RateLimit } from './expiry.js';
@@ -22,6 +23,7 @@ const NOTHING = Buffer.alloc(0);
 
 export interface LeaseHomeOptions extends RevocationsOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  readonly checkpoints: CheckpointPolicy;
   /** Called on the leader when an expired lease is gone, with the time since its deadline. */
   readonly onExpired?: (lateMs: number) => void;
 }
@@ -30,6 +32,7 @@ export interface LeaseHomeOptions extends RevocationsOptions {
 interface HomeTerm {
   readonly term: LeaderTerm;
   readonly deadlines: Deadlines;
+  readonly checkpoints: Checkpoints;
   readonly expiry: Expiry;
   readonly revocations: Revocations;
 }
@@ -54,6 +57,7 @@ export class LeaseHome {
       granted: (lease) => {
         this.#count++;
         this.#leading.now?.deadlines.add(lease.id, lease.ttlSeconds, true);
+        this.#leading.now?.checkpoints.add(lease);
         this.#leading.now?.expiry.wake();
       },
       revoking: (lease) => {
@@ -64,6 +68,7 @@ export class LeaseHome {
         this.#count--;
         this.#reportExpiry(id);
         this.#leading.now?.deadlines.remove(id);
+        this.#leading.now?.checkpoints.remove(id);
         this.#leading.now?.revocations.ended(id);
       },
       // Only a follower's state is replaced by a snapshot, so there is no leader state to rebuild.
@@ -108,16 +113,18 @@ export class LeaseHome {
     return this.#group.store.routing.refusesLease(id) ? UNDECIDED : GONE;
   }
 
-  /** F8: a new leader gives every lease a full TTL, because only the previous leader knew the remaining time. */
+  /** F8: a new leader continues from a lease's checkpoint. Without one, it gives the lease a full TTL. */
   #begin(term: LeaderTerm): HomeTerm {
-    const { runtime } = this.#options;
+    const { runtime, checkpoints: policy } = this.#options;
     const deadlines = new Deadlines(term.number, this.#clock);
-    for (const { id, ttlSeconds, revoking } of this.#group.store.leases()) {
-      deadlines.add(id, ttlSeconds, false);
-      if (revoking) deadlines.revoking(id);
+    const checkpoints = new Checkpoints({ group: this.#group, term, deadlines, policy, clock: this.#clock, runtime });
+    for (const lease of this.#group.store.leases()) {
+      deadlines.add(lease.id, lease.ttlSeconds, false);
+      if (lease.revoking) deadlines.revoking(lease.id);
+      else checkpoints.add(lease);
     }
     const expiry = new Expiry({ group: this.#group, term, deadlines, rate: this.#rate, runtime });
-    return { term, deadlines, expiry, revocations: new Revocations(term, this.#options) };
+    return { term, deadlines, checkpoints, expiry, revocations: new Revocations(term, this.#options) };
   }
 
   /** Gives every lease a full TTL when a standby is promoted, because its holder has been renewing it at the source. */
@@ -126,7 +133,10 @@ export class LeaseHome {
     if (now === undefined) return;
     for (const lease of this.#group.store.leases()) {
       if (lease.revoking) now.revocations.add(lease);
-      else now.deadlines.add(lease.id, lease.ttlSeconds, false);
+      else {
+        now.deadlines.add(lease.id, lease.ttlSeconds, false);
+        now.checkpoints.add(lease);
+      }
     }
     now.expiry.wake();
   }
@@ -134,7 +144,8 @@ export class LeaseHome {
   // ---- keep-alive and time to live ----
 
   async #keepAlive(body: Uint8Array): Promise<Uint8Array> {
-    const { term, deadlines } = this.#leading.get();
+    const leading = this.#leading.get();
+    const { term, deadlines, checkpoints } = leading;
     const ids = decodeLeaseIds(body);
     const arrivedMs = this.#clock.monotonicMs();
     const renewing: LeaseDeadline[] = [];
@@ -158,12 +169,12 @@ export class LeaseHome {
     const nowMs = this.#clock.monotonicMs();
     // An unknown lease may have a grant among those entries.
     const mustWait = (id: bigint): boolean => ending !== undefined && (ending.has(id) || !deadlines.get(id));
-    return packNumbers(
-      ...ids.flatMap((id) => (mustWait(id) ? [UNDECIDED, 0] : this.#renew(deadlines, id, arrivedMs, nowMs))),
-    );
+    const figures = ids.flatMap((id) => (mustWait(id) ? [UNDECIDED, 0] : this.#renew(leading, id, arrivedMs, nowMs)));
+    checkpoints.clearRequested();
+    return packNumbers(...figures);
   }
 
-  #renew(deadlines: Deadlines, id: bigint, arrivedMs: number, nowMs: number): number[] {
+  #renew({ deadlines, checkpoints }: HomeTerm, id: bigint, arrivedMs: number, nowMs: number): number[] {
     const lease = deadlines.get(id);
     if (lease === undefined) return [this.#absent(id), 0];
     // Once the lease's revocation is proposed, the lease must not be renewed (F7), but must not be reported as gone
@@ -172,6 +183,11 @@ export class LeaseHome {
     // The confirmation only proves leadership at the time it started. If this node was paused since then, another
     // leader may have expired the lease, though no sooner than a full TTL after that time.
     if ((nowMs - arrivedMs) * 2 > lease.ttlMs) return [UNDECIDED, 0];
+    // F8: the sender retries until the checkpoint is cleared, so the other leases of this message do not wait for the log.
+    if (!checkpoints.admitsRenewal(id)) {
+      deadlines.postpone(lease, nowMs);
+      return [UNDECIDED, 0];
+    }
     deadlines.renew(lease, nowMs); // F7: the full TTL counts from the acknowledgement
     return [lease.ttlMs / 1000, lease.renewed];
   }

@@ -33,6 +33,8 @@ export interface LessorOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'logger'>;
   /** Shorter TTLs are raised to this value. etcd uses 1.5 election timeouts, rounded up. */
   readonly minTtlSeconds: number;
+  /** Whether the remaining time of long leases survives leader changes. Default true. */
+  readonly leaseCheckpoints?: boolean | undefined;
   /** Set only if the cluster has several partitions. */
   readonly transactions?: Pick<Transactions, 'endLeases'> | undefined;
   readonly revisions?: CurrentRevision | undefined;
@@ -90,7 +92,14 @@ class NodeLessor {
   #onExpired: ((lateMs: number) => void) | undefined;
   #closed = false;
 
-  constructor({ router, runtime, minTtlSeconds, transactions = NO_TRANSACTIONS, revisions }: LessorOptions) {
+  constructor({
+    router,
+    runtime,
+    minTtlSeconds,
+    transactions = NO_TRANSACTIONS,
+    revisions,
+    leaseCheckpoints = true,
+  }: LessorOptions) {
     const { timers } = runtime;
     this.minTtlSeconds = minTtlSeconds;
     this.#router = router;
@@ -105,9 +114,10 @@ class NodeLessor {
     this.inspect = this.#permissions.inspect;
     this.inspectHere = this.#permissions.inspectHere;
     const onExpired = (lateMs: number): void => this.#onExpired?.(lateMs);
+    const checkpoints = { isEnabled: leaseCheckpoints, isSupported: (): boolean => this.#knowsOwners };
     const homeIn = (group: GroupHandle): Home => ({
       group,
-      home: new LeaseHome({ home: group, partition, runtime, transactions, onExpired }),
+      home: new LeaseHome({ home: group, partition, runtime, transactions, checkpoints, onExpired }),
       keepAlives: new LeaderCalls(group, PeerMethod.leaseKeepAlive, KEEP_ALIVE_FIGURES, timers),
       timesToLive: new LeaderCalls(group, PeerMethod.leaseTimeToLive, TIME_TO_LIVE_FIGURES, timers),
     });
@@ -185,8 +195,8 @@ class NodeLessor {
   }
 
   /**
-   * Whether all members support lease owners and permission-checked revocations. The cluster's incarnation ID is set
-   * only once no member runs an earlier release.
+   * Whether all members support lease owners, checkpoints and permission-checked revocations. The cluster's
+   * incarnation ID is set only once no member runs an earlier release.
    */
   get #knowsOwners(): boolean {
     return this.#router.system.store.memberTable.incarnation !== 0n;

@@ -113,6 +113,8 @@ export const CommandKind = {
   standbyPromote: 53,
   /** System group. Payload: TimeSample (proto/time.proto). */
   recordTime: 55,
+  /** At the partition that stores the leases: sets or clears their checkpoints (F8). See format/lease-checkpoints.ts. */
+  leaseCheckpoint: 56,
 } as const;
 export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
 
@@ -248,6 +250,14 @@ export interface LeaseOwner {
 export const ownerOf = (name: string, revision: number): LeaseOwner | undefined =>
   name === '' ? undefined : { name, revision };
 
+/** The time that a lease had left when a leader last recorded it (F8). */
+export interface LeaseCheckpoint {
+  /** 0 if the checkpoint was cleared. Invariant: otherwise no keep-alive was acknowledged since it was measured. */
+  readonly remainingMs: number;
+  /** How often the checkpoint was cleared. A checkpoint that was proposed at another version is ignored. */
+  readonly version: number;
+}
+
 /** A lease as its home partition stores it. */
 export interface LeaseRecord extends LeaseLife {
   readonly ttlSeconds: number;
@@ -267,6 +277,8 @@ export interface LeaseRecord extends LeaseLife {
    * blocked that (U7). Defaults to 0.
    */
   readonly reopened?: number;
+  /** Absent if the lease never had a checkpoint. */
+  readonly checkpoint?: LeaseCheckpoint | undefined;
 }
 
 /** Receives changes to the lease table. Implemented in src/lease. */

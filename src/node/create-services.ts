@@ -63,7 +63,14 @@ export function createServices(options: ServicesOptions): { services: NodeServic
   );
   const transactions = revisions && register(new Transactions({ groups, system, router, revisions, runtime }));
   const lessor = register(
-    createLessor({ router, runtime, minTtlSeconds: minTtlSeconds(config), transactions, revisions }),
+    createLessor({
+      router,
+      runtime,
+      minTtlSeconds: minTtlSeconds(config),
+      leaseCheckpoints: config.leaseCheckpoints,
+      transactions,
+      revisions,
+    }),
   );
   const versions = new VersionPolicy(host, system, self);
   const auth = register(

@@ -317,6 +317,7 @@ export class FakeStore {
       case CommandKind.leaseDrop:
       case CommandKind.leaseStub:
       case CommandKind.leaseCut:
+      case CommandKind.leaseCheckpoint:
         return runLeaseCommand(this.#leaseState, { kind, payload, origin: 0n, request: 0, revision: 0 });
       default:
         throw new Error(`the fake store does not know command ${kind}`);

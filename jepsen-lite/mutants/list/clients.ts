@@ -41,6 +41,20 @@ export const clientsMutants: readonly Mutant[] = [
     hint: { workloads: ['lease'], faults: ['freeze', 'isolateLeader'] },
   },
   {
+    name: 'renewal-keeps-checkpoint',
+    layer: 'lease',
+    what: "A keep-alive is acknowledged without clearing the lease's checkpoint: the next leader continues from the old remaining time and expires the lease early.",
+    patches: [
+      {
+        file: 'src/lease/checkpoints.ts',
+        find: "    if (tracked.checkpoint === 'possible') {\n",
+        replace:
+          "    if (tracked.isRenewed) tracked.checkpoint = 'none';\n    if (tracked.checkpoint === 'possible') {\n",
+      },
+    ],
+    hint: { workloads: ['lease-checkpoints'], faults: ['moveLeader'] },
+  },
+  {
     name: 'lock-without-order',
     layer: 'coordination',
     what: 'A candidate takes the lock as soon as its predecessor is gone, without checking for other candidates ahead of it.',

@@ -4,6 +4,7 @@ import { MemberRecords, Placement } from '../../../proto/gen/placement.js';
 import { Member } from '../../../proto/gen/rpc.js';
 import type { Identity } from '../../data-directory/member-identity.js';
 import { metaKey, pack, putConf } from '../../mvcc/format/state-records.js';
+import { forgetCheckpoints } from '../../mvcc/tables/lease-table.js';
 import { MemberTable } from '../../mvcc/tables/member-table.js';
 import { PlacementTable } from '../../mvcc/tables/registry.js';
 import { firstConf } from '../../raft/conf-change.js';
@@ -18,6 +19,7 @@ export async function makeSoleMember(
   const batch = state.batch();
   putConf(batch, firstConf([identity.memberId]));
   if (oldSystem !== undefined) putTables(batch, oldSystem, identity);
+  await forgetCheckpoints(state, batch);
   await state.write(batch);
   await state.sync();
 }

@@ -168,6 +168,7 @@ export class Executor {
       case CommandKind.leaseCloseStub:
       case CommandKind.leaseRaiseVersion:
       case CommandKind.leaseReopenStub:
+      case CommandKind.leaseCheckpoint:
         return runLeaseCommand(this.#leaseState, command);
       case CommandKind.raiseFence:
         registry.users.raiseFence(batch, command.fence ?? 0);

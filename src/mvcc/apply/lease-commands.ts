@@ -4,6 +4,7 @@ import { LeaseRevokeRequest } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
 import type { StateBatch } from '../../storage/storage-types.js';
 import { decodeLeaseIds, decodeLeaseIncarnations, decodeRegistration } from '../format/command.js';
+import { decodeCheckpoints } from '../format/lease-checkpoints.js';
 import {
   type ApplyResult,
   type Command,
@@ -49,6 +50,9 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       state.table.reopenStub(state.batch(), check, check.version);
       return NONE;
     }
+    case CommandKind.leaseCheckpoint:
+      for (const change of decodeCheckpoints(payload)) state.table.checkpoint(state.batch(), change);
+      return NONE;
     case CommandKind.leaseExpire:
       expire(state, decodeLeaseIds(payload), revision);
       return NONE;

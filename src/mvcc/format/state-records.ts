@@ -311,12 +311,14 @@ export const NO_PARTITIONS: readonly number[] = [];
 const TTL_BYTES = 8;
 const HEAD_BYTES = TTL_BYTES + 8 + 1;
 
-const [REVOKING, EXTENDED] = [1, 2];
+const [REVOKING, EXTENDED, CHECKPOINTED] = [1, 2, 4];
+const CHECKPOINT_BYTES = 8 + 8;
 const EXTENSION_BYTES = 8 + 8 + 4;
 
 /**
- * [ttl f64][incarnation f64][flags u8][extension][partition u32]...
+ * [ttl f64][incarnation f64][flags u8][extension][partition u32]...[checkpoint]
  * The extension, if its flag is set: [reopened f64][owner's revision f64][length u32][owner's name].
+ * The checkpoint, if its flag is set: [remaining ms f64][version f64].
  */
 export function encodeLease({
   ttlSeconds,
@@ -325,14 +327,20 @@ export function encodeLease({
   partitions,
   owner,
   reopened = 0,
+  checkpoint,
 }: LeaseRecord): Buffer {
   const isExtended = owner !== undefined || reopened > 0;
   const nameBytes = Buffer.byteLength(owner?.name ?? '');
   const headBytes = isExtended ? HEAD_BYTES + EXTENSION_BYTES + nameBytes : HEAD_BYTES;
-  const out = Buffer.allocUnsafe(headBytes + 4 * partitions.length);
+  const end = headBytes + 4 * partitions.length;
+  const out = Buffer.allocUnsafe(checkpoint === undefined ? end : end + CHECKPOINT_BYTES);
   out.writeDoubleLE(ttlSeconds, 0);
   out.writeDoubleLE(incarnation, 8);
-  out[16] = (revoking ? REVOKING : 0) | (isExtended ? EXTENDED : 0);
+  out[16] = (revoking ? REVOKING : 0) | (isExtended ? EXTENDED : 0) | (checkpoint === undefined ? 0 : CHECKPOINTED);
+  if (checkpoint !== undefined) {
+    out.writeDoubleLE(checkpoint.remainingMs, end);
+    out.writeDoubleLE(checkpoint.version, end + 8);
+  }
   if (isExtended) {
     out.writeDoubleLE(reopened, HEAD_BYTES);
     out.writeDoubleLE(owner?.revision ?? 0, HEAD_BYTES + 8);
@@ -356,13 +364,17 @@ export function decodeLease(id: bigint, record: Uint8Array): LeaseRecord {
   const isExtended = (flags & EXTENDED) !== 0;
   const headBytes = isExtended ? HEAD_BYTES + EXTENSION_BYTES + bytes.readUInt32LE(HEAD_BYTES + 16) : HEAD_BYTES;
   const partitions: number[] = [];
-  for (let at = headBytes; at < bytes.length; at += 4) partitions.push(bytes.readUInt32LE(at));
+  const end = (flags & CHECKPOINTED) === 0 ? bytes.length : bytes.length - CHECKPOINT_BYTES;
+  for (let at = headBytes; at < end; at += 4) partitions.push(bytes.readUInt32LE(at));
   const lease = {
     id,
     ttlSeconds,
     incarnation: bytes.readDoubleLE(8),
     revoking: (flags & REVOKING) !== 0,
     partitions: partitions.length === 0 ? NO_PARTITIONS : partitions,
+    ...(end < bytes.length && {
+      checkpoint: { remainingMs: bytes.readDoubleLE(end), version: bytes.readDoubleLE(end + 8) },
+    }),
   };
   if (!isExtended) return lease;
   const owner = ownerOf(

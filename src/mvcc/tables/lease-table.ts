@@ -7,6 +7,7 @@ import { fromName, toName } from '../../bytes.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { batches } from '../format/feed.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
+import type { CheckpointChange } from '../format/lease-checkpoints.js';
 import {
   attachmentKey,
   decodeLease,
@@ -212,6 +213,19 @@ export class LeaseTable {
     for (const observer of this.#observers) observer.revoking(lease.record);
   }
 
+  /**
+   * F8: sets or clears a checkpoint. Clearing raises the version, so a checkpoint that was proposed earlier but reaches
+   * the log later has no effect.
+   */
+  checkpoint(batch: StateBatch, change: CheckpointChange): void {
+    const lease = this.#findIncarnation(change);
+    if (lease === undefined) return;
+    const { remainingMs } = change;
+    const version = lease.record.checkpoint?.version ?? 0;
+    if (remainingMs === 0) this.#change(batch, lease, { checkpoint: { remainingMs, version: version + 1 } });
+    else if (change.version === version) this.#change(batch, lease, { checkpoint: { remainingMs, version } });
+  }
+
   #change(batch: StateBatch, lease: HomeLease, change: Partial<LeaseRecord>): void {
     lease.record = { ...lease.record, ...change };
     batch.put(leaseKey(lease.record.id), encodeLease(lease.record));
@@ -339,12 +353,23 @@ export class LeaseTable {
 /** The value of every attachment's record. */
 export const ATTACHED = Buffer.from([1]);
 
-/** For a downgrade: removes lease owners and reopens closed stubs, since earlier releases support neither. */
+/** Removes all checkpoints from a stopped replica that may lack the entries that cleared them (F8). */
+export async function forgetCheckpoints(state: GroupState, batch: StateBatch): Promise<void> {
+  for await (const records of batches(state.iterate(leaseRange))) {
+    for (const [key, record] of records) {
+      const lease = decodeLease(leaseOfKey(key), record);
+      if (lease.checkpoint !== undefined) batch.put(key, encodeLease({ ...lease, checkpoint: undefined }));
+    }
+  }
+}
+
+/** For a downgrade: removes lease owners and checkpoints, and reopens closed stubs. Earlier releases know none of them. */
 export async function forgetOwners(state: GroupState, batch: StateBatch): Promise<void> {
   for await (const records of batches(state.iterate(leaseRange))) {
     for (const [key, record] of records) {
       const lease = decodeLease(leaseOfKey(key), record);
-      if (lease.reopened !== undefined) batch.put(key, encodeLease({ ...lease, owner: undefined, reopened: 0 }));
+      if (lease.reopened === undefined && lease.checkpoint === undefined) continue;
+      batch.put(key, encodeLease({ ...lease, owner: undefined, reopened: 0, checkpoint: undefined }));
     }
   }
   for await (const records of batches(state.iterate(stubRange))) {

@@ -8,10 +8,12 @@ import { CompactionRequest } from '../../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome, TxnState } from '../../../proto/gen/txn.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import type { MultiRaft } from '../../multiraft/host.js';
 import type { Group } from '../../multiraft/replica/group.js';
 import { encodeCommand, stamp } from '../../mvcc/format/command.js';
+import { clearingPayloads } from '../../mvcc/format/lease-checkpoints.js';
 import { encodeStep } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { NO_NODE } from '../../raft/raft-types.js';
@@ -96,6 +98,9 @@ export class LocalRecovery {
     const { routing } = this.#options.system.store;
     if (store.routing.numbersItself && !routing.numbersItself)
       await forced.commit(term, command(CommandKind.route, RoutingTable.encode(routing.table)));
+    // F8: the lost entries may have cleared a checkpoint for a keep-alive that was then acknowledged.
+    for (const payload of clearingPayloads(store.leases(), limits.leaseCheckpointsPerEntryMax))
+      await forced.commit(term, command(CommandKind.leaseCheckpoint, payload));
     // Clients may have seen lost writes. The compaction makes them list again, and no revision is used twice.
     const compaction = command(CommandKind.compact, CompactionRequest.encode({ revision }));
     await forced.commit(term, store.revision < revision ? stamp(compaction, revision) : compaction);

@@ -1,0 +1,191 @@
+import { expect, it } from 'vitest';
+import { FakeCluster } from '../../test/fakes/group.js';
+import { MemoryState } from '../../test/fakes/memory-state.js';
+import { limits } from '../limits.js';
+import { checkpointChange, encodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
+import { decodeLease, encodeLease, leaseKey } from '../mvcc/format/state-records.js';
+import { CommandKind, type LeaseRecord } from '../mvcc/state-machine-types.js';
+import { forgetOwners } from '../mvcc/tables/lease-table.js';
+import { createLessor, type Lessor } from './lessor.js';
+
+const MINUTE_MS = 60_000;
+const ID = 7n;
+
+/** Three members. Those in `disabled` have checkpoints turned off. */
+class Scene {
+  readonly cluster = new FakeCluster(3);
+  readonly lessor: Lessor;
+
+  constructor(disabled: readonly number[] = [], incarnation = 1n) {
+    const lessors = this.cluster.members.map(({ router, host, store }, i) => {
+      Object.assign(store, { memberTable: { incarnation } });
+      return createLessor({ router, runtime: host.runtime, minTtlSeconds: 2, leaseCheckpoints: !disabled.includes(i) });
+    });
+    this.lessor = lessors[2] as Lessor;
+  }
+
+  async wait<T>(promise: Promise<T>): Promise<T> {
+    await this.cluster.scheduler.advance(50);
+    return promise;
+  }
+
+  pass(minutes: number): Promise<void> {
+    return this.cluster.scheduler.advance(minutes * MINUTE_MS);
+  }
+
+  elect(member: number): void {
+    this.cluster.elect(this.cluster.members[member]!);
+  }
+
+  async minutesLeft(): Promise<number> {
+    return Math.round((await this.wait(this.lessor.timeToLive(ID, false))).ttlSeconds / 60);
+  }
+
+  get record(): LeaseRecord | undefined {
+    return this.cluster.leader.store.lease(ID);
+  }
+
+  get entries(): number {
+    return this.cluster.log.filter(({ kind }) => kind === CommandKind.leaseCheckpoint).length;
+  }
+
+  /** Appends a checkpoint that was proposed when the lease's record was `record`. */
+  appendLate(record: LeaseRecord): Promise<unknown> {
+    const payload = encodeCheckpoints([checkpointChange(record, 1)]);
+    return this.wait(this.cluster.leader.group.propose(CommandKind.leaseCheckpoint, payload));
+  }
+
+  async granted(ttlSeconds = 3_600): Promise<this> {
+    await this.wait(this.lessor.grant(ID, ttlSeconds));
+    return this;
+  }
+}
+
+it('an hour-long lease expires although the leader changes every 11 minutes, and not early', async () => {
+  const scene = await new Scene().granted();
+  for (let election = 1; election <= 5; election++) {
+    await scene.pass(11);
+    scene.elect(election % 3);
+    expect(await scene.minutesLeft()).toBe(60 - 10 * election);
+  }
+  await scene.pass(9.9);
+  expect(scene.record).toBeDefined();
+  await scene.pass(0.2);
+  expect(scene.record).toBeUndefined();
+});
+
+it('acknowledges a keep-alive only after the checkpoint is cleared, and lets other leases pass', async () => {
+  const scene = await new Scene().granted();
+  await scene.pass(31);
+  await scene.wait(scene.lessor.grant(8n, 10));
+  const { leader } = scene.cluster;
+  // The leader confirms its state, but does not apply the entry that clears the checkpoint.
+  Object.assign(leader.group, { confirmState: () => Promise.resolve() });
+  leader.applyPaused = true;
+  let isAcknowledged = false;
+  const renewal = scene.lessor.keepAlive(ID).finally(() => {
+    isAcknowledged = true;
+  });
+  expect([await scene.wait(scene.lessor.keepAlive(8n)), isAcknowledged]).toEqual([10, false]);
+  leader.applyPaused = false;
+  expect(await scene.wait(renewal)).toBe(3_600);
+  scene.elect(1);
+  expect(await scene.minutesLeft()).toBe(60);
+});
+
+it('ignores a checkpoint that reaches the log after a renewal, or after the ID was granted again', async () => {
+  const scene = await new Scene().granted();
+  await scene.pass(6);
+  const old = scene.record!;
+  await scene.wait(scene.lessor.keepAlive(ID));
+  await scene.appendLate(old);
+  expect(scene.record?.checkpoint).toEqual({ remainingMs: 0, version: 1 });
+  await scene.wait(scene.lessor.revoke(ID));
+  await scene.granted();
+  await scene.appendLate(old);
+  expect(scene.record?.checkpoint).toBeUndefined();
+});
+
+it('a deposed leader writes no checkpoint', async () => {
+  const scene = await new Scene().granted();
+  const [, second, third] = scene.cluster.members;
+  scene.cluster.elect(second!, [second!, third!]);
+  await scene.wait(scene.lessor.keepAlive(ID));
+  await scene.pass(20);
+  expect(scene.entries).toBe(0);
+});
+
+it.each([
+  ['a short lease', 300, 0],
+  ['a lease that is renewed at a third of its TTL', 3_600, 20],
+  ['a lease that is renewed at half of its TTL', 3_600, 30],
+])('%s costs no log entry', async (_, ttlSeconds, everyMinutes) => {
+  const scene = await new Scene().granted(ttlSeconds);
+  for (let i = 0; i < 4 && everyMinutes > 0; i++) {
+    expect(await scene.wait(scene.lessor.keepAlive(ID))).toBe(ttlSeconds);
+    await scene.pass(everyMinutes);
+  }
+  if (everyMinutes === 0) await scene.pass(10);
+  expect(scene.entries).toBe(0);
+});
+
+it('checkpoints a lease whose renewals have stopped', async () => {
+  const scene = await new Scene().granted();
+  await scene.wait(scene.lessor.keepAlive(ID));
+  await scene.pass(42);
+  scene.elect(1);
+  expect(await scene.minutesLeft()).toBe(19);
+});
+
+it('gives a holder time to reconnect after an election', async () => {
+  const scene = await new Scene().granted(305);
+  await scene.pass(5.05);
+  scene.elect(1);
+  await scene.cluster.scheduler.advance(limits.leaseCheckpointGraceMs - 1);
+  expect(await scene.wait(scene.lessor.keepAlive(ID))).toBe(305);
+});
+
+it('a leader with checkpoints turned off gives a full TTL, and still clears them', async () => {
+  const scene = await new Scene([1]).granted();
+  await scene.pass(31);
+  scene.elect(1);
+  expect(await scene.minutesLeft()).toBe(60);
+  await scene.wait(scene.lessor.keepAlive(ID));
+  await scene.pass(50);
+  scene.elect(0);
+  expect(await scene.minutesLeft()).toBe(60);
+});
+
+it('writes no checkpoint while a member of an earlier release may be running', async () => {
+  const scene = await new Scene([], 0n).granted();
+  await scene.pass(30);
+  expect(scene.entries).toBe(0);
+});
+
+it('batches the checkpoints of many leases', async () => {
+  const scene = new Scene();
+  await scene.wait(Promise.all(Array.from({ length: 2_500 }, (_, i) => scene.lessor.grant(BigInt(i + 1), 3_600))));
+  await scene.pass(5.1);
+  expect(scene.entries).toBe(3);
+  expect([...scene.cluster.leader.store.leases()].every(({ checkpoint }) => checkpoint !== undefined)).toBe(true);
+});
+
+it('a downgrade removes checkpoints from the records', async () => {
+  const plain = { id: ID, ttlSeconds: 9, incarnation: 4, revoking: false, partitions: [2] };
+  const state = new MemoryState();
+  const [first, second] = [state.batch(), state.batch()];
+  first.put(leaseKey(ID), encodeLease({ ...plain, checkpoint: { remainingMs: 5, version: 1 } }));
+  await state.write(first);
+  await forgetOwners(state, second);
+  await state.write(second);
+  expect(state.getSync(leaseKey(ID))).toEqual(encodeLease(plain));
+});
+
+it('stores a checkpoint beside the owner and the partitions', () => {
+  const plain = { id: ID, ttlSeconds: 9, incarnation: 4, revoking: false, partitions: [2, 3] };
+  const checkpoint = { remainingMs: 1_234, version: 2 };
+  for (const extension of [{}, { owner: { name: 'anna', revision: 3 }, reopened: 1 }]) {
+    const record = { ...plain, ...extension, checkpoint };
+    expect(decodeLease(ID, encodeLease(record))).toEqual(record);
+  }
+});

@@ -1,0 +1,10 @@
+// Limits of lease checkpoints (docs/design/lease.md). Use them through src/limits.ts.
+
+export const leaseCheckpointLimits = {
+  /** The interval between checkpoints of a lease that is not renewed (etcd's figure). Shorter leases get none. */
+  leaseCheckpointIntervalMs: 300_000,
+  /** A new leader gives a checkpointed lease at least this long, because its holder could not renew without a leader. */
+  leaseCheckpointGraceMs: 60_000,
+  /** Leases in one checkpoint entry. */
+  leaseCheckpointsPerEntryMax: 1_000,
+} as const;
