@@ -19,6 +19,12 @@ export const IDEMPOTENCY_KEY = 'idempotency-key';
  */
 export const IDEMPOTENCY_SETTLED = 'idempotency-settled';
 
+/**
+ * For a lease grant: a percent-encoded key. If a placement rule covers it, the lease is kept in the rule's regions. See
+ * docs/guide/regions.md.
+ */
+export const LEASE_HOME = 'hexkeep-lease-home';
+
 /** Capability in hexkeep.v1.Server.Describe: the server supports idempotency keys. */
 export const IDEMPOTENCY_CAPABILITY = 'idempotency-keys';
 

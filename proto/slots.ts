@@ -1,7 +1,7 @@
 // Maps a key to its partition: key → extent → routing part → slot → partition. Clients can compute this too.
 
 import { crc32 } from 'node:zlib';
-import type { RoutingRule, SlotRun } from './gen/hexkeep.js';
+import type { PlacedPrefix, RoutingRule, SlotRun } from './gen/hexkeep.js';
 
 /** Number of hash slots. */
 export const SLOTS = 16_384;
@@ -22,8 +22,11 @@ const SLASH = 0x2f;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 
-const startsWith = (key: Uint8Array, prefix: Uint8Array): boolean =>
-  key.length >= prefix.length && Buffer.compare(key.subarray(0, prefix.length), prefix) === 0;
+export function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
+  if (key.length < prefix.length) return false;
+  for (let i = 0; i < prefix.length; i++) if (key[i] !== prefix[i]) return false;
+  return true;
+}
 
 /**
  * `end` is the length of a key's extent. `closed` is true if a `/` follows it, and false if the key ends before the
@@ -50,6 +53,9 @@ export interface Location {
 export const evenRuns = (partitions: number): SlotRun[] =>
   Array.from({ length: partitions }, (_, i) => ({ first: Math.ceil((i * SLOTS) / partitions), partition: i + 1 }));
 
+const partitionsOf = (parts: readonly { readonly partition: number }[]): number[] =>
+  [...new Set(parts.map(({ partition }) => partition))].sort((a, b) => a - b);
+
 export class SlotMap {
   readonly partitions: number;
   /** Sorted by descending prefix length, because the longest matching prefix wins. */
@@ -57,22 +63,39 @@ export class SlotMap {
   /** Sorted by first slot, starting at slot 0. */
   readonly runs: readonly SlotRun[];
   /** Numbers of the partitions that own slots, in ascending order. */
+  readonly slotOwners: readonly number[];
+  /** Numbers of the partitions that own slots or placed prefixes, in ascending order. */
   readonly owners: readonly number[];
+  /** Prefixes whose keys are in one partition, whatever their slots. Invariant: none is a prefix of another. */
+  readonly placed: readonly PlacedPrefix[];
   /** The partition that owns all slots; undefined if there are several runs. */
   readonly #owner: number | undefined;
 
   /** `runs` assigns slots to partitions; if it is empty, the initial slot table is used. */
-  constructor(partitions: number, rules: readonly RoutingRule[] = [], runs: readonly SlotRun[] = []) {
+  constructor(
+    partitions: number,
+    rules: readonly RoutingRule[] = [],
+    runs: readonly SlotRun[] = [],
+    placed: readonly PlacedPrefix[] = [],
+  ) {
     this.partitions = partitions;
     this.#rules = [...rules].sort((a, b) => b.prefix.length - a.prefix.length);
     this.runs = runs.length === 0 ? evenRuns(partitions) : runs;
-    this.owners = [...new Set(this.runs.map(({ partition }) => partition))].sort((a, b) => a - b);
+    this.placed = placed;
+    this.slotOwners = partitionsOf(this.runs);
+    this.owners = partitionsOf([...this.runs, ...placed]);
     this.#owner = this.runs.length === 1 ? this.runs[0]?.partition : undefined;
   }
 
   /** Number of the partition that owns `key`, from 1. */
   partitionOf(key: Uint8Array): number {
-    return this.#owner ?? this.partitionOfSlot(this.slotOf(key));
+    return this.placedIn(key) ?? this.#owner ?? this.partitionOfSlot(this.slotOf(key));
+  }
+
+  /** The partition in which a placement rule keeps `key`; undefined if no rule covers it. */
+  placedIn(key: Uint8Array): number | undefined {
+    for (const { prefix, partition } of this.placed) if (startsWith(key, prefix)) return partition;
+    return undefined;
   }
 
   slotOf(key: Uint8Array): number {
@@ -83,7 +106,7 @@ export class SlotMap {
     const extent = key.subarray(0, this.#extent(key).end);
     const part = routingPart(extent);
     const slot = crc32(part) % SLOTS;
-    return { partition: this.partitionOfSlot(slot), slot, extent, routingPart: part, rule: this.#ruleOf(key) };
+    return { partition: this.partitionOf(key), slot, extent, routingPart: part, rule: this.#ruleOf(key) };
   }
 
   /** How many slots a partition owns. */
@@ -112,6 +135,10 @@ export class SlotMap {
    * and `\0` means no upper bound.
    */
   partitionOfRange(key: Uint8Array, end: Uint8Array): number | undefined {
+    for (const { prefix, partition } of this.placed) {
+      if (!overlaps(prefix, key, end)) continue;
+      return end.length === 0 || startsWith(commonPrefix(key, end), prefix) ? partition : undefined;
+    }
     if (this.#owner !== undefined) return this.#owner;
     const slot = this.slotOfRange(key, end);
     return slot === undefined ? undefined : this.partitionOfSlot(slot);

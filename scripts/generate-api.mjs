@@ -17,6 +17,7 @@ const SECTIONS = {
     'textOf jsonOf FROM_KEY prefixRange prefixEnd',
   ],
   Transactions: ['Txn when Operator op StmAttempt StmOptions StmPart'],
+  Regions: ['Placements PlacementOptions PlacementStatus'],
   Watches: [
     'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError Followed NearCache CacheChange',
   ],

@@ -140,6 +140,8 @@ export interface NodeConfig {
    * none.
    */
   readonly zone?: string;
+  /** This member's region, which placement rules refer to. Default none. */
+  readonly region?: string;
   /** How long a member may be down before its replicas are replaced. Default limits.replaceAfterMsDefault. */
   readonly replaceAfterMs?: number;
   /** Rejects membership changes that could cost the cluster its quorum (etcd's flag). Default true. */

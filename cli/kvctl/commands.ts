@@ -8,6 +8,7 @@ import { KV_COMMANDS, KV_GROUPS } from './kv-commands.js';
 import { LOCAL_COMMANDS, LOCAL_GROUPS } from './local-commands.js';
 import { MAINTENANCE_COMMANDS, MAINTENANCE_GROUPS } from './maintenance-commands.js';
 import { PARTITION_COMMANDS, PARTITION_GROUPS } from './partition-commands.js';
+import { PLACEMENT_COMMANDS, PLACEMENT_GROUP } from './placement-commands.js';
 import { STANDBY_COMMANDS, STANDBY_GROUPS } from './standby-commands.js';
 import { TOOL_COMMANDS, TOOL_GROUPS } from './tool-commands.js';
 
@@ -18,6 +19,7 @@ export const GROUPS: readonly GroupSpec[] = [
   ...LOCAL_GROUPS,
   ...MAINTENANCE_GROUPS,
   ...PARTITION_GROUPS,
+  PLACEMENT_GROUP,
   ...STANDBY_GROUPS,
   ...TOOL_GROUPS,
   { path: 'completion', summary: 'Prints a script that completes commands and flags in a shell', flags: [] },
@@ -41,6 +43,7 @@ export const COMMANDS: readonly CommandSpec[] = [
   ...LOCAL_COMMANDS,
   ...MAINTENANCE_COMMANDS,
   ...PARTITION_COMMANDS,
+  ...PLACEMENT_COMMANDS,
   ...STANDBY_COMMANDS,
   ...TOOL_COMMANDS,
   completion('bash'),

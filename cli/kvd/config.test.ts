@@ -38,6 +38,7 @@ describe('toNodeConfig', () => {
       partitions: 0,
       autoSplit: true,
       zone: '',
+      region: '',
       replaceAfterMs: 300_000,
       strictReconfigCheck: true,
       sequencerLease: true,

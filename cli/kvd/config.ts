@@ -163,6 +163,7 @@ export function toNodeConfig(
     gatherLeaders: read.bool('gather-leaders'),
     ...replicationFactor(read, initialCluster.length),
     zone: read.text('zone'),
+    region: read.text('region'),
     autoSplit: read.bool('auto-split'),
     replaceAfterMs: durationFlagMs('replace-after', read.text('replace-after')),
     strictReconfigCheck: read.bool('strict-reconfig-check'),

@@ -207,6 +207,12 @@ export const FLAGS: readonly Flag[] = [
       'Failure zone of this member. The replicas of a partition are placed in different zones where possible.',
     ],
     [
+      'region',
+      'string',
+      '',
+      'Region of this member. "kvctl placement set" keeps the keys under a prefix in named regions.',
+    ],
+    [
       'replace-after',
       'duration',
       '5m',

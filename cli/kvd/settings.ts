@@ -239,7 +239,7 @@ class FileReader {
       given = `${value}ns`;
       if (value > 0 && value < PLAUSIBLE_NS_MIN)
         this.#warn(`${where}: ${text} is read as nanoseconds: add a unit, as in ${text}s`);
-    } else if (flag.name === 'zone') given = text;
+    } else if (flag.name === 'zone' || flag.name === 'region') given = text;
     else if (flag.kind === 'string' && given !== text) {
       // Names, tokens and paths identify existing data, so they keep the value that etcd and earlier releases read;
       // only a warning is given.

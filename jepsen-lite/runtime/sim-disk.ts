@@ -75,6 +75,8 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   misdirected = 0;
   /** Called after every completed or failed write. */
   onWrite: ((store: string, records: number, bytes: number, sync: boolean, outcome: WriteOutcome) => void) | undefined;
+  /** Called with every store value, log write and file that the node asks the disk to write. */
+  onData: ((path: string, data: Uint8Array) => void) | undefined;
 
   /** Checked at every write, and cleared once it has crashed the node. */
   stop: WriteStop | undefined;
@@ -149,6 +151,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     const life = this.#life;
     return new SimSegmentFolder(path, files, {
       isAlive: () => life === this.#life,
+      onData: (data) => this.onData?.(path, data),
       write: (bytes, sync, done) => this.write(path, 1, bytes, sync, done),
       syncLog: () => this.syncLog(),
       misdirect: (right) => this.#misdirectSegment(right),
@@ -294,6 +297,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   writeFile(path: string, data: Uint8Array): Promise<void> {
     const failure = this.failure ?? this.syncFailure;
     if (failure !== undefined) return Promise.reject(failure);
+    this.onData?.(path, data);
     this.#files.set(path, Buffer.from(data));
     return Promise.resolve();
   }

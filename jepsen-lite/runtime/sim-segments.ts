@@ -113,6 +113,8 @@ export class SimSegmentData {
 export interface SimSegmentBehaviour {
   /** Whether the process that opened the log is still running. */
   isAlive(): boolean;
+  /** Called with the bytes of each write when it begins. */
+  onData?(data: Uint8Array): void;
   /**
    * Calls `done` when a write finishes, with the error for its caller. Never calls it after the process has crashed.
    */
@@ -168,6 +170,7 @@ export class SimSegmentFolder implements SegmentFolder {
       read: (at, bytes) => (bytes === data.length ? data : behaviour.misdirect(data)).read(at, bytes),
       write: (at, bytes, isSynced, done) => {
         if (!behaviour.isAlive()) return;
+        behaviour.onData?.(bytes);
         const write = data.begin(at, bytes);
         behaviour.write(bytes.length, isSynced, (outcome, error) => {
           data.finish(write, outcome);

@@ -21,6 +21,8 @@ export type WriteOutcome = 'written' | 'lost' | 'unknown';
 
 /** The timing and faults that the simulated disk applies to a store. */
 export interface SimDiskBehaviour {
+  /** Called with each value that is put into a batch. */
+  readonly onData?: ((store: string, data: Uint8Array) => void) | undefined;
   /** Calls `done` when a write finishes, with the error for its caller. */
   write(
     store: string,
@@ -90,6 +92,7 @@ export class SimStore implements OrderedStore {
     return {
       put: (key, value) => {
         bytes += key.length + value.length;
+        this.#behaviour.onData?.(this.path, value);
         ops.push([toName(key), Buffer.from(value)]);
       },
       del: (key) => {

@@ -52,6 +52,8 @@ export class SimCluster {
   readonly #keys = new Map<string, RotatingKeys>();
   readonly #clients: Client[] = [];
   readonly #config: Partial<NodeConfig>;
+  /** The `--region` of nodes, by name, from their next start on. */
+  readonly regions = new Map<string, string>();
   /** Whether clients batch their requests on a pipeline. */
   pipelining = false;
   /** Whether clients send requests directly to partition leaders. */
@@ -112,6 +114,7 @@ export class SimCluster {
       unsafeNoFsync: false,
       // Its timer and log entries would change what the saved schedules replay.
       recordsTimes: false,
+      region: this.regions.get(name) ?? '',
       ...this.#config,
       encryption: this.#keysOf(name)?.config(),
     };

@@ -10,6 +10,15 @@ export const RecoveryPhase = {
 } as const;
 export type RecoveryPhase = (typeof RecoveryPhase)[keyof typeof RecoveryPhase];
 
+export const PlacementState = {
+  MOVING_KEYS: 0,
+  MOVING_REPLICAS: 1,
+  IN_EFFECT: 2,
+  REMOVING: 3,
+  UNREACHABLE: 4,
+} as const;
+export type PlacementState = (typeof PlacementState)[keyof typeof PlacementState];
+
 export const LockKind = {
   EXCLUSIVE: 0,
   SHARED: 1,
@@ -188,6 +197,7 @@ export interface Partition {
   voters: bigint[];
   learners: bigint[];
   slots: number;
+  regions: string[];
 }
 
 /** Partition as input to the encoder: omitted fields have their zero value. */
@@ -202,13 +212,14 @@ export interface PartitionInit {
   voters?: readonly bigint[] | undefined;
   learners?: readonly bigint[] | undefined;
   slots?: number | undefined;
+  regions?: readonly string[] | undefined;
 }
 
 export const Partition: Codec<Partition, PartitionInit> = {
   name: 'hexkeep.v1.Partition',
-  fields: { number: 'number', leaderMemberId: 'bigint', term: 'number', appliedIndex: 'number', revision: 'number', keys: 'number', sizeBytes: 'number', voters: ['bigint'], learners: ['bigint'], slots: 'number' },
+  fields: { number: 'number', leaderMemberId: 'bigint', term: 'number', appliedIndex: 'number', revision: 'number', keys: 'number', sizeBytes: 'number', voters: ['bigint'], learners: ['bigint'], slots: 'number', regions: ['string'] },
   empty(): Partition {
-    return { number: 0, leaderMemberId: 0n, term: 0, appliedIndex: 0, revision: 0, keys: 0, sizeBytes: 0, voters: [], learners: [], slots: 0 };
+    return { number: 0, leaderMemberId: 0n, term: 0, appliedIndex: 0, revision: 0, keys: 0, sizeBytes: 0, voters: [], learners: [], slots: 0, regions: [] };
   },
   encodeTo(m: PartitionInit, w: Writer): Writer {
     if (m.number !== undefined && m.number !== 0) w.uint32(8).uint32(m.number);
@@ -229,6 +240,7 @@ export const Partition: Codec<Partition, PartitionInit> = {
       w.ldelim();
     }
     if (m.slots !== undefined && m.slots !== 0) w.uint32(80).uint32(m.slots);
+    if (m.regions !== undefined) for (const v of m.regions) w.uint32(90).string(v);
     return w;
   },
   encode(m: PartitionInit): Uint8Array {
@@ -283,8 +295,11 @@ export const Partition: Codec<Partition, PartitionInit> = {
         case 80:
           m.slots = r.uint32();
           break;
+        case 90:
+          m.regions.push(r.string());
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.Partition');
@@ -532,6 +547,7 @@ export interface Replica {
   wanted: boolean;
   matchIndex: number;
   active: boolean;
+  region: string;
 }
 
 /** Replica as input to the encoder: omitted fields have their zero value. */
@@ -543,13 +559,14 @@ export interface ReplicaInit {
   wanted?: boolean | undefined;
   matchIndex?: number | undefined;
   active?: boolean | undefined;
+  region?: string | undefined;
 }
 
 export const Replica: Codec<Replica, ReplicaInit> = {
   name: 'hexkeep.v1.Replica',
-  fields: { memberId: 'bigint', name: 'string', zone: 'string', votes: 'bool', wanted: 'bool', matchIndex: 'number', active: 'bool' },
+  fields: { memberId: 'bigint', name: 'string', zone: 'string', votes: 'bool', wanted: 'bool', matchIndex: 'number', active: 'bool', region: 'string' },
   empty(): Replica {
-    return { memberId: 0n, name: '', zone: '', votes: false, wanted: false, matchIndex: 0, active: false };
+    return { memberId: 0n, name: '', zone: '', votes: false, wanted: false, matchIndex: 0, active: false, region: '' };
   },
   encodeTo(m: ReplicaInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -559,6 +576,7 @@ export const Replica: Codec<Replica, ReplicaInit> = {
     if (m.wanted === true) w.uint32(40).bool(m.wanted);
     if (m.matchIndex !== undefined && m.matchIndex !== 0) writeNumber(w.uint32(48), m.matchIndex);
     if (m.active === true) w.uint32(56).bool(m.active);
+    if (m.region !== undefined && m.region.length > 0) w.uint32(66).string(m.region);
     return w;
   },
   encode(m: ReplicaInit): Uint8Array {
@@ -594,8 +612,11 @@ export const Replica: Codec<Replica, ReplicaInit> = {
         case 56:
           m.active = r.bool();
           break;
+        case 66:
+          m.region = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.Replica');
@@ -714,6 +735,7 @@ export interface RingMember {
   replicas: number;
   leads: number;
   down: boolean;
+  region: string;
 }
 
 /** RingMember as input to the encoder: omitted fields have their zero value. */
@@ -724,13 +746,14 @@ export interface RingMemberInit {
   replicas?: number | undefined;
   leads?: number | undefined;
   down?: boolean | undefined;
+  region?: string | undefined;
 }
 
 export const RingMember: Codec<RingMember, RingMemberInit> = {
   name: 'hexkeep.v1.RingMember',
-  fields: { memberId: 'bigint', name: 'string', zone: 'string', replicas: 'number', leads: 'number', down: 'bool' },
+  fields: { memberId: 'bigint', name: 'string', zone: 'string', replicas: 'number', leads: 'number', down: 'bool', region: 'string' },
   empty(): RingMember {
-    return { memberId: 0n, name: '', zone: '', replicas: 0, leads: 0, down: false };
+    return { memberId: 0n, name: '', zone: '', replicas: 0, leads: 0, down: false, region: '' };
   },
   encodeTo(m: RingMemberInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -739,6 +762,7 @@ export const RingMember: Codec<RingMember, RingMemberInit> = {
     if (m.replicas !== undefined && m.replicas !== 0) w.uint32(32).uint32(m.replicas);
     if (m.leads !== undefined && m.leads !== 0) w.uint32(40).uint32(m.leads);
     if (m.down === true) w.uint32(48).bool(m.down);
+    if (m.region !== undefined && m.region.length > 0) w.uint32(58).string(m.region);
     return w;
   },
   encode(m: RingMemberInit): Uint8Array {
@@ -771,8 +795,11 @@ export const RingMember: Codec<RingMember, RingMemberInit> = {
         case 48:
           m.down = r.bool();
           break;
+        case 58:
+          m.region = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.RingMember');
@@ -2154,6 +2181,465 @@ export const RoutingRemoveResponse: Codec<RoutingRemoveResponse, RoutingRemoveRe
   },
 };
 
+export interface PlacedPrefix {
+  prefix: Uint8Array;
+  partition: number;
+}
+
+/** PlacedPrefix as input to the encoder: omitted fields have their zero value. */
+export interface PlacedPrefixInit {
+  prefix?: Uint8Array | undefined;
+  partition?: number | undefined;
+}
+
+export const PlacedPrefix: Codec<PlacedPrefix, PlacedPrefixInit> = {
+  name: 'hexkeep.v1.PlacedPrefix',
+  fields: { prefix: 'bytes', partition: 'number' },
+  empty(): PlacedPrefix {
+    return { prefix: EMPTY, partition: 0 };
+  },
+  encodeTo(m: PlacedPrefixInit, w: Writer): Writer {
+    if (m.prefix !== undefined && m.prefix.length > 0) w.uint32(10).bytes(m.prefix);
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(16).uint32(m.partition);
+    return w;
+  },
+  encode(m: PlacedPrefixInit): Uint8Array {
+    return encodeMessage(m, PlacedPrefix.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacedPrefix {
+    return PlacedPrefix.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacedPrefix {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacedPrefix');
+    const m = PlacedPrefix.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.prefix = r.bytes();
+          break;
+        case 16:
+          m.partition = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacedPrefix');
+    return m;
+  },
+};
+
+export interface PlacementRule {
+  prefix: Uint8Array;
+  regions: string[];
+  leaderRegion: string;
+  partition: number;
+  state: PlacementState;
+  replicas: PlacementReplica[];
+}
+
+/** PlacementRule as input to the encoder: omitted fields have their zero value. */
+export interface PlacementRuleInit {
+  prefix?: Uint8Array | undefined;
+  regions?: readonly string[] | undefined;
+  leaderRegion?: string | undefined;
+  partition?: number | undefined;
+  state?: PlacementState | undefined;
+  replicas?: readonly PlacementReplicaInit[] | undefined;
+}
+
+export const PlacementRule: Codec<PlacementRule, PlacementRuleInit> = {
+  name: 'hexkeep.v1.PlacementRule',
+  fields: { prefix: 'bytes', regions: ['string'], leaderRegion: 'string', partition: 'number', state: PlacementState, replicas: [() => PlacementReplica] },
+  empty(): PlacementRule {
+    return { prefix: EMPTY, regions: [], leaderRegion: '', partition: 0, state: 0, replicas: [] };
+  },
+  encodeTo(m: PlacementRuleInit, w: Writer): Writer {
+    if (m.prefix !== undefined && m.prefix.length > 0) w.uint32(10).bytes(m.prefix);
+    if (m.regions !== undefined) for (const v of m.regions) w.uint32(18).string(v);
+    if (m.leaderRegion !== undefined && m.leaderRegion.length > 0) w.uint32(26).string(m.leaderRegion);
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(32).uint32(m.partition);
+    if (m.state !== undefined && m.state !== 0) w.uint32(40).int32(m.state);
+    if (m.replicas !== undefined) for (const v of m.replicas) PlacementReplica.encodeTo(v, w.uint32(50).fork()).ldelim();
+    return w;
+  },
+  encode(m: PlacementRuleInit): Uint8Array {
+    return encodeMessage(m, PlacementRule.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacementRule {
+    return PlacementRule.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacementRule {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacementRule');
+    const m = PlacementRule.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.prefix = r.bytes();
+          break;
+        case 18:
+          m.regions.push(r.string());
+          break;
+        case 26:
+          m.leaderRegion = r.string();
+          break;
+        case 32:
+          m.partition = r.uint32();
+          break;
+        case 40:
+          m.state = r.int32() as PlacementState;
+          break;
+        case 50:
+          m.replicas.push(PlacementReplica.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementRule');
+    return m;
+  },
+};
+
+export interface PlacementReplica {
+  memberId: bigint;
+  name: string;
+  region: string;
+  leads: boolean;
+}
+
+/** PlacementReplica as input to the encoder: omitted fields have their zero value. */
+export interface PlacementReplicaInit {
+  memberId?: bigint | undefined;
+  name?: string | undefined;
+  region?: string | undefined;
+  leads?: boolean | undefined;
+}
+
+export const PlacementReplica: Codec<PlacementReplica, PlacementReplicaInit> = {
+  name: 'hexkeep.v1.PlacementReplica',
+  fields: { memberId: 'bigint', name: 'string', region: 'string', leads: 'bool' },
+  empty(): PlacementReplica {
+    return { memberId: 0n, name: '', region: '', leads: false };
+  },
+  encodeTo(m: PlacementReplicaInit, w: Writer): Writer {
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
+    if (m.name !== undefined && m.name.length > 0) w.uint32(18).string(m.name);
+    if (m.region !== undefined && m.region.length > 0) w.uint32(26).string(m.region);
+    if (m.leads === true) w.uint32(32).bool(m.leads);
+    return w;
+  },
+  encode(m: PlacementReplicaInit): Uint8Array {
+    return encodeMessage(m, PlacementReplica.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacementReplica {
+    return PlacementReplica.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacementReplica {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacementReplica');
+    const m = PlacementReplica.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 18:
+          m.name = r.string();
+          break;
+        case 26:
+          m.region = r.string();
+          break;
+        case 32:
+          m.leads = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementReplica');
+    return m;
+  },
+};
+
+export interface PlacementListRequest {
+}
+
+/** PlacementListRequest as input to the encoder: omitted fields have their zero value. */
+export interface PlacementListRequestInit {
+}
+
+export const PlacementListRequest: Codec<PlacementListRequest, PlacementListRequestInit> = {
+  name: 'hexkeep.v1.PlacementListRequest',
+  fields: {  },
+  empty(): PlacementListRequest {
+    return {  };
+  },
+  encodeTo(_m: PlacementListRequestInit, w: Writer): Writer {
+    return w;
+  },
+  encode(m: PlacementListRequestInit): Uint8Array {
+    return encodeMessage(m, PlacementListRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacementListRequest {
+    return PlacementListRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacementListRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacementListRequest');
+    const m = PlacementListRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        default:
+          skipField(r, tag, []);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementListRequest');
+    return m;
+  },
+};
+
+export interface PlacementListResponse {
+  header: ResponseHeader | undefined;
+  rules: PlacementRule[];
+  keysMoved: number;
+}
+
+/** PlacementListResponse as input to the encoder: omitted fields have their zero value. */
+export interface PlacementListResponseInit {
+  header?: ResponseHeaderInit | undefined;
+  rules?: readonly PlacementRuleInit[] | undefined;
+  keysMoved?: number | undefined;
+}
+
+export const PlacementListResponse: Codec<PlacementListResponse, PlacementListResponseInit> = {
+  name: 'hexkeep.v1.PlacementListResponse',
+  fields: { header: () => ResponseHeader, rules: [() => PlacementRule], keysMoved: 'number' },
+  empty(): PlacementListResponse {
+    return { header: undefined, rules: [], keysMoved: 0 };
+  },
+  encodeTo(m: PlacementListResponseInit, w: Writer): Writer {
+    if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
+    if (m.rules !== undefined) for (const v of m.rules) PlacementRule.encodeTo(v, w.uint32(18).fork()).ldelim();
+    if (m.keysMoved !== undefined && m.keysMoved !== 0) writeNumber(w.uint32(24), m.keysMoved);
+    return w;
+  },
+  encode(m: PlacementListResponseInit): Uint8Array {
+    return encodeMessage(m, PlacementListResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacementListResponse {
+    return PlacementListResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacementListResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacementListResponse');
+    const m = PlacementListResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.header = ResponseHeader.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 18:
+          m.rules.push(PlacementRule.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 24:
+          m.keysMoved = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementListResponse');
+    return m;
+  },
+};
+
+export interface PlacementSetRequest {
+  prefixes: Uint8Array[];
+  regions: string[];
+  leaderRegion: string;
+}
+
+/** PlacementSetRequest as input to the encoder: omitted fields have their zero value. */
+export interface PlacementSetRequestInit {
+  prefixes?: readonly Uint8Array[] | undefined;
+  regions?: readonly string[] | undefined;
+  leaderRegion?: string | undefined;
+}
+
+export const PlacementSetRequest: Codec<PlacementSetRequest, PlacementSetRequestInit> = {
+  name: 'hexkeep.v1.PlacementSetRequest',
+  fields: { prefixes: ['bytes'], regions: ['string'], leaderRegion: 'string' },
+  empty(): PlacementSetRequest {
+    return { prefixes: [], regions: [], leaderRegion: '' };
+  },
+  encodeTo(m: PlacementSetRequestInit, w: Writer): Writer {
+    if (m.prefixes !== undefined) for (const v of m.prefixes) w.uint32(10).bytes(v);
+    if (m.regions !== undefined) for (const v of m.regions) w.uint32(18).string(v);
+    if (m.leaderRegion !== undefined && m.leaderRegion.length > 0) w.uint32(26).string(m.leaderRegion);
+    return w;
+  },
+  encode(m: PlacementSetRequestInit): Uint8Array {
+    return encodeMessage(m, PlacementSetRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacementSetRequest {
+    return PlacementSetRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacementSetRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacementSetRequest');
+    const m = PlacementSetRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.prefixes.push(r.bytes());
+          break;
+        case 18:
+          m.regions.push(r.string());
+          break;
+        case 26:
+          m.leaderRegion = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementSetRequest');
+    return m;
+  },
+};
+
+export interface PlacementSetResponse {
+  header: ResponseHeader | undefined;
+}
+
+/** PlacementSetResponse as input to the encoder: omitted fields have their zero value. */
+export interface PlacementSetResponseInit {
+  header?: ResponseHeaderInit | undefined;
+}
+
+export const PlacementSetResponse: Codec<PlacementSetResponse, PlacementSetResponseInit> = {
+  name: 'hexkeep.v1.PlacementSetResponse',
+  fields: { header: () => ResponseHeader },
+  empty(): PlacementSetResponse {
+    return { header: undefined };
+  },
+  encodeTo(m: PlacementSetResponseInit, w: Writer): Writer {
+    if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
+    return w;
+  },
+  encode(m: PlacementSetResponseInit): Uint8Array {
+    return encodeMessage(m, PlacementSetResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacementSetResponse {
+    return PlacementSetResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacementSetResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacementSetResponse');
+    const m = PlacementSetResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.header = ResponseHeader.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementSetResponse');
+    return m;
+  },
+};
+
+export interface PlacementRemoveRequest {
+  prefix: Uint8Array;
+}
+
+/** PlacementRemoveRequest as input to the encoder: omitted fields have their zero value. */
+export interface PlacementRemoveRequestInit {
+  prefix?: Uint8Array | undefined;
+}
+
+export const PlacementRemoveRequest: Codec<PlacementRemoveRequest, PlacementRemoveRequestInit> = {
+  name: 'hexkeep.v1.PlacementRemoveRequest',
+  fields: { prefix: 'bytes' },
+  empty(): PlacementRemoveRequest {
+    return { prefix: EMPTY };
+  },
+  encodeTo(m: PlacementRemoveRequestInit, w: Writer): Writer {
+    if (m.prefix !== undefined && m.prefix.length > 0) w.uint32(10).bytes(m.prefix);
+    return w;
+  },
+  encode(m: PlacementRemoveRequestInit): Uint8Array {
+    return encodeMessage(m, PlacementRemoveRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacementRemoveRequest {
+    return PlacementRemoveRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacementRemoveRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacementRemoveRequest');
+    const m = PlacementRemoveRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.prefix = r.bytes();
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementRemoveRequest');
+    return m;
+  },
+};
+
+export interface PlacementRemoveResponse {
+  header: ResponseHeader | undefined;
+}
+
+/** PlacementRemoveResponse as input to the encoder: omitted fields have their zero value. */
+export interface PlacementRemoveResponseInit {
+  header?: ResponseHeaderInit | undefined;
+}
+
+export const PlacementRemoveResponse: Codec<PlacementRemoveResponse, PlacementRemoveResponseInit> = {
+  name: 'hexkeep.v1.PlacementRemoveResponse',
+  fields: { header: () => ResponseHeader },
+  empty(): PlacementRemoveResponse {
+    return { header: undefined };
+  },
+  encodeTo(m: PlacementRemoveResponseInit, w: Writer): Writer {
+    if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
+    return w;
+  },
+  encode(m: PlacementRemoveResponseInit): Uint8Array {
+    return encodeMessage(m, PlacementRemoveResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): PlacementRemoveResponse {
+    return PlacementRemoveResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PlacementRemoveResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PlacementRemoveResponse');
+    const m = PlacementRemoveResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.header = ResponseHeader.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementRemoveResponse');
+    return m;
+  },
+};
+
 export interface SessionGrantRequest {
   ttlMs: number;
   lease: bigint;
@@ -2622,23 +3108,26 @@ export const DescribeRequest: Codec<DescribeRequest, DescribeRequestInit> = {
 export interface DescribeResponse {
   version: string;
   capabilities: string[];
+  region: string;
 }
 
 /** DescribeResponse as input to the encoder: omitted fields have their zero value. */
 export interface DescribeResponseInit {
   version?: string | undefined;
   capabilities?: readonly string[] | undefined;
+  region?: string | undefined;
 }
 
 export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
   name: 'hexkeep.v1.DescribeResponse',
-  fields: { version: 'string', capabilities: ['string'] },
+  fields: { version: 'string', capabilities: ['string'], region: 'string' },
   empty(): DescribeResponse {
-    return { version: '', capabilities: [] };
+    return { version: '', capabilities: [], region: '' };
   },
   encodeTo(m: DescribeResponseInit, w: Writer): Writer {
     if (m.version !== undefined && m.version.length > 0) w.uint32(10).string(m.version);
     if (m.capabilities !== undefined) for (const v of m.capabilities) w.uint32(18).string(v);
+    if (m.region !== undefined && m.region.length > 0) w.uint32(26).string(m.region);
     return w;
   },
   encode(m: DescribeResponseInit): Uint8Array {
@@ -2659,8 +3148,11 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
         case 18:
           m.capabilities.push(r.string());
           break;
+        case 26:
+          m.region = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.DescribeResponse');
@@ -2711,6 +3203,7 @@ export interface RoutesResponse {
   rulesVersion: number;
   leads: number[];
   slots: SlotRun[];
+  placed: PlacedPrefix[];
 }
 
 /** RoutesResponse as input to the encoder: omitted fields have their zero value. */
@@ -2720,13 +3213,14 @@ export interface RoutesResponseInit {
   rulesVersion?: number | undefined;
   leads?: readonly number[] | undefined;
   slots?: readonly SlotRunInit[] | undefined;
+  placed?: readonly PlacedPrefixInit[] | undefined;
 }
 
 export const RoutesResponse: Codec<RoutesResponse, RoutesResponseInit> = {
   name: 'hexkeep.v1.RoutesResponse',
-  fields: { partitions: 'number', rules: [() => RoutingRule], rulesVersion: 'number', leads: ['number'], slots: [() => SlotRun] },
+  fields: { partitions: 'number', rules: [() => RoutingRule], rulesVersion: 'number', leads: ['number'], slots: [() => SlotRun], placed: [() => PlacedPrefix] },
   empty(): RoutesResponse {
-    return { partitions: 0, rules: [], rulesVersion: 0, leads: [], slots: [] };
+    return { partitions: 0, rules: [], rulesVersion: 0, leads: [], slots: [], placed: [] };
   },
   encodeTo(m: RoutesResponseInit, w: Writer): Writer {
     if (m.partitions !== undefined && m.partitions !== 0) w.uint32(8).uint32(m.partitions);
@@ -2738,6 +3232,7 @@ export const RoutesResponse: Codec<RoutesResponse, RoutesResponseInit> = {
       w.ldelim();
     }
     if (m.slots !== undefined) for (const v of m.slots) SlotRun.encodeTo(v, w.uint32(42).fork()).ldelim();
+    if (m.placed !== undefined) for (const v of m.placed) PlacedPrefix.encodeTo(v, w.uint32(50).fork()).ldelim();
     return w;
   },
   encode(m: RoutesResponseInit): Uint8Array {
@@ -2772,8 +3267,11 @@ export const RoutesResponse: Codec<RoutesResponse, RoutesResponseInit> = {
         case 42:
           m.slots.push(SlotRun.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 50:
+          m.placed.push(PlacedPrefix.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.RoutesResponse');
@@ -3721,6 +4219,31 @@ export const RoutingService = {
     path: '/hexkeep.v1.Routing/Remove',
     request: RoutingRemoveRequest,
     response: RoutingRemoveResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+} as const;
+
+/** Methods of hexkeep.v1.Placement. */
+export const PlacementService = {
+  list: {
+    path: '/hexkeep.v1.Placement/List',
+    request: PlacementListRequest,
+    response: PlacementListResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  set: {
+    path: '/hexkeep.v1.Placement/Set',
+    request: PlacementSetRequest,
+    response: PlacementSetResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  remove: {
+    path: '/hexkeep.v1.Placement/Remove',
+    request: PlacementRemoveRequest,
+    response: PlacementRemoveResponse,
     requestStream: false,
     responseStream: false,
   },

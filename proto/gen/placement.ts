@@ -18,6 +18,7 @@ export interface MemberChange {
   zone: string;
   learnersMax: number;
   incarnationId: bigint;
+  located: MemberRecord | undefined;
 }
 
 /** MemberChange as input to the encoder: omitted fields have their zero value. */
@@ -27,13 +28,14 @@ export interface MemberChangeInit {
   zone?: string | undefined;
   learnersMax?: number | undefined;
   incarnationId?: bigint | undefined;
+  located?: MemberRecordInit | undefined;
 }
 
 export const MemberChange: Codec<MemberChange, MemberChangeInit> = {
   name: 'hexkeep.placement.v1.MemberChange',
-  fields: { action: 'number', member: () => Member, zone: 'string', learnersMax: 'number', incarnationId: 'bigint' },
+  fields: { action: 'number', member: () => Member, zone: 'string', learnersMax: 'number', incarnationId: 'bigint', located: () => MemberRecord },
   empty(): MemberChange {
-    return { action: 0, member: undefined, zone: '', learnersMax: 0, incarnationId: 0n };
+    return { action: 0, member: undefined, zone: '', learnersMax: 0, incarnationId: 0n, located: undefined };
   },
   encodeTo(m: MemberChangeInit, w: Writer): Writer {
     if (m.action !== undefined && m.action !== 0) w.uint32(8).uint32(m.action);
@@ -41,6 +43,7 @@ export const MemberChange: Codec<MemberChange, MemberChangeInit> = {
     if (m.zone !== undefined && m.zone.length > 0) w.uint32(26).string(m.zone);
     if (m.learnersMax !== undefined && m.learnersMax !== 0) w.uint32(32).uint32(m.learnersMax);
     if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(40).uint64(fromUnsigned(m.incarnationId));
+    if (m.located !== undefined) MemberRecord.encodeTo(m.located, w.uint32(82).fork()).ldelim();
     return w;
   },
   encode(m: MemberChangeInit): Uint8Array {
@@ -70,8 +73,11 @@ export const MemberChange: Codec<MemberChange, MemberChangeInit> = {
         case 40:
           m.incarnationId = toUnsigned(r.uint64());
           break;
+        case 82:
+          m.located = MemberRecord.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.MemberChange');
@@ -83,6 +89,7 @@ export interface MemberRecord {
   memberId: bigint;
   leaving: boolean;
   zone: string;
+  region: string;
 }
 
 /** MemberRecord as input to the encoder: omitted fields have their zero value. */
@@ -90,18 +97,20 @@ export interface MemberRecordInit {
   memberId?: bigint | undefined;
   leaving?: boolean | undefined;
   zone?: string | undefined;
+  region?: string | undefined;
 }
 
 export const MemberRecord: Codec<MemberRecord, MemberRecordInit> = {
   name: 'hexkeep.placement.v1.MemberRecord',
-  fields: { memberId: 'bigint', leaving: 'bool', zone: 'string' },
+  fields: { memberId: 'bigint', leaving: 'bool', zone: 'string', region: 'string' },
   empty(): MemberRecord {
-    return { memberId: 0n, leaving: false, zone: '' };
+    return { memberId: 0n, leaving: false, zone: '', region: '' };
   },
   encodeTo(m: MemberRecordInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
     if (m.leaving === true) w.uint32(16).bool(m.leaving);
     if (m.zone !== undefined && m.zone.length > 0) w.uint32(26).string(m.zone);
+    if (m.region !== undefined && m.region.length > 0) w.uint32(82).string(m.region);
     return w;
   },
   encode(m: MemberRecordInit): Uint8Array {
@@ -125,8 +134,11 @@ export const MemberRecord: Codec<MemberRecord, MemberRecordInit> = {
         case 26:
           m.zone = r.string();
           break;
+        case 82:
+          m.region = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.MemberRecord');
@@ -320,12 +332,68 @@ export const GroupCreation: Codec<GroupCreation, GroupCreationInit> = {
   },
 };
 
+export interface PartitionRegions {
+  partition: number;
+  regions: string[];
+  leaderRegion: string;
+}
+
+/** PartitionRegions as input to the encoder: omitted fields have their zero value. */
+export interface PartitionRegionsInit {
+  partition?: number | undefined;
+  regions?: readonly string[] | undefined;
+  leaderRegion?: string | undefined;
+}
+
+export const PartitionRegions: Codec<PartitionRegions, PartitionRegionsInit> = {
+  name: 'hexkeep.placement.v1.PartitionRegions',
+  fields: { partition: 'number', regions: ['string'], leaderRegion: 'string' },
+  empty(): PartitionRegions {
+    return { partition: 0, regions: [], leaderRegion: '' };
+  },
+  encodeTo(m: PartitionRegionsInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.regions !== undefined) for (const v of m.regions) w.uint32(18).string(v);
+    if (m.leaderRegion !== undefined && m.leaderRegion.length > 0) w.uint32(26).string(m.leaderRegion);
+    return w;
+  },
+  encode(m: PartitionRegionsInit): Uint8Array {
+    return encodeMessage(m, PartitionRegions.encodeTo);
+  },
+  decode(bytes: Uint8Array): PartitionRegions {
+    return PartitionRegions.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PartitionRegions {
+    if (end > r.len) throw new RangeError('truncated hexkeep.placement.v1.PartitionRegions');
+    const m = PartitionRegions.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 18:
+          m.regions.push(r.string());
+          break;
+        case 26:
+          m.leaderRegion = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.PartitionRegions');
+    return m;
+  },
+};
+
 export interface Placement {
   replicationFactor: number;
   partitions: PartitionReplicas[];
   factorSource: FactorSource;
   created: GroupCreation[];
   recovery: Recovery | undefined;
+  regions: PartitionRegions[];
 }
 
 /** Placement as input to the encoder: omitted fields have their zero value. */
@@ -335,13 +403,14 @@ export interface PlacementInit {
   factorSource?: FactorSource | undefined;
   created?: readonly GroupCreationInit[] | undefined;
   recovery?: RecoveryInit | undefined;
+  regions?: readonly PartitionRegionsInit[] | undefined;
 }
 
 export const Placement: Codec<Placement, PlacementInit> = {
   name: 'hexkeep.placement.v1.Placement',
-  fields: { replicationFactor: 'number', partitions: [() => PartitionReplicas], factorSource: FactorSource, created: [() => GroupCreation], recovery: () => Recovery },
+  fields: { replicationFactor: 'number', partitions: [() => PartitionReplicas], factorSource: FactorSource, created: [() => GroupCreation], recovery: () => Recovery, regions: [() => PartitionRegions] },
   empty(): Placement {
-    return { replicationFactor: 0, partitions: [], factorSource: 0, created: [], recovery: undefined };
+    return { replicationFactor: 0, partitions: [], factorSource: 0, created: [], recovery: undefined, regions: [] };
   },
   encodeTo(m: PlacementInit, w: Writer): Writer {
     if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(8).uint32(m.replicationFactor);
@@ -349,6 +418,7 @@ export const Placement: Codec<Placement, PlacementInit> = {
     if (m.factorSource !== undefined && m.factorSource !== 0) w.uint32(24).int32(m.factorSource);
     if (m.created !== undefined) for (const v of m.created) GroupCreation.encodeTo(v, w.uint32(34).fork()).ldelim();
     if (m.recovery !== undefined) Recovery.encodeTo(m.recovery, w.uint32(42).fork()).ldelim();
+    if (m.regions !== undefined) for (const v of m.regions) PartitionRegions.encodeTo(v, w.uint32(50).fork()).ldelim();
     return w;
   },
   encode(m: PlacementInit): Uint8Array {
@@ -378,8 +448,11 @@ export const Placement: Codec<Placement, PlacementInit> = {
         case 42:
           m.recovery = Recovery.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 50:
+          m.regions.push(PartitionRegions.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.Placement');

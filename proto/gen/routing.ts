@@ -1,6 +1,6 @@
 // Generated from proto/routing.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, EMPTY, encodeMessage, Reader, readUint64, skipField, type Writer, writeNumber } from '../wire.js';
-import { RoutingRule, SlotRun, type RoutingRuleInit, type SlotRunInit } from './hexkeep.js';
+import { PlacedPrefix, PlacementRemoveRequest, PlacementSetRequest, RoutingRule, SlotRun, type PlacedPrefixInit, type PlacementRemoveRequestInit, type PlacementSetRequestInit, type RoutingRuleInit, type SlotRunInit } from './hexkeep.js';
 
 export interface RoutingTable {
   version: number;
@@ -22,6 +22,8 @@ export interface RoutingTable {
   numbering: number;
   leaseHomes: number;
   leaseRanges: LeaseRange[];
+  placed: PlacedPrefix[];
+  nextPlaced: PlacedPrefix[];
 }
 
 /** RoutingTable as input to the encoder: omitted fields have their zero value. */
@@ -45,13 +47,15 @@ export interface RoutingTableInit {
   numbering?: number | undefined;
   leaseHomes?: number | undefined;
   leaseRanges?: readonly LeaseRangeInit[] | undefined;
+  placed?: readonly PlacedPrefixInit[] | undefined;
+  nextPlaced?: readonly PlacedPrefixInit[] | undefined;
 }
 
 export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
   name: 'hexkeep.routing.v1.RoutingTable',
-  fields: { version: 'number', pending: 'bool', rules: [() => RoutingRule], next: [() => RoutingRule], past: [() => RoutingPast], first: [() => RoutingRule], slots: [() => SlotRun], nextSlots: [() => SlotRun], moving: 'bool', step: 'number', moved: 'bytes', keysMoved: 'number', hasMoved: 'bool', holdersKnown: 'bool', plannedOn: () => RoutingStamp, throttled: 'bool', numbering: 'number', leaseHomes: 'number', leaseRanges: [() => LeaseRange] },
+  fields: { version: 'number', pending: 'bool', rules: [() => RoutingRule], next: [() => RoutingRule], past: [() => RoutingPast], first: [() => RoutingRule], slots: [() => SlotRun], nextSlots: [() => SlotRun], moving: 'bool', step: 'number', moved: 'bytes', keysMoved: 'number', hasMoved: 'bool', holdersKnown: 'bool', plannedOn: () => RoutingStamp, throttled: 'bool', numbering: 'number', leaseHomes: 'number', leaseRanges: [() => LeaseRange], placed: [() => PlacedPrefix], nextPlaced: [() => PlacedPrefix] },
   empty(): RoutingTable {
-    return { version: 0, pending: false, rules: [], next: [], past: [], first: [], slots: [], nextSlots: [], moving: false, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: false, holdersKnown: false, plannedOn: undefined, throttled: false, numbering: 0, leaseHomes: 0, leaseRanges: [] };
+    return { version: 0, pending: false, rules: [], next: [], past: [], first: [], slots: [], nextSlots: [], moving: false, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: false, holdersKnown: false, plannedOn: undefined, throttled: false, numbering: 0, leaseHomes: 0, leaseRanges: [], placed: [], nextPlaced: [] };
   },
   encodeTo(m: RoutingTableInit, w: Writer): Writer {
     if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(8), m.version);
@@ -73,6 +77,8 @@ export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
     if (m.numbering !== undefined && m.numbering !== 0) w.uint32(160).uint32(m.numbering);
     if (m.leaseHomes !== undefined && m.leaseHomes !== 0) w.uint32(168).uint32(m.leaseHomes);
     if (m.leaseRanges !== undefined) for (const v of m.leaseRanges) LeaseRange.encodeTo(v, w.uint32(178).fork()).ldelim();
+    if (m.placed !== undefined) for (const v of m.placed) PlacedPrefix.encodeTo(v, w.uint32(186).fork()).ldelim();
+    if (m.nextPlaced !== undefined) for (const v of m.nextPlaced) PlacedPrefix.encodeTo(v, w.uint32(194).fork()).ldelim();
     return w;
   },
   encode(m: RoutingTableInit): Uint8Array {
@@ -144,8 +150,14 @@ export const RoutingTable: Codec<RoutingTable, RoutingTableInit> = {
         case 178:
           m.leaseRanges.push(LeaseRange.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 186:
+          m.placed.push(PlacedPrefix.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 194:
+          m.nextPlaced.push(PlacedPrefix.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,20,21,22]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,20,21,22,23,24]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingTable');
@@ -506,6 +518,8 @@ export interface RoutingEdit {
   slots: SlotMove | undefined;
   plan: boolean;
   settle: boolean;
+  place: PlacementSetRequest | undefined;
+  unplace: PlacementRemoveRequest | undefined;
 }
 
 /** RoutingEdit as input to the encoder: omitted fields have their zero value. */
@@ -518,13 +532,15 @@ export interface RoutingEditInit {
   slots?: SlotMoveInit | undefined;
   plan?: boolean | undefined;
   settle?: boolean | undefined;
+  place?: PlacementSetRequestInit | undefined;
+  unplace?: PlacementRemoveRequestInit | undefined;
 }
 
 export const RoutingEdit: Codec<RoutingEdit, RoutingEditInit> = {
   name: 'hexkeep.routing.v1.RoutingEdit',
-  fields: { add: () => RoutingRule, remove: 'bytes', first: 'bool', rules: [() => RoutingRule], countsOnly: 'bool', slots: () => SlotMove, plan: 'bool', settle: 'bool' },
+  fields: { add: () => RoutingRule, remove: 'bytes', first: 'bool', rules: [() => RoutingRule], countsOnly: 'bool', slots: () => SlotMove, plan: 'bool', settle: 'bool', place: () => PlacementSetRequest, unplace: () => PlacementRemoveRequest },
   empty(): RoutingEdit {
-    return { add: undefined, remove: EMPTY, first: false, rules: [], countsOnly: false, slots: undefined, plan: false, settle: false };
+    return { add: undefined, remove: EMPTY, first: false, rules: [], countsOnly: false, slots: undefined, plan: false, settle: false, place: undefined, unplace: undefined };
   },
   encodeTo(m: RoutingEditInit, w: Writer): Writer {
     if (m.add !== undefined) RoutingRule.encodeTo(m.add, w.uint32(10).fork()).ldelim();
@@ -535,6 +551,8 @@ export const RoutingEdit: Codec<RoutingEdit, RoutingEditInit> = {
     if (m.slots !== undefined) SlotMove.encodeTo(m.slots, w.uint32(50).fork()).ldelim();
     if (m.plan === true) w.uint32(56).bool(m.plan);
     if (m.settle === true) w.uint32(160).bool(m.settle);
+    if (m.place !== undefined) PlacementSetRequest.encodeTo(m.place, w.uint32(170).fork()).ldelim();
+    if (m.unplace !== undefined) PlacementRemoveRequest.encodeTo(m.unplace, w.uint32(178).fork()).ldelim();
     return w;
   },
   encode(m: RoutingEditInit): Uint8Array {
@@ -573,8 +591,14 @@ export const RoutingEdit: Codec<RoutingEdit, RoutingEditInit> = {
         case 160:
           m.settle = r.bool();
           break;
+        case 170:
+          m.place = PlacementSetRequest.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 178:
+          m.unplace = PlacementRemoveRequest.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,20]);
+          skipField(r, tag, [1,2,3,4,5,6,7,20,21,22]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingEdit');

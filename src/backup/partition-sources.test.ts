@@ -89,7 +89,8 @@ afterAll(() => {
 });
 
 async function read(takeMs = 0): Promise<SnapshotBlock[]> {
-  const services = { router: { groups: [group] }, revisions: {}, runtime, config } as unknown as NodeServices;
+  const system = { store: { placement: { regions: new Map() } } };
+  const services = { router: { groups: [group], system }, revisions: {}, runtime, config } as unknown as NodeServices;
   const blocks: SnapshotBlock[] = [];
   for await (const block of partsOf(services)(1, REVISION)) {
     blocks.push(block);

@@ -4,6 +4,7 @@
 import { crc32 } from 'node:zlib';
 import { PartBlock, ReadPart as ReadPartRequest, SnapshotBlock } from '../../proto/gen/snapshot.js';
 import { spoolIn } from '../data-directory/spool-folder.js';
+import { KEY_BYTES, Sealer } from '../disk/encryption/sealer.js';
 import { CorruptionError, errors, invariant } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
@@ -11,7 +12,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { stateAt } from '../mvcc/state-transfer.js';
 import type { NodeId } from '../raft/raft-types.js';
-import type { Disk, OrderedStore } from '../runtime/ports.js';
+import type { Disk, OrderedStore, Random } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
 import type { StateSnapshot } from '../storage/storage-types.js';
 
@@ -36,9 +37,21 @@ type Services = Pick<NodeServices, 'router' | 'runtime' | 'config'>;
 const spools = new WeakMap<Services['router'], Spool>();
 
 export function spoolOf({ router, runtime, config }: Services): Spool {
-  const spool = spools.get(router) ?? new Spool(runtime.disk, spoolIn(config.dataDir));
+  const path = spoolIn(config.dataDir);
+  // L6: this member may be outside the regions of a partition whose values it spools.
+  const sealerOf = () =>
+    router.system.store.placement.regions.size > 0 ? temporarySealer(runtime.random, path) : undefined;
+  const spool = spools.get(router) ?? new Spool(runtime.disk, path, sealerOf);
   spools.set(router, spool);
   return spool;
+}
+
+/** Encrypts with a new key that exists only in memory, so nobody can read the data from the disk. */
+function temporarySealer(random: Random, path: string): Sealer {
+  const secret = Buffer.alloc(KEY_BYTES);
+  for (let at = 0; at < KEY_BYTES; at += 8) secret.writeBigUInt64BE(random.uint64(), at);
+  const current = { id: 1, secret };
+  return new Sealer({ current, find: () => current }, random, 'spool', path);
 }
 
 /** Reads each part from the local replica, or from the partition's leader if there is no local replica. */
@@ -131,13 +144,15 @@ function keyOf(part: number, number: number): Buffer {
 class Spool {
   readonly #disk: Disk;
   readonly #path: string;
+  readonly #sealerOf: () => Sealer | undefined;
   #store: OrderedStore | undefined;
   #references = 0;
   #nextPart = 1;
   /** Serializes opening and removing the store. */
   readonly #queue = new SerialQueue();
 
-  constructor(disk: Disk, path: string) {
+  constructor(disk: Disk, path: string, sealerOf: () => Sealer | undefined) {
+    this.#sealerOf = sealerOf;
     this.#disk = disk;
     this.#path = path;
   }
@@ -147,7 +162,7 @@ class Spool {
     this.#references++;
     try {
       const store = await this.#queue.run(() => this.#opened());
-      return new SpooledPart(store, this.#nextPart++, () => this.#leave());
+      return new SpooledPart(store, this.#nextPart++, this.#sealerOf(), () => this.#leave());
     } catch (error) {
       await this.#leave();
       throw error;
@@ -176,17 +191,20 @@ class Spool {
 class SpooledPart {
   readonly #store: OrderedStore;
   readonly #part: number;
+  readonly #sealer: Sealer | undefined;
   readonly #leave: () => Promise<void>;
   #size = 0;
 
-  constructor(store: OrderedStore, part: number, leave: () => Promise<void>) {
+  constructor(store: OrderedStore, part: number, sealer: Sealer | undefined, leave: () => Promise<void>) {
+    this.#sealer = sealer;
     this.#store = store;
     this.#part = part;
     this.#leave = leave;
   }
 
-  async add(block: Uint8Array): Promise<void> {
+  async add(plain: Uint8Array): Promise<void> {
     const key = keyOf(this.#part, this.#size++);
+    const block = this.#sealer?.seal(key, [plain]) ?? plain;
     const value = Buffer.allocUnsafe(4 + block.length);
     value.writeUInt32LE(crc32(block, crc32(key)), 0);
     value.set(block, 4);
@@ -210,7 +228,7 @@ class SpooledPart {
       if (bytes.readUInt32LE(0) !== crc32(block, crc32(key))) {
         throw new CorruptionError(this.#store.path, -1, 'a part of a snapshot is damaged', 'Take the snapshot again.');
       }
-      yield block;
+      yield this.#sealer?.open(key, block, 'a part of a snapshot') ?? block;
     }
   }
 

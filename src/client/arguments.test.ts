@@ -135,11 +135,11 @@ const SIGNATURES: Readonly<Record<string, Readonly<Record<string, Signature>>>> 
   },
   'client.watch': { key: [key, watch], prefix: [prefix, watch], range: [key, end, watch], close: [] },
   'client.lease': {
-    grant: [['ttlSeconds', 'seconds', 5], { ...call, id: 'id' }],
+    grant: [['ttlSeconds', 'seconds', 5], { ...call, id: 'id', home: 'bytes' }],
     revoke: [id, call],
     timeToLive: [id, { ...call, keys: 'flag' }],
     list: [call],
-    session: [['ttlSeconds', 'seconds', 5], { ...call, lease: 'id', graceMs: 'ms' }],
+    session: [['ttlSeconds', 'seconds', 5], { ...call, lease: 'id', graceMs: 'ms', home: 'bytes' }],
     keepAliveOnce: [id],
     renew: [id],
     close: [],

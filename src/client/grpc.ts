@@ -11,6 +11,7 @@ import {
   LocksService,
   PartitionsService,
   PipelineService,
+  PlacementService,
   RoutingService,
   ServerService,
   SessionsService,
@@ -129,6 +130,7 @@ export const Health = clientOf(HealthService);
 
 export const Partitions = clientOf(PartitionsService);
 export const Routing = clientOf(RoutingService);
+export const Placement = clientOf(PlacementService);
 export const Sessions = clientOf(SessionsService);
 export const Locks = clientOf(LocksService);
 export const Limits = clientOf(LimitsService);

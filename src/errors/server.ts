@@ -6,6 +6,7 @@
 import { diagnosticsErrors } from './diagnostics-errors.js';
 import { grpcErrors } from './grpc.js';
 import { peerErrors } from './peer-errors.js';
+import { regionErrors } from './region-errors.js';
 import { Code, define, RpcError, withRetryDelay } from './rpc-error.js';
 import { standbyErrors } from './standby-errors.js';
 
@@ -38,6 +39,7 @@ export const errors = {
   ...grpcErrors,
   ...peerErrors,
   ...standbyErrors,
+  ...regionErrors,
   ...diagnosticsErrors,
   emptyKey: etcd(Code.invalidArgument, 'key is not provided'),
   keyNotFound: etcd(Code.invalidArgument, 'key not found'),

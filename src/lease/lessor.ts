@@ -25,7 +25,7 @@ import {
   UNDECIDED,
 } from './lease-messages.js';
 import { asOwner, LeasePermissions } from './lease-permissions.js';
-import { pickLeaseId } from './new-ids.js';
+import { hasPlacedLeases, pickLeaseId } from './new-ids.js';
 import { LeasePartition } from './partition.js';
 
 export interface LessorOptions {
@@ -135,26 +135,33 @@ class NodeLessor {
 
   /**
    * Grants a lease. With ID 0n, the server picks an ID. A TTL below the minimum is raised to it. The requester's user
-   * becomes the owner.
+   * becomes the owner. If the server picks the ID and a placement rule covers the key `homeKey`, the lease is stored in
+   * the rule's partition.
    */
   async grant(
     id: bigint,
     ttlSeconds: number,
     requester = SERVER,
+    homeKey?: Uint8Array,
   ): Promise<{ id: bigint; ttlSeconds: number; revision: number }> {
     if (ttlSeconds > limits.leaseTtlSecondsMax) throw errors.leaseTtlTooLarge();
     const TTL = Math.max(ttlSeconds, this.minTtlSeconds);
-    return { ...(await this.#grant(id, TTL, CommandKind.leaseGrant, requester)), ttlSeconds: TTL };
+    return { ...(await this.#grant(id, TTL, CommandKind.leaseGrant, requester, homeKey)), ttlSeconds: TTL };
   }
 
   /**
    * Like `grant`, but the TTL is in milliseconds and is never raised. Rejects with leaseTtlTooShort or
    * leaseTtlTooLarge.
    */
-  grantExactly(id: bigint, ttlMs: number, requester = SERVER): Promise<{ id: bigint; revision: number }> {
+  grantExactly(
+    id: bigint,
+    ttlMs: number,
+    requester = SERVER,
+    homeKey?: Uint8Array,
+  ): Promise<{ id: bigint; revision: number }> {
     if (ttlMs < limits.leaseTtlMsMin) return Promise.reject(errors.leaseTtlTooShort());
     if (ttlMs > limits.leaseTtlSecondsMax * 1_000) return Promise.reject(errors.leaseTtlTooLarge());
-    return this.#grant(id, ttlMs / 1_000, CommandKind.leaseGrantExact, requester);
+    return this.#grant(id, ttlMs / 1_000, CommandKind.leaseGrantExact, requester, homeKey);
   }
 
   /** `kind` is the command to propose if the lease gets no owner. */
@@ -163,11 +170,14 @@ class NodeLessor {
     TTL: number,
     kind: CommandKind,
     requester: Requester,
+    homeKey: Uint8Array | undefined,
   ): Promise<{ id: bigint; revision: number }> {
     const encode = kind === CommandKind.leaseGrant ? LeaseGrantRequest.encode : encodeGrant;
     const deadlineMs = this.#deadlineMs();
+    // A lease never moves, so learn first of a rule that another member has already reported as in effect.
+    if (homeKey !== undefined && !hasPlacedLeases(this.#router, homeKey)) await this.#router.system.readIndex();
     for (;;) {
-      const ID = id === 0n ? pickLeaseId(this.#router, this.#runtime.random) : id;
+      const ID = id === 0n ? pickLeaseId(this.#router, this.#runtime.random, homeKey) : id;
       const { group, home } = this.#homeOf(ID);
       if (home.count >= limits.leasesMax) throw errors.tooManyRequests();
       const result = await authorized(this.#router.system, requester, (fence, who) =>

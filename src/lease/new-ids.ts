@@ -17,16 +17,28 @@ function candidates({ routes: { view }, groups }: Router): (number | undefined)[
     { partition: FIRST_PARTITION, prefix: undefined },
     ...view.table.leaseRanges.filter(({ active }) => active),
   ];
-  const owners = all.filter(({ partition }) => view.slots.owners.includes(partition));
-  const usable = owners.length > 0 ? owners : all;
+  const owners = all.filter(({ partition }) => view.slots.slotOwners.includes(partition));
+  const usable = owners.length > 0 ? owners : all.filter(({ partition }) => !view.owners.includes(partition));
   const led = usable.filter(({ partition }) => groups[partition - FIRST_PARTITION]?.leadership.leader !== NO_NODE);
   return (led.length > 0 ? led : usable).map(({ prefix }) => prefix);
 }
 
-/** Returns a positive ID that no local replica knows. */
-export function pickLeaseId(router: Router, random: Runtime['random']): bigint {
+/** The ID prefix of the partition in which a placement rule keeps `key`, if there is one and it has its IDs yet. */
+function placedPrefix({ routes: { view } }: Router, key: Uint8Array): number | undefined {
+  const placedIn = view.confinedTo(key);
+  return view.table.leaseRanges.find(({ partition, active }) => active && partition === placedIn)?.prefix;
+}
+
+export const hasPlacedLeases = (router: Router, key: Uint8Array): boolean => placedPrefix(router, key) !== undefined;
+
+/**
+ * Returns a positive ID that no local replica knows. If a placement rule covers the key `home`, the ID belongs to the
+ * rule's partition.
+ */
+export function pickLeaseId(router: Router, random: Runtime['random'], home?: Uint8Array): bigint {
   const { table } = router.routes.view;
-  const prefixes = table.leaseRanges.length === 0 ? [undefined] : candidates(router);
+  const placed = home && placedPrefix(router, home);
+  const prefixes = placed !== undefined || table.leaseRanges.length === 0 ? [placed] : candidates(router);
   const prefix = prefixes[prefixes.length === 1 ? 0 : Number(random.uint64() % BigInt(prefixes.length))];
   for (;;) {
     const bits = random.uint64() & POSITIVE;

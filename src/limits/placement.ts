@@ -6,6 +6,8 @@ export const placementLimits = {
   /** Routing rules in a cluster, and bytes of one rule's prefix. */
   routingRulesMax: 256,
   routingPrefixBytesMax: 1_024,
+  /** Placement rules in a cluster. Each request's keys are compared with all of them. */
+  placementRulesMax: 256,
   /** Prefixes whose routing rule has changed since the last compaction; beyond this, rule changes are rejected. */
   routingPastMax: 1_024,
   /** Routing rule changes that may be queued. */

@@ -202,6 +202,12 @@ export class MultiRaft implements GroupHost<Group> {
     return peer?.up === true ? peer.liveness : undefined;
   }
 
+  isOutsideLeaderRegion(group: number, node: NodeId): boolean {
+    const store = this.#groups.get(SYSTEM_GROUP)?.store;
+    const wanted = store?.placement.regions.get(group)?.leaderRegion ?? '';
+    return wanted !== '' && store?.memberTable.regions.get(node) !== wanted;
+  }
+
   moved(group: number, to: NodeId, error: unknown): void {
     const { logger } = this.runtime;
     const fields = { group, to: to.toString(16) };

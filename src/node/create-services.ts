@@ -96,6 +96,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
       owners: () => router.routes.view.owners,
       self,
       runtime,
+      region: config.region,
       intervalMs: config.heartbeatMs,
       fail,
       grows,

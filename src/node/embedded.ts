@@ -24,6 +24,8 @@ export interface EmbeddedOptions {
    * also determines the minimum TTL of etcd leases. Default 500.
    */
   readonly electionMs?: number;
+  /** The region of each member, in the order of `endpoints`. It also sets the default of `nodes`. Default: none. */
+  readonly regions?: readonly string[];
 }
 
 interface NodeSlot {
@@ -35,18 +37,21 @@ interface NodeSlot {
   ended: Promise<void>;
 }
 
-const MINIMUMS: Readonly<Record<keyof EmbeddedOptions, number>> = {
+const MINIMUMS: Readonly<Record<Exclude<keyof EmbeddedOptions, 'regions'>, number>> = {
   nodes: 1,
   partitions: 1,
   replicationFactor: 1,
   electionMs: 10,
 };
 
-function check(options: EmbeddedOptions): void {
+function check({ regions, ...options }: EmbeddedOptions): void {
+  const count = options.nodes ?? regions?.length;
+  if (regions !== undefined && !(Array.isArray(regions) && regions.length === count && count > 0))
+    throw new RangeError('regions: give an array with one region for each node');
   for (const [name, value] of Object.entries(options)) {
-    const minimum = MINIMUMS[name as keyof EmbeddedOptions];
+    const minimum = MINIMUMS[name as keyof typeof MINIMUMS];
     if (minimum === undefined)
-      throw new TypeError(`${name} is not known: there are ${Object.keys(MINIMUMS).join(', ')}`);
+      throw new TypeError(`${name} is not known: there are ${Object.keys(MINIMUMS).join(', ')}, regions`);
     const isValid = value === undefined || (Number.isSafeInteger(value) && value >= minimum);
     if (!isValid) throw new RangeError(`${name} is ${String(value)}: give ${minimum} or more`);
   }
@@ -65,7 +70,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   /** Resolves when all nodes are serving. Rejects with the error of the first node that fails to start. */
   static async start(options: EmbeddedOptions = {}): Promise<EmbeddedCluster> {
     check(options);
-    const { nodes = 3 } = options;
+    const { nodes = options.regions?.length ?? 3 } = options;
     const folder = await temporaryFolder('hexkeep-');
     const ports = await freePorts(2 * nodes);
     const cluster = new EmbeddedCluster(slotsOf(nodes, ports, folder, options), folder);
@@ -147,7 +152,7 @@ function slotsOf(count: number, ports: readonly number[], folder: string, option
     peer: `http://127.0.0.1:${ports[2 * i + 1]}`,
   }));
   const initialCluster = addresses.map(({ name, peer }) => ({ name, peerUrls: [peer] }));
-  return addresses.map(({ name, client, peer }) => ({
+  return addresses.map(({ name, client, peer }, i) => ({
     endpoint: client.slice('http://'.length),
     node: undefined,
     ended: Promise.resolve(),
@@ -160,6 +165,7 @@ function slotsOf(count: number, ports: readonly number[], folder: string, option
       listenClientUrls: [client],
       partitions,
       ...(replicationFactor === undefined ? {} : { replicationFactor }),
+      region: options.regions?.[i] ?? '',
       electionMs,
       unsafeNoFsync: true,
     }),

@@ -31,6 +31,7 @@ import { publishSelf } from '../placement/members/join.js';
 import { waitUntilVoting } from '../placement/members/joining.js';
 import type { Membership } from '../placement/members/membership.js';
 import type { MembershipWatcher } from '../placement/members/membership-watcher.js';
+import { checkRegion, publishRegion } from '../placement/regions/member-region.js';
 import { agreeOnRules, parseRules } from '../placement/routing/routing-rules.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
 import type { ProcessInspector, Runtime } from '../runtime/ports.js';
@@ -80,6 +81,7 @@ export interface Node {
  * invalid, the data directory is locked or corrupt, or a port is in use.
  */
 export async function startNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node> {
+  checkRegion(config.region);
   const data = await openDataDirectory(config, runtime, (identity, opened) =>
     forceIfRequested(config, config.forceNewCluster === true, identity, opened),
   );
@@ -312,6 +314,7 @@ class RunningNode implements Node {
     const runtime = this.#runtime;
     const isNewCluster = (): boolean => this.#host.transport.admission?.lineage.legacy === false;
     await publishSelf(system, memberId, this.#config, runtime, isNewCluster);
+    await publishRegion(system, memberId, this.#config.region, runtime, (error) => this.#host.fail(error));
     await waitUntilVoting(services.router, memberId, runtime, () => this.#stopping !== undefined);
     if (this.#deps.standbyOf !== undefined) await this.#standby?.begin();
     if (routingRules !== undefined)

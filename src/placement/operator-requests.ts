@@ -18,6 +18,7 @@ import { Code, errors } from '../errors.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { callerIn, withCaller } from '../mvcc/apply/authorization.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
+import { mayHold } from '../mvcc/tables/region-checks.js';
 import { membersOf, NO_CONF } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/raft-types.js';
 import type { PartitionGroups } from './replicas/partition-groups.js';
@@ -45,7 +46,7 @@ export interface OperationsOptions {
 const NOTHING = Buffer.alloc(0);
 const hex = (id: NodeId): string => id.toString(16);
 const zonesOf = (places: readonly Place[]): string =>
-  places.map(({ id, zone }) => `${hex(id)} in "${zone}"`).join(', ');
+  places.map(({ id, zone, region }) => `${hex(id)} in "${region === undefined ? '' : `${region}/`}${zone}"`).join(', ');
 const refuse = (code: Code, why: string): never => {
   throw errors.placementRejected(code, why);
 };
@@ -103,7 +104,7 @@ export class PlacementOperations {
 
   #replicas(group: GroupHandle): PartitionShowResponseInit {
     const { system, self } = this.#options;
-    const { members, zones } = system.store.memberTable;
+    const { members, zones, regions } = system.store.memberTable;
     const { conf, progress, commit, lastIndex } = group.status();
     const wanted = system.store.placement.voters.get(group.id) ?? conf.voters;
     const ids = [...new Set([...membersOf(conf), ...wanted])].sort((a, b) => (a < b ? -1 : 1));
@@ -115,6 +116,7 @@ export class PlacementOperations {
         memberId,
         name: members.get(memberId)?.name ?? '',
         zone: zones.get(memberId) ?? '',
+        region: regions.get(memberId) ?? '',
         votes: conf.voters.includes(memberId),
         wanted: wanted.includes(memberId),
         matchIndex: memberId === self ? lastIndex : (progress.get(memberId)?.match ?? 0),
@@ -147,6 +149,7 @@ export class PlacementOperations {
         memberId,
         name: memberTable.members.get(memberId)?.name ?? '',
         zone: memberTable.zones.get(memberId) ?? '',
+        region: memberTable.regions.get(memberId) ?? '',
         replicas: owning.filter((p) => p.wanted.includes(memberId)).length,
         leads: owning.filter((p) => p.leaderMemberId === memberId).length,
         down: places.get(memberId)?.down ?? false,
@@ -212,11 +215,14 @@ export class PlacementOperations {
 
   #checkDestination(partition: number, wanted: readonly NodeId[], id: NodeId): void {
     const { system, self, isConnected } = this.#options;
-    const { members, leaving } = system.store.memberTable;
+    const { members, leaving, regions } = system.store.memberTable;
     const member = members.get(id);
     if (member === undefined) throw errors.memberNotFound();
     const reject = (why: string): never => refuse(Code.failedPrecondition, `member ${hex(id)} ${why}`);
     if (wanted.includes(id)) reject(`already votes in partition ${partition}: choose another`);
+    const restriction = system.store.placement.regions.get(partition);
+    if (!mayHold(restriction, regions.get(id)))
+      reject(`is outside the regions of partition ${partition}: choose a member in ${restriction?.regions.join(', ')}`);
     if (leaving.has(id)) reject('is being removed: choose another');
     if (member.isLearner) reject(`is a learner: promote it with "kvctl member promote ${hex(id)}", or choose another`);
     if (id !== self && !isConnected(id)) reject('is down: start it, or choose another');
@@ -227,6 +233,7 @@ export class PlacementOperations {
     const view = driver.view();
     const { replicationFactor } = view.table;
     const table = {
+      ...view.table,
       replicationFactor,
       voters: new Map([...view.table.voters, [partition, voters]]),
       pinned: new Set([...view.table.pinned, partition]),

@@ -6,6 +6,7 @@ import { limits } from '../limits.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { encodeMemberChange, MemberAction } from '../mvcc/tables/member-table.js';
 import { isRecovering } from '../mvcc/tables/recovery-step.js';
+import { mayHold } from '../mvcc/tables/region-checks.js';
 import { membersOf } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/raft-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
@@ -23,6 +24,8 @@ export interface PlacementOptions
   readonly system: PlacedGroup;
   readonly owners: () => readonly number[];
   readonly runtime: Runtime;
+  /** This member's `--region`. */
+  readonly region?: string | undefined;
   /** Interval between reconciliations. */
   readonly intervalMs: number;
   /** Called when an assertion fails. The node must stop. */
@@ -153,7 +156,8 @@ export class Placement {
     // Only the system group handles disconnected members here. For a partition, the placement planner takes them into
     // account.
     const isAbsent = (id: NodeId): boolean => isSystem && id !== self && !isConnected(id);
-    const wanted = desiredConfiguration({ conf, table: memberTable, placed, keep, lingers, isAbsent });
+    const isAllowed = (id: NodeId): boolean => mayHold(placement.regions.get(group.id), memberTable.regions.get(id));
+    const wanted = desiredConfiguration({ conf, table: memberTable, placed, keep, lingers, isAbsent, isAllowed });
     driven.done = driven.reconfigurer.step(wanted) && !lingering ? now : undefined;
     if (driven.done !== undefined) this.#forgetSurplus(group.id);
   }

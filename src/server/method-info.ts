@@ -8,6 +8,7 @@ import {
   LimitsService,
   LocksService,
   PartitionsService,
+  PlacementService,
   RoutingService,
   ServerService,
   SessionsService,
@@ -269,6 +270,12 @@ const METHODS: ReadonlyMap<string, MethodInfo<never>> = new Map([
   // These two limit their responses to what the caller may read.
   row(UsageService.stored, 'users', 'read', { waits: true }),
   row(UsageService.traffic, 'users', 'read'),
+  row(PlacementService.list, 'users', 'read'),
+  row(PlacementService.set, 'root', 'write', {
+    keys: ({ prefixes }) => prefixes.flatMap((prefix) => under('read', prefix)),
+    waits: true,
+  }),
+  row(PlacementService.remove, 'root', 'write', { keys: ({ prefix }) => under('read', prefix), waits: true }),
   row(LimitsService.set, 'root', 'write'),
   row(LimitsService.get, 'root', 'read'),
   row(LimitsService.list, 'root', 'read'),

@@ -19,6 +19,7 @@ import { createLimitMethods } from './services/limits.js';
 import { createLockMethods } from './services/lock.js';
 import { createMaintenanceMethods } from './services/maintenance.js';
 import { createPartitionMethods } from './services/partitions.js';
+import { createPlacementMethods } from './services/placement.js';
 import { createReflectionMethods } from './services/reflection.js';
 import { createRoutingMethods } from './services/routing.js';
 import { createSessionMethods } from './services/sessions.js';
@@ -48,6 +49,7 @@ export function createMethods(api: Api, observer?: CallObserver, budget?: Memory
     ...createAuthMethods(api),
     ...createPartitionMethods(api),
     ...createRoutingMethods(api),
+    ...createPlacementMethods(api),
     ...createLimitMethods(api),
     ...createUsageMethods(api),
     ...createDiagnosticsMethods(api),

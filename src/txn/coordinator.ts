@@ -36,6 +36,7 @@ import { type BatchResult, Evaluation, evaluateBatch, type FrozenGroup, freezeSt
 import { type DestinationLeases, KeyMoves } from './key-moves.js';
 import { dependsOnMove } from './move-throttle.js';
 import { participateIn, type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
+import { withoutPlacedValues } from './placed-values.js';
 import { Attempts, WaitingTxns } from './waiting-txns.js';
 
 const NOTHING = Buffer.alloc(0);
@@ -163,7 +164,7 @@ function idempotencyRecordsOf(outcomes: BatchResult['outcomes'], { view }: Route
     // I4: if a retry reaches the coordinator at every stage of the pending key move, the move need not copy the record.
     const copied = view.table.moving && !dependsOnMove(view, spansOf(request)) ? view.table.version : 0;
     const answer = { number: id.number, fingerprint, kind: CommandKind.txn, copied, responseDropped: false };
-    return [{ id, answer: { ...answer, ...outcome } }];
+    return [withoutPlacedValues({ id, answer: { ...answer, ...outcome } }, view)];
   });
 }
 

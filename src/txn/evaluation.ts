@@ -28,6 +28,7 @@ import { nameIn } from '../mvcc/tables/txn-table.js';
 import { groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import type { WaitingTxn } from './batch-types.js';
+import { checkPlacedWrites } from './placed-values.js';
 
 export interface PartitionState {
   readonly id: number;
@@ -206,6 +207,7 @@ export async function evaluateBatch(
         continue;
       }
       const evaluated = await evaluation.run(txn.request, first + effects.length);
+      checkPlacedWrites(evaluated.changes, routes.view, groups.length);
       const response = TxnResponse.encode(evaluated.response);
       const size = bytesOf(evaluated.changes);
       if (size > limits.txnChangesBytesMax || response.length > limits.txnResponseBytesMax) throw errors.txnTooLarge();

@@ -31,6 +31,7 @@ import {
 import { RoutingView } from '../placement/routing/routing-view.js';
 import type { Decided, Work } from './batch-types.js';
 import { MoveBacklog, weightOf } from './move-backlog.js';
+import { withoutPlacedValues } from './placed-values.js';
 
 /** A destination partition, and the leases of the keys that it will receive. */
 export interface DestinationLeases {
@@ -199,7 +200,9 @@ export class KeyMoves {
       page.end === undefined
         ? tableAfterChange(table, pastOf(table, slots, next, revision))
         : { ...tableAfterPage(table, page.end, page.keys.length), throttled };
-    const copied = [...own.answers, ...answers.flatMap((response) => response.answers)];
+    const copied = [...own.answers, ...answers.flatMap((response) => response.answers)].map((record) =>
+      withoutPlacedValues(record, view),
+    );
     const noProgress = page.end !== undefined && Buffer.compare(page.end, table.moved) <= 0 && page.keys.length === 0;
     if (noProgress && copied.length === 0 && throttled === table.throttled) {
       return { decided: undefined, positions, outcome: 'stuck' };

@@ -147,6 +147,8 @@ describe('with authentication', () => {
     [/^downgrade (enable|validate)$/, ' 3.4'],
     [/^limit set$/, ' a rate=1'],
     [/^routing (add|check|remove)$/, ' a/ +1'],
+    [/^placement set$/, ' a/ --regions=eu'],
+    [/^placement remove$/, ' a/'],
     [/^partition move$/, ' 1 --from=n1 --to=n1'],
     [/^partition merge$/, ' 1 --into=2'],
     [/^snapshot save$/, ' {folder}/denied.db'],

@@ -124,7 +124,9 @@ async function findEmptyPartition(context: Context): Promise<number> {
   const { partitions } = await context.ask(PartitionsService.list, {}, 'read');
   // There is no other partition. Send the request anyway, so that the server's error explains why.
   if (partitions.length === 1) return SYSTEM_GROUP;
-  const empty = partitions.find(({ number, slots }) => number !== SYSTEM_GROUP && slots === 0);
+  const empty = partitions.find(
+    ({ number, slots, regions }) => number !== SYSTEM_GROUP && slots === 0 && regions.length === 0,
+  );
   return empty?.number ?? refuse('partition split: no partition is empty; choose the target with --to');
 }
 

@@ -40,7 +40,7 @@ export class Routes {
   /** Returns undefined if the leader is unknown, or if there is only one partition and all endpoints share the load. */
   leaderOf(key: Uint8Array): Endpoint | undefined {
     if (this.#environment.nowMs() >= this.#staleAtMs) this.#refresh();
-    if (this.#slots.runs.length === 1) return undefined;
+    if (this.#slots.runs.length === 1 && this.#slots.placedIn(key) === undefined) return undefined;
     const partition = this.#slots.partitionOf(key);
     return this.#endpoints.find((endpoint) => this.#leads.get(endpoint)?.has(partition) === true);
   }
@@ -70,10 +70,10 @@ export class Routes {
     }
   }
 
-  #learn(endpoint: Endpoint, { partitions, rules, slots, rulesVersion, leads }: RoutesResponse): void {
+  #learn(endpoint: Endpoint, { partitions, rules, slots, placed, rulesVersion, leads }: RoutesResponse): void {
     if (rulesVersion > this.#rulesVersion) {
       this.#rulesVersion = rulesVersion;
-      this.#slots = new SlotMap(partitions, rules, slots);
+      this.#slots = new SlotMap(partitions, rules, slots, placed);
     }
     // If two endpoints claim a partition, the later response is more likely to be correct.
     for (const [other, led] of this.#leads)

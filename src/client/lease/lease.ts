@@ -2,20 +2,24 @@
 
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
+import { LEASE_HOME } from '../../../proto/metadata.js';
 import { Code, clientErrors, errors, RpcError } from '../../errors.js';
 import {
+  bytes,
   check,
   checkOption,
   checkOptions,
   type Fields,
   flag,
   id as identifier,
+  type Kind,
   milliseconds,
   seconds,
 } from '../arguments.js';
+import { type Bytes, toBytes } from '../bytes.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
-import { type CallOptions, callOptions } from '../connection/options.js';
+import { type CallOptions, callOptions, type UnaryOptions } from '../connection/options.js';
 import { pause, whenAborted } from '../connection/timing.js';
 import { withToJson } from '../json.js';
 import { etcdLine, KeepAlives, sessionLine } from './keep-alive.js';
@@ -28,7 +32,23 @@ const RETRY_PAUSE_MS = 50;
 /** The minimum TTL of etcd with its default election timeout. */
 const ETCD_TTL_SECONDS_MIN = 2;
 
-export interface SessionOptions extends CallOptions {
+interface GrantOptions extends CallOptions {
+  /**
+   * A key or prefix, without regard to namespaces. If a placement rule covers it, the lease is kept in the rule's
+   * regions, so that renewals from there need no other region. Otherwise, and with etcd, it has no effect.
+   */
+  readonly home?: Bytes;
+}
+
+const key: Kind = { takes: 'a string or bytes', accepts: (value) => typeof value === 'string' || bytes.accepts(value) };
+
+function withHome({ home, ...options }: GrantOptions): UnaryOptions {
+  if (home === undefined) return options;
+  const encoded = Buffer.from(toBytes(home, 'home')).toString('hex').replace(/../g, '%$&');
+  return { ...options, metadata: { [LEASE_HOME]: encoded } };
+}
+
+export interface SessionOptions extends GrantOptions {
   readonly lease?: bigint;
   /** How long the server keeps the lease after the connection is lost. Requires Hexkeep. */
   readonly graceMs?: number;
@@ -43,6 +63,7 @@ export interface SessionOptions extends CallOptions {
 const sessionOptions: Fields<SessionOptions> = {
   ...callOptions,
   lease: identifier,
+  home: key,
   graceMs: milliseconds,
   guarded: flag,
 };
@@ -66,15 +87,18 @@ export class Leases {
     this.#sessionKeepAlives = new KeepAlives(connection, sessionLine);
   }
 
-  /** Grants a lease. The server may raise `ttlSeconds` to its minimum; the result has the granted TTL. */
+  /**
+   * Grants a lease. The server may raise `ttlSeconds` to its minimum; the result has the granted TTL. If a placement
+   * rule covers the key `home`, and `id` is not given, the lease is kept in the rule's regions.
+   */
   async grant(
     ttlSeconds: number,
-    options: CallOptions & { readonly id?: bigint } = {},
+    options: CallOptions & { readonly id?: bigint; readonly home?: Bytes } = {},
   ): Promise<{ id: bigint; ttlSeconds: number }> {
     check('ttlSeconds', ttlSeconds, seconds);
-    checkOptions(options, { ...callOptions, id: identifier });
+    checkOptions(options, { ...callOptions, id: identifier, home: key });
     const request = { TTL: ttlSeconds, ID: options.id };
-    const response = await this.#connection.unary(LeaseService.leaseGrant, request, 'write', options);
+    const response = await this.#connection.unary(LeaseService.leaseGrant, request, 'write', withHome(options));
     return withToJson({ id: response.ID, ttlSeconds: response.TTL });
   }
 
@@ -186,6 +210,8 @@ export class Leases {
    * With `graceMs`, the server revokes the lease that long after the connection is lost. A holder that crashes is then
    * replaced quickly, and one that is merely unresponsive after its TTL. `graceMs` and TTLs from 0.1 to under 2 seconds
    * require Hexkeep.
+   *
+   * If a placement rule covers the key `home`, the lease is kept in the rule's regions.
    */
   async session(ttlSeconds: number, options: SessionOptions = {}): Promise<Session> {
     check('ttlSeconds', ttlSeconds, seconds);
@@ -205,10 +231,10 @@ export class Leases {
     return session;
   }
 
-  async #grantFractional(ttlSeconds: number, options: CallOptions): Promise<{ id: bigint; ttlSeconds: number }> {
+  async #grantFractional(ttlSeconds: number, options: GrantOptions): Promise<{ id: bigint; ttlSeconds: number }> {
     const request = { ttlMs: Math.round(ttlSeconds * 1_000) };
     try {
-      const { lease, ttlMs } = await this.#connection.unary(SessionsService.grant, request, 'write', options);
+      const { lease, ttlMs } = await this.#connection.unary(SessionsService.grant, request, 'write', withHome(options));
       return { id: lease, ttlSeconds: ttlMs / 1_000 };
     } catch (error) {
       if (!(error instanceof RpcError) || error.code !== Code.unimplemented) throw error;

@@ -34,6 +34,8 @@ export interface LeaderBalancerHost {
   readonly livenesses: Iterable<Liveness>;
   /** Undefined if `node` is not connected. */
   liveness(node: NodeId): Liveness | undefined;
+  /** L5: whether `node` is outside the region that a placement rule prefers for the group's leader. */
+  isOutsideLeaderRegion?(group: number, node: NodeId): boolean;
   /** Logs the outcome of a leadership transfer. */
   moved(group: number, to: NodeId, error: unknown): void;
 }
@@ -142,6 +144,8 @@ export class LeaderBalancer {
 
   #choose(): Move | undefined {
     if (this.#host.isSinglePartition) return this.#reunite();
+    const preferred = this.#toLeaderRegion();
+    if (preferred !== undefined) return preferred;
     const { busy } = this.#host;
     if (busy === undefined || !this.#doPeersReportLoad) return this.#even();
     if (!this.#leadsAwake) {
@@ -153,6 +157,18 @@ export class LeaderBalancer {
     // After a transfer to shed load, wait until its effect has been measured.
     if (mean === undefined) return undefined;
     return (mean < BUSY_MIN ? this.#gather() : this.#relieve(mean)) ?? this.#setApart();
+  }
+
+  /** L5: picks a transfer of a group whose leader belongs in another region. */
+  #toLeaderRegion(): Move | undefined {
+    const host = this.#host;
+    const isAway = (id: number): boolean => host.isOutsideLeaderRegion?.(id, host.self) === true;
+    if (![...this.#led.keys()].some(isAway)) return undefined;
+    for (const { group, status } of this.#movable()) {
+      const to = isAway(group.id) ? this.#least(group.id, status, () => 0) : undefined;
+      if (to !== undefined) return { group, to: to.node };
+    }
+    return undefined;
   }
 
   #noteLoad(busy: number): void {
@@ -330,6 +346,7 @@ export class LeaderBalancer {
   }
 
   #canLead(group: number, node: NodeId, { conf, progress, commit }: RaftStatus): boolean {
+    if (this.#host.isOutsideLeaderRegion?.(group, node) === true) return false;
     const follower = progress.get(node);
     if (!conf.voters.includes(node) || follower?.state !== 'replicate' || follower.match < commit) return false;
     const liveness = this.#host.liveness(node);
@@ -365,7 +382,10 @@ function isBetter(a: BalancedGroup, b: BalancedGroup): boolean {
  * no other node could lead now are omitted.
  */
 export function planHandOver(
-  host: Pick<LeaderBalancerHost, 'self' | 'groups' | 'busy' | 'healthyTicks' | 'liveness' | 'isSinglePartition'>,
+  host: Pick<
+    LeaderBalancerHost,
+    'self' | 'groups' | 'busy' | 'healthyTicks' | 'liveness' | 'isSinglePartition' | 'isOutsideLeaderRegion'
+  >,
 ): Move[] {
   const leading = new Map<NodeId, number>();
   const together = new Map<string, NodeId>();
@@ -379,7 +399,8 @@ export function planHandOver(
     // Apply S4 only if some node satisfies it. Otherwise the group would be left without a leader.
     const liveTicks = (node: NodeId): number => host.liveness(node)?.liveTicks ?? 0;
     const seasoned = willing.filter((node) => isConnectedLongEnough(group.id, liveTicks(node), host.healthyTicks));
-    const able = seasoned.length > 0 ? seasoned : willing;
+    const near = willing.filter((node) => host.isOutsideLeaderRegion?.(group.id, node) !== true);
+    const able = group.id === SYSTEM_GROUP && seasoned.length > 0 ? seasoned : near.length > 0 ? near : willing;
     // Prefer the most up-to-date voters: the group waits while a lagging target catches up.
     const furthest = Math.max(...able.map(reached));
     let to: NodeId = NO_NODE;

@@ -36,6 +36,7 @@ import type { GroupMessage } from '../transport/wire.js';
 import type { ClosedRevision } from './closed-revision.js';
 import { ForcedLog } from './forced-log.js';
 import type { GroupHost } from './group-host.js';
+import { screenWrite } from './placed-writes.js';
 import { Proposals, Proposer } from './propose.js';
 import { GroupReads } from './read.js';
 import type { GroupParts } from './replica-context.js';
@@ -117,7 +118,8 @@ export class Group implements GroupHandle {
     };
     const after = host.runtime.timers.after.bind(host.runtime.timers);
     const applied = (): number => parts.store.revision;
-    this.assigner = ask && new RevisionAssigner({ ask, append, after, rounds, spans, applied });
+    const screen = (command: Uint8Array): Uint8Array => screenWrite(command, parts.store.routing);
+    this.assigner = ask && new RevisionAssigner({ ask, append, after, rounds, spans, applied, screen });
     const replica = {
       group: parts.id,
       raft: parts.raft,

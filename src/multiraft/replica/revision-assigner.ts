@@ -25,6 +25,8 @@ export interface RevisionAssignerHost {
   after(ms: number, fn: () => void): Timer;
   /** The newest revision applied locally. It matters if the group assigned its own revisions until recently. */
   applied?(): number;
+  /** Returns the command to append in place of `command`; see placed-writes.ts. */
+  screen?(command: Uint8Array): Uint8Array;
   /** Delays client writes to batch them across partitions. If undefined, revisions are requested without delay. */
   readonly rounds?: Pick<WriteRounds, 'admits'>;
   readonly spans?: Pick<WriteSpans, 'sequencing'> | undefined;
@@ -216,7 +218,8 @@ export class RevisionAssigner {
     this.#inFlight = undefined;
     request.timer.cancel();
     let next = first;
-    const data = request.items.flatMap((item) => item.commands.map((command) => stamp(command, next++)));
+    const numbered = (command: Uint8Array): Uint8Array => stamp(this.#host.screen?.(command) ?? command, next++);
+    const data = request.items.flatMap((item) => item.commands.map(numbered));
     const outcome = this.#host.append(this.#term, data);
     if (outcome.ok) this.#highest = next - 1;
     const index = outcome.ok ? outcome.firstIndex + data.length - 1 : 0;

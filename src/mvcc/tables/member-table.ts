@@ -39,6 +39,7 @@ export interface MemberTableView {
   /** IDs of removed members. Invariant: none is in `members`, or will ever be again. */
   readonly removed: ReadonlySet<NodeId>;
   readonly zones: ReadonlyMap<NodeId, string>;
+  readonly regions: ReadonlyMap<NodeId, string>;
   /**
    * A random ID that distinguishes this cluster from others bootstrapped with the same cluster ID; 0 until one is
    * committed. Once it is set, every member understands LogVersion.incarnations, and members that do not are refused.
@@ -53,6 +54,7 @@ export class MemberTable implements MemberTableView {
   leaving = new Set<NodeId>();
   removed = new Set<NodeId>();
   zones = new Map<NodeId, string>();
+  regions = new Map<NodeId, string>();
   incarnation = 0n;
   version = 0;
 
@@ -66,6 +68,7 @@ export class MemberTable implements MemberTableView {
     const { records, removed, incarnationId } = MemberRecords.decode(state.getSync(RECORDS) ?? Buffer.alloc(0));
     this.leaving = new Set(records.filter((r) => r.leaving).map((r) => r.memberId));
     this.zones = new Map(records.filter((r) => r.zone !== '').map((r) => [r.memberId, r.zone]));
+    this.regions = new Map(records.filter((r) => r.region !== '').map((r) => [r.memberId, r.region]));
     this.removed = new Set(removed);
     this.incarnation = incarnationId;
   }
@@ -96,7 +99,8 @@ export class MemberTable implements MemberTableView {
   }
 
   /** Applies a membership change. If it is rejected, throws RpcError and changes nothing. */
-  change(batch: StateBatch, { action, member, zone, learnersMax, incarnationId }: MemberChange): void {
+  change(batch: StateBatch, { action, member, zone, learnersMax, incarnationId, located }: MemberChange): void {
+    if (located !== undefined) return this.#setRegion(batch, located.memberId, located.region);
     if (incarnationId !== 0n) return this.#setIncarnation(batch, incarnationId);
     invariant(member !== undefined, 'a membership change names no member');
     switch (action) {
@@ -143,6 +147,13 @@ export class MemberTable implements MemberTableView {
     this.#write(batch);
   }
 
+  #setRegion(batch: StateBatch, id: NodeId, region: string): void {
+    this.#requireMember(id);
+    if (region === '') this.regions.delete(id);
+    else this.regions.set(id, region);
+    this.#write(batch);
+  }
+
   #requireMember(id: NodeId): Member {
     const member = this.members.get(id);
     if (member === undefined) throw errors.memberNotFound();
@@ -174,6 +185,7 @@ export class MemberTable implements MemberTableView {
     if (!this.leaving.delete(id)) return;
     this.members.delete(id);
     this.zones.delete(id);
+    this.regions.delete(id);
     this.removed.add(id);
   }
 
@@ -181,8 +193,13 @@ export class MemberTable implements MemberTableView {
     this.version++;
     batch.put(MEMBERS, pack([...this.members.values()].map(Member.encode)));
     const records = [...this.members.keys()]
-      .map((memberId) => ({ memberId, leaving: this.leaving.has(memberId), zone: this.zones.get(memberId) ?? '' }))
-      .filter((r) => r.leaving || r.zone !== '');
+      .map((memberId) => ({
+        memberId,
+        leaving: this.leaving.has(memberId),
+        zone: this.zones.get(memberId) ?? '',
+        region: this.regions.get(memberId) ?? '',
+      }))
+      .filter((r) => r.leaving || r.zone !== '' || r.region !== '');
     batch.put(RECORDS, MemberRecords.encode({ records, removed: [...this.removed], incarnationId: this.incarnation }));
   }
 }
@@ -200,15 +217,20 @@ export const encodeMemberChange = (
 export const encodeIncarnation = (incarnation: bigint): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, incarnationId: incarnation });
 
+/** Encodes the entry that sets a member's region. Earlier releases ignore it, as they do `encodeIncarnation`. */
+export const encodeRegion = (memberId: NodeId, region: string): Uint8Array =>
+  MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, located: { memberId, region } });
+
 /**
  * For a downgrade: clears the cluster's incarnation. Otherwise members of the earlier release would be refused once the
- * next upgrade began.
+ * next upgrade began. It also clears the members' regions, which that release would not keep up to date.
  */
 export async function forgetIncarnation(state: GroupState): Promise<void> {
   const records = MemberRecords.decode(state.getSync(RECORDS) ?? Buffer.alloc(0));
   if (records.incarnationId === 0n) return;
   const batch = state.batch();
-  batch.put(RECORDS, MemberRecords.encode({ ...records, incarnationId: 0n }));
+  const kept = records.records.filter((r) => r.leaving || r.zone !== '').map((r) => ({ ...r, region: '' }));
+  batch.put(RECORDS, MemberRecords.encode({ ...records, records: kept, incarnationId: 0n }));
   await state.write(batch);
   await state.sync();
 }

@@ -6,6 +6,7 @@ import {
   FactorSource,
   type GroupCreation,
   MemberChange,
+  type PartitionRegions,
   Placement,
   type Recovery,
 } from '../../../proto/gen/placement.js';
@@ -22,6 +23,7 @@ import { type Command, CommandKind } from '../state-machine-types.js';
 import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
 import { checkRecoveryStep } from './recovery-step.js';
+import { checkMemberChange, mayHold } from './region-checks.js';
 import { type KeyOwnershipOf, RoutingRecord } from './routing-record.js';
 import { StandbyTable } from './standby-table.js';
 import { TimeTable } from './time-table.js';
@@ -44,6 +46,8 @@ export interface PlacementView {
   readonly voters: ReadonlyMap<number, readonly NodeId[]>;
   /** Partitions that an operator has moved. Rebalancing leaves them in place. */
   readonly pinned: ReadonlySet<number>;
+  /** The partitions that placement rules restrict to some regions. */
+  readonly regions: ReadonlyMap<number, PartitionRegions>;
   /** The latest recovery of partitions that had lost their quorum. */
   readonly recovery?: Recovery | undefined;
   /** Increases whenever the placement may have changed. Restarts from 0 with the process. */
@@ -56,6 +60,7 @@ export class PlacementTable implements PlacementView {
   founders = new Map<number, readonly NodeId[]>();
   voters = new Map<number, readonly NodeId[]>();
   pinned = new Set<number>();
+  regions = new Map<number, PartitionRegions>();
   recovery: Recovery | undefined;
   version = 0;
 
@@ -65,6 +70,7 @@ export class PlacementTable implements PlacementView {
     this.replicationFactor = table.replicationFactor;
     this.factorSource = table.factorSource;
     this.recovery = table.recovery;
+    this.regions = new Map(table.regions.map((one) => [one.partition, one]));
     this.founders = new Map(table.created.map((c) => [c.partition, c.founders]));
     this.voters = new Map(table.partitions.map((p) => [p.partition, p.voters]));
     this.pinned = new Set(table.partitions.filter((p) => p.pinned).map((p) => p.partition));
@@ -76,6 +82,10 @@ export class PlacementTable implements PlacementView {
     if (change.factorSource !== FactorSource.UNRECORDED) this.factorSource = change.factorSource;
     if (change.recovery !== undefined) this.recovery = { ...change.recovery, plannedOn: undefined };
     for (const creation of change.created) this.#create(creation);
+    for (const one of change.regions) {
+      if (one.regions.length === 0) this.regions.delete(one.partition);
+      else this.regions.set(one.partition, one);
+    }
     for (const { partition, voters, pinned } of change.partitions) {
       this.voters.set(partition, voters);
       if (pinned) this.pinned.add(partition);
@@ -88,7 +98,8 @@ export class PlacementTable implements PlacementView {
     }));
     const created = [...this.founders].map(([partition, founders]) => ({ partition, founders: [...founders] }));
     const { replicationFactor, factorSource, recovery } = this;
-    batch.put(PLACEMENT, Placement.encode({ replicationFactor, factorSource, partitions, created, recovery }));
+    const regions = [...this.regions.values()];
+    batch.put(PLACEMENT, Placement.encode({ replicationFactor, factorSource, partitions, created, recovery, regions }));
   }
 
   /**
@@ -172,12 +183,17 @@ export class Registry {
    */
   run(batch: StateBatch, { kind, payload }: Command): void {
     if (kind === CommandKind.publishMember) this.members.publish(batch, Member.decode(payload));
-    else if (kind === CommandKind.changeMember) this.members.change(batch, MemberChange.decode(payload));
+    else if (kind === CommandKind.changeMember) this.#changeMember(batch, MemberChange.decode(payload));
     else if (kind === CommandKind.place) this.#place(batch, Placement.decode(payload));
     else if (kind === CommandKind.recordTime) this.times.add(batch, TimeSample.decode(payload));
     else if (kind === CommandKind.changeUsers)
       this.users.change(batch, UserChange.decode(payload), this.#callerIn(payload) !== undefined);
     else this.limits.change(batch, LimitChange.decode(payload));
+  }
+
+  #changeMember(batch: StateBatch, change: MemberChange): void {
+    checkMemberChange(change, this.members, this.placement);
+    this.members.change(batch, change);
   }
 
   /**
@@ -188,6 +204,11 @@ export class Registry {
     const { members, leaving } = this.members;
     const stays = (id: NodeId): boolean => members.has(id) && !leaving.has(id);
     if (!change.created.every(({ founders }) => founders.every(stays))) throw errors.membersChanged();
+    // L1: a founder may have moved to another region since the group was planned.
+    for (const restriction of change.regions) {
+      const founders = change.created.find(({ partition }) => partition === restriction.partition)?.founders ?? [];
+      if (!founders.every((id) => mayHold(restriction, this.members.regions.get(id)))) throw errors.membersChanged();
+    }
     if (change.recovery !== undefined) {
       checkRecoveryStep(change.recovery, this.placement.recovery, this.members, this.routing.table);
       this.members.evict(

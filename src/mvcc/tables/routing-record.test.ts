@@ -23,6 +23,7 @@ const keyOwnershipOf = ({ version }: RoutingTable): KeyOwnership | undefined =>
         isOwner: true,
         isAsked: true,
         refusesLease: () => false,
+        mustNotLog: () => false,
         mayPut: (key) => key[0] === 0x6d && version < 2,
         holds: (key, rangeEnd, revision) =>
           key[0] === 0x6d && rangeEnd.length === 0 && (revision === 0 || revision > 5),

@@ -23,6 +23,8 @@ export interface KeyOwnership {
   readonly isAsked: boolean;
   /** Whether the key may be put into the group. */
   mayPut(key: Uint8Array): boolean;
+  /** Whether a placement rule keeps the key's values in another partition (L3). */
+  mustNotLog(key: Uint8Array): boolean;
   /** Whether the ID is in a range that the group has given up, or is giving up, to another partition (F10). */
   refusesLease(id: bigint): boolean;
   /**
@@ -49,7 +51,10 @@ export const Numbering = {
 export type KeyOwnershipOf = (table: RoutingTable) => KeyOwnership | undefined;
 
 export type RoutingRecordView = Readonly<
-  Pick<RoutingRecord, 'table' | 'onChange' | 'numbersItself' | 'isInReserve' | 'ownsKeys' | 'refusesLease'>
+  Pick<
+    RoutingRecord,
+    'table' | 'onChange' | 'numbersItself' | 'isInReserve' | 'ownsKeys' | 'refusesLease' | 'mustNotLog'
+  >
 >;
 
 /** A number that orders routing tables. A version's pending table comes before its final one. */
@@ -131,6 +136,11 @@ export class RoutingRecord extends Followed {
   /** F10: whether the group must neither grant this lease ID nor report that it does not exist. */
   refusesLease(id: bigint): boolean {
     return this.#belonging?.refusesLease(id) === true;
+  }
+
+  /** L3: whether a request that names this key must stay out of the group's log. */
+  mustNotLog(key: Uint8Array): boolean {
+    return this.#belonging?.mustNotLog(key) === true;
   }
 
   // ---- H1: checked at apply time, because the sender may have used other rules. These throw misrouted. ----

@@ -33,6 +33,7 @@ export function settingsOf(config: NodeConfig): Setting[] {
     partitions: config.partitions === 0 ? 'auto' : config.partitions,
     'replication-factor': config.replicationFactor,
     zone: config.zone,
+    region: config.region,
     'strict-reconfig-check': config.strictReconfigCheck,
     'heartbeat-interval': `${config.heartbeatMs} ms`,
     'election-timeout': `${config.electionMs} ms`,

@@ -1,6 +1,7 @@
 // Decides when a joining member or a promoted learner is ready. The system group is small, so a member catches up with
 // it long before it has the keys. A member that reports ready should provide the same failure tolerance as in etcd.
 
+import { mayHold } from '../../mvcc/tables/region-checks.js';
 import { membersOf } from '../../raft/conf-change.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { poll } from '../../runtime/poll.js';
@@ -20,7 +21,11 @@ export async function hasCaughtUp(
   operations: Pick<PlacementOperations, 'show'>,
   id: NodeId,
 ): Promise<boolean> {
-  const shown = await Promise.all(inUse.filter((group) => group !== system).map((group) => operations.show(group.id)));
+  const { placement, memberTable } = system.store;
+  const held = inUse.filter(
+    (group) => group !== system && mayHold(placement.regions.get(group.id), memberTable.regions.get(id)),
+  );
+  const shown = await Promise.all(held.map((group) => operations.show(group.id)));
   return shown.every(({ replicas, commitIndex }) =>
     replicas.some(({ memberId, matchIndex }) => memberId === id && isInSync(matchIndex, commitIndex)),
   );

@@ -6,7 +6,8 @@ import type { RoutingPast, RoutingStamp, RoutingTable, SlotMove } from '../../..
 import { prefixEnd, SLOTS, SlotMap } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
-import { differing, isUndecided, outermost, sameRules } from '../routing/routing-rules.js';
+import { changedPrefixes } from '../regions/placed-prefixes.js';
+import { differing, isUndecided, outermost } from '../routing/routing-rules.js';
 import type { RoutingView } from '../routing/routing-view.js';
 
 export interface KeyRange {
@@ -33,14 +34,22 @@ export type PageOutcome = 'moved' | 'behind' | 'stuck';
 const TO_LAST = Buffer.of(0);
 const FIRST_KEY = Buffer.of(0);
 
-type Pending = Pick<RoutingTable, 'rules' | 'next' | 'moved'>;
+type Pending = Pick<RoutingTable, 'rules' | 'next' | 'moved' | 'placed' | 'nextPlaced'>;
+
+/** The prefixes whose routing rule or placement rule changes. None if slots move. */
+const prefixesOf = ({ rules, next, placed, nextPlaced }: Pending): Uint8Array[] =>
+  [...differing(rules, next), ...changedPrefixes(placed, nextPlaced)].map(({ prefix }) => prefix);
+
+const ascending = (partitions: readonly number[]): number[] => [...new Set(partitions)].sort((a, b) => a - b);
 
 /** The key ranges that may still contain keys to move, in key order. */
-export function rangesToMove({ rules, next, moved }: Pending): KeyRange[] {
-  const prefixes = outermost(differing(rules, next).map(({ prefix }) => prefix)).sort(Buffer.compare);
-  const ranges = sameRules(rules, next)
-    ? [{ key: FIRST_KEY, end: TO_LAST }]
-    : prefixes.map((prefix) => ({ key: prefix, end: prefixEnd(prefix) ?? TO_LAST }));
+export function rangesToMove(table: Pending): KeyRange[] {
+  const { moved } = table;
+  const prefixes = outermost(prefixesOf(table)).sort(Buffer.compare);
+  const ranges =
+    prefixes.length === 0
+      ? [{ key: FIRST_KEY, end: TO_LAST }]
+      : prefixes.map((prefix) => ({ key: prefix, end: prefixEnd(prefix) ?? TO_LAST }));
   return ranges.flatMap(({ key, end }) => {
     if (end !== TO_LAST && Buffer.compare(end, moved) <= 0) return [];
     return [{ key: Buffer.compare(key, moved) < 0 ? moved : key, end }];
@@ -48,11 +57,12 @@ export function rangesToMove({ rules, next, moved }: Pending): KeyRange[] {
 }
 
 /**
- * The partitions involved in a move: all key owners for a rule change, or the old and new slot owners for a slot
- * change.
+ * The partitions involved in a move: all slot owners for a rule change, together with the rule's partition for a
+ * placement rule, or the old and new slot owners for a slot change.
  */
-export function partitionsOfMove({ rules, next }: Pending, now: SlotMap, then: SlotMap): readonly number[] {
-  if (!sameRules(rules, next)) return now.owners;
+export function partitionsOfMove(table: Pending, now: SlotMap, then: SlotMap): readonly number[] {
+  const placed = changedPrefixes(table.placed, table.nextPlaced).map(({ partition }) => partition);
+  if (prefixesOf(table).length > 0) return ascending([...now.slotOwners, ...placed]);
   const found = new Set(
     movedRuns(now, then).flatMap(({ first }) => [now, then].map((map) => map.partitionOfSlot(first))),
   );
@@ -60,8 +70,12 @@ export function partitionsOfMove({ rules, next }: Pending, now: SlotMap, then: S
 }
 
 /** The partitions that may lose keys in the move. */
-export const sourcePartitions = ({ rules, next }: Pending, now: SlotMap, then: SlotMap): readonly number[] =>
-  sameRules(rules, next) ? ownersOf(movedRuns(now, then), now) : now.owners;
+export function sourcePartitions(table: Pending, now: SlotMap, then: SlotMap): readonly number[] {
+  const { placed, nextPlaced } = table;
+  // One change either adds placement rules or removes one.
+  if (nextPlaced.length < placed.length) return changedPrefixes(placed, nextPlaced).map(({ partition }) => partition);
+  return prefixesOf(table).length === 0 ? ownersOf(movedRuns(now, then), now) : now.slotOwners;
+}
 
 /** The distinct owners of the slot runs. */
 const ownersOf = (runs: readonly { first: number }[], map: SlotMap): number[] => [
@@ -124,6 +138,30 @@ export function movedSlots(now: SlotMap, move: Pick<SlotMove, 'from' | 'to' | 'a
   return runs;
 }
 
+/** The routing table after the pending change has been dropped. */
+export const tableAfterDrop = (pending: RoutingTable): RoutingTable => ({
+  ...pending,
+  pending: false,
+  next: [],
+  nextSlots: [],
+  nextPlaced: [],
+  moving: false,
+});
+
+/**
+ * Collapses the `past` records (former locations of moved keys) whose revisions are all compacted into one record,
+ * which is kept because a lagging member may still serve reads at those revisions. If the table does not list the
+ * former partitions, those records are dropped.
+ */
+export function retainedPast({ past, holdersKnown }: RoutingTable, compactRevision: number): RoutingPast[] {
+  const isGone = ({ until }: RoutingPast): boolean => until < compactRevision;
+  const gone = past.filter(isGone);
+  const partitions = [...new Set(gone.flatMap((one) => one.partitions))];
+  const rest = past.filter((one) => !isGone(one));
+  if (!holdersKnown || partitions.length === 0) return rest;
+  return [{ prefix: EMPTY, until: Math.max(...gone.map(({ until }) => until)), slots: [], partitions }, ...rest];
+}
+
 /**
  * The pending routing table after another page (batch) of keys has moved: all keys before `moved` are in their new
  * partitions.
@@ -146,6 +184,8 @@ export const tableAfterChange = (pending: RoutingTable, past: readonly RoutingPa
   next: [],
   slots: pending.nextSlots,
   nextSlots: [],
+  placed: pending.nextPlaced,
+  nextPlaced: [],
   past: [...past],
   first: isUndecided(pending) ? pending.next : pending.first,
   moving: false,
@@ -160,20 +200,22 @@ export const tableAfterChange = (pending: RoutingTable, past: readonly RoutingPa
  * moved keys, which stay in the keys' former partitions (H6).
  */
 export function pastOf(pending: RoutingTable, now: SlotMap, then: SlotMap, until: number): readonly RoutingPast[] {
-  const { past, rules, next } = pending;
+  const { past } = pending;
   const runs = movedRuns(now, then);
   if (runs.length > 0) {
     const slots = runs.flatMap(({ first, last }) => [first, last]);
     return [...past, { prefix: EMPTY, until, slots, partitions: ownersOf(runs, now) }];
   }
   // If one partition has always owned all keys, it also has all their old revisions, so there is nothing to record.
-  if (now.owners.length === 1 && past.length === 0) return past;
-  const prefixes = differing(rules, next).map(({ prefix }) => prefix);
+  if (now.owners.length === 1 && then.owners.length === 1 && past.length === 0) return past;
+  const prefixes = prefixesOf(pending);
   const others = past.filter((one) => one.slots.length > 0 || !prefixes.some((prefix) => isSame(prefix, one.prefix)));
   // Under the old rules a key hashed to a different slot, so slots cannot locate its old revisions: list all former
   // owners.
   const known = past.every((one) => one.partitions.length > 0);
-  const partitions = known ? [...new Set([...now.owners, ...past.flatMap((one) => one.partitions)])] : [];
+  const partitions = known
+    ? [...new Set([...sourcePartitions(pending, now, then), ...past.flatMap((one) => one.partitions)])]
+    : [];
   return [...others, ...prefixes.map((prefix) => ({ prefix, until, slots: [], partitions }))];
 }
 

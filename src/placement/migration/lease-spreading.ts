@@ -22,11 +22,13 @@ export interface TableChanges {
   usedPrefixes(table: RoutingTable): Promise<readonly number[]>;
 }
 
-/** The partitions that own slots and still need an active range. Empty while a routing change is pending. */
-function partitionsWithoutRange({ leaseHomes, pending, slots, leaseRanges }: RoutingTable): number[] {
+/** The partitions that own slots or placed prefixes and still need an active range. Empty while a routing change is pending. */
+function partitionsWithoutRange({ leaseHomes, pending, slots, placed, leaseRanges }: RoutingTable): number[] {
   if (leaseHomes === 0 || pending) return [];
   const done = new Set([FIRST_PARTITION, ...leaseRanges.filter(({ active }) => active).map((one) => one.partition)]);
-  return [...new Set(slots.map(({ partition }) => partition))].filter((partition) => !done.has(partition));
+  return [...new Set([...slots, ...placed].map(({ partition }) => partition))].filter(
+    (partition) => !done.has(partition),
+  );
 }
 
 const isComplete = (table: RoutingTable): boolean =>

@@ -18,7 +18,6 @@ import {
   RoutingFollow,
   RoutingFollowed,
   type RoutingFollowInit,
-  type RoutingPast,
   RoutingTable,
   type RoutingTableInit,
   type SlotMove,
@@ -36,13 +35,22 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import { isFirstTable, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
 import { checkStamp, stampForLog, stampOf } from '../../mvcc/tables/routing-stamp.js';
-import type { Runtime } from '../../runtime/ports.js';
+import type { LogFields, Runtime } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import { within } from '../../runtime/within.js';
+import { checkSlotMove, PlacementChanges } from '../regions/placement-changes.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { editedRules, formatRules, sameRules } from '../routing/routing-rules.js';
 import { RoutingView } from '../routing/routing-view.js';
-import { movedSlots, type PageOutcome, type PagePlan, pastOf, tableAfterChange } from './key-move.js';
+import {
+  movedSlots,
+  type PageOutcome,
+  type PagePlan,
+  pastOf,
+  retainedPast,
+  tableAfterChange,
+  tableAfterDrop,
+} from './key-move.js';
 import { LeaseSpreading } from './lease-spreading.js';
 import { MovePace } from './move-pace.js';
 
@@ -54,7 +62,7 @@ export interface RuleChangesOptions {
   /** Undefined: keys never move, and a change that would move any is rejected. */
   readonly mover?: KeyMover | undefined;
   /** Undefined: every partition has a group. */
-  readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'create'> | undefined;
+  readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'create' | 'restrict'> | undefined;
 }
 
 export interface KeyMover {
@@ -84,6 +92,7 @@ interface PartitionsReport {
 interface ChangeQueue {
   readonly term: LeaderTerm;
   readonly leases: LeaseSpreading;
+  readonly placements: PlacementChanges;
   last: Promise<unknown>;
   waiting: number;
 }
@@ -101,11 +110,14 @@ export class RuleChanges {
     const { system } = options;
     system.setLeaderHandler(PeerMethod.routingChange, async (body) => {
       const edit = RoutingEdit.decode(body);
-      const change = (term: LeaderTerm) => this.#change(edit, term, callerIn(body));
-      return RoutingEdited.encode(await this.#enqueue(this.#leading.get(), change));
+      const queue = this.#leading.get();
+      return RoutingEdited.encode(await this.#enqueue(queue, () => this.#change(edit, queue, callerIn(body))));
     });
     this.#leading = new WhileLeading(system, (term) => this.#begin(term));
-    system.store.routing.onChange(() => this.#leading.now?.leases.wake());
+    system.store.routing.onChange(() => {
+      this.#leading.now?.leases.wake();
+      this.#leading.now?.placements.wake();
+    });
   }
 
   close(): void {
@@ -120,13 +132,19 @@ export class RuleChanges {
       usedPrefixes: async (table) =>
         (await this.#query({ table, checksLeases: true }, groups.slice(0, 1))).leasePrefixes,
     });
-    const queue: ChangeQueue = { term, leases, last: Promise.resolve(), waiting: 0 };
+    const placements = new PlacementChanges(this.#options, term, {
+      exclusively: (work) => this.#enqueue(queue, work),
+      settle: () => this.#settle(term),
+      start: (before, pending, caller, what) => this.#start(before, pending, term, caller, what),
+    });
+    const queue: ChangeQueue = { term, leases, placements, last: Promise.resolve(), waiting: 0 };
     const { table } = system.store.routing;
     if (table.numbering === Numbering.passing) this.#enqueue(queue, () => this.#settle(term)).catch(() => {});
     else if (table.moving) this.#enqueue(queue, () => this.#follow(table, term)).catch(() => {});
     else if (table.pending) this.#enqueue(queue, () => this.#decide(table, term)).catch(() => {});
     else if (table.version > 0 && !isFirstTable(table)) this.#broadcast(table, term);
     leases.wake();
+    placements.wake();
     return queue;
   }
 
@@ -144,14 +162,18 @@ export class RuleChanges {
     return done;
   }
 
-  async #change(edit: RoutingEdit, term: LeaderTerm, caller: Caller | undefined): Promise<RoutingEditedInit> {
+  async #change(edit: RoutingEdit, queue: ChangeQueue, caller: Caller | undefined): Promise<RoutingEditedInit> {
+    const { term, placements } = queue;
     if (edit.settle) return { table: await this.#settle(term) };
     const { groups, system, mover } = this.#options;
     // U5: the entry that begins the change is authorized when it is applied. This early check only avoids wasted
     // preparation.
     if (caller !== undefined) checkAdministrator(system.store.users, caller);
     if (isRecovering(system.store.placement.recovery)) throw errors.recoveryInProgress();
+    if (edit.place !== undefined) return placements.set(edit.place, caller);
+    if (edit.unplace !== undefined) return placements.remove(edit.unplace.prefix, caller);
     const { slots } = edit;
+    if (slots !== undefined) checkSlotMove(slots, system.store.placement);
     const supportsMoves = !edit.first && mover?.isPossible() === true;
     if (slots !== undefined && groups.length === 1) throw errors.onePartition();
     if (slots !== undefined && !supportsMoves) throw errors.keyMovesUnsupported();
@@ -171,29 +193,43 @@ export class RuleChanges {
     const canMove = supportsMoves && table.numbering === Numbering.settled;
     // The move would stall until the alarm is disarmed, and would block the deletions that free space.
     if (canMove && !edit.countsOnly && system.store.alarms.length > 0) throw errors.moveBlockedByAlarm();
-    const pending = { ...table, version: table.version + 1, pending: true, next, nextSlots, moving: canMove };
+    const version = table.version + 1;
+    const pending = { ...table, version, pending: true, next, nextSlots, nextPlaced: table.placed, moving: canMove };
     if (edit.countsOnly && edit.plan) return { table: { ...pending, moving: false }, canMove };
     if (slots !== undefined && !edit.countsOnly) await this.#options.creator?.create(slots.to, term);
-    // If keys cannot move, find the conflicting ones now, before the pending change blocks any writes.
-    const found = await this.#query({ table: { ...pending, moving: canMove && !edit.countsOnly }, countsOnly: true });
-    const { keys, example } = found;
-    if (edit.countsOnly) return { table, keys, example, canMove };
-    if (keys > 0) return { table, keys, example };
-    const past = retainedPast(table, found);
-    if (past.length >= limits.routingPastMax) throw errors.tooManyRuleChanges();
-    if (!canMove) {
-      await this.#write(table, pending, term, caller);
-      return this.#decide(pending, term);
+    if (edit.countsOnly) {
+      const { keys, example } = await this.#query({ table: { ...pending, moving: false }, countsOnly: true });
+      return { table, keys, example, canMove };
     }
-    const holdersKnown = table.holdersKnown || mover?.supportsHolders() === true;
-    const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
-    await this.#write(table, begun, term, caller);
     const what = slots && {
       from: slots.from,
       to: slots.to,
       slots: slots.all ? 'all' : slots.endSlot ? 'some' : 'half',
     };
-    this.#options.runtime.logger.info(what ?? { rules: formatRules(next) }, 'moving keys between partitions');
+    return this.#start(table, pending, term, caller, what ?? { rules: formatRules(next) });
+  }
+
+  /** Begins the change from `table` to `pending`. `what` describes it in the log. */
+  async #start(
+    table: RoutingTable,
+    pending: RoutingTable,
+    term: LeaderTerm,
+    caller: Caller | undefined,
+    what: LogFields,
+  ): Promise<RoutingEditedInit> {
+    // If keys cannot move, find the conflicting ones now, before the pending change blocks any writes.
+    const { keys, example, compactRevision } = await this.#query({ table: pending, countsOnly: true });
+    if (keys > 0) return { table, keys, example };
+    const past = retainedPast(table, compactRevision);
+    if (past.length >= limits.routingPastMax) throw errors.tooManyRuleChanges();
+    if (!pending.moving) {
+      await this.#write(table, pending, term, caller);
+      return this.#decide(pending, term);
+    }
+    const holdersKnown = table.holdersKnown || this.#options.mover?.supportsHolders() === true;
+    const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
+    await this.#write(table, begun, term, caller);
+    this.#options.runtime.logger.info(what, 'moving keys between partitions');
     await this.#follow(begun, term);
     return { table: begun };
   }
@@ -219,7 +255,7 @@ export class RuleChanges {
 
   async #drop(pending: RoutingTable, term: LeaderTerm): Promise<void> {
     invariant(pending.step === 0, 'cannot drop a key move after its first page');
-    const table = dropped(pending);
+    const table = tableAfterDrop(pending);
     await this.#write(pending, table, term);
     this.#broadcast(table, term);
   }
@@ -323,7 +359,7 @@ export class RuleChanges {
   async #decide(pending: RoutingTable, term: LeaderTerm): Promise<RoutingEditedInit> {
     const report = await this.#query({ table: pending }).catch(() => undefined);
     term.check();
-    const table = report?.keys === 0 ? changed(pending, report, this.#options.groups.length) : dropped(pending);
+    const table = report?.keys === 0 ? changed(pending, report, this.#options.groups.length) : tableAfterDrop(pending);
     await this.#write(pending, table, term);
     this.#broadcast(table, term);
     if (report === undefined) throw errors.routingCheckTimedOut();
@@ -427,37 +463,15 @@ export class RuleChanges {
   }
 }
 
-const dropped = (pending: RoutingTable): RoutingTable => ({
-  ...pending,
-  pending: false,
-  next: [],
-  nextSlots: [],
-  moving: false,
-});
-
 /**
  * Returns the routing table with the pending change in effect. It records which partitions store revisions from before
  * the change (H6).
  */
 function changed(pending: RoutingTable, report: PartitionsReport, partitions: number): RoutingTable {
-  const past = retainedPast(pending, report);
+  const past = retainedPast(pending, report.compactRevision);
   // Before the switch to the sequencer, the first partition has owned all keys, so no old revisions are stored
   // elsewhere (H6).
   if (pending.numbering !== Numbering.settled) return tableAfterChange(pending, past);
   const { slots, next } = new RoutingView(partitions, pending);
   return tableAfterChange(pending, pastOf({ ...pending, past }, slots, next, report.revision));
-}
-
-/**
- * Collapses the `past` records (former locations of moved keys) whose revisions are all compacted into one record,
- * which is kept because a lagging member may still serve reads at those revisions. If the table does not list the
- * former partitions, those records are dropped.
- */
-function retainedPast({ past, holdersKnown }: RoutingTable, { compactRevision }: PartitionsReport): RoutingPast[] {
-  const isGone = ({ until }: RoutingPast): boolean => until < compactRevision;
-  const gone = past.filter(isGone);
-  const partitions = [...new Set(gone.flatMap((one) => one.partitions))];
-  const rest = past.filter((one) => !isGone(one));
-  if (!holdersKnown || partitions.length === 0) return rest;
-  return [{ prefix: EMPTY, until: Math.max(...gone.map(({ until }) => until)), slots: [], partitions }, ...rest];
 }

@@ -10,6 +10,7 @@ import { rankOf } from '../../mvcc/tables/routing-record.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import { isQuorum } from '../../raft/quorum.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
+import { changedPrefixes } from '../regions/placed-prefixes.js';
 import { sameRules } from '../routing/routing-rules.js';
 import { RoutingView } from '../routing/routing-view.js';
 
@@ -92,7 +93,9 @@ function checkRouting({ routes, partitions }: PlanInput, partition: number, own:
   // Across two changes, keys may have left the partition and returned.
   const missesOneChange = table.version - leaseVersionsBetween(own, table) <= own.version + (own.pending ? 0 : 1);
   const hasSameKeys =
-    sameRules(own.rules, table.rules) && slotsOf(before, partition).join() === slotsOf(routes, partition).join();
+    sameRules(own.rules, table.rules) &&
+    changedPrefixes(own.placed, table.placed).length === 0 &&
+    slotsOf(before, partition).join() === slotsOf(routes, partition).join();
   if (neverOwned || (missesOneChange && hasSameKeys)) return;
   refuse(
     `the surviving replicas of partition ${partition} have missed a move of its keys: start one of the lost members again, or restore a backup`,

@@ -1,10 +1,12 @@
 // Runs on the system group's leader and creates the Raft group of a partition that is about to get its first keys.
 
-import { Placement } from '../../../proto/gen/placement.js';
+import { type PartitionRegions, Placement } from '../../../proto/gen/placement.js';
+import type { Caller } from '../../../proto/gen/users.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
+import { withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
@@ -38,8 +40,8 @@ export class GroupCreator {
   }
 
   /** Throws RpcError if the partition has no group and none can be created now. */
-  check(partition: number): void {
-    if (!this.has(partition)) this.#checkedFounders(partition);
+  check(partition: number, restriction?: PartitionRegions): void {
+    if (!this.has(partition)) this.#checkedFounders(partition, restriction);
   }
 
   /** Resolves when the partition has a group, which may still have to elect its leader. Rejects with RpcError. */
@@ -53,12 +55,27 @@ export class GroupCreator {
     kick();
   }
 
-  #checkedFounders(partition: number): readonly NodeId[] {
+  /**
+   * Sets the regions of a partition. If it has no group yet, the same entry creates it there, so that it never has a
+   * replica elsewhere (L1). Rejects with RpcError.
+   */
+  async restrict(restriction: PartitionRegions, term: LeaderTerm, caller?: Caller): Promise<void> {
+    const { partition } = restriction;
+    const created = this.has(partition) ? [] : [{ partition, founders: this.#checkedFounders(partition, restriction) }];
+    const entry = withCaller(Placement.encode({ created, regions: [restriction] }), caller);
+    // No timeout: the next change must not be planned while this entry may still be applied.
+    await term.log(CommandKind.place, entry, Number.POSITIVE_INFINITY);
+    const { runtime, kick } = this.#options;
+    runtime.logger.info({ ...restriction }, 'changed the regions of a partition');
+    kick();
+  }
+
+  #checkedFounders(partition: number, restriction?: PartitionRegions): readonly NodeId[] {
     const { system, self, isConnected } = this.#options;
     // Refuse until all members are upgraded, which a committed incarnation ID proves. A member on an older release
     // would keep using its own idle group for the partition.
     if (system.store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
-    const founders = this.foundersFor(partition);
+    const founders = this.#options.driver.foundersFor(partition, restriction);
     const running = founders.filter((id) => id === self || isConnected(id));
     if (2 * running.length <= founders.length) throw errors.unhealthy();
     return founders;

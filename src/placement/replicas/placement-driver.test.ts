@@ -26,6 +26,7 @@ function start() {
         members: new Map(ids.map((ID) => [ID, { ID }])),
         leaving: new Set(),
         zones: new Map(),
+        regions: new Map(),
         version: 1,
       },
       routing: { numbersItself: false, table: { pending: false } },

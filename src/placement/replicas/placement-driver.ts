@@ -1,7 +1,11 @@
 // The placement driver runs on the system group's leader, chooses which members replicate each partition, and records
 // that in the placement table. Each group's own leader makes the configuration changes (reconfigurer.ts).
 
-import { Placement as PlacementChange, type PlacementInit } from '../../../proto/gen/placement.js';
+import {
+  type PartitionRegions,
+  Placement as PlacementChange,
+  type PlacementInit,
+} from '../../../proto/gen/placement.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
@@ -62,13 +66,18 @@ export class PlacementDriver {
   /** The current input for the planner. */
   view(): PlannerView {
     const { system, replicationFactor = limits.replicationFactorDefault, owners } = this.#options;
-    const { members, leaving, zones } = system.store.memberTable;
+    const { members, leaving, zones, regions } = system.store.memberTable;
     const now = this.#now();
     return {
       table: system.store.placement,
       places: [...members.values()]
         .filter((m) => !m.isLearner && !leaving.has(m.ID))
-        .map((m) => ({ id: m.ID, zone: zones.get(m.ID) ?? '', down: this.#isDown(m.ID, now) })),
+        .map((m) => ({
+          id: m.ID,
+          zone: zones.get(m.ID) ?? '',
+          region: regions.get(m.ID),
+          down: this.#isDown(m.ID, now),
+        })),
       // A member that is being removed gets no grace period: it counts as down as soon as it disconnects.
       present: new Set([...members.keys()].filter((id) => !this.#isDown(id, now, leaving.has(id) ? 0 : undefined))),
       partitions: this.#groups.map((group) => ({ number: group.id, conf: this.#conf(group) })),
@@ -83,8 +92,8 @@ export class PlacementDriver {
     return this.#options.existing.among(this.#options.groups);
   }
 
-  /** The voters with which the group of `partition` would be created now. */
-  foundersFor(partition: number): readonly NodeId[] {
+  /** The voters with which the group of `partition` would be created now, within `restriction` if there is one. */
+  foundersFor(partition: number, restriction?: PartitionRegions): readonly NodeId[] {
     this.#watchMembers();
     const view = this.view();
     const { table } = view;
@@ -95,6 +104,7 @@ export class PlacementDriver {
       // one.
       table: {
         ...table,
+        ...(restriction && { regions: new Map([[partition, restriction]]) }),
         voters: new Map([...table.voters].filter(([number]) => number !== partition)),
         pinned: new Set([...others.map(({ number }) => number), partition]),
       },

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { PartitionReplicasInit, PlacementInit } from '../../../proto/gen/placement.js';
 import { limits } from '../../limits.js';
+import { mayHold } from '../../mvcc/tables/region-checks.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
 import { isJoint } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
@@ -21,7 +22,8 @@ export interface PartitionState {
 }
 
 export interface PlannerView {
-  readonly table: Pick<PlacementView, 'replicationFactor' | 'voters' | 'pinned'>;
+  readonly table: Pick<PlacementView, 'replicationFactor' | 'voters' | 'pinned'> &
+    Partial<Pick<PlacementView, 'regions'>>;
   readonly places: readonly PlaceState[];
   /** Members that can be relied on to vote: all that are not down, including those being removed. */
   readonly present: ReadonlySet<NodeId>;
@@ -45,7 +47,35 @@ export function eligible(places: readonly PlaceState[], replicationFactor: numbe
   return shortfall > 0 ? [...up, ...places.filter((p) => p.down).slice(0, shortfall)] : up;
 }
 
+/** The target voters of all partitions. One that placement rules restrict is planned among the members of its regions (L1). */
 export function targetsOf(view: PlannerView, replicationFactor: number): Map<number, NodeId[]> {
+  const { table, partitions } = view;
+  const free = partitions.filter(({ number }) => table.regions?.has(number) !== true);
+  const targets = targetsAmong({ ...view, partitions: free }, replicationFactor);
+  for (const partition of partitions) {
+    const { number, conf } = partition;
+    const restriction = table.regions?.get(number);
+    if (restriction === undefined) continue;
+    const places = view.places.filter(({ region }) => mayHold(restriction, region));
+    const target = targetsAmong({ ...view, places, partitions: [partition] }, replicationFactor).get(number) ?? [];
+    const leaders = eligible(places, replicationFactor).filter(({ region }) => region === restriction.leaderRegion);
+    // Without a member in the regions, the replicas stay where they are.
+    targets.set(
+      number,
+      target.length === 0 ? [...(table.voters.get(number) ?? conf.voters)] : withOneOf(leaders, target),
+    );
+  }
+  return targets;
+}
+
+/** Makes one of `leaders` a voter. Spreading over regions does not, if there are fewer voters than regions. */
+function withOneOf(leaders: readonly Place[], voters: NodeId[]): NodeId[] {
+  const [first] = leaders;
+  if (first === undefined || leaders.some(({ id }) => voters.includes(id))) return voters;
+  return [first.id, ...voters.slice(1)].sort((a, b) => (a < b ? -1 : 1));
+}
+
+function targetsAmong(view: PlannerView, replicationFactor: number): Map<number, NodeId[]> {
   const { places, partitions, table, avoid, owners } = view;
   const all: TargetOptions = {
     places: eligible(places, replicationFactor),
@@ -128,6 +158,8 @@ export interface Place {
   readonly id: NodeId;
   /** Empty if unset. Members without a zone count as one zone. */
   readonly zone: string;
+  /** Members without a region count as one region. Zones of different regions differ, whatever their names. */
+  readonly region?: string | undefined;
 }
 
 export interface TargetOptions {
@@ -146,7 +178,7 @@ export interface TargetOptions {
 /**
  * Computes the target voters of all partitions. The goals, by priority:
  * 1. Every partition has as many voters as the replication factor, or all members if there are fewer.
- * 2. A partition's voter counts per zone differ by at most one, as far as the zones have members.
+ * 2. A partition's voter counts per region, and then per zone, differ by at most one, as far as they have members.
  * 3. Replica counts per member differ by at most one, as far as the zones allow.
  * 4. As few replicas move as possible.
  * 5. Partitions share the same small sets of members (copysets, Cidon et al. 2013). Each member then exchanges frames
@@ -160,7 +192,7 @@ export function targetOf(options: TargetOptions): Map<number, NodeId[]> {
 class Assignment {
   readonly #options: TargetOptions;
   readonly #factor: number;
-  readonly #zones: ReadonlyMap<NodeId, string>;
+  readonly #places: ReadonlyMap<NodeId, Place>;
   readonly #orders = new Map<number, NodeId[]>();
   readonly #held = new Map<number, Set<NodeId>>();
   readonly #loads = new Map<NodeId, number>();
@@ -170,13 +202,13 @@ class Assignment {
     const { places, partitions, current, replicationFactor } = options;
     this.#options = options;
     this.#factor = Math.min(replicationFactor, places.length);
-    this.#zones = new Map(places.map(({ id, zone }) => [id, zone]));
+    this.#places = new Map(places.map((place) => [place.id, place]));
     for (const { id } of places) this.#loads.set(id, 0);
     const ring = new Ring(places.map(({ id }) => id));
     for (const partition of partitions) {
       this.#orders.set(partition, ring.order(partition));
       this.#held.set(partition, new Set());
-      for (const id of current.get(partition) ?? []) if (this.#zones.has(id)) this.#assign(partition, id);
+      for (const id of current.get(partition) ?? []) if (this.#places.has(id)) this.#assign(partition, id);
     }
   }
 
@@ -209,11 +241,16 @@ class Assignment {
     return this.#held.get(partition) ?? new Set();
   }
 
-  /** Number of the partition's replicas in the zone of `id`, not counting `id` and `except`. */
+  /**
+   * Number of the partition's replicas in the zone of `id`, plus REGION for each in its region, not counting `id` and
+   * `except`.
+   */
   #inZoneOf(partition: number, id: NodeId, except?: NodeId): number {
     let count = 0;
     for (const other of this.#holders(partition)) {
-      if (other !== except && other !== id && this.#zones.get(other) === this.#zones.get(id)) count++;
+      const [own, its] = [this.#places.get(id), this.#places.get(other)];
+      if (other === except || other === id || own?.region !== its?.region) continue;
+      count += REGION + Number(own?.zone === its?.zone);
     }
     return count;
   }
@@ -322,6 +359,8 @@ class Assignment {
 /** Weights in a rank. Each outweighs all criteria of lower priority. */
 const REPLICA = 1e6;
 const ZONE = 1e12;
+/** In units of ZONE. */
+const REGION = 16;
 const AVOIDED = 1e15;
 
 /** Counts, for each pair of members, the partitions that both hold. */

@@ -122,6 +122,8 @@ export interface WantedOptions {
   readonly lingers?: (id: NodeId) => boolean;
   /** Whether a member is disconnected. */
   readonly isAbsent?: (id: NodeId) => boolean;
+  /** Whether the placement rules allow a replica on a member. */
+  readonly isAllowed?: (id: NodeId) => boolean;
 }
 
 /** Derives a group's desired Raft configuration from the member and placement tables. */
@@ -132,6 +134,7 @@ export function desiredConfiguration({
   keep,
   lingers,
   isAbsent = () => false,
+  isAllowed = () => true,
 }: WantedOptions): Wanted {
   const voters = new Set<NodeId>();
   const learners = new Set<NodeId>();
@@ -140,6 +143,8 @@ export function desiredConfiguration({
   // wait for their promotion (M2).
   const removesDead = conf.voters.some((id) => table.leaving.has(id) && isAbsent(id));
   for (const [id, member] of table.members) {
+    // L1: outside the regions, only an existing voter stays, until the planner has replaced it.
+    if (!isAllowed(id) && !conf.voters.includes(id)) continue;
     const isLearner = member.isLearner || (removesDead && isAbsent(id) && !conf.voters.includes(id));
     const leaves = table.leaving.has(id) && keep?.(id) !== true;
     if (!leaves && isLearner) learners.add(id);

@@ -8,6 +8,7 @@ import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { MemberTableView } from '../../mvcc/tables/member-table.js';
 import { isRecovering } from '../../mvcc/tables/recovery-step.js';
+import { mayHold } from '../../mvcc/tables/region-checks.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
 import { firstTable } from '../../mvcc/tables/routing-record.js';
 import { membersOf } from '../../raft/conf-change.js';
@@ -35,6 +36,8 @@ export interface ReplicaLifecycleOptions {
   readonly system: GroupHandle;
   readonly existing: Pick<PartitionGroups, 'has'>;
   readonly self: NodeId;
+  /** This member's `--region`. */
+  readonly region?: string | undefined;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly fail: (error: unknown) => void;
 }
@@ -59,11 +62,12 @@ interface ReplicaState {
 export function isPlacedIn(
   partition: number,
   id: NodeId,
-  { members }: Pick<MemberTableView, 'members'>,
-  { voters }: Pick<PlacementView, 'voters'>,
+  table: Pick<MemberTableView, 'members' | 'regions'>,
+  { voters, regions }: Pick<PlacementView, 'voters' | 'regions'>,
 ): boolean {
-  // A member that was added as a learner holds all partitions, like an etcd learner.
-  return members.get(id)?.isLearner === true || (voters.get(partition)?.includes(id) ?? true);
+  // A member that was added as a learner holds all partitions that its region may, like an etcd learner.
+  if (table.members.get(id)?.isLearner === true) return mayHold(regions.get(partition), table.regions.get(id));
+  return voters.get(partition)?.includes(id) ?? true;
 }
 
 export class ReplicaLifecycle {
@@ -77,7 +81,7 @@ export class ReplicaLifecycle {
       const state = { busy: false, isAbsent: false, isOfCreation: false, isFrozen: false, unwantedMs: undefined };
       this.#states.set(group.id, state);
       // Suspend or set up the replica now, before its Raft group handles its first message or tick.
-      if (!options.existing.has(group.id)) void this.#withdraw(group, state);
+      if (!options.existing.has(group.id) || this.#awaitsRegion(group)) void this.#withdraw(group, state);
       else this.#followCreation(group, state);
       this.#followRecovery(group, state);
     }
@@ -137,10 +141,17 @@ export class ReplicaLifecycle {
       });
   }
 
+  /** L2: a replica that placement rules restrict receives nothing until the cluster has accepted this member's region. */
+  #awaitsRegion({ id }: MovableGroup): boolean {
+    const { system, self, region = '' } = this.#options;
+    const { placement, memberTable } = system.store;
+    return placement.regions.has(id) && (memberTable.regions.get(self) ?? '') !== region;
+  }
+
   /** M15: a replica participates only after this member has applied the creation of its group. */
   #followCreation(group: MovableGroup, state: ReplicaState): void {
     const { system, existing } = this.#options;
-    if (state.busy || !existing.has(group.id)) return;
+    if (state.busy || !existing.has(group.id) || this.#awaitsRegion(group)) return;
     const founders = system.store.placement.founders.get(group.id);
     if (founders !== undefined && !state.isOfCreation) {
       state.isOfCreation = true;

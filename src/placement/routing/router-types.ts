@@ -8,7 +8,10 @@ export interface Routes {
    * revision up to which a local replica of another key-owning partition had applied all its writes.
    */
   readonly ownsSince: ReadonlyMap<number, number>;
-  readonly view: Pick<RoutingView, 'rank' | 'slots' | 'next' | 'table' | 'pastUntil' | 'owners' | 'heldUntil'>;
+  readonly view: Pick<
+    RoutingView,
+    'rank' | 'slots' | 'next' | 'table' | 'pastUntil' | 'owners' | 'heldUntil' | 'confinedTo'
+  >;
   /** The group that owns `key`, as far as this node knows. During a key move, reads must query more than this group. */
   forKey(key: Uint8Array): GroupHandle;
   /**

@@ -45,9 +45,10 @@ export class RoutingView {
   constructor(partitions: number, table: RoutingTable) {
     this.table = table;
     this.rank = rankOf(table);
-    this.slots = new SlotMap(partitions, table.rules, table.slots);
+    this.slots = new SlotMap(partitions, table.rules, table.slots, table.placed);
     const several = partitions > 1;
-    this.next = table.pending && several ? new SlotMap(partitions, table.next, table.nextSlots) : this.slots;
+    this.next =
+      table.pending && several ? new SlotMap(partitions, table.next, table.nextSlots, table.nextPlaced) : this.slots;
     this.#moved = table.moving ? table.moved : undefined;
     this.#past = several ? table.past : [];
     this.pastUntil = Math.max(0, ...this.#past.map(({ until }) => until));
@@ -95,6 +96,12 @@ export class RoutingView {
     return this.next !== this.slots && this.next.partitionOf(key) !== this.slots.partitionOf(key);
   }
 
+  /** L3: the partition outside of which the key's values must not be stored. Undefined if no rule in effect says so. */
+  confinedTo(key: Uint8Array): number | undefined {
+    const partition = this.slots.placedIn(key);
+    return partition !== undefined && this.next.placedIn(key) === partition ? partition : undefined;
+  }
+
   /**
    * The partition that has the key, if the key exists, and that accepts puts of it (I2). Undefined if the key has no
    * owner until a pending routing change is committed or dropped.
@@ -137,6 +144,7 @@ export class RoutingView {
       isOwner: this.owners.includes(partition),
       isAsked: this.heldUntil(partition) === Number.POSITIVE_INFINITY,
       mayPut: (key) => this.ownerOf(key) === partition,
+      mustNotLog: (key) => (this.confinedTo(key) ?? partition) !== partition,
       refusesLease: (id) => partition === FIRST_PARTITION && leaseRangeOf(this.table, id) !== undefined,
       holds: (key, rangeEnd, revision) => {
         // A single key is in exactly one partition, even during a key move.

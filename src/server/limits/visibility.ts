@@ -1,7 +1,6 @@
 // Prefixes and limit names reveal who else uses a cluster. When authentication is enabled, a caller sees only those
 // that concern it, unless the operator has set --expose-tenant-names.
 
-import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import type { Permission } from '../../../proto/gen/permission.js';
 import { overlaps } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
@@ -25,14 +24,14 @@ function principalOf({ router }: Services, { user = '' }: Viewer): Principal | u
 }
 
 /**
- * Returns the routing rules that the caller may see: if tenant names are hidden and it is not root, only those that
+ * Returns the routing or placement rules that the caller may see: if tenant names are hidden and it is not root, only those that
  * cover a key for which it has a permission. They suffice to route all of its requests.
  */
-export function visibleRules(
+export function visibleRules<Rule extends { readonly prefix: Uint8Array }>(
   services: Services,
   viewer: Viewer,
-  rules: readonly RoutingRule[],
-): readonly RoutingRule[] {
+  rules: readonly Rule[],
+): readonly Rule[] {
   if (!hidesTenantNames(services)) return rules;
   const who = principalOf(services, viewer);
   if (who?.isRoot === true) return rules;

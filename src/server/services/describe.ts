@@ -11,15 +11,22 @@ import { visibleRules } from '../limits/visibility.js';
 export function createDescribeMethods({ interceptor, services }: Api): RpcMethod[] {
   const { router } = services;
   const capabilities = [IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY];
-  const described = { version: VERSION, capabilities };
+  const described = { version: VERSION, capabilities, region: services.config.region };
   const routes = (_request: unknown, context: CallContext): RoutesResponseInit => {
-    const { slots, rules: all } = router.routes.view.table;
+    const { slots, rules: all, placed } = router.routes.view.table;
     const rules = visibleRules(services, context, all);
     // Use `rank`, which increases with every step of a routing change. The table's version stays the same when a
     // pending change takes effect.
     const rulesVersion = router.routes.view.rank;
     const leads = router.groups.flatMap(({ leadership }, i) => (leadership.isLeader ? [i + FIRST_PARTITION] : []));
-    return { partitions: router.groups.length, rules, rulesVersion, leads, slots };
+    return {
+      partitions: router.groups.length,
+      rules,
+      rulesVersion,
+      leads,
+      slots,
+      placed: visibleRules(services, context, placed),
+    };
   };
   return [interceptor.unary(ServerService.describe, () => described), interceptor.unary(ServerService.routes, routes)];
 }

@@ -8,6 +8,7 @@ import { carried } from '../../rpc/call-record.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { PendingResponses } from '../streams.js';
+import { leaseHomeOf } from './placement.js';
 
 export function createLeaseMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes } = api;
@@ -16,7 +17,9 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
 
   return [
     interceptor.unary(LeaseService.leaseGrant, async (request, context) => {
-      const grant = carried(() => lessor.grant(request.ID, request.TTL, auth.requesterOf(context)));
+      const grant = carried(() =>
+        lessor.grant(request.ID, request.TTL, auth.requesterOf(context), leaseHomeOf(context)),
+      );
       await writes.admit(LEASE_COST_BYTES);
       const lease = await grant();
       return { header: answers.header(home, answers.newest(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };

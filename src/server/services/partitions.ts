@@ -81,7 +81,11 @@ export function createPartitionMethods(api: Api): RpcMethod[] {
     interceptor.unary(PartitionsService.list, async () => {
       const all = router.groups.includes(system) ? router.groups : [system, ...router.groups];
       const keyMove = currentKeyMove(router.routes.view);
-      return { header: answers.headerNow(), partitions: await Promise.all(all.map(describe)), keyMove };
+      const partitions = (await Promise.all(all.map(describe))).map((one) => ({
+        ...one,
+        regions: system.store.placement.regions.get(one.number ?? 0)?.regions,
+      }));
+      return { header: answers.headerNow(), partitions, keyMove };
     }),
     interceptor.unary(PartitionsService.locate, async ({ key }, context) => {
       if (key.length === 0) throw errors.emptyKey();

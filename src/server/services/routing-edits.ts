@@ -8,6 +8,7 @@ import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { countConflictingKeys, type KeysCounted } from '../../placement/migration/conflicting-keys.js';
+import { changedPrefixes } from '../../placement/regions/placed-prefixes.js';
 import { sameRules } from '../../placement/routing/routing-rules.js';
 import type { CallContext } from '../../rpc/handlers.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -45,7 +46,7 @@ export class RoutingEdits {
   async ask(request: RoutingEditInit, noWait: boolean, context: CallContext): Promise<RoutingEdited> {
     // Removals and slot moves are not idempotent: a retry after an unknown outcome could be rejected, or move more
     // slots.
-    const once = request.remove !== undefined || request.slots !== undefined;
+    const once = request.remove !== undefined || request.unplace !== undefined || request.slots !== undefined;
     // A request that only counts keys changes nothing and does not require root, so no caller is attached.
     const caller = request.countsOnly === true ? undefined : this.#services.auth.callerOf(context);
     const body = withCaller(RoutingEdit.encode(request), caller);
@@ -135,7 +136,8 @@ export class RoutingEdits {
 }
 
 /** Whether a later table has the rules and slots that the pending change was to install. */
-const isInForce = ({ next, nextSlots }: RoutingTable, { rules, slots }: RoutingTable): boolean =>
+const isInForce = ({ next, nextSlots, nextPlaced }: RoutingTable, { rules, slots, placed }: RoutingTable): boolean =>
+  changedPrefixes(placed, nextPlaced).length === 0 &&
   sameRules(next, rules) &&
   slots.length === nextSlots.length &&
   slots.every(({ first, partition }, i) => first === nextSlots[i]?.first && partition === nextSlots[i]?.partition);

@@ -10,6 +10,7 @@ import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { InterceptedStream } from '../interceptor.js';
 import { PendingResponses } from '../streams.js';
+import { leaseHomeOf } from './placement.js';
 
 /** A lease that is bound to a keep-alive stream, and so expires early if that stream's client disconnects. */
 interface Held {
@@ -48,7 +49,7 @@ export function createSessionMethods(api: Api): RpcMethod[] {
 
   return [
     interceptor.unary(SessionsService.grant, async ({ ttlMs, lease }, context) => {
-      const grant = carried(() => lessor.grantExactly(lease, ttlMs, auth.requesterOf(context)));
+      const grant = carried(() => lessor.grantExactly(lease, ttlMs, auth.requesterOf(context), leaseHomeOf(context)));
       await writes.admit(LEASE_COST_BYTES);
       const granted = await grant();
       return { header: answers.header(router.system, answers.newest(granted.revision)), lease: granted.id, ttlMs };
