@@ -13,10 +13,10 @@ const SECTIONS = {
     'CallOptions ReadOptions WriteOptions CallKind Attempt ClientTracer ClientSpan',
   ],
   'Keys and values': [
-    'Kv Bytes KeyValue GetOptions RangeOptions PutOptions DeleteOptions',
+    'Kv Bytes KeyValue GetOptions RangeOptions PutOptions AddOptions DeleteOptions',
     'textOf jsonOf FROM_KEY prefixRange prefixEnd',
   ],
-  Transactions: ['Txn when Operator op StmAttempt StmOptions StmPart'],
+  Transactions: ['Txn when Operator op SumBounds StmAttempt StmOptions StmPart'],
   Regions: ['Placements PlacementOptions PlacementStatus'],
   Watches: [
     'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError Followed NearCache CacheChange',

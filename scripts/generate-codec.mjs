@@ -59,8 +59,12 @@ const ID_FIELDS = new Set([
   'wanted',
   'target',
 ]);
+/** The integers of these messages use all 64 bits too. */
+const BIGINT_MESSAGES = new Set(['AddRequest', 'AddResponse']);
 const isId = (field) =>
-  ID_FIELDS.has(field.name) || (field.parent.name === 'StatusResponse' && field.name === 'leader');
+  ID_FIELDS.has(field.name) ||
+  BIGINT_MESSAGES.has(field.parent.name) ||
+  (field.parent.name === 'StatusResponse' && field.name === 'leader');
 
 const camel = (name) => name.replace(/_([a-z0-9])/g, (_, c) => c.toUpperCase());
 

@@ -3,7 +3,7 @@
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 import { HISTORY_COMMANDS, TIME_FORMS } from './history-commands.js';
-import { DEL_FLAGS, GET_FLAGS, PUT_FLAGS, WATCH_FLAGS } from './kv-flags.js';
+import { ADD_FLAGS, DEL_FLAGS, GET_FLAGS, PUT_FLAGS, WATCH_FLAGS } from './kv-flags.js';
 
 export const KV_GROUPS: readonly GroupSpec[] = [
   { path: 'lease', summary: 'Manages leases, which delete their keys when they expire', flags: [] },
@@ -15,6 +15,18 @@ const lease = async () => import('./commands/lease.js');
 
 export const KV_COMMANDS: readonly CommandSpec[] = [
   ...HISTORY_COMMANDS,
+  {
+    path: 'add',
+    usage: 'add <key> [<delta>] [flags]',
+    summary: 'Adds to the integer in a key atomically, and prints the sum',
+    description: [
+      'The value is a signed 64-bit decimal integer. A missing key counts as 0, and a key keeps its lease.',
+      '<delta> is 1 by default. Write -- before a negative one. etcd does not support this command.',
+    ].join('\n'),
+    examples: ['kvctl add visits', 'kvctl add seats 40', 'kvctl add seats --min=0 -- -2'],
+    flags: ADD_FLAGS,
+    load: async () => (await import('./commands/add.js')).add,
+  },
   {
     path: 'del',
     usage: 'del <key> [<range end>] [flags]',
@@ -126,7 +138,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
       'comparisons hold, and the requests to run otherwise. It may be UTF-8 or UTF-16.',
       '',
       'A comparison is value, version, create, mod or lease, with =, !=, < or >: mod("key") > "0".',
-      'A request is get, put or del with its usual flags. Put quotes around a key or value that contains spaces.',
+      'A request is get, put, add or del with its usual flags. Put quotes around a key or value that contains spaces.',
     ].join('\n'),
     examples: [String.raw`printf 'value("state") = "idle"\n\nput state busy\n\nget state\n\n' | kvctl txn`],
     flags: [switchFlag('interactive', 'print a prompt before each section', 'i')],

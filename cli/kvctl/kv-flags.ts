@@ -36,6 +36,11 @@ export const PUT_FLAGS: readonly Flag[] = [
   switchFlag('prev-kv', 'also print the key and value that were overwritten'),
 ];
 
+export const ADD_FLAGS: readonly Flag[] = [
+  new Flag('max', 'string', '', 'fail and change nothing if the sum would be greater than this'),
+  new Flag('min', 'string', '', 'fail and change nothing if the sum would be less than this'),
+];
+
 export const DEL_FLAGS: readonly Flag[] = [
   ...RANGE_FLAGS,
   switchFlag('prev-kv', 'also print each deleted key with its value'),

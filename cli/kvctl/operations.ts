@@ -1,6 +1,7 @@
-// Builds the requests of get, put and del from their arguments and flags. `txn` uses it for its operations too.
+// Builds the requests of get, put, add and del from their arguments and flags. `txn` uses it for its operations too.
 
 import {
+  type AddRequestInit,
   type DeleteRangeRequestInit,
   type PutRequestInit,
   type RangeRequestInit,
@@ -36,6 +37,11 @@ export interface PutOptions {
   readonly ignoreValue: boolean;
   readonly lease: string;
   readonly prevKv: boolean;
+}
+
+export interface AddOptions {
+  readonly max: string;
+  readonly min: string;
 }
 
 export interface DelOptions {
@@ -150,4 +156,23 @@ export function leaseId(text: string, before: string, after: string): bigint {
   } catch (error) {
     refuse(`${before}${(error as SyntaxProblem).message}${after}`);
   }
+}
+
+function integerArgument(name: string, text: string): bigint {
+  try {
+    return parseInt64(text, 10);
+  } catch {
+    return refuse(`${name} must be a signed 64-bit decimal integer, not ${quote(text)}`);
+  }
+}
+
+export function addRequest(args: readonly string[], { min, max }: AddOptions): AddRequestInit {
+  const [key, delta = '1'] = args;
+  if (key === undefined || args.length > 2) return refuse('add command needs a key and an optional delta');
+  return {
+    key: toBytes(key),
+    delta: integerArgument('the delta', delta),
+    sumMin: min === '' ? undefined : integerArgument('--min', min),
+    sumMax: max === '' ? undefined : integerArgument('--max', max),
+  };
 }

@@ -13,8 +13,17 @@ import { optionsOf, parseFlags, UsageError } from './cobra.js';
 import { Exit, ExitError } from './exit.js';
 import { parseInt64, quote, unquote } from './go-format.js';
 import type { LineReader } from './input.js';
-import { DEL_FLAGS, GET_FLAGS, PUT_FLAGS } from './kv-flags.js';
-import { type DelOptions, delRequest, type GetOptions, getRequest, type PutOptions, putRequest } from './operations.js';
+import { ADD_FLAGS, DEL_FLAGS, GET_FLAGS, PUT_FLAGS } from './kv-flags.js';
+import {
+  type AddOptions,
+  addRequest,
+  type DelOptions,
+  delRequest,
+  type GetOptions,
+  getRequest,
+  type PutOptions,
+  putRequest,
+} from './operations.js';
 import { toBytes, type Warn } from './text.js';
 
 const invalid = (message: string): ExitError => new ExitError(Exit.invalidInput, message);
@@ -93,17 +102,19 @@ function isUnbalanced(word: string): boolean {
   return count(/[[{(]/g) > count(/[\]})]/g) || count(/"/g) % 2 === 1;
 }
 
-/** Parses `get KEY`, `put KEY VALUE` or `del KEY` with their flags. Throws ExitError. */
+/** Parses `get KEY`, `put KEY VALUE`, `add KEY DELTA` or `del KEY` with their flags. Throws ExitError. */
 export function parseOperation(line: string, warn: Warn = () => undefined): RequestOpInit {
   const words = argify(line, warn);
   const [name, ...rest] = words;
   if (words.length < 2) throw invalid(`invalid txn compare request: ${excerpt(line)}`);
-  if (name !== 'get' && name !== 'put' && name !== 'del') throw invalid(`invalid txn request: ${excerpt(line)}`);
-  const flags = { get: GET_FLAGS, put: PUT_FLAGS, del: DEL_FLAGS }[name];
+  if (name !== 'get' && name !== 'put' && name !== 'add' && name !== 'del')
+    throw invalid(`invalid txn request: ${excerpt(line)}`);
+  const flags = { get: GET_FLAGS, put: PUT_FLAGS, add: ADD_FLAGS, del: DEL_FLAGS }[name];
   try {
     const { given, positionals } = parseFlags(flags, rest);
     const options: unknown = optionsOf(flags, given);
     if (name === 'get') return { requestRange: getInTxn(positionals, options as GetOptions, warn) };
+    if (name === 'add') return { requestAdd: addRequest(positionals, options as AddOptions) };
     if (name === 'del') return { requestDeleteRange: delRequest(positionals, options as DelOptions) };
     // etcdctl stores the first word of an unquoted value. Half of a JSON document is never what a script means to store.
     const [, value = '', ...extra] = positionals;

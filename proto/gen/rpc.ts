@@ -579,6 +579,7 @@ export interface RequestOp {
   requestPut: PutRequest | undefined;
   requestDeleteRange: DeleteRangeRequest | undefined;
   requestTxn: TxnRequest | undefined;
+  requestAdd: AddRequest | undefined;
 }
 
 /** RequestOp as input to the encoder: omitted fields have their zero value. */
@@ -587,19 +588,21 @@ export interface RequestOpInit {
   requestPut?: PutRequestInit | undefined;
   requestDeleteRange?: DeleteRangeRequestInit | undefined;
   requestTxn?: TxnRequestInit | undefined;
+  requestAdd?: AddRequestInit | undefined;
 }
 
 export const RequestOp: Codec<RequestOp, RequestOpInit> = {
   name: 'etcdserverpb.RequestOp',
-  fields: { requestRange: () => RangeRequest, requestPut: () => PutRequest, requestDeleteRange: () => DeleteRangeRequest, requestTxn: () => TxnRequest },
+  fields: { requestRange: () => RangeRequest, requestPut: () => PutRequest, requestDeleteRange: () => DeleteRangeRequest, requestTxn: () => TxnRequest, requestAdd: () => AddRequest },
   empty(): RequestOp {
-    return { requestRange: undefined, requestPut: undefined, requestDeleteRange: undefined, requestTxn: undefined };
+    return { requestRange: undefined, requestPut: undefined, requestDeleteRange: undefined, requestTxn: undefined, requestAdd: undefined };
   },
   encodeTo(m: RequestOpInit, w: Writer): Writer {
     if (m.requestRange !== undefined) RangeRequest.encodeTo(m.requestRange, w.uint32(10).fork()).ldelim();
     if (m.requestPut !== undefined) PutRequest.encodeTo(m.requestPut, w.uint32(18).fork()).ldelim();
     if (m.requestDeleteRange !== undefined) DeleteRangeRequest.encodeTo(m.requestDeleteRange, w.uint32(26).fork()).ldelim();
     if (m.requestTxn !== undefined) TxnRequest.encodeTo(m.requestTxn, w.uint32(34).fork()).ldelim();
+    if (m.requestAdd !== undefined) AddRequest.encodeTo(m.requestAdd, w.uint32(8002).fork()).ldelim();
     return w;
   },
   encode(m: RequestOpInit): Uint8Array {
@@ -638,11 +641,124 @@ export const RequestOp: Codec<RequestOp, RequestOpInit> = {
           m.requestDeleteRange = undefined;
           m.requestTxn = TxnRequest.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 8002:
+          m.requestAdd = AddRequest.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,1000]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed etcdserverpb.RequestOp');
+    return m;
+  },
+};
+
+export interface AddRequest {
+  key: Uint8Array;
+  delta: bigint;
+  sumMin: bigint | undefined;
+  sumMax: bigint | undefined;
+}
+
+/** AddRequest as input to the encoder: omitted fields have their zero value. */
+export interface AddRequestInit {
+  key?: Uint8Array | undefined;
+  delta?: bigint | undefined;
+  sumMin?: bigint | undefined;
+  sumMax?: bigint | undefined;
+}
+
+export const AddRequest: Codec<AddRequest, AddRequestInit> = {
+  name: 'etcdserverpb.AddRequest',
+  fields: { key: 'bytes', delta: 'bigint', sumMin: 'bigint', sumMax: 'bigint' },
+  empty(): AddRequest {
+    return { key: EMPTY, delta: 0n, sumMin: undefined, sumMax: undefined };
+  },
+  encodeTo(m: AddRequestInit, w: Writer): Writer {
+    if (m.key !== undefined && m.key.length > 0) w.uint32(10).bytes(m.key);
+    if (m.delta !== undefined && m.delta !== 0n) w.uint32(16).int64(fromSigned(m.delta));
+    if (m.sumMin !== undefined) w.uint32(24).int64(fromSigned(m.sumMin));
+    if (m.sumMax !== undefined) w.uint32(32).int64(fromSigned(m.sumMax));
+    return w;
+  },
+  encode(m: AddRequestInit): Uint8Array {
+    return encodeMessage(m, AddRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): AddRequest {
+    return AddRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): AddRequest {
+    if (end > r.len) throw new RangeError('truncated etcdserverpb.AddRequest');
+    const m = AddRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.key = r.bytes();
+          break;
+        case 16:
+          m.delta = toSigned(r.int64());
+          break;
+        case 24:
+          m.sumMin = toSigned(r.int64());
+          break;
+        case 32:
+          m.sumMax = toSigned(r.int64());
+          break;
         default:
           skipField(r, tag, [1,2,3,4]);
       }
     }
-    if (r.pos !== end) throw new RangeError('malformed etcdserverpb.RequestOp');
+    if (r.pos !== end) throw new RangeError('malformed etcdserverpb.AddRequest');
+    return m;
+  },
+};
+
+export interface AddResponse {
+  header: ResponseHeader | undefined;
+  sum: bigint;
+}
+
+/** AddResponse as input to the encoder: omitted fields have their zero value. */
+export interface AddResponseInit {
+  header?: ResponseHeaderInit | undefined;
+  sum?: bigint | undefined;
+}
+
+export const AddResponse: Codec<AddResponse, AddResponseInit> = {
+  name: 'etcdserverpb.AddResponse',
+  fields: { header: () => ResponseHeader, sum: 'bigint' },
+  empty(): AddResponse {
+    return { header: undefined, sum: 0n };
+  },
+  encodeTo(m: AddResponseInit, w: Writer): Writer {
+    if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
+    if (m.sum !== undefined && m.sum !== 0n) w.uint32(16).int64(fromSigned(m.sum));
+    return w;
+  },
+  encode(m: AddResponseInit): Uint8Array {
+    return encodeMessage(m, AddResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): AddResponse {
+    return AddResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): AddResponse {
+    if (end > r.len) throw new RangeError('truncated etcdserverpb.AddResponse');
+    const m = AddResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.header = ResponseHeader.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 16:
+          m.sum = toSigned(r.int64());
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed etcdserverpb.AddResponse');
     return m;
   },
 };
@@ -652,6 +768,7 @@ export interface ResponseOp {
   responsePut: PutResponse | undefined;
   responseDeleteRange: DeleteRangeResponse | undefined;
   responseTxn: TxnResponse | undefined;
+  responseAdd: AddResponse | undefined;
 }
 
 /** ResponseOp as input to the encoder: omitted fields have their zero value. */
@@ -660,19 +777,21 @@ export interface ResponseOpInit {
   responsePut?: PutResponseInit | undefined;
   responseDeleteRange?: DeleteRangeResponseInit | undefined;
   responseTxn?: TxnResponseInit | undefined;
+  responseAdd?: AddResponseInit | undefined;
 }
 
 export const ResponseOp: Codec<ResponseOp, ResponseOpInit> = {
   name: 'etcdserverpb.ResponseOp',
-  fields: { responseRange: () => RangeResponse, responsePut: () => PutResponse, responseDeleteRange: () => DeleteRangeResponse, responseTxn: () => TxnResponse },
+  fields: { responseRange: () => RangeResponse, responsePut: () => PutResponse, responseDeleteRange: () => DeleteRangeResponse, responseTxn: () => TxnResponse, responseAdd: () => AddResponse },
   empty(): ResponseOp {
-    return { responseRange: undefined, responsePut: undefined, responseDeleteRange: undefined, responseTxn: undefined };
+    return { responseRange: undefined, responsePut: undefined, responseDeleteRange: undefined, responseTxn: undefined, responseAdd: undefined };
   },
   encodeTo(m: ResponseOpInit, w: Writer): Writer {
     if (m.responseRange !== undefined) RangeResponse.encodeTo(m.responseRange, w.uint32(10).fork()).ldelim();
     if (m.responsePut !== undefined) PutResponse.encodeTo(m.responsePut, w.uint32(18).fork()).ldelim();
     if (m.responseDeleteRange !== undefined) DeleteRangeResponse.encodeTo(m.responseDeleteRange, w.uint32(26).fork()).ldelim();
     if (m.responseTxn !== undefined) TxnResponse.encodeTo(m.responseTxn, w.uint32(34).fork()).ldelim();
+    if (m.responseAdd !== undefined) AddResponse.encodeTo(m.responseAdd, w.uint32(8002).fork()).ldelim();
     return w;
   },
   encode(m: ResponseOpInit): Uint8Array {
@@ -691,28 +810,39 @@ export const ResponseOp: Codec<ResponseOp, ResponseOpInit> = {
           m.responsePut = undefined;
           m.responseDeleteRange = undefined;
           m.responseTxn = undefined;
+          m.responseAdd = undefined;
           m.responseRange = RangeResponse.decodeFrom(r, r.uint32() + r.pos);
           break;
         case 18:
           m.responseRange = undefined;
           m.responseDeleteRange = undefined;
           m.responseTxn = undefined;
+          m.responseAdd = undefined;
           m.responsePut = PutResponse.decodeFrom(r, r.uint32() + r.pos);
           break;
         case 26:
           m.responseRange = undefined;
           m.responsePut = undefined;
           m.responseTxn = undefined;
+          m.responseAdd = undefined;
           m.responseDeleteRange = DeleteRangeResponse.decodeFrom(r, r.uint32() + r.pos);
           break;
         case 34:
           m.responseRange = undefined;
           m.responsePut = undefined;
           m.responseDeleteRange = undefined;
+          m.responseAdd = undefined;
           m.responseTxn = TxnResponse.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 8002:
+          m.responseRange = undefined;
+          m.responsePut = undefined;
+          m.responseDeleteRange = undefined;
+          m.responseTxn = undefined;
+          m.responseAdd = AddResponse.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,1000]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed etcdserverpb.ResponseOp');

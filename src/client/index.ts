@@ -52,7 +52,7 @@ export type {
   WriteOptions,
 } from './connection/options.js';
 export type { ClientSpan, ClientTracer } from './connection/tracing.js';
-export { type DeleteOptions, type GetOptions, Kv, type PutOptions, type RangeOptions } from './kv.js';
+export { type AddOptions, type DeleteOptions, type GetOptions, Kv, type PutOptions, type RangeOptions } from './kv.js';
 export { Leases } from './lease/lease.js';
 export { Session } from './lease/session.js';
 export { Elections, Leadership } from './locks/election.js';
@@ -79,7 +79,7 @@ export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
 export { Saga, type SagaOptions, Sagas, type SagaWorkOptions } from './recipes/saga/saga.js';
 export { StmAttempt, type StmOptions, type StmPart } from './stm.js';
 export { Times } from './time.js';
-export { type Operator, op, Txn, when } from './txn.js';
+export { type Operator, op, type SumBounds, Txn, when } from './txn.js';
 export { type KeysOfPermission, type PermissionKind, Roles, Users } from './users.js';
 export { type CacheChange, type Followed, NearCache } from './watch/near-cache.js';
 export { Watches, type WatchOptions } from './watch/watch.js';

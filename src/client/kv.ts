@@ -2,6 +2,7 @@
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { KVService, type RangeRequestInit, type RangeResponse } from '../../proto/gen/rpc.js';
+import { clientErrors, errors } from '../errors.js';
 import { check, checkOptions, type Fields, flag, id, refuseOptions, ttl, wholeNumber } from './arguments.js';
 import { type Bytes, FROM_KEY, jsonOf, jsonText, prefixRange, textOf, toBytes } from './bytes.js';
 import type { Connection } from './connection/connection.js';
@@ -13,11 +14,12 @@ import {
   type WriteOptions,
   writeOptions,
 } from './connection/options.js';
+import { withToJson } from './json.js';
 import { putExpiring } from './lease/expiring.js';
 import { PAGE_KEYS_DEFAULT } from './paged-range.js';
 import { type GetOptions, keySelection, type RangeOptions, rangeRequest, rangeSelection } from './range-options.js';
 import { scanRange } from './scan.js';
-import { Txn } from './txn.js';
+import { op, type SumBounds, sumBounds, Txn } from './txn.js';
 
 export type { GetOptions, RangeOptions };
 
@@ -40,6 +42,8 @@ export interface DeleteOptions extends WriteOptions {
   readonly prevKv?: boolean;
 }
 
+export interface AddOptions extends WriteOptions, SumBounds {}
+
 const getOptions: Fields<GetOptions> = { ...readOptions, ...keySelection };
 const scanOptions = { ...getOptions, pageKeys: wholeNumber };
 const rangeOptions: Fields<RangeOptions> = { ...readOptions, ...rangeSelection };
@@ -51,6 +55,7 @@ const putOptions: Fields<PutOptions> = {
   keepValue: flag,
   prevKv: flag,
 };
+const addOptions: Fields<AddOptions> = { ...writeOptions, ...sumBounds };
 const deleteOptions: Fields<DeleteOptions> = { ...writeOptions, prevKv: flag };
 
 /** These options conflict with `ttlSeconds`, because such a put creates its own lease and idempotency key. */
@@ -172,6 +177,27 @@ export class Kv {
     options: PutOptions = {},
   ): Promise<{ revision: number; prevKv: KeyValue | undefined }> {
     return this.put(key, jsonText('value', value), options);
+  }
+
+  /**
+   * Atomically adds `delta` to the signed 64-bit integer that the key holds as decimal text, and returns the sum. A missing
+   * key counts as 0, and a key keeps its lease. Rejects with OUT_OF_RANGE if the sum would overflow or lie outside `min`
+   * and `max`, with FAILED_PRECONDITION if the value is not an integer, and with UNIMPLEMENTED on etcd, where
+   * `client.counter` works.
+   */
+  async add(key: Bytes, delta: number | bigint, options: AddOptions = {}): Promise<{ revision: number; sum: bigint }> {
+    checkOptions(options, addOptions);
+    const { min, max, ...write } = options;
+    const success = [op.add(key, delta, { min, max } as SumBounds)];
+    const { header, responses } = await this.#connection
+      .unary(KVService.txn, { success }, 'once', write)
+      .catch((error: unknown) => {
+        // This is how a server rejects an operation that it does not know.
+        throw errors.keyNotFound.is(error) ? clientErrors.addUnknown() : error;
+      });
+    const sum = responses[0]?.responseAdd?.sum;
+    if (sum === undefined) throw clientErrors.malformedResponse(undefined);
+    return withToJson({ revision: header?.revision ?? 0, sum });
   }
 
   /** Deletes one key. */

@@ -64,12 +64,13 @@ class Prefix {
     };
   }
 
-  #op({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOpInit): RequestOpInit {
+  #op({ requestRange, requestPut, requestDeleteRange, requestTxn, requestAdd }: RequestOpInit): RequestOpInit {
     return {
       requestRange: requestRange && this.range(requestRange),
       requestPut: requestPut && this.range(requestPut),
       requestDeleteRange: requestDeleteRange && this.range(requestDeleteRange),
       requestTxn: requestTxn && this.txn(requestTxn),
+      requestAdd: requestAdd && this.range(requestAdd),
     };
   }
 
@@ -90,12 +91,13 @@ class Prefix {
   deleteResponse = (r: DeleteRangeResponse): DeleteRangeResponse => ({ ...r, prevKvs: r.prevKvs.map(this.stripKey) });
   txnResponse = (r: TxnResponse): TxnResponse => ({ ...r, responses: r.responses.map((one) => this.#opResponse(one)) });
 
-  #opResponse({ responseRange, responsePut, responseDeleteRange, responseTxn }: ResponseOp): ResponseOp {
+  #opResponse({ responseRange, responsePut, responseDeleteRange, responseTxn, responseAdd }: ResponseOp): ResponseOp {
     return {
       responseRange: responseRange && this.rangeResponse(responseRange),
       responsePut: responsePut && this.put(responsePut),
       responseDeleteRange: responseDeleteRange && this.deleteResponse(responseDeleteRange),
       responseTxn: responseTxn && this.txnResponse(responseTxn),
+      responseAdd,
     };
   }
 

@@ -15,10 +15,12 @@ import {
   type TxnRequestInit,
   type TxnResponse,
 } from '../../proto/gen/rpc.js';
+import { INT64_MAX, INT64_MIN } from '../../proto/integers.js';
 import {
   check,
   checkMessage,
   checkOptions,
+  type Fields,
   flag,
   id,
   type Kind,
@@ -119,6 +121,20 @@ interface DeleteOpOptions {
   readonly prevKv?: boolean;
 }
 
+/** Inclusive bounds for the result of an add. */
+export interface SumBounds {
+  readonly min?: number | bigint;
+  readonly max?: number | bigint;
+}
+
+const integer: Kind = {
+  takes: 'a whole number, or a bigint of 64 bits with a sign',
+  accepts: (value) =>
+    typeof value === 'bigint' ? value >= INT64_MIN && value <= INT64_MAX : Number.isSafeInteger(value),
+};
+
+export const sumBounds: Fields<SumBounds> = { min: integer, max: integer };
+
 function rangeOp(range: RangeRequestInit, options: RangeSelection): RequestOpInit {
   checkOptions(options, rangeSelection);
   // Options that are not set are left out, so that the operation is easy to read and to compare.
@@ -156,6 +172,13 @@ export const op = {
     else put.value = toBytes(value, 'value');
     if (keepLease === true) put.ignoreLease = true;
     return { requestPut: put };
+  },
+  /** Adds to the integer in `key`; the response has `responseAdd.sum`. If the add fails, the whole transaction does. */
+  add: (key: Bytes, delta: number | bigint, options: SumBounds = {}): RequestOpInit => {
+    check('delta', delta, integer);
+    checkOptions(options, sumBounds);
+    const [sumMin, sumMax] = [options.min, options.max].map((bound) => (bound === undefined ? bound : BigInt(bound)));
+    return { requestAdd: { key: toBytes(key), delta: BigInt(delta), sumMin, sumMax } };
   },
   /** Deletes one key, or the range [key, rangeEnd). For one key, the options may take the place of `rangeEnd`. */
   delete: (key: Bytes, rangeEnd?: Bytes | DeleteOpOptions, options?: DeleteOpOptions): RequestOpInit => {

@@ -4,6 +4,7 @@ import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { OnceWrite } from '../../proto/gen/answers.js';
 import { LimitTable } from '../../proto/gen/limits.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
+import { TxnRequest } from '../../proto/gen/rpc.js';
 import { User, UserChange, UserTable } from '../../proto/gen/users.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { putDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
@@ -76,6 +77,9 @@ const writeOf = (user: string): Contents => ({
   command: [CommandKind.once, OnceWrite.encode({ id: { name: 'a', user, isolated: true } })],
 });
 
+const ADD = TxnRequest.encode({ failure: [{ requestTxn: { success: [{ requestAdd: { key: Buffer.of(1) } }] } }] });
+const ADD_ONCE = OnceWrite.encode({ id: { name: 'a' }, kind: CommandKind.txn, request: ADD });
+
 const DELETION = { revision: 2, sub: 0, start: 'a', end: 'b', leases: [] };
 const BCRYPT = { password: `$2a$10$${'a'.repeat(53)}` };
 const bcryptUsers = { ...users, users: [{ ...User.empty(), name: 'root', ...BCRYPT }] };
@@ -104,6 +108,8 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
     ['limits in the log', { command: [CommandKind.changeLimits] }, 'has limits', [2]],
     ['an anonymous idempotency key in the log', writeOf(''), '', []],
     ["a user's idempotency key in the log", writeOf('anna'), 'stop it cleanly', [2, 4]],
+    ['an add in the log', { command: [CommandKind.txn, ADD] }, 'unapplied add', [2, 4]],
+    ['an idempotent add in the log', { command: [CommandKind.once, ADD_ONCE] }, 'unapplied add', [2, 4]],
     ['a time sample in the log', { command: [CommandKind.recordTime] }, '', []],
     [
       'an interrupted mass deletion',
@@ -131,6 +137,12 @@ it.each([
   const { downgrade, log } = await memberWith({ command: [kind], isApplied });
   await downgrade(4);
   expect(await log()).toEqual([2, commands]);
+});
+
+it('a downgrade drops an applied add, which a lagging member would reject', async () => {
+  const { downgrade, log } = await memberWith({ command: [CommandKind.once, ADD_ONCE], isApplied: true });
+  await downgrade(4);
+  expect(await log()).toEqual([2, 0]);
 });
 
 it('a downgrade is refused while a process of this release or an earlier one has the directory open', async () => {

@@ -2,11 +2,13 @@
 
 import { OnceWrite } from '../../proto/gen/answers.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
+import { TxnRequest } from '../../proto/gen/rpc.js';
 import { UserChange } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import { bcryptCostOf } from '../auth/passwords.js';
 import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+import { hasAdd } from '../mvcc/eval/request-checks.js';
 import { decodeCommand } from '../mvcc/format/command.js';
 import { getDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
 import { getConf } from '../mvcc/format/state-records.js';
@@ -58,6 +60,12 @@ const USER_WRITE =
 const hasBcrypt = ({ password }: { password: string }): boolean => bcryptCostOf(password) !== undefined;
 const isOfUserNamespace = ({ id }: OnceWrite): boolean => id?.isolated === true && id.user !== '';
 
+function isAdd(kind: number, payload: Uint8Array): boolean {
+  if (kind !== CommandKind.once) return kind === CommandKind.txn && hasAdd(TxnRequest.decode(payload));
+  const write = OnceWrite.decode(payload);
+  return isAdd(write.kind, write.request);
+}
+
 function obstacleInState(state: GroupState, commands: readonly number[]): string | undefined {
   if (storedTable(state).hasMoved) return MOVED;
   if (getDeferredDeletions(state).length > 0)
@@ -101,6 +109,8 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
       return 'its log has an unapplied write in a newer encoding: start the member, let it catch up, and stop it';
     if (kind === CommandKind.route && RoutingTable.decode(payload).hasMoved) return MOVED;
     if (kind === CommandKind.once && isOfUserNamespace(OnceWrite.decode(payload))) return USER_WRITE;
+    if (isAdd(kind, payload))
+      return 'its log has an unapplied add, which that release would reject (start the member and stop it cleanly)';
     if (kind === CommandKind.changeUsers && hasBcrypt(UserChange.decode(payload))) return BCRYPT;
     if (commands.includes(kind)) continue;
     if (DISPENSABLE.includes(kind) && isRewritable) continue;
@@ -131,8 +141,8 @@ async function dropNewerEntries(log: GroupLog, state: GroupState, commands: read
   const { appliedIndex: index, generation } = state;
   const term = log.term(index);
   if (term === undefined) return;
-  for (const { kind, fence = 0 } of commandsIn(log, 1)) {
-    if (fence === 0 && commands.includes(kind)) continue;
+  for (const { kind, payload, fence = 0 } of commandsIn(log, 1)) {
+    if (fence === 0 && commands.includes(kind) && !isAdd(kind, payload)) continue;
     await state.sync();
     log.truncatePrefix({ index, term, confState: getConf(state), id: 0, generation });
     // This changes nothing, but resolves when the truncation is durable.

@@ -102,6 +102,14 @@ export const clientErrors = {
   tooManyConflicts: (attempts: number): RpcError =>
     new RpcError(Code.aborted, `the transaction conflicted with other writers ${attempts} times`, true),
 
+  // Counters and the service registry
+  addUnknown: fixed(Code.unimplemented, 'this server has no atomic add: it is etcd or an earlier release of Hexkeep'),
+  /** A key of a recipe holds something that the recipe did not write. */
+  unexpectedValue: (key: string, expected: string): RpcError =>
+    new RpcError(Code.failedPrecondition, `the key ${JSON.stringify(key)} does not hold ${expected}`),
+  counterClosed: fixed(Code.canceled, 'the counter is closed'),
+  registrationClosed: fixed(Code.canceled, 'the registration is closed'),
+
   // Watches. `reason` is the server's reason for cancelling the watch.
   watchDenied: (reason: string): RpcError => new RpcError(Code.permissionDenied, reason),
   watchInvalid: (reason: string): RpcError => new RpcError(Code.invalidArgument, reason),

@@ -12,7 +12,7 @@ import { errors, InvariantViolation } from '../errors.js';
 import { evaluateTxn, finish, type TxnSource } from '../mvcc/eval/evaluate.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 
-/** Whether no branch contains a put or a delete. */
+/** Whether no branch contains a put, an add or a delete. */
 export function isReadOnly(request: TxnRequest): boolean {
   const reads = (op: RequestOp): boolean =>
     op.requestRange !== undefined || (op.requestTxn !== undefined && isReadOnly(op.requestTxn));
@@ -62,6 +62,7 @@ const readsAt = (readRevision: number): TxnSource<RangeRequest, RangeResponse> =
     return yield request;
   },
   put: refuse,
+  add: refuse,
   delete: refuse,
 });
 

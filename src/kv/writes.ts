@@ -35,6 +35,7 @@ import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
+import { checkAddSupport } from './add-support.js';
 import type { NodeServices } from './node-services.js';
 import { checkPreviousKeys, deletionsOf } from './previous-keys.js';
 import { isReadOnly } from './read-txn.js';
@@ -164,9 +165,10 @@ export class Writes {
     const space = hasPut(request) ? this.admit(context.raw.length) : undefined;
     const reads = checkReads(router, request, context.metadata.has(IDEMPOTENCY_KEY));
     const previous = checkPreviousKeys(this.#services, deletionsOf(request));
-    return space === undefined && reads === undefined && previous === undefined
+    const adds = checkAddSupport(this.#services, request);
+    return space === undefined && reads === undefined && previous === undefined && adds === undefined
       ? this.#txn(groups, request, context, leftMs)
-      : Promise.all([space, reads, previous]).then(() =>
+      : Promise.all([space, reads, previous, adds]).then(() =>
           resumed(context, () => this.#txn(groups, request, context, leftMs)),
         );
   };

@@ -122,13 +122,15 @@ const keysOfTxn = ({ compare, success, failure }: TxnRequest, into: KeyRange[] =
   return into;
 };
 const addKeysOfOp = (
-  { requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp,
+  { requestRange, requestPut, requestDeleteRange, requestTxn, requestAdd }: RequestOp,
   into: KeyRange[],
 ): void => {
   if (requestTxn !== undefined) return void keysOfTxn(requestTxn, into);
   const write = requestPut ?? requestDeleteRange;
   if (requestRange !== undefined) into.push(...readOf(requestRange));
   else if (write !== undefined) into.push(...writeOf(write));
+  // An add returns the sum, which reveals the value.
+  else if (requestAdd !== undefined) into.push(range('write', requestAdd.key), range('read', requestAdd.key));
 };
 
 /** The key range of a lock or election: the keys of its holder and waiters lie below its name. */

@@ -349,6 +349,7 @@ export class FakeStore {
       responsePut: undefined,
       responseDeleteRange: undefined,
       responseTxn: undefined,
+      responseAdd: undefined,
     };
     if (op.requestPut !== undefined) {
       const { key, value, lease } = op.requestPut;

@@ -62,6 +62,10 @@ test.each([
   ['watch k --prefix --rev=1 --max-recv-bytes=10', 1, 'received message larger than max'],
   ['watch k --max-request-bytes=1', 1, 'trying to send message larger than max'],
   ['get k --max-recv-bytes=-1', 128, 'must be 0 or more'],
+  ['add k1', 1, 'not a signed 64-bit decimal integer'],
+  ['add n --max=0', 1, 'out of bounds'],
+  ['add n 1.5', 128, 'the delta must be'],
+  ['add', 128, 'needs a key'],
   ['downgrade validate 3.4', 1, 'invalid downgrade target version'],
   ['downgrade enable', 128, 'needs the target version'],
   ['downgrade cancel', 1, 'no inflight downgrade job'],
@@ -109,6 +113,13 @@ test('check perf reports on its load, cleans up and compacts', async () => {
   expect((await kvctl('get load/ --prefix --count-only')).stdout).toBe('0\n');
 });
 
+test('add prints the sum, alone and in a transaction', async () => {
+  expect((await kvctl('add seats')).stdout).toBe('1\n');
+  expect((await kvctl('add seats -w json --min=0 -- -1')).stdout).toMatch(/"revision":\d+.*"sum":0\}\n$/);
+  expect((await kvctl('add seats 9223372036854775807 -w fields')).stdout).toMatch(/"Sum" : 9223372036854775807\n$/);
+  expect((await kvctlAlone('txn', { stdin: '\nadd stock 5 --max=5\n\n\n' })).stdout).toBe('SUCCESS\n\n5\n');
+});
+
 describe('with authentication', () => {
   beforeAll(async () => {
     for (const line of ['user add root:pw', 'user add anna:pw', 'auth enable'])
@@ -139,7 +150,7 @@ describe('with authentication', () => {
     [/^(put|elect|user (grant|revoke)-role|role revoke-permission)$/, ' a b'],
     [/^role grant-permission$/, ' a read b'],
     [/^user add$/, ' a:b'],
-    [/^(get|del|history|watch|lock|(user|role|limit) (add|get|delete)|partition where)$/, ' a'],
+    [/^(add|get|del|history|watch|lock|(user|role|limit) (add|get|delete)|partition where)$/, ' a'],
     [/^(compaction|lease (keep-alive|revoke|timetolive)|partition (show|split))$/, ' 1'],
     [/^lease grant$/, ' 5'],
     [/^member (add|update)$/, ' n1 --peer-urls=http://{nobody}'],

@@ -3,6 +3,7 @@
 import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/hexkeep.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import type {
+  AddResponse,
   AlarmResponse,
   DeleteRangeResponse,
   LeaseGrantResponse,
@@ -71,6 +72,11 @@ export class FieldsPrinter extends Unsupported {
     if (response.prevKv !== undefined) keyValue('Prev', response.prevKv);
   }
 
+  override add(response: AddResponse): void {
+    header(response.header);
+    line('Sum', response.sum);
+  }
+
   override del(response: DeleteRangeResponse): void {
     header(response.header);
     line('Deleted', response.deleted);
@@ -80,10 +86,11 @@ export class FieldsPrinter extends Unsupported {
   override txn(response: TxnResponse): void {
     header(response.header);
     line('Succeeded', response.succeeded);
-    for (const { responseRange, responsePut, responseDeleteRange } of response.responses) {
+    for (const { responseRange, responsePut, responseDeleteRange, responseAdd } of response.responses) {
       if (responseRange !== undefined) this.get(responseRange);
       if (responsePut !== undefined) this.put(responsePut);
       if (responseDeleteRange !== undefined) this.del(responseDeleteRange);
+      if (responseAdd !== undefined) this.add(responseAdd);
     }
   }
 

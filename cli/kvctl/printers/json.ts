@@ -6,6 +6,7 @@ import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/h
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import type { Permission } from '../../../proto/gen/permission.js';
 import type {
+  AddResponse,
   AlarmResponse,
   Member as ClusterMember,
   DeleteRangeResponse,
@@ -110,6 +111,8 @@ const range = (r: RangeResponse): Json =>
 const putJson = (r: PutResponse): Json =>
   object(header(r.header), ['prev_kv', r.prevKv === undefined ? undefined : keyValue(r.prevKv)]);
 
+const addJson = (r: AddResponse): Json => object(header(r.header), ['sum', String(r.sum)]);
+
 const deleteJson = (r: DeleteRangeResponse): Json =>
   object(header(r.header), ['deleted', number(r.deleted)], ['prev_kvs', list(r.prevKvs.map(keyValue))]);
 
@@ -117,11 +120,12 @@ const txnJson = (r: TxnResponse): Json =>
   object(header(r.header), ['succeeded', flag(r.succeeded)], ['responses', list(r.responses.map(opJson))]);
 
 function opJson(op: ResponseOp): Json {
-  const { responseRange, responsePut, responseDeleteRange, responseTxn } = op;
+  const { responseRange, responsePut, responseDeleteRange, responseTxn, responseAdd } = op;
   const of = (name: string, value: Json): Json => object(['Response', object([name, value])]);
   if (responseRange !== undefined) return of('ResponseRange', range(responseRange));
   if (responsePut !== undefined) return of('ResponsePut', putJson(responsePut));
   if (responseDeleteRange !== undefined) return of('ResponseDeleteRange', deleteJson(responseDeleteRange));
+  if (responseAdd !== undefined) return of('ResponseAdd', addJson(responseAdd));
   return responseTxn === undefined ? object(['Response', 'null']) : of('ResponseTxn', txnJson(responseTxn));
 }
 
@@ -141,6 +145,10 @@ export class JsonPrinter implements Printer {
 
   put(response: PutResponse): void {
     print(putJson(response));
+  }
+
+  add(response: AddResponse): void {
+    print(addJson(response));
   }
 
   del(response: DeleteRangeResponse): void {

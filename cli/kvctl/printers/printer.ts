@@ -4,6 +4,7 @@ import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/h
 import type { Event } from '../../../proto/gen/kv.js';
 import type { Permission } from '../../../proto/gen/permission.js';
 import type {
+  AddResponse,
   AlarmResponse,
   DeleteRangeResponse,
   HashKVResponse,
@@ -88,6 +89,7 @@ export type MemberChangeOutput = { readonly id: bigint } & (
 export interface Printer {
   get(response: RangeResponse): void;
   put(response: PutResponse): void;
+  add(response: AddResponse): void;
   del(response: DeleteRangeResponse): void;
   txn(response: TxnResponse): void;
   watch(output: WatchOutput): void;
@@ -127,6 +129,9 @@ export class Unsupported implements Printer {
     this.refuse();
   }
   put(_response: PutResponse): void {
+    this.refuse();
+  }
+  add(_response: AddResponse): void {
     this.refuse();
   }
   del(_response: DeleteRangeResponse): void {

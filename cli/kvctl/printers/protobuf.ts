@@ -1,6 +1,7 @@
 // -w protobuf: prints the encoded response. For most lease commands etcdctl prints only the header, and so does kvctl.
 
 import {
+  AddResponse,
   AlarmResponse,
   DeleteRangeResponse,
   type LeaseGrantResponse,
@@ -37,6 +38,10 @@ export class ProtobufPrinter extends Unsupported {
 
   override put(response: PutResponse): void {
     print(PutResponse.encode(response));
+  }
+
+  override add(response: AddResponse): void {
+    print(AddResponse.encode(response));
   }
 
   override del(response: DeleteRangeResponse): void {

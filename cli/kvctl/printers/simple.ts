@@ -3,6 +3,7 @@
 import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/hexkeep.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import {
+  type AddResponse,
   type AlarmResponse,
   AlarmType,
   type DeleteRangeResponse,
@@ -66,6 +67,10 @@ export class SimplePrinter implements Printer {
     return `OK\n${prevKv === undefined ? '' : this.#kv(prevKv)}`;
   }
 
+  add({ sum }: AddResponse): void {
+    write(`${sum}\n`);
+  }
+
   del(response: DeleteRangeResponse): void {
     write(this.#del(response));
   }
@@ -76,11 +81,12 @@ export class SimplePrinter implements Printer {
 
   txn({ succeeded, responses }: TxnResponse): void {
     write(succeeded ? 'SUCCESS\n' : 'FAILURE\n');
-    for (const { responseRange, responsePut, responseDeleteRange } of responses) {
+    for (const { responseRange, responsePut, responseDeleteRange, responseAdd } of responses) {
       write('\n');
       if (responseRange !== undefined) write(this.#kvs(responseRange.kvs));
       if (responsePut !== undefined) write(this.#put(responsePut));
       if (responseDeleteRange !== undefined) write(this.#del(responseDeleteRange));
+      if (responseAdd !== undefined) this.add(responseAdd);
     }
   }
 

@@ -88,7 +88,7 @@ export function keyOf(path: string, request: unknown): Uint8Array | undefined {
   if (path === KVService.txn.path) {
     const { compare = [], success = [] } = request as TxnRequestInit;
     const op = success[0];
-    return compare[0]?.key ?? (op?.requestPut ?? op?.requestDeleteRange ?? op?.requestRange)?.key;
+    return compare[0]?.key ?? (op?.requestPut ?? op?.requestDeleteRange ?? op?.requestRange ?? op?.requestAdd)?.key;
   }
   if (path !== KVService.range.path && path !== KVService.put.path && path !== KVService.deleteRange.path)
     return undefined;

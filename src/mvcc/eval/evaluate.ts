@@ -2,6 +2,8 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import {
+  type AddRequest,
+  type AddResponse,
   type Compare,
   CompareResult,
   CompareTarget,
@@ -30,6 +32,7 @@ export interface TxnSource<Ask, Found> {
   compared(c: Compare): Generator<Ask, readonly KeyValue[], Found>;
   range(r: RangeRequest): Generator<Ask, RangeResponse, Found>;
   put(r: PutRequest): PutResponse;
+  add(r: AddRequest): AddResponse;
   delete(r: DeleteRangeRequest): Generator<Ask, DeleteRangeResponse, Found>;
 }
 
@@ -89,6 +92,7 @@ const NO_RESPONSE: ResponseOp = {
   responsePut: undefined,
   responseDeleteRange: undefined,
   responseTxn: undefined,
+  responseAdd: undefined,
 };
 
 const revisionOnly = (revision: number): ResponseHeader => ({ clusterId: 0n, memberId: 0n, revision, raftTerm: 0 });
@@ -118,6 +122,11 @@ function* runOp<Ask, Found>(
     // As in etcd, a nested transaction's header has revision 0. Only its operations report revisions.
     responseTxn.header = revisionOnly(0);
     return { ...NO_RESPONSE, responseTxn };
+  }
+  if (op.requestAdd !== undefined) {
+    const responseAdd = source.add(op.requestAdd);
+    responseAdd.header = revisionOnly(source.readRevision);
+    return { ...NO_RESPONSE, responseAdd };
   }
   throw errors.keyNotFound();
 }

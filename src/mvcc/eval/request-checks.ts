@@ -1,7 +1,14 @@
 // Checks a request before it is proposed: etcd's validation in etcd's order (v3rpc/key.go), and the storage quota. Also
 // lists the keys and leases that a request touches.
 
-import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../proto/gen/rpc.js';
+import type {
+  AddRequest,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+} from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
@@ -21,6 +28,21 @@ export function checkPut(r: PutRequest): void {
 export function checkDelete(r: DeleteRangeRequest): void {
   if (r.key.length === 0) throw errors.emptyKey();
 }
+
+function checkAdd({ key, sumMin, sumMax }: AddRequest): void {
+  if (key.length === 0) throw errors.emptyKey();
+  if (sumMin !== undefined && sumMax !== undefined && sumMin > sumMax) throw errors.emptyBounds();
+}
+
+/**
+ * The operation's add, unless it has another request too. Such an operation is rejected now, but a member of an earlier
+ * release logs it and applies the other request.
+ */
+export const addOf = (op: RequestOp): AddRequest | undefined =>
+  op.requestAdd === undefined ||
+  (op.requestRange ?? op.requestPut ?? op.requestDeleteRange ?? op.requestTxn) !== undefined
+    ? undefined
+    : op.requestAdd;
 
 /**
  * Maximum nesting depth of transactions, whatever the operation limit is. Each level uses stack space at apply time,
@@ -44,10 +66,12 @@ function checkOps(r: TxnRequest, opsMax: number, nestedMax: number): void {
 }
 
 function checkOp(op: RequestOp, opsMax: number, nestedMax: number): void {
+  if (op.requestAdd !== addOf(op)) throw errors.mixedOperation();
   if (op.requestRange !== undefined) checkRange(op.requestRange);
   else if (op.requestPut !== undefined) checkPut(op.requestPut);
   else if (op.requestDeleteRange !== undefined) checkDelete(op.requestDeleteRange);
   else if (op.requestTxn !== undefined) checkOps(op.requestTxn, opsMax, nestedMax);
+  else if (op.requestAdd !== undefined) checkAdd(op.requestAdd);
   else throw errors.keyNotFound();
 }
 
@@ -77,9 +101,10 @@ function collectWrites({ success, failure }: TxnRequest, parent: Branch | undefi
   taken.other = other;
   other.other = taken;
   for (const branch of [taken, other]) {
-    for (const { requestPut, requestDeleteRange, requestTxn } of branch === taken ? success : failure) {
-      if (requestPut !== undefined)
-        puts.push({ ...intervalOf({ key: toName(requestPut.key), end: undefined }), branch });
+    for (const op of branch === taken ? success : failure) {
+      const { requestDeleteRange, requestTxn } = op;
+      const put = op.requestPut ?? addOf(op);
+      if (put !== undefined) puts.push({ ...intervalOf({ key: toName(put.key), end: undefined }), branch });
       else if (requestTxn !== undefined) collectWrites(requestTxn, branch, { puts, deletes });
       else if (requestDeleteRange !== undefined) {
         const span = watchSpan(requestDeleteRange.key, requestDeleteRange.rangeEnd);
@@ -95,7 +120,7 @@ const by =
     a[bound] < b[bound] ? -1 : a[bound] > b[bound] ? 1 : 0;
 
 /**
- * Throws duplicateKey for two puts of one key, or a put inside a deleted range, unless only one of them can run. Sweeps
+ * Throws duplicateKey for two puts or adds of one key, or one inside a deleted range, unless only one of them can run. Sweeps
  * the keys in sorted order, because a request may have 100,000 of them. (etcd 3.4 checks only the deletions of earlier
  * siblings, so there the order of operations decides whether a request is accepted.)
  */
@@ -164,6 +189,7 @@ export interface Span {
   readonly rangeEnd: Uint8Array;
   /** The revision that a read requests; 0 for the newest. */
   readonly revision: number;
+  /** True for an add too. */
   readonly isPut: boolean;
   /** A deletion without `prev_kv`, which needs no values. */
   readonly isPlainDeletion?: boolean;
@@ -176,7 +202,10 @@ export function spansOf({ compare, success, failure }: TxnRequest, into: Span[] 
   return into;
 }
 
-function addSpanOf({ requestTxn, requestPut, requestRange, requestDeleteRange }: RequestOp, into: Span[]): void {
+function addSpanOf(
+  { requestTxn, requestPut, requestRange, requestDeleteRange, requestAdd }: RequestOp,
+  into: Span[],
+): void {
   if (requestTxn !== undefined) spansOf(requestTxn, into);
   else if (requestPut !== undefined) into.push({ key: requestPut.key, rangeEnd: EMPTY, revision: 0, isPut: true });
   else if (requestRange !== undefined) {
@@ -185,17 +214,23 @@ function addSpanOf({ requestTxn, requestPut, requestRange, requestDeleteRange }:
   } else if (requestDeleteRange !== undefined) {
     const { key, rangeEnd, prevKv } = requestDeleteRange;
     into.push({ key, rangeEnd, revision: 0, isPut: false, isPlainDeletion: !prevKv });
-  }
+  } else if (requestAdd !== undefined) into.push({ key: requestAdd.key, rangeEnd: EMPTY, revision: 0, isPut: true });
 }
 
 /**
- * Whether either branch contains a put. Only puts are subject to the quota, because deletes must still work to free
+ * Whether either branch contains a put or an add. Only these are subject to the quota, because deletes must still work to free
  * space.
  */
 export function hasPut(request: TxnRequest): boolean {
   const puts = (op: RequestOp): boolean =>
-    op.requestPut !== undefined || (op.requestTxn !== undefined && hasPut(op.requestTxn));
+    (op.requestPut ?? addOf(op)) !== undefined || (op.requestTxn !== undefined && hasPut(op.requestTxn));
   return request.success.some(puts) || request.failure.some(puts);
+}
+
+export function hasAdd(request: TxnRequest): boolean {
+  const adds = (op: RequestOp): boolean =>
+    addOf(op) !== undefined || (op.requestTxn !== undefined && hasAdd(op.requestTxn));
+  return request.success.some(adds) || request.failure.some(adds);
 }
 
 export const NO_LEASES: readonly bigint[] = [];

@@ -3,6 +3,8 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type {
+  AddRequest,
+  AddResponse,
   Compare,
   DeleteRangeRequest,
   DeleteRangeResponse,
@@ -12,6 +14,7 @@ import type {
   RangeResponse,
 } from '../../../proto/gen/rpc.js';
 import type { TxnCame, TxnChange } from '../../../proto/gen/txn.js';
+import { decodeInteger, encodeInteger, INT64_MAX, INT64_MIN } from '../../../proto/integers.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
@@ -284,6 +287,18 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     const value = r.ignoreValue && before !== undefined ? before.value : r.value;
     this.#add('put', name, nextVersion(before, this.revision, { key: r.key, value, lease }));
     return { header: undefined, prevKv: r.prevKv ? before : undefined };
+  }
+
+  /** Puts the sum, and keeps the key's lease. Throws notAnInteger, sumOutOfBounds, leaseNotFound. */
+  add({ key, delta, sumMin = INT64_MIN, sumMax = INT64_MAX }: AddRequest): AddResponse {
+    const before = this.get(toName(key));
+    const current = before === undefined ? 0n : decodeInteger(before.value);
+    if (current === undefined) throw errors.notAnInteger();
+    const sum = current + delta;
+    if (sum < sumMin || sum > sumMax) throw errors.sumOutOfBounds();
+    const lease = before?.lease ?? 0n;
+    this.put({ key, value: encodeInteger(sum), lease, prevKv: false, ignoreValue: false, ignoreLease: false });
+    return { header: undefined, sum };
   }
 
   /** Applies a change that was already evaluated elsewhere against the same state, so it is not validated again. */

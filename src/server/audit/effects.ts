@@ -25,9 +25,10 @@ const deletionOf = ({ key, rangeEnd }: Span, count: number): Deletion[] =>
 /** Follows the branches that were executed. A response has one entry for each operation of its branch, in the same order. */
 function addExecuted(request: TxnRequest, response: TxnResponse, puts: Span[], deleted: Deletion[]): void {
   const ops = response.succeeded ? request.success : request.failure;
-  for (const [i, { requestPut, requestDeleteRange, requestTxn }] of ops.entries()) {
+  for (const [i, { requestPut, requestDeleteRange, requestTxn, requestAdd }] of ops.entries()) {
     const { responseDeleteRange, responseTxn } = response.responses[i] ?? {};
-    if (requestPut !== undefined) puts.push({ key: requestPut.key, rangeEnd: EMPTY });
+    const put = requestPut ?? requestAdd;
+    if (put !== undefined) puts.push({ key: put.key, rangeEnd: EMPTY });
     else if (requestDeleteRange && responseDeleteRange)
       deleted.push(...deletionOf(requestDeleteRange, responseDeleteRange.deleted));
     else if (requestTxn && responseTxn) addExecuted(requestTxn, responseTxn, puts, deleted);

@@ -6,6 +6,7 @@ import { KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, type PutRequest, type RequestOp, type TxnRequest } from '../../../proto/gen/rpc.js';
 import { type CampaignRequest, ElectionService, type ProclaimRequest } from '../../../proto/gen/v3election.js';
 import { LockService } from '../../../proto/gen/v3lock.js';
+import { INTEGER_BYTES_MAX } from '../../../proto/integers.js';
 import { overlaps } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
@@ -47,6 +48,8 @@ const CANDIDATES: ReadonlySet<string> = new Set([
 ]);
 /** The lease ID that gives the longest key for a lock or election waiter; such a key ends with its lease ID. */
 const LONGEST_LEASE = 2n ** 63n - 1n;
+/** An add counts as a put of the longest sum. */
+const LONGEST_SUM = new Uint8Array(INTEGER_BYTES_MAX);
 const RECORD_BYTES = changeBytes({ type: 'put', kv: KeyValue.empty() });
 
 /**
@@ -105,9 +108,10 @@ export function additionsOf(
   };
   const ofBranch = (ops: readonly RequestOp[]): Amounts => {
     const sum = { keys: 0, bytes: 0, historyBytes: 0 };
-    for (const { requestPut, requestTxn } of ops) {
+    for (const { requestPut, requestTxn, requestAdd } of ops) {
       if (requestPut !== undefined) addPut(requestPut, sum);
       else if (requestTxn !== undefined) addTxn(requestTxn, sum);
+      else if (requestAdd !== undefined) addPut({ key: requestAdd.key, value: LONGEST_SUM, lease: 0n }, sum);
     }
     return sum;
   };

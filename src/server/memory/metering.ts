@@ -97,9 +97,9 @@ export class Metering {
       prevKv ? rangeBytesMax(services, { rangeEnd }) : 0;
     const ofTxn = ({ success, failure }: TxnRequest, found: { writes: boolean }): number => {
       const branches = [success, failure].map((ops) =>
-        ops.reduce((sum, { requestRange, requestPut, requestDeleteRange, requestTxn }) => {
+        ops.reduce((sum, { requestRange, requestPut, requestDeleteRange, requestTxn, requestAdd }) => {
           const write = requestPut ?? requestDeleteRange;
-          if (write !== undefined) found.writes = true;
+          if (write !== undefined || requestAdd !== undefined) found.writes = true;
           if (requestTxn !== undefined) return sum + ofTxn(requestTxn, found);
           return sum + (requestRange ? rangeBytesMax(services, requestRange) : write ? ofPrevious(write) : 0);
         }, 0),
