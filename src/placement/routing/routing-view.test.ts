@@ -95,8 +95,8 @@ describe('H8: in a cluster that began with one partition', () => {
   const first = { ...RoutingTable.empty(), version: 1, slots: [{ first: 0, partition: 1 }], holdersKnown: true };
 
   it('queries only partitions that own keys, or owned some at the revision', () => {
-    const two = split(first, { from: 1, to: 3, all: false }, 10);
-    const one = split(two, { from: 1, to: 3, all: true }, 20);
+    const two = split(first, { from: 1, to: 3, all: false, firstSlot: 0, endSlot: 0 }, 10);
+    const one = split(two, { from: 1, to: 3, all: true, firstSlot: 0, endSlot: 0 }, 20);
     const partitionsAt = (table: RoutingTable, revision?: number) =>
       viewOf(table).partitionsOf(...EVERYTHING, revision);
     expect([partitionsAt(first), partitionsAt(two), partitionsAt(two, 5), partitionsAt(one)]).toEqual([
@@ -132,7 +132,7 @@ describe('H8: in a cluster that began with one partition', () => {
         if (random.below(4) === 0) {
           table = moved(table, { next: table.rules.length > 0 ? [] : parseRules('a/ +1') }, revision);
         } else if (from !== to && now.slotsOf(from) > 1) {
-          table = split(table, { from, to, all: random.below(2) === 0 }, revision);
+          table = split(table, { from, to, all: random.below(2) === 0, firstSlot: 0, endSlot: 0 }, revision);
         }
         const view = viewOf(table);
         for (const [i, map] of owners.entries()) {
