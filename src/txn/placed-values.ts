@@ -29,8 +29,22 @@ export function withoutPlacedValues(record: DecidedAnswer, view: View): DecidedA
   const { id, answer } = record;
   if (view.table.placed.length === 0 || answer === undefined || answer.responseDropped) return record;
   const isPlaced = ({ key, value }: KeyValue): boolean => value.length > 0 && view.confinedTo(key) !== undefined;
-  return keyValuesOf(answer.kind, answer.response).some(isPlaced) ? { id, answer: withoutResponse(answer) } : record;
+  const reveals = keyValuesOf(answer.kind, answer.response).some(isPlaced) || mayHavePlacedSum(answer, view);
+  return reveals ? { id, answer: withoutResponse(answer) } : record;
 }
+
+/**
+ * The response of an add names no key. It can be a placed key's only in a record that leaves a rule's partition, which
+ * happens while a rule is being removed.
+ */
+function mayHavePlacedSum({ kind, response }: { kind: number; response: Uint8Array }, { table }: View): boolean {
+  const { pending, placed, nextPlaced } = table;
+  const isRemoving = pending && nextPlaced.length > 0 && nextPlaced.length < placed.length;
+  return isRemoving && kind === CommandKind.txn && hasSum(TxnResponse.decode(response));
+}
+
+const hasSum = ({ responses }: TxnResponse): boolean =>
+  responses.some(({ responseAdd, responseTxn }) => responseAdd !== undefined || (responseTxn && hasSum(responseTxn)));
 
 function keyValuesOf(kind: number, response: Uint8Array): KeyValue[] {
   if (kind === CommandKind.txn) return keyValuesIn(TxnResponse.decode(response));
