@@ -5,6 +5,7 @@ import { election } from './election.js';
 import { lease } from './lease.js';
 import { leaseCheckpoints } from './lease-checkpoints.js';
 import { lock, lockService, sessionLock, sharedLock, sharedLockService, unfencedLock } from './lock.js';
+import { ownership } from './ownership.js';
 import { past } from './past.js';
 import { register } from './register.js';
 import { repeat } from './repeat.js';
@@ -41,7 +42,7 @@ export const LATER_WORKLOADS: readonly Workload[] = [
 ];
 
 /** The workloads of the client recipes. Only the `recipes` profile chooses them. */
-export const RECIPE_WORKLOADS: readonly Workload[] = [leaseCheckpoints];
+export const RECIPE_WORKLOADS: readonly Workload[] = [ownership, leaseCheckpoints];
 
 /** Workloads whose guarantees must hold under every fault. */
 export const WORKLOADS: readonly Workload[] = [...USUAL_WORKLOADS, ...LATER_WORKLOADS];

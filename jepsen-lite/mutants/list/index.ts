@@ -1,6 +1,7 @@
 import type { Mutant } from '../types.js';
 import { clientsMutants } from './clients.js';
 import { consensusMutants } from './consensus.js';
+import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
 import { stateMutants } from './state.js';
 import { usersMutants } from './users.js';
@@ -12,4 +13,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...partitionsMutants,
   ...usersMutants,
   ...clientsMutants,
+  ...ownershipMutants,
 ];
