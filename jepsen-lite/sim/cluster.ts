@@ -250,6 +250,8 @@ export class SimCluster {
       retryWrites: false,
       pipelining: this.pipelining,
       routing: this.routing,
+      // Its probes would change what the saved schedules replay.
+      nearest: false,
       ...options,
     };
   }

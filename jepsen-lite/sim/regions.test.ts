@@ -79,6 +79,6 @@ test('keep-alives and bounded-staleness reads stay in the region', ['eu', 'eu', 
   const reads = await scene.latencies(100, () => client.kv.get(`${VIENNA}a`, { maxStalenessMs: 1_000 }));
   const writes = await scene.latencies(10, () => client.kv.put(`${VIENNA}a`, 'x'));
   expect(renewals.at(-1)).toBeLessThan(5);
-  expect(reads[94]).toBeLessThan(5);
+  expect(reads.at(-1)).toBeLessThan(5);
   expect(writes.at(-1)).toBeLessThan(2 * ROUND_TRIP_MS + 10);
 });

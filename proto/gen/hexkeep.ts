@@ -3202,6 +3202,7 @@ export interface RoutesResponse {
   rules: RoutingRule[];
   rulesVersion: number;
   leads: number[];
+  replicas: number[];
   slots: SlotRun[];
   placed: PlacedPrefix[];
 }
@@ -3212,15 +3213,16 @@ export interface RoutesResponseInit {
   rules?: readonly RoutingRuleInit[] | undefined;
   rulesVersion?: number | undefined;
   leads?: readonly number[] | undefined;
+  replicas?: readonly number[] | undefined;
   slots?: readonly SlotRunInit[] | undefined;
   placed?: readonly PlacedPrefixInit[] | undefined;
 }
 
 export const RoutesResponse: Codec<RoutesResponse, RoutesResponseInit> = {
   name: 'hexkeep.v1.RoutesResponse',
-  fields: { partitions: 'number', rules: [() => RoutingRule], rulesVersion: 'number', leads: ['number'], slots: [() => SlotRun], placed: [() => PlacedPrefix] },
+  fields: { partitions: 'number', rules: [() => RoutingRule], rulesVersion: 'number', leads: ['number'], replicas: ['number'], slots: [() => SlotRun], placed: [() => PlacedPrefix] },
   empty(): RoutesResponse {
-    return { partitions: 0, rules: [], rulesVersion: 0, leads: [], slots: [], placed: [] };
+    return { partitions: 0, rules: [], rulesVersion: 0, leads: [], replicas: [], slots: [], placed: [] };
   },
   encodeTo(m: RoutesResponseInit, w: Writer): Writer {
     if (m.partitions !== undefined && m.partitions !== 0) w.uint32(8).uint32(m.partitions);
@@ -3229,6 +3231,11 @@ export const RoutesResponse: Codec<RoutesResponse, RoutesResponseInit> = {
     if (m.leads !== undefined && m.leads.length > 0) {
       w.uint32(34).fork();
       for (const v of m.leads) w.uint32(v);
+      w.ldelim();
+    }
+    if (m.replicas !== undefined && m.replicas.length > 0) {
+      w.uint32(82).fork();
+      for (const v of m.replicas) w.uint32(v);
       w.ldelim();
     }
     if (m.slots !== undefined) for (const v of m.slots) SlotRun.encodeTo(v, w.uint32(42).fork()).ldelim();
@@ -3264,6 +3271,14 @@ export const RoutesResponse: Codec<RoutesResponse, RoutesResponseInit> = {
           while (r.pos < stop) m.leads.push(r.uint32());
           break;
         }
+        case 80:
+          m.replicas.push(r.uint32());
+          break;
+        case 82: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.replicas.push(r.uint32());
+          break;
+        }
         case 42:
           m.slots.push(SlotRun.decodeFrom(r, r.uint32() + r.pos));
           break;
@@ -3271,7 +3286,7 @@ export const RoutesResponse: Codec<RoutesResponse, RoutesResponseInit> = {
           m.placed.push(PlacedPrefix.decodeFrom(r, r.uint32() + r.pos));
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,10,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.RoutesResponse');

@@ -114,6 +114,24 @@ export class Reads {
     return (bytes > limits.largeMessageBytes ? context.memory?.grow(bytes)?.then(respond) : undefined) ?? respond();
   }
 
+  /**
+   * Only a linearizable read's header must cover the writes of other partitions (C1). Other reads of one partition do
+   * without the sequencer, which may be in another region.
+   */
+  #sequencerFor(ageMsMax: number): NodeServices['revisions'] {
+    return ageMsMax === LINEARIZABLE ? this.#services.revisions : undefined;
+  }
+
+  /** Brings a replica that is too stale for a transaction up to date, without the sequencer. Undefined if none is. */
+  #catchUp(groups: readonly GroupHandle[], ageMsMax: number): Promise<unknown> | undefined {
+    const [group] = groups;
+    if (ageMsMax === LINEARIZABLE || this.#services.revisions === undefined) return undefined;
+    if (groups.length !== 1 || group?.isHere !== true || this.#snapshots.isWithin(groups, ageMsMax)) return undefined;
+    return group.readIndex().catch((error: unknown) => {
+      if (!errors.replicaGone.is(error)) throw error;
+    });
+  }
+
   /** Linearizable read from this member's replica, after a ReadIndex request to the partition's leader. */
   #readLinearizable(
     group: GroupHandle,
@@ -123,7 +141,7 @@ export class Reads {
     ageMsMax: number,
     context: CallContext,
   ): Encoded {
-    return atNewest(this.#services.revisions, () => group.readIndex()).then(
+    return atNewest(this.#sequencerFor(ageMsMax), () => group.readIndex()).then(
       (revision) => {
         if (replica.isGone) return this.#forwardToLeader(group, request, routes, ageMsMax, context);
         this.#checkRoutes(routes);
@@ -211,7 +229,7 @@ export class Reads {
   #forwardToLeader(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
     const read = () => group.reader.range(request);
     const forward = async () => {
-      const { response, revision } = await atNewest(this.#services.revisions, read, shownBy);
+      const { response, revision } = await atNewest(this.#sequencerFor(ageMsMax), read, shownBy);
       this.#checkRoutes(routes);
       if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], revision);
       return this.#encodeRange(scanned(request, response, context), group, revision, context);
@@ -234,6 +252,8 @@ export class Reads {
     const { routes } = router;
     const groups = groupsOfTxn(router, request, false);
     const ageMsMax = ageMsMaxOf(isSerializable(request), context);
+    const catchingUp = this.#catchUp(groups, ageMsMax);
+    if (catchingUp !== undefined) await catchingUp;
     const groupsBy: GroupsBy = (by) => groupsOf(by, request, false);
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, highestRequestedRevision(request), groupsBy);
     const read = (now: ReadSnapshot) =>

@@ -445,7 +445,7 @@ export class Raft implements RaftCore {
   #beginReads(): void {
     if (!this.#reads.hasNewRequests) return;
     const round = this.#reads.begin(this.id, this.#commit);
-    this.#replication?.startReadRound(this.#conf, this.#commit, round);
+    this.#replication?.startReadRound(this.#conf, this.#commit, round, this.#reads.lastQuorum);
     this.#out.confirmed(this.#reads.confirmed(this.#conf));
   }
 

@@ -17,6 +17,7 @@ export class ReadRounds {
   #rounds: Round[] = [];
   #nextNumber = 1;
   #size = 0;
+  #lastQuorum: ReadonlySet<NodeId> = new Set();
 
   constructor(pendingMax: number) {
     this.#pendingMax = pendingMax;
@@ -34,6 +35,11 @@ export class ReadRounds {
   /** Number of the newest pending round, or 0 if there is none. Periodic heartbeats repeat it. */
   get newest(): number {
     return this.#rounds.at(-1)?.number ?? 0;
+  }
+
+  /** The members whose acknowledgements confirmed the last round. They were the fastest of those that were asked. */
+  get lastQuorum(): ReadonlySet<NodeId> {
+    return this.#lastQuorum;
   }
 
   /** Queues a read for the next round. Returns false if too many reads are pending. */
@@ -67,6 +73,7 @@ export class ReadRounds {
     });
     const states: ReadState[] = [];
     for (const round of this.#rounds.splice(0, last + 1)) {
+      this.#lastQuorum = round.acks;
       for (const context of round.contexts) states.push({ context, index: round.index });
     }
     this.#size -= states.length;

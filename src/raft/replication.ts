@@ -223,17 +223,21 @@ export class Replication {
 
   /**
    * Starts a ReadIndex round with enough followers for a quorum, plus one. If they do not respond, the next heartbeats
-   * go to all.
+   * go to all. The followers in `lastQuorum` are asked again and the others take turns, so the rounds settle on the
+   * fastest quorum and do not wait for a distant region.
    */
-  startReadRound(conf: ConfState, commit: number, round: number): void {
+  startReadRound(conf: ConfState, commit: number, round: number, lastQuorum: ReadonlySet<NodeId>): void {
     const enough = (conf.voters.length >> 1) + 1;
     const responsive: FollowerProgress[] = [];
     for (const to of this.followers.values()) {
       if (!to.learner && this.#ticks - to.lastResponseTick <= 2 * this.#config.heartbeatTicks) responsive.push(to);
     }
     if (isJoint(conf) || responsive.length <= enough) return this.heartbeat(commit, round);
-    for (let i = 0; i < enough; i++)
-      this.#heartbeat(responsive[(round + i) % responsive.length] as FollowerProgress, commit, round);
+    const fastest = responsive.filter(({ id }) => lastQuorum.has(id)).slice(0, enough - 1);
+    const others = responsive.filter((to) => !fastest.includes(to));
+    for (const to of fastest) this.#heartbeat(to, commit, round);
+    for (let i = 0; i < enough - fastest.length; i++)
+      this.#heartbeat(others[(round + i) % others.length] as FollowerProgress, commit, round);
   }
 
   /** True when the follower's match advanced. */

@@ -1,7 +1,8 @@
 // Sends requests to a healthy endpoint, and retries them on another one when that is safe.
 
 import { AuthService } from '../../../proto/gen/auth.js';
-import { ServerService } from '../../../proto/gen/hexkeep.js';
+import { ServerService, SessionsService } from '../../../proto/gen/hexkeep.js';
+import { LeaseService, WatchService } from '../../../proto/gen/rpc.js';
 import {
   IDEMPOTENCY_CAPABILITY,
   MAX_STALENESS_MS,
@@ -17,8 +18,9 @@ import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
-import { keyOf, Routes } from './leader-cache.js';
+import { isSerializable, keyOf, Routes } from './leader-cache.js';
 import { type Credentials, checkCredentials, Login, needsToken } from './login.js';
+import { Nearest } from './nearest.js';
 import { type CallKind, type ConnectionOptions, connectionOptions, type UnaryOptions } from './options.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { backoffMs, pause, whenAborted } from './timing.js';
@@ -30,7 +32,16 @@ interface EncodedRequest {
   readonly kind: CallKind;
   /** The key that selects the endpoint, if there is one. */
   readonly key: Uint8Array | undefined;
+  /** A serializable or bounded-staleness read, which any replica can serve. */
+  readonly allowsStale: boolean;
 }
+
+/** The streams that go to a near endpoint. */
+const NEAR_STREAMS: ReadonlySet<string> = new Set([
+  WatchService.watch.path,
+  LeaseService.leaseKeepAlive.path,
+  SessionsService.keep.path,
+]);
 
 /** With less time left than this, an attempt may use all of it instead of half. */
 const HALVED_MS_MIN = 200;
@@ -81,6 +92,7 @@ export class EndpointsConnection implements Connection {
   readonly #pipelining: boolean;
   /** Undefined if requests go to the endpoints round-robin. */
   readonly #routes: Routes | undefined;
+  readonly #nearest: Nearest | undefined;
   readonly #onAttempt: ConnectionOptions['onAttempt'];
   readonly #tracer: ClientTracer | undefined;
   readonly #login: Login | undefined;
@@ -114,6 +126,7 @@ export class EndpointsConnection implements Connection {
       this.#login = new Login(options.credentials, (credentials) => this.#authenticate(credentials), environment.nowMs);
     const identity = (): CallMetadata | undefined => (this.#login === undefined ? {} : this.#login.present);
     if (options.routing !== false && all.length > 1) this.#routes = new Routes(environment, all, identity);
+    if ((options.nearest ?? options.routing) !== false && all.length > 1) this.#nearest = new Nearest(environment, all);
     this.#callTimeoutMs = options.callTimeoutMs ?? 10_000;
     this.#connectTimeoutMs = settings.connectTimeoutMs;
     this.#retryWrites = options.retryWrites ?? true;
@@ -141,7 +154,9 @@ export class EndpointsConnection implements Connection {
     const needsCapabilities =
       this.#pipelining || this.#routes !== undefined || (hasIdempotencyKey && this.#retryWrites);
     const shouldDescribe = this.#capabilities === undefined && needsCapabilities;
-    const key = options.metadata?.[MAX_STALENESS_MS] === undefined ? keyOf(method.path, request) : undefined;
+    const key = keyOf(method.path, request);
+    const allowsStale =
+      kind === 'read' && (options.metadata?.[MAX_STALENESS_MS] !== undefined || isSerializable(method.path, request));
     if (shouldDescribe && method.path !== ServerService.describe.path) void this.#fetchCapabilities();
     let first: RpcError | undefined;
     const uncertain = (failure: RpcError): void => {
@@ -149,7 +164,12 @@ export class EndpointsConnection implements Connection {
       onUncertain?.();
     };
     try {
-      const response = await this.#attempts({ path: method.path, body, kind, key }, write, options, uncertain);
+      const response = await this.#attempts(
+        { path: method.path, body, kind, key, allowsStale },
+        write,
+        options,
+        uncertain,
+      );
       return messageWithToJson(method.response, method.response.decode(response));
     } catch (error) {
       // After an attempt with an unknown outcome, the failure of a later attempt does not prove that nothing was
@@ -162,7 +182,7 @@ export class EndpointsConnection implements Connection {
   }
 
   async #attempts(
-    { path, body, kind, key }: EncodedRequest,
+    { path, body, kind, key, allowsStale }: EncodedRequest,
     write: NamedWrite | undefined,
     options: UnaryOptions,
     onUncertain: (failure: RpcError) => void,
@@ -174,8 +194,8 @@ export class EndpointsConnection implements Connection {
     const login = needsToken(path) ? this.#login : undefined;
     for (let attempt = 0; ; attempt++) {
       const identity = login === undefined ? undefined : await login.metadata();
-      const leader = attempt === 0 ? this.#leaderOf(key) : undefined;
-      const endpoint = leader ?? this.#endpoints.usable() ?? (await this.#endpoints.connected(deadlineMs, signal));
+      const preferred = allowsStale ? this.#nearestFor(key) : attempt === 0 ? this.#leaderOf(key) : undefined;
+      const endpoint = preferred ?? this.#endpoints.usable() ?? (await this.#endpoints.connected(deadlineMs, signal));
       const attemptDeadlineMs = mayRepeat() ? this.#earlierDeadline(deadlineMs, kind) : deadlineMs;
       const attemptOptions =
         write === undefined && identity === undefined
@@ -226,6 +246,13 @@ export class EndpointsConnection implements Connection {
     return leader?.connect() === true && !leader.isResting ? leader : undefined;
   }
 
+  /** Returns a near endpoint, if possible one with a replica of the partition of `key`. */
+  #nearestFor(key: Uint8Array | undefined): Endpoint | undefined {
+    if (this.#nearest === undefined || this.#closed) return undefined;
+    const knowsReplicas = key !== undefined && this.#can(ROUTES_CAPABILITY);
+    return this.#nearest.pick(knowsReplicas ? this.#routes?.holdersOf(key) : undefined);
+  }
+
   #can(capability: string): boolean {
     return this.#capabilities?.includes(capability) === true;
   }
@@ -258,9 +285,16 @@ export class EndpointsConnection implements Connection {
   ): Promise<ClientStream<ReqInit>> {
     let identity: CallMetadata | undefined;
     let endpoint: Endpoint;
+    const nearest = NEAR_STREAMS.has(method.path) ? this.#nearest : undefined;
     try {
       identity = this.#login === undefined ? undefined : await this.#login.metadataOfStream();
       endpoint = this.#endpoints.usable() ?? (await this.#endpoints.connected(Number.POSITIVE_INFINITY, signal));
+      if (nearest !== undefined) {
+        // A stream stays at its endpoint, so the choice is worth waiting for.
+        await nearest.measured();
+        if (this.#closed) throw clientErrors.closed();
+        endpoint = nearest.pick() ?? endpoint;
+      }
     } catch (error) {
       throw withCallerStack(error);
     }
@@ -269,7 +303,8 @@ export class EndpointsConnection implements Connection {
       if (error !== undefined && identity !== undefined) this.#login?.isOutdated(recognise(error), identity);
       handlers.onEnd(error);
     };
-    return openStream(endpoint, method, this.#connectTimeoutMs, { ...handlers, onEnd }, identity);
+    const stream = openStream(endpoint, method, this.#connectTimeoutMs, { ...handlers, onEnd }, identity);
+    return nearest === undefined ? stream : { ...stream, isFar: () => nearest.isFar(endpoint) };
   }
 
   #send(

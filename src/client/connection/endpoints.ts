@@ -17,6 +17,7 @@ export class Endpoint {
   readonly #pipeline: Pipeline;
   #failures = 0;
   #restsUntilMs = 0;
+  #failedAtMs = Number.NEGATIVE_INFINITY;
 
   /** `onChange` is called when the state of the connection changes. */
   constructor(address: string, environment: ClientEnvironment, settings: ChannelSettings, onChange: () => void) {
@@ -49,6 +50,11 @@ export class Endpoint {
     return this.#restsUntilMs;
   }
 
+  /** The time of the last failure. A later success does not reset it. */
+  get failedAtMs(): number {
+    return this.#failedAtMs;
+  }
+
   succeeded(): void {
     this.#failures = 0;
     this.#restsUntilMs = 0;
@@ -59,6 +65,7 @@ export class Endpoint {
    * because each attempt on it costs a timeout.
    */
   failed(hung = false): void {
+    this.#failedAtMs = this.environment.nowMs();
     const leastMs = hung ? BACKOFF_MS_MAX : BACKOFF_MS_MIN;
     this.#restsUntilMs =
       this.environment.nowMs() + backoffMs(this.environment, this.#failures++, leastMs, BACKOFF_MS_MAX);

@@ -6,7 +6,7 @@ import { Code, RpcError } from '../../errors.js';
 import { op, when } from '../txn.js';
 import type { Endpoint } from './endpoints.js';
 import type { Channel, ClientEnvironment } from './environment.js';
-import { keyOf, Routes } from './leader-cache.js';
+import { isSerializable, keyOf, Routes } from './leader-cache.js';
 
 const b = (text: string): Buffer => Buffer.from(text);
 const PARTITIONS = 2;
@@ -93,7 +93,7 @@ describe('routes', () => {
 describe('the routing key of a request', () => {
   it.each([
     ['a read', KVService.range.path, { key: b('a'), rangeEnd: b('b') }, 'a'],
-    ['a read that any member can answer', KVService.range.path, { key: b('a'), serializable: true }, undefined],
+    ['a serializable read, which prefers a replica', KVService.range.path, { key: b('a'), serializable: true }, 'a'],
     ['a put', KVService.put.path, { key: b('a'), value: b('b') }, 'a'],
     [
       'a transaction with a condition',
@@ -108,4 +108,10 @@ describe('the routing key of a request', () => {
   ])('%s', (_, path, request, key) => {
     expect(keyOf(path, request)?.toString()).toBe(key);
   });
+});
+
+it('a transaction is serializable only if it consists of serializable ranges', () => {
+  const local = { requestRange: { serializable: true } };
+  const requests = [{ success: [local] }, { success: [local], failure: [{ requestRange: {} }] }, {}];
+  expect(requests.map((request) => isSerializable('/etcdserverpb.KV/Txn', request))).toEqual([true, false, false]);
 });

@@ -2,7 +2,7 @@
 // slower, so the table is refreshed in the background and may be stale.
 
 import { type RoutesResponse, ServerService } from '../../../proto/gen/hexkeep.js';
-import { KVService, type TxnRequestInit } from '../../../proto/gen/rpc.js';
+import { KVService, type RangeRequestInit, type RequestOpInit, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
 import type { Endpoint } from './endpoints.js';
 import type { CallMetadata, ClientEnvironment } from './environment.js';
@@ -20,6 +20,8 @@ export class Routes {
   readonly #environment: ClientEnvironment;
   readonly #endpoints: readonly Endpoint[];
   readonly #leads = new Map<Endpoint, Leads>();
+  /** The partitions of which each endpoint held a replica according to its last response. */
+  readonly #replicas = new Map<Endpoint, readonly number[]>();
   #slots = new SlotMap(1);
   #rulesVersion = -1;
   #staleAtMs = Number.NEGATIVE_INFINITY;
@@ -43,6 +45,13 @@ export class Routes {
     if (this.#slots.runs.length === 1 && this.#slots.placedIn(key) === undefined) return undefined;
     const partition = this.#slots.partitionOf(key);
     return this.#endpoints.find((endpoint) => this.#leads.get(endpoint)?.has(partition) === true);
+  }
+
+  /** Returns a test for whether an endpoint is known to hold a replica of the partition of `key`. */
+  holdersOf(key: Uint8Array): (endpoint: Endpoint) => boolean {
+    if (this.#environment.nowMs() >= this.#staleAtMs) this.#refresh();
+    const partition = this.#slots.partitionOf(key);
+    return (endpoint) => this.#replicas.get(endpoint)?.includes(partition) === true;
   }
 
   /** Schedules an early refresh after a failed request. */
@@ -70,7 +79,11 @@ export class Routes {
     }
   }
 
-  #learn(endpoint: Endpoint, { partitions, rules, slots, placed, rulesVersion, leads }: RoutesResponse): void {
+  #learn(
+    endpoint: Endpoint,
+    { partitions, rules, slots, placed, rulesVersion, leads, replicas }: RoutesResponse,
+  ): void {
+    this.#replicas.set(endpoint, replicas);
     if (rulesVersion > this.#rulesVersion) {
       this.#rulesVersion = rulesVersion;
       this.#slots = new SlotMap(partitions, rules, slots, placed);
@@ -83,7 +96,16 @@ export class Routes {
   }
 }
 
-/** Returns the key to route a request by, or undefined if it has none or any member can serve it equally well. */
+/** Whether the request is a range, or a transaction of ranges, that asks for no more than a member's local state. */
+export function isSerializable(path: string, request: unknown): boolean {
+  if (path === KVService.range.path) return (request as RangeRequestInit).serializable === true;
+  if (path !== KVService.txn.path) return false;
+  const { success = [], failure = [] } = request as TxnRequestInit;
+  const isLocal = ({ requestRange }: RequestOpInit): boolean => requestRange?.serializable === true;
+  return success.length + failure.length > 0 && success.every(isLocal) && failure.every(isLocal);
+}
+
+/** Returns the key that selects a request's partition, or undefined if it has none. */
 export function keyOf(path: string, request: unknown): Uint8Array | undefined {
   if (path === KVService.txn.path) {
     const { compare = [], success = [] } = request as TxnRequestInit;
@@ -92,6 +114,5 @@ export function keyOf(path: string, request: unknown): Uint8Array | undefined {
   }
   if (path !== KVService.range.path && path !== KVService.put.path && path !== KVService.deleteRange.path)
     return undefined;
-  const { key, serializable } = request as { readonly key?: Uint8Array; readonly serializable?: boolean };
-  return serializable === true ? undefined : key;
+  return (request as { readonly key?: Uint8Array }).key;
 }

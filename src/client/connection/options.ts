@@ -53,6 +53,11 @@ export interface ConnectionOptions {
    */
   readonly routing?: boolean;
   /**
+   * Sends serializable and bounded-staleness reads, watches and keep-alives to the endpoints with the lowest round-trip
+   * time. Default: the value of `routing`.
+   */
+  readonly nearest?: boolean;
+  /**
    * A hook that is called when an attempt of a unary request starts. The function it returns is called at the end.
    */
   readonly onAttempt?: (attempt: Attempt) => ((error: RpcError | undefined) => void) | undefined;
@@ -76,6 +81,7 @@ export const connectionOptions: Fields<ConnectionOptions> = {
   retryWrites: flag,
   pipelining: flag,
   routing: flag,
+  nearest: flag,
   onAttempt: callback,
   tracer: record,
   environment: record,

@@ -25,6 +25,8 @@ export interface ClientStream<ReqInit> {
   close(): void;
   /** Keeps the stream open, but makes the client prefer other endpoints for a while. */
   distrust(): void;
+  /** Whether a new stream would go to a much nearer endpoint. Absent if the client does not prefer near endpoints. */
+  readonly isFar?: () => boolean;
 }
 
 /**

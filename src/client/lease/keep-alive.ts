@@ -43,6 +43,8 @@ export interface RenewalStream {
   renew(lease: Pick<KeptLease, 'lease' | 'graceMs'>): void;
   /** Makes the client prefer another endpoint for the next stream. */
   distrust(): void;
+  /** Whether a new stream would go to a much nearer endpoint. */
+  isFar?(): boolean;
   /** Half-closes the stream: pending responses still arrive, and its leases last for their TTL. */
   leave(): void;
 }
@@ -59,6 +61,7 @@ export const etcdLine: RenewalLine = async (connection, { onAnswer, onEnd }, sig
   return {
     renew: ({ lease }) => stream.send({ ID: lease } satisfies LeaseKeepAliveRequestInit),
     distrust: () => stream.distrust(),
+    isFar: () => stream.isFar?.() === true,
     leave: () => stream.finish(),
   };
 };
@@ -70,6 +73,7 @@ export const sessionLine: RenewalLine = async (connection, { onAnswer, onEnd }, 
   return {
     renew: ({ lease, graceMs = 0 }) => stream.send({ lease, graceMs } satisfies SessionKeepRequestInit),
     distrust: () => stream.distrust(),
+    isFar: () => stream.isFar?.() === true,
     leave: () => stream.finish(),
   };
 };
@@ -162,6 +166,7 @@ export class KeepAlives {
       const sinceMs = this.#connection.environment.nowMs() - kept.sentAtMs;
       const left = RENEWAL_INTERVAL_OF_TTL - sinceMs / (kept.lease.ttlSeconds * 1_000);
       if (left > 0) this.#schedule(kept, left);
+      else if (state.stream.isFar?.() === true) this.#moveNearer(state.stream, kept);
       else this.#send(state, state.stream, kept);
       return;
     }
@@ -172,6 +177,13 @@ export class KeepAlives {
       state.stream.leave();
     }
     if (state === undefined || state.stream !== undefined) this.#open();
+  }
+
+  /** Replaces a stream that went to a far endpoint while the near ones were failing. The new stream renews all leases. */
+  #moveNearer(stream: RenewalStream, kept: Kept): void {
+    this.#schedule(kept, RENEWAL_TIMEOUT_OF_TTL);
+    stream.leave();
+    this.#open();
   }
 
   #send({ sent }: StreamState, stream: RenewalStream, kept: Kept): void {

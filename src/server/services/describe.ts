@@ -24,6 +24,7 @@ export function createDescribeMethods({ interceptor, services }: Api): RpcMethod
       rules,
       rulesVersion,
       leads,
+      replicas: router.groups.flatMap(({ isHere }, i) => (isHere ? [i + FIRST_PARTITION] : [])),
       slots,
       placed: visibleRules(services, context, placed),
     };
