@@ -29,6 +29,11 @@ const SECTIONS = {
     'Outboxes Outbox OutboxMessage',
     'Sagas Saga SagaStep SagaContext SagaOptions SagaWorkOptions SagaStatus SagaState',
   ],
+  Counters: [
+    'Counters Counter CounterAddOptions Sequence SequenceOptions',
+    'RateLimiter RateLimiterOptions MergeableCounter MergeableCounterOptions',
+  ],
+  'Service registry': ['Registry RegisterOptions Registration Instance InstanceList'],
   'Members and maintenance': ['Cluster Maintenance Times'],
   'Users and roles': ['Users Roles PermissionKind KeysOfPermission Permission'],
   Errors: ['RpcError Code'],

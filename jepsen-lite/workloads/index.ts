@@ -1,6 +1,7 @@
 import { append } from './append.js';
 import { backup } from './backup.js';
 import { bank } from './bank.js';
+import { counter, mergeableCounter, rateLimiter } from './counters.js';
 import { election } from './election.js';
 import { lease } from './lease.js';
 import { leaseCheckpoints } from './lease-checkpoints.js';
@@ -8,6 +9,7 @@ import { lock, lockService, sessionLock, sharedLock, sharedLockService, unfenced
 import { ownership } from './ownership.js';
 import { past } from './past.js';
 import { register } from './register.js';
+import { registry } from './registry.js';
 import { repeat } from './repeat.js';
 import { restore } from './restore.js';
 import { revision } from './revision.js';
@@ -42,7 +44,14 @@ export const LATER_WORKLOADS: readonly Workload[] = [
 ];
 
 /** The workloads of the client recipes. Only the `recipes` profile chooses them. */
-export const RECIPE_WORKLOADS: readonly Workload[] = [ownership, leaseCheckpoints];
+export const RECIPE_WORKLOADS: readonly Workload[] = [
+  ownership,
+  leaseCheckpoints,
+  counter,
+  rateLimiter,
+  mergeableCounter,
+  registry,
+];
 
 /** Workloads whose guarantees must hold under every fault. */
 export const WORKLOADS: readonly Workload[] = [...USUAL_WORKLOADS, ...LATER_WORKLOADS];

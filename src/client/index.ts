@@ -16,9 +16,11 @@ import { Locks, Semaphores } from './locks/lock.js';
 import { Maintenance } from './maintenance.js';
 import { NamespacedConnection } from './namespace.js';
 import { Placements } from './placement.js';
+import { Counters } from './recipes/counters/counters.js';
 import { Outboxes } from './recipes/outbox/outbox.js';
 import { Ownership } from './recipes/ownership/ownership.js';
 import { Queues } from './recipes/queue/queue.js';
+import { Registry } from './recipes/registry/registry.js';
 import { Sagas } from './recipes/saga/saga.js';
 import { atomically, type StmAttempt, type StmOptions } from './stm.js';
 import { Times } from './time.js';
@@ -61,6 +63,10 @@ export { Held, type WaitOptions } from './locks/held.js';
 export { HeldLock, type LockOptions, Locks, Semaphores } from './locks/lock.js';
 export { Maintenance } from './maintenance.js';
 export { type PlacementOptions, type PlacementStatus, Placements } from './placement.js';
+export { Counter, type CounterAddOptions, Sequence } from './recipes/counters/counter.js';
+export { Counters, type SequenceOptions } from './recipes/counters/counters.js';
+export { MergeableCounter, type MergeableCounterOptions } from './recipes/counters/mergeable.js';
+export { RateLimiter, type RateLimiterOptions } from './recipes/counters/rate-limiter.js';
 export { Outbox, Outboxes, type OutboxMessage } from './recipes/outbox/outbox.js';
 export { OwnedResource } from './recipes/ownership/owned.js';
 export { type JoinOptions, Ownership, OwnershipGroup, type ResourceSpec } from './recipes/ownership/ownership.js';
@@ -74,6 +80,9 @@ export {
   Queues,
   type WorkOptions,
 } from './recipes/queue/queue.js';
+export { type Instance, InstanceList } from './recipes/registry/instances.js';
+export { type RegisterOptions, Registration } from './recipes/registry/registration.js';
+export { Registry } from './recipes/registry/registry.js';
 export type { SagaState, SagaStatus } from './recipes/saga/progress.js';
 export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
 export { Saga, type SagaOptions, Sagas, type SagaWorkOptions } from './recipes/saga/saga.js';
@@ -94,6 +103,8 @@ export class Keys {
   readonly lock: Locks;
   readonly semaphore: Semaphores;
   readonly election: Elections;
+  readonly counter: Counters;
+  readonly registry: Registry;
   readonly queue: Queues;
   readonly outbox: Outboxes;
   readonly saga: Sagas;
@@ -109,6 +120,9 @@ export class Keys {
     this.lock = new Locks(candidates);
     this.semaphore = new Semaphores(candidates);
     this.election = new Elections(connection, candidates, this.watch);
+    this.counter = new Counters(connection);
+    this.registry = new Registry(connection, this.kv, this.watch, (prefix, options) => this.cache(prefix, options));
+    this.#children.add(this.counter).add(this.registry);
     this.queue = new Queues(connection, this.watch);
     this.outbox = new Outboxes(connection, this.watch, this.lock);
     this.saga = new Sagas(connection, this.watch);

@@ -1,6 +1,7 @@
 import type { Mutant } from '../types.js';
 import { clientsMutants } from './clients.js';
 import { consensusMutants } from './consensus.js';
+import { countersMutants } from './counters.js';
 import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
 import { stateMutants } from './state.js';
@@ -13,5 +14,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...partitionsMutants,
   ...usersMutants,
   ...clientsMutants,
+  ...countersMutants,
   ...ownershipMutants,
 ];

@@ -1,0 +1,203 @@
+// Keeps one instance's key in the store: after a lost session, and after the key was deleted.
+
+import { clientErrors, errors } from '../../../errors.js';
+import { cleanupOptions, refuseOptions } from '../../arguments.js';
+import { jsonText } from '../../bytes.js';
+import type { Connection } from '../../connection/connection.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import { backoffMs, pause, whenAborted } from '../../connection/timing.js';
+import type { Kv } from '../../kv.js';
+import type { Leases } from '../../lease/lease.js';
+import type { Session } from '../../lease/session.js';
+import { op, when } from '../../txn.js';
+import type { Watches } from '../../watch/watch.js';
+
+export interface RegisterOptions {
+  /** The instance is removed this long after its last keep-alive. Default: 10. */
+  readonly ttlSeconds?: number;
+  /** Removes the instance this long after its connection is lost, as after a crash. Requires Hexkeep. */
+  readonly graceMs?: number;
+  /** Called when an attempt to register again fails. Another attempt follows. */
+  readonly onError?: (error: unknown) => void;
+}
+
+export interface RegistryContext {
+  readonly connection: Connection;
+  readonly kv: Kv;
+  readonly watches: Watches;
+  readonly leases: Leases;
+  /** The registrations that are not closed. */
+  readonly open: Set<{ abandon(): void }>;
+}
+
+const TTL_SECONDS = 10;
+const RETRY_PAUSE_MS_MIN = 50;
+const RETRY_PAUSE_MS_MAX = 2_000;
+
+/** An instance of a service. It stays registered, or registers again, until it is closed. */
+export class Registration<T = unknown> implements AsyncDisposable {
+  readonly #context: RegistryContext;
+  readonly #key: Uint8Array;
+  readonly #options: RegisterOptions;
+  readonly #closing = new AbortController();
+  #value: Buffer;
+  #session: Session | undefined;
+  #isRegistered = false;
+  /** Aborted to make the background loop compare the key with `#value` again. */
+  #wake = new AbortController();
+  /** The latest write. One runs at a time. */
+  #writing: Promise<unknown> = Promise.resolve();
+
+  private constructor(context: RegistryContext, key: Uint8Array, info: T, options: RegisterOptions) {
+    this.#context = context;
+    this.#key = key;
+    this.#options = options;
+    this.#value = Buffer.from(jsonText('info', info));
+  }
+
+  /** Resolves once the instance is listed. After a rejection, nothing renews its key. */
+  static async open<T>(
+    context: RegistryContext,
+    key: Uint8Array,
+    info: T,
+    options: RegisterOptions,
+  ): Promise<Registration<T>> {
+    const registration = new Registration(context, key, info, options);
+    context.open.add(registration);
+    try {
+      await registration.#write(true);
+    } catch (error) {
+      void registration.close().catch(() => {});
+      throw error;
+    }
+    void registration.#maintain();
+    return registration;
+  }
+
+  /**
+   * Whether the key was this registration's when the store last responded. False while it registers again, and while a
+   * later registration has the same ID.
+   */
+  get registered(): boolean {
+    return this.#isRegistered && this.#session?.alive === true;
+  }
+
+  /**
+   * Replaces the instance's information, and returns `registered`. If it rejects with RpcError, the update is retried in
+   * the background.
+   */
+  async update(info: T): Promise<boolean> {
+    this.#value = Buffer.from(jsonText('info', info));
+    try {
+      await this.#write(false);
+      return this.registered;
+    } finally {
+      this.#wake.abort();
+    }
+  }
+
+  /** Removes the instance. If it rejects, the instance is removed after its TTL. */
+  async close(options?: CallOptions): Promise<void> {
+    this.#stop();
+    await this.#session?.close(cleanupOptions(options, callOptions));
+  }
+
+  /** Stops without a request, so that the instance is removed after its TTL. */
+  abandon(): void {
+    this.#stop();
+    this.#session?.abandon();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  #stop(): void {
+    this.#closing.abort();
+    this.#wake.abort();
+    this.#context.open.delete(this);
+  }
+
+  async #maintain(): Promise<void> {
+    const { connection } = this.#context;
+    const { signal } = this.#closing;
+    for (let failures = 0; !signal.aborted && !connection.closed; ) {
+      const wake = new AbortController();
+      this.#wake = wake;
+      try {
+        await this.#awaitChange(await this.#write(false), wake);
+        failures = 0;
+      } catch (error) {
+        if (signal.aborted) return;
+        this.#options.onError?.(error);
+        const pauseMs = backoffMs(connection.environment, failures++, RETRY_PAUSE_MS_MIN, RETRY_PAUSE_MS_MAX);
+        await pause(connection.environment, pauseMs, signal).catch(() => {});
+      }
+    }
+  }
+
+  /** Resolves when the key changes after `revision`, the session ends or `wake` aborts. */
+  async #awaitChange(revision: number, wake: AbortController): Promise<void> {
+    if (wake.signal.aborted || this.#session?.alive !== true) return;
+    const stopListening = whenAborted(this.#session.signal, () => wake.abort());
+    try {
+      const watch = this.#context.watches.key(this.#key, { startRevision: revision + 1, signal: wake.signal });
+      for await (const { events } of watch) if (events.length > 0) return;
+    } catch (error) {
+      if (!wake.signal.aborted) throw error;
+    } finally {
+      stopListening();
+    }
+  }
+
+  #write(takesOver: boolean): Promise<number> {
+    const written = this.#writing.then(() => this.#reconcile(takesOver));
+    this.#writing = written.catch(() => {});
+    return written;
+  }
+
+  /**
+   * Makes the key hold `#value` under the current session, and returns the revision at which that was checked. Only the
+   * first write replaces another registration's key. Otherwise two processes with one ID would keep replacing each other.
+   */
+  async #reconcile(takesOver: boolean): Promise<number> {
+    const { kv } = this.#context;
+    const { signal } = this.#closing;
+    const key = this.#key;
+    const session = await this.#liveSession();
+    const read = op.get(key);
+    let request = kv.txn().do(read);
+    for (;;) {
+      const { header, responses } = await request.commit({ signal }).catch((error: unknown) => {
+        if (errors.leaseNotFound.is(error)) void session.close().catch(() => {});
+        throw error;
+      });
+      const found = responses.at(-1)?.responseRange?.kvs[0];
+      this.#isRegistered = found?.lease === session.lease;
+      const isSettled = found !== undefined && (this.#isRegistered ? this.#value.equals(found.value) : !takesOver);
+      if (isSettled) return header?.revision ?? 0;
+      // The compare keeps a delayed request from undoing a later update.
+      request = kv
+        .txn()
+        .if(when.modRevision(key, '=', found?.modRevision ?? 0))
+        .do(op.put(key, this.#value, { lease: session.lease }), read)
+        .else(read);
+    }
+  }
+
+  async #liveSession(): Promise<Session> {
+    const { signal } = this.#closing;
+    if (signal.aborted) throw clientErrors.registrationClosed();
+    if (this.#session?.alive === true) return this.#session;
+    this.#isRegistered = false;
+    const { ttlSeconds = TTL_SECONDS, graceMs } = this.#options;
+    // A guarded session lasts until the server reports that its lease is gone, so an outage of the store removes no instance.
+    const options = { guarded: true, signal, ...(graceMs === undefined ? {} : { graceMs }) };
+    this.#session = await this.#context.leases.session(ttlSeconds, options);
+    if (!signal.aborted) return this.#session;
+    this.#session.abandon();
+    throw clientErrors.registrationClosed();
+  }
+}
+
+refuseOptions(Registration.prototype, ['update']);
