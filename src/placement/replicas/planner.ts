@@ -127,6 +127,10 @@ function revised({ number, conf }: PartitionState, view: PlannerView): Partition
   const { table, places, present, avoid } = view;
   const voters = table.voters.get(number) ?? [];
   if (isJoint(conf) || isSettled(conf, voters)) return [];
+  // L1: the partition's regions have changed since the plan was made, and its leader refuses the incoming member.
+  const isOutside = ({ id, region }: Place): boolean =>
+    voters.includes(id) && !conf.voters.includes(id) && !mayHold(table.regions?.get(number), region);
+  if (places.some(isOutside)) return [{ partition: number, voters: [...conf.voters] }];
   // The vote of a dead member protects nothing, so its removal does not wait for a replacement that is unavailable too
   // (M2).
   const remaining = conf.voters.filter((id) => present.has(id) || places.some((p) => p.id === id));
