@@ -431,7 +431,7 @@ export function securityWarnings(settings: Settings, config: NodeConfig): string
   ];
 }
 
-const requiresPeerCertificates = ({ peerTls }: NodeConfig): boolean =>
+export const requiresPeerCertificates = ({ peerTls }: NodeConfig): boolean =>
   peerTls?.clientCertAuth === true || peerTls?.trustedCaFile !== undefined;
 
 /** Returns the logging settings. Throws ConfigError. */

@@ -5,6 +5,7 @@ import { ETCD_VERSION } from '../../src/version.js';
 import { AUTH_FLAGS } from './auth-flags.js';
 import { BACKUP_FLAGS } from './backup-flags.js';
 import { ALIASES } from './flag-aliases.js';
+import { JOIN_FLAGS } from './join-flags.js';
 import { NO_OP_FLAGS } from './no-op-flags.js';
 import { STANDBY_FLAGS } from './standby-flags.js';
 import { TRACING_FLAGS } from './tracing-flags.js';
@@ -49,7 +50,7 @@ const unsupported = (effect: 'ignored' | 'refused', reason: string, rows: readon
     reason,
   }));
 
-const NO_DISCOVERY = 'discovery is not supported in this version: list the members in --initial-cluster';
+const NO_DISCOVERY = 'the discovery service is not supported: use --join, --discovery-srv or --initial-cluster';
 const NO_V2 = 'the v2 API and its proxy are not part of this server';
 
 export const GROUPS = [
@@ -256,6 +257,7 @@ export const FLAGS: readonly Flag[] = [
       "Initial routing rules of a new cluster, separated by commas. With 'cells/ +1', keys below cells/ stay in one partition only if their next path segment is the same. Not needed after the first start.",
     ],
   ]),
+  ...used(CLUSTERING, JOIN_FLAGS),
   ...used(CLUSTERING, STANDBY_FLAGS),
   ...used(SECURITY, AUTH_FLAGS),
   ...used(SECURITY, [
@@ -456,14 +458,12 @@ export const FLAGS: readonly Flag[] = [
   ...accepted(ACCEPTED, NO_OP_FLAGS),
   ...unsupported('refused', NO_DISCOVERY, [
     ['discovery', 'string', ''],
-    ['discovery-srv', 'string', ''],
     ['discovery-token', 'string', ''],
     ['discovery-endpoints', 'string', ''],
   ]),
   ...unsupported('ignored', NO_DISCOVERY, [
     ['discovery-fallback', 'string', 'proxy'],
     ['discovery-proxy', 'string', ''],
-    ['discovery-srv-name', 'string', ''],
     ['discovery-cert', 'string', ''],
     ['discovery-key', 'string', ''],
     ['discovery-cacert', 'string', ''],

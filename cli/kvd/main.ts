@@ -8,7 +8,8 @@ import { limits } from '../../src/limits.js';
 import { createFront } from '../../src/net/listener/listener.js';
 import { TlsIdentity } from '../../src/net/tls/credentials.js';
 import { openTracer } from '../../src/net/tracing/otlp-tracer.js';
-import { type Node, startNode } from '../../src/node/node.js';
+import { runMember } from '../../src/node/managed-member.js';
+import { type Node, type NodeDeps, startNode } from '../../src/node/node.js';
 import { realMachine } from '../../src/node/real-machine.js';
 import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
@@ -20,6 +21,7 @@ import { fatalLine } from './fatal.js';
 import { textOf } from './file-text.js';
 import { helpText, versionText } from './help.js';
 import { expandPath, expandPaths } from './home-paths.js';
+import { joinSettingsOf, withInitialCluster } from './join-settings.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
 import { rootPasswordOf } from './root-password.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
@@ -82,8 +84,9 @@ async function checkClientTls({ clientTls, ...config }: NodeConfig): Promise<voi
 const hasData = (dataDir: string): boolean => existsSync(identityFileIn(dataDir));
 
 /** Runs the node until it stops. `warnings` is emptied once its entries are logged. */
-async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: string[]): Promise<void> {
+async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]): Promise<void> {
   const warn: Warn = (message) => warnings.push(message);
+  const settings = await withInitialCluster(given, hasData);
   const config = toNodeConfig(settings, hasData, warn);
   const log = toLogSettings(settings, warn);
   const audit = toAuditSettings(settings);
@@ -108,13 +111,14 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
   const waitingBytesMax = limits.auditWaitingBytesMax;
   const auditFile = audit && (await RotatingFile.open({ ...audit, waitingBytesMax, logger }));
   const tracer = tracing && (await openTracer(tracing, runtime));
-  let node: Node | undefined;
+  const join = joinSettingsOf(settings, config, logger);
+  let node: Pick<Node, 'ready' | 'stopped' | 'stop'> | undefined;
   const stoppedEarly = signalled.then(async (signal) => {
     logger.info({ signal }, 'received signal; shutting down');
     await node?.stop();
   });
   const machine = realMachine(config);
-  node = await startNode(config, runtime, {
+  const deps: NodeDeps = {
     createFront,
     machine,
     inspector: realInspector,
@@ -125,7 +129,8 @@ async function serve(settings: Settings, env: NodeJS.ProcessEnv, warnings: strin
     rootPassword,
     slowThresholds,
     tracer,
-  });
+  };
+  node = join === undefined ? await startNode(config, runtime, deps) : runMember(config, runtime, deps, join);
   // If the node never becomes ready, `stopped` reports why.
   node.ready.then(
     () => notifyReady(env, logger),

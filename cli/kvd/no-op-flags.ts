@@ -43,12 +43,12 @@ export const NO_OP_FLAGS = [
   ['v2-deprecation', 'string', 'write-only', 'There is no v2 store.'],
   ['client-cert-file', 'string', '', 'The JSON gateway runs in-process and needs no client certificate.'],
   ['client-key-file', 'string', '', 'The JSON gateway runs in-process and needs no client certificate.'],
-  ['discovery-dial-timeout', 'duration', '2s', 'Discovery is not supported in this version.'],
-  ['discovery-request-timeout', 'duration', '5s', 'Discovery is not supported in this version.'],
-  ['discovery-keepalive-time', 'duration', '2s', 'Discovery is not supported in this version.'],
-  ['discovery-keepalive-timeout', 'duration', '6s', 'Discovery is not supported in this version.'],
-  ['discovery-insecure-transport', 'bool', 'true', 'Discovery is not supported in this version.'],
-  ['discovery-insecure-skip-tls-verify', 'bool', 'false', 'Discovery is not supported in this version.'],
+  ['discovery-dial-timeout', 'duration', '2s', 'The discovery service is not supported.'],
+  ['discovery-request-timeout', 'duration', '5s', 'The discovery service is not supported.'],
+  ['discovery-keepalive-time', 'duration', '2s', 'The discovery service is not supported.'],
+  ['discovery-keepalive-timeout', 'duration', '6s', 'The discovery service is not supported.'],
+  ['discovery-insecure-transport', 'bool', 'true', 'The discovery service is not supported.'],
+  ['discovery-insecure-skip-tls-verify', 'bool', 'false', 'The discovery service is not supported.'],
 ] as const;
 
 /** Flags of early etcd releases, which etcd still accepts and ignores. */

@@ -49,7 +49,7 @@ describe('parseArguments', () => {
     [['--snapshot-count=many'], '--snapshot-count: "many" is not a whole number'],
     [
       ['--discovery=http://d'],
-      '--discovery: discovery is not supported in this version: list the members in --initial-cluster',
+      '--discovery: the discovery service is not supported: use --join, --discovery-srv or --initial-cluster',
     ],
     [['--proxy=on'], '--proxy: the v2 API and its proxy are not part of this server'],
     [['--bcrypt-cost=x'], '--bcrypt-cost: "x" is not a whole number'],
@@ -135,7 +135,10 @@ peer-transport-security:
     ['a: [', 'configuration file k.yml: '],
     ['name: {a: 1}', 'configuration file: name is not a plain value'],
     ['pre-vote: maybe', 'configuration file k.yml: pre-vote: "maybe" is not a boolean'],
-    ['discovery-config:\n  endpoints: [a]', 'k.yml: discovery-config.endpoints: discovery is not supported'],
+    [
+      'discovery-config:\n  endpoints: [a]',
+      'k.yml: discovery-config.endpoints: the discovery service is not supported',
+    ],
     ['peer-transport-security: 5', 'peer-transport-security must be a mapping'],
   ])('refuses %j', (text, message) => expect(() => file(text)).toThrow(message));
 });

@@ -386,6 +386,7 @@ export interface MemberQuery {
   hasRoutingRules: boolean;
   routingRules: string[];
   knowsGrowing: boolean;
+  join: SignedMessage | undefined;
 }
 
 /** MemberQuery as input to the encoder: omitted fields have their zero value. */
@@ -397,13 +398,14 @@ export interface MemberQueryInit {
   hasRoutingRules?: boolean | undefined;
   routingRules?: readonly string[] | undefined;
   knowsGrowing?: boolean | undefined;
+  join?: SignedMessageInit | undefined;
 }
 
 export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
   name: 'hexkeep.peer.v1.MemberQuery',
-  fields: { clusterId: 'bigint', memberId: 'bigint', peerUrls: ['string'], partitions: 'number', hasRoutingRules: 'bool', routingRules: ['string'], knowsGrowing: 'bool' },
+  fields: { clusterId: 'bigint', memberId: 'bigint', peerUrls: ['string'], partitions: 'number', hasRoutingRules: 'bool', routingRules: ['string'], knowsGrowing: 'bool', join: () => SignedMessage },
   empty(): MemberQuery {
-    return { clusterId: 0n, memberId: 0n, peerUrls: [], partitions: 0, hasRoutingRules: false, routingRules: [], knowsGrowing: false };
+    return { clusterId: 0n, memberId: 0n, peerUrls: [], partitions: 0, hasRoutingRules: false, routingRules: [], knowsGrowing: false, join: undefined };
   },
   encodeTo(m: MemberQueryInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -413,6 +415,7 @@ export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
     if (m.hasRoutingRules === true) w.uint32(40).bool(m.hasRoutingRules);
     if (m.routingRules !== undefined) for (const v of m.routingRules) w.uint32(50).string(v);
     if (m.knowsGrowing === true) w.uint32(56).bool(m.knowsGrowing);
+    if (m.join !== undefined) SignedMessage.encodeTo(m.join, w.uint32(66).fork()).ldelim();
     return w;
   },
   encode(m: MemberQueryInit): Uint8Array {
@@ -448,8 +451,11 @@ export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
         case 56:
           m.knowsGrowing = r.bool();
           break;
+        case 66:
+          m.join = SignedMessage.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberQuery');
@@ -466,6 +472,7 @@ export interface MemberAnswer {
   members: PeerMember[];
   grows: boolean;
   lineage: PeerLineage | undefined;
+  join: SignedMessage | undefined;
 }
 
 /** MemberAnswer as input to the encoder: omitted fields have their zero value. */
@@ -478,13 +485,14 @@ export interface MemberAnswerInit {
   members?: readonly PeerMemberInit[] | undefined;
   grows?: boolean | undefined;
   lineage?: PeerLineageInit | undefined;
+  join?: SignedMessageInit | undefined;
 }
 
 export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
   name: 'hexkeep.peer.v1.MemberAnswer',
-  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage },
+  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage },
   empty(): MemberAnswer {
-    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined };
+    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined };
   },
   encodeTo(m: MemberAnswerInit, w: Writer): Writer {
     if (m.refused !== undefined && m.refused.length > 0) w.uint32(10).string(m.refused);
@@ -495,6 +503,7 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
     if (m.members !== undefined) for (const v of m.members) PeerMember.encodeTo(v, w.uint32(50).fork()).ldelim();
     if (m.grows === true) w.uint32(56).bool(m.grows);
     if (m.lineage !== undefined) PeerLineage.encodeTo(m.lineage, w.uint32(66).fork()).ldelim();
+    if (m.join !== undefined) SignedMessage.encodeTo(m.join, w.uint32(74).fork()).ldelim();
     return w;
   },
   encode(m: MemberAnswerInit): Uint8Array {
@@ -533,11 +542,404 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
         case 66:
           m.lineage = PeerLineage.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 74:
+          m.join = SignedMessage.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberAnswer');
+    return m;
+  },
+};
+
+export interface SignedMessage {
+  body: Uint8Array;
+  signatures: Uint8Array[];
+}
+
+/** SignedMessage as input to the encoder: omitted fields have their zero value. */
+export interface SignedMessageInit {
+  body?: Uint8Array | undefined;
+  signatures?: readonly Uint8Array[] | undefined;
+}
+
+export const SignedMessage: Codec<SignedMessage, SignedMessageInit> = {
+  name: 'hexkeep.peer.v1.SignedMessage',
+  fields: { body: 'bytes', signatures: ['bytes'] },
+  empty(): SignedMessage {
+    return { body: EMPTY, signatures: [] };
+  },
+  encodeTo(m: SignedMessageInit, w: Writer): Writer {
+    if (m.body !== undefined && m.body.length > 0) w.uint32(10).bytes(m.body);
+    if (m.signatures !== undefined) for (const v of m.signatures) w.uint32(18).bytes(v);
+    return w;
+  },
+  encode(m: SignedMessageInit): Uint8Array {
+    return encodeMessage(m, SignedMessage.encodeTo);
+  },
+  decode(bytes: Uint8Array): SignedMessage {
+    return SignedMessage.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SignedMessage {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.SignedMessage');
+    const m = SignedMessage.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.body = r.bytes();
+          break;
+        case 18:
+          m.signatures.push(r.bytes());
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.SignedMessage');
+    return m;
+  },
+};
+
+export interface JoinCandidate {
+  memberId: bigint;
+  name: string;
+  peerUrls: string[];
+  expected: number;
+  clusterId: bigint;
+}
+
+/** JoinCandidate as input to the encoder: omitted fields have their zero value. */
+export interface JoinCandidateInit {
+  memberId?: bigint | undefined;
+  name?: string | undefined;
+  peerUrls?: readonly string[] | undefined;
+  expected?: number | undefined;
+  clusterId?: bigint | undefined;
+}
+
+export const JoinCandidate: Codec<JoinCandidate, JoinCandidateInit> = {
+  name: 'hexkeep.peer.v1.JoinCandidate',
+  fields: { memberId: 'bigint', name: 'string', peerUrls: ['string'], expected: 'number', clusterId: 'bigint' },
+  empty(): JoinCandidate {
+    return { memberId: 0n, name: '', peerUrls: [], expected: 0, clusterId: 0n };
+  },
+  encodeTo(m: JoinCandidateInit, w: Writer): Writer {
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
+    if (m.name !== undefined && m.name.length > 0) w.uint32(18).string(m.name);
+    if (m.peerUrls !== undefined) for (const v of m.peerUrls) w.uint32(26).string(v);
+    if (m.expected !== undefined && m.expected !== 0) w.uint32(32).uint32(m.expected);
+    if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(40).uint64(fromUnsigned(m.clusterId));
+    return w;
+  },
+  encode(m: JoinCandidateInit): Uint8Array {
+    return encodeMessage(m, JoinCandidate.encodeTo);
+  },
+  decode(bytes: Uint8Array): JoinCandidate {
+    return JoinCandidate.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): JoinCandidate {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.JoinCandidate');
+    const m = JoinCandidate.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 18:
+          m.name = r.string();
+          break;
+        case 26:
+          m.peerUrls.push(r.string());
+          break;
+        case 32:
+          m.expected = r.uint32();
+          break;
+        case 40:
+          m.clusterId = toUnsigned(r.uint64());
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.JoinCandidate');
+    return m;
+  },
+};
+
+export interface FoundingProposal {
+  clusterId: bigint;
+  members: PeerMember[];
+}
+
+/** FoundingProposal as input to the encoder: omitted fields have their zero value. */
+export interface FoundingProposalInit {
+  clusterId?: bigint | undefined;
+  members?: readonly PeerMemberInit[] | undefined;
+}
+
+export const FoundingProposal: Codec<FoundingProposal, FoundingProposalInit> = {
+  name: 'hexkeep.peer.v1.FoundingProposal',
+  fields: { clusterId: 'bigint', members: [() => PeerMember] },
+  empty(): FoundingProposal {
+    return { clusterId: 0n, members: [] };
+  },
+  encodeTo(m: FoundingProposalInit, w: Writer): Writer {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
+    if (m.members !== undefined) for (const v of m.members) PeerMember.encodeTo(v, w.uint32(18).fork()).ldelim();
+    return w;
+  },
+  encode(m: FoundingProposalInit): Uint8Array {
+    return encodeMessage(m, FoundingProposal.encodeTo);
+  },
+  decode(bytes: Uint8Array): FoundingProposal {
+    return FoundingProposal.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): FoundingProposal {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.FoundingProposal');
+    const m = FoundingProposal.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.clusterId = toUnsigned(r.uint64());
+          break;
+        case 18:
+          m.members.push(PeerMember.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.FoundingProposal');
+    return m;
+  },
+};
+
+export interface JoinRequest {
+  nonce: string;
+  candidate: JoinCandidate | undefined;
+  proposal: FoundingProposal | undefined;
+  memberId: bigint;
+}
+
+/** JoinRequest as input to the encoder: omitted fields have their zero value. */
+export interface JoinRequestInit {
+  nonce?: string | undefined;
+  candidate?: JoinCandidateInit | undefined;
+  proposal?: FoundingProposalInit | undefined;
+  memberId?: bigint | undefined;
+}
+
+export const JoinRequest: Codec<JoinRequest, JoinRequestInit> = {
+  name: 'hexkeep.peer.v1.JoinRequest',
+  fields: { nonce: 'string', candidate: () => JoinCandidate, proposal: () => FoundingProposal, memberId: 'bigint' },
+  empty(): JoinRequest {
+    return { nonce: '', candidate: undefined, proposal: undefined, memberId: 0n };
+  },
+  encodeTo(m: JoinRequestInit, w: Writer): Writer {
+    if (m.nonce !== undefined && m.nonce.length > 0) w.uint32(10).string(m.nonce);
+    if (m.candidate !== undefined) JoinCandidate.encodeTo(m.candidate, w.uint32(18).fork()).ldelim();
+    if (m.proposal !== undefined) FoundingProposal.encodeTo(m.proposal, w.uint32(26).fork()).ldelim();
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(32).uint64(fromUnsigned(m.memberId));
+    return w;
+  },
+  encode(m: JoinRequestInit): Uint8Array {
+    return encodeMessage(m, JoinRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): JoinRequest {
+    return JoinRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): JoinRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.JoinRequest');
+    const m = JoinRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.nonce = r.string();
+          break;
+        case 18:
+          m.candidate = JoinCandidate.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 26:
+          m.proposal = FoundingProposal.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 32:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.JoinRequest');
+    return m;
+  },
+};
+
+export interface JoinResponse {
+  candidate: JoinCandidate | undefined;
+  proposal: FoundingProposal | undefined;
+  knowsCluster: boolean;
+  peerUrls: string[];
+  member: JoinMember | undefined;
+}
+
+/** JoinResponse as input to the encoder: omitted fields have their zero value. */
+export interface JoinResponseInit {
+  candidate?: JoinCandidateInit | undefined;
+  proposal?: FoundingProposalInit | undefined;
+  knowsCluster?: boolean | undefined;
+  peerUrls?: readonly string[] | undefined;
+  member?: JoinMemberInit | undefined;
+}
+
+export const JoinResponse: Codec<JoinResponse, JoinResponseInit> = {
+  name: 'hexkeep.peer.v1.JoinResponse',
+  fields: { candidate: () => JoinCandidate, proposal: () => FoundingProposal, knowsCluster: 'bool', peerUrls: ['string'], member: () => JoinMember },
+  empty(): JoinResponse {
+    return { candidate: undefined, proposal: undefined, knowsCluster: false, peerUrls: [], member: undefined };
+  },
+  encodeTo(m: JoinResponseInit, w: Writer): Writer {
+    if (m.candidate !== undefined) JoinCandidate.encodeTo(m.candidate, w.uint32(10).fork()).ldelim();
+    if (m.proposal !== undefined) FoundingProposal.encodeTo(m.proposal, w.uint32(18).fork()).ldelim();
+    if (m.knowsCluster === true) w.uint32(24).bool(m.knowsCluster);
+    if (m.peerUrls !== undefined) for (const v of m.peerUrls) w.uint32(34).string(v);
+    if (m.member !== undefined) JoinMember.encodeTo(m.member, w.uint32(42).fork()).ldelim();
+    return w;
+  },
+  encode(m: JoinResponseInit): Uint8Array {
+    return encodeMessage(m, JoinResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): JoinResponse {
+    return JoinResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): JoinResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.JoinResponse');
+    const m = JoinResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.candidate = JoinCandidate.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 18:
+          m.proposal = FoundingProposal.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 24:
+          m.knowsCluster = r.bool();
+          break;
+        case 34:
+          m.peerUrls.push(r.string());
+          break;
+        case 42:
+          m.member = JoinMember.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.JoinResponse');
+    return m;
+  },
+};
+
+export interface JoinMember {
+  clusterId: bigint;
+  incarnationId: bigint;
+  memberId: bigint;
+  partitions: number;
+  grows: boolean;
+  status: number;
+  members: PeerMember[];
+  reason: string;
+  size: number;
+  stopPhase: number;
+}
+
+/** JoinMember as input to the encoder: omitted fields have their zero value. */
+export interface JoinMemberInit {
+  clusterId?: bigint | undefined;
+  incarnationId?: bigint | undefined;
+  memberId?: bigint | undefined;
+  partitions?: number | undefined;
+  grows?: boolean | undefined;
+  status?: number | undefined;
+  members?: readonly PeerMemberInit[] | undefined;
+  reason?: string | undefined;
+  size?: number | undefined;
+  stopPhase?: number | undefined;
+}
+
+export const JoinMember: Codec<JoinMember, JoinMemberInit> = {
+  name: 'hexkeep.peer.v1.JoinMember',
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', memberId: 'bigint', partitions: 'number', grows: 'bool', status: 'number', members: [() => PeerMember], reason: 'string', size: 'number', stopPhase: 'number' },
+  empty(): JoinMember {
+    return { clusterId: 0n, incarnationId: 0n, memberId: 0n, partitions: 0, grows: false, status: 0, members: [], reason: '', size: 0, stopPhase: 0 };
+  },
+  encodeTo(m: JoinMemberInit, w: Writer): Writer {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(24).uint64(fromUnsigned(m.memberId));
+    if (m.partitions !== undefined && m.partitions !== 0) w.uint32(32).uint32(m.partitions);
+    if (m.grows === true) w.uint32(40).bool(m.grows);
+    if (m.status !== undefined && m.status !== 0) w.uint32(48).uint32(m.status);
+    if (m.members !== undefined) for (const v of m.members) PeerMember.encodeTo(v, w.uint32(58).fork()).ldelim();
+    if (m.reason !== undefined && m.reason.length > 0) w.uint32(66).string(m.reason);
+    if (m.size !== undefined && m.size !== 0) w.uint32(72).uint32(m.size);
+    if (m.stopPhase !== undefined && m.stopPhase !== 0) w.uint32(80).uint32(m.stopPhase);
+    return w;
+  },
+  encode(m: JoinMemberInit): Uint8Array {
+    return encodeMessage(m, JoinMember.encodeTo);
+  },
+  decode(bytes: Uint8Array): JoinMember {
+    return JoinMember.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): JoinMember {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.JoinMember');
+    const m = JoinMember.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.clusterId = toUnsigned(r.uint64());
+          break;
+        case 16:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
+        case 24:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 32:
+          m.partitions = r.uint32();
+          break;
+        case 40:
+          m.grows = r.bool();
+          break;
+        case 48:
+          m.status = r.uint32();
+          break;
+        case 58:
+          m.members.push(PeerMember.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 66:
+          m.reason = r.string();
+          break;
+        case 72:
+          m.size = r.uint32();
+          break;
+        case 80:
+          m.stopPhase = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.JoinMember');
     return m;
   },
 };

@@ -29,12 +29,14 @@ export interface DataDirectory {
 
 /**
  * Rejects with ConfigError or CorruptionError if the directory is in use, is corrupt or belongs to another member.
- * `prepare` runs under the lock before the stores are opened, and returns the identity to use.
+ * `prepare` runs under the lock before the stores are opened, and returns the identity to use. `firstIdentity` runs
+ * under the lock too, if the directory is empty.
  */
 export async function openDataDirectory(
   config: NodeConfig,
   given: Runtime,
   prepare?: (identity: Identity, runtime: Runtime) => Promise<Identity>,
+  firstIdentity?: () => Promise<Identity>,
 ): Promise<DataDirectory> {
   const { dataDir } = config;
   if (await isEtcdDataDir(config, given.disk)) {
@@ -65,7 +67,7 @@ export async function openDataDirectory(
     );
     const isEncrypted = keys !== undefined;
     const runtime = { ...given, disk };
-    let identity = await identify(config, runtime);
+    let identity = await identify(config, runtime, firstIdentity);
     stamps.checkOwner(identityFileIn(dataDir), identity);
     if (prepare !== undefined) identity = await prepare(identity, runtime);
     const stores = await openStores(`${dataDir}/member`, runtime, { onLocked: () => writeFormat(dataDir, runtime) });

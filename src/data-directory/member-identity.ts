@@ -156,9 +156,13 @@ async function joiningIdentity(config: NodeConfig, runtime: Runtime): Promise<Id
 /**
  * Returns the identity recorded in the data directory. On the first start, derives it from the configuration or obtains
  * it from the cluster being joined, and records it. Rejects with ConfigError if no member accepts this node, or if the
- * configured number of partitions differs from the actual one.
+ * configured number of partitions differs from the actual one. `first` replaces the --initial-* flags.
  */
-export async function identify(config: NodeConfig, runtime: Runtime): Promise<Identity> {
+export async function identify(
+  config: NodeConfig,
+  runtime: Runtime,
+  first?: () => Promise<Identity>,
+): Promise<Identity> {
   const file = identityFileIn(config.dataDir);
   const stored = await runtime.disk.readFile(file);
   if (stored !== undefined) {
@@ -176,7 +180,7 @@ export async function identify(config: NodeConfig, runtime: Runtime): Promise<Id
     return identity;
   }
   const joins = config.initialClusterState === 'existing';
-  const identity = await (joins ? joiningIdentity(config, runtime) : newFounder(config, runtime));
+  const identity = await (first?.() ?? (joins ? joiningIdentity(config, runtime) : newFounder(config, runtime)));
   await writeIdentity(config, runtime, identity);
   return identity;
 }

@@ -27,6 +27,7 @@ import { PeerProbes } from '../observability/metrics/peer-probes.js';
 import { createMetrics } from '../observability/metrics.js';
 import { observeRequests, type RequestObservation } from '../observability/requests/observe-requests.js';
 import { ClusterUsage } from '../observability/usage/cluster-usage.js';
+import type { MembershipManager } from '../placement/members/automatic/manager.js';
 import { publishSelf } from '../placement/members/join.js';
 import { waitUntilVoting } from '../placement/members/joining.js';
 import type { Membership } from '../placement/members/membership.js';
@@ -62,6 +63,16 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
   readonly standbyOf?: StandbySource | undefined;
   /** Enables authentication before the member serves clients. A missing user root is created with this password. */
   readonly rootPassword?: string | undefined;
+  readonly joinHooks?: JoinHooks;
+}
+
+/** What automatic membership adds to a node. `runMember` provides it. */
+export interface JoinHooks {
+  /** Founds or joins a cluster. Called if the data directory is empty. */
+  firstIdentity(): Promise<Identity>;
+  /** Called under the lock of the data directory, once the identity is durable. */
+  identified(identity: Identity): Promise<void>;
+  manage(services: NodeServices, host: MultiRaft, identity: Identity): MembershipManager;
 }
 
 export interface Node {
@@ -82,9 +93,12 @@ export interface Node {
  */
 export async function startNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node> {
   checkRegion(config.region);
-  const data = await openDataDirectory(config, runtime, (identity, opened) =>
-    forceIfRequested(config, config.forceNewCluster === true, identity, opened),
-  );
+  const { joinHooks } = deps;
+  const prepare = (identity: Identity, opened: Runtime): Promise<Identity> => {
+    const force = (): Promise<Identity> => forceIfRequested(config, config.forceNewCluster === true, identity, opened);
+    return joinHooks === undefined ? force() : joinHooks.identified(identity).then(force);
+  };
+  const data = await openDataDirectory(config, runtime, prepare, joinHooks && (() => joinHooks.firstIdentity()));
   const node = new RunningNode(config, data, deps);
   // A failed disk write never settles, so `start` alone could hang. Race it against the node's failure.
   const failed = node.stopped.then((reason) => Promise.reject(reason));
@@ -119,6 +133,7 @@ class RunningNode implements Node {
   #services: NodeServices | undefined;
   #membership: Membership | undefined;
   #watcher: MembershipWatcher | undefined;
+  #manager: MembershipManager | undefined;
   #standby: Standby | undefined;
   #server: Server | undefined;
   #diagnostics: Diagnostics | undefined;
@@ -154,7 +169,9 @@ class RunningNode implements Node {
       config,
       tracer: deps.tracer,
       onFailure: (error) => this.#failed(error),
-      onQuery: (query) => this.#watcher?.answer(query) ?? { refused: 'this member is starting; retry' },
+      onQuery: (query) =>
+        (query.join && this.#manager?.respond(query.join)) ??
+        this.#watcher?.answer(query) ?? { refused: 'this member is starting; retry' },
       onRemoved: () => this.#watcher?.wasRemoved(),
     });
   }
@@ -199,6 +216,8 @@ class RunningNode implements Node {
     this.#components.push(this.#standby);
     followCorruptAlarm(this.#host, system, () => health.quarantined());
     const watcher = this.#watchMembership(system);
+    this.#manager = this.#deps.joinHooks?.manage(services, this.#host, this.#identity);
+    if (this.#manager !== undefined) this.#components.push(this.#manager);
     await this.#host.start(this.#config.listenPeerUrls.map(addressOf), watcher.peers());
     watcher.start();
     await this.#listen(this.#services, health, checks);
@@ -315,6 +334,7 @@ class RunningNode implements Node {
     const isNewCluster = (): boolean => this.#host.transport.admission?.lineage.legacy === false;
     await publishSelf(system, memberId, this.#config, runtime, isNewCluster);
     await publishRegion(system, memberId, this.#config.region, runtime, (error) => this.#host.fail(error));
+    if (this.#manager !== undefined) await this.#manager.promoteSelf();
     await waitUntilVoting(services.router, memberId, runtime, () => this.#stopping !== undefined);
     if (this.#deps.standbyOf !== undefined) await this.#standby?.begin();
     if (routingRules !== undefined)

@@ -17,6 +17,7 @@ import { AcceptedLink } from './inbound.js';
 import { LIVENESS_CHECK_MS, type PeerLink } from './link.js';
 import { CallingLink } from './outbound.js';
 import { connectThrough, proxyFor } from './proxy.js';
+import { unpinned } from './seeds.js';
 
 const SILENCE_MS_MIN = 1_000;
 /** Connection timeout per address, when a host name resolves to several. */
@@ -179,7 +180,9 @@ export class GrpcNetwork implements Network {
     });
   }
 
-  dial(address: string): Link {
+  /** `pinned` may name the IP address to connect to; see `pinnedTo`. */
+  dial(pinned: string): Link {
+    const { address, ip } = unpinned(pinned);
     const target = hostAndPort(address);
     const secure = isSecure(address);
     const link: CallingLink = new CallingLink({
@@ -191,7 +194,7 @@ export class GrpcNetwork implements Network {
     this.#watch(link);
     const open = (socket: Socket): void => (secure ? this.#secure(socket, address, link) : link.open(socket));
     try {
-      this.#connect(target, link, open);
+      this.#connect(target, ip, link, open);
     } catch (error) {
       link.fail((error as Error).message);
     }
@@ -199,7 +202,7 @@ export class GrpcNetwork implements Network {
   }
 
   /** Resolves the host name on every dial, because a restarted member may have a new address. */
-  #connect(target: string, link: CallingLink, open: (socket: Socket) => void): void {
+  #connect(target: string, ip: string | undefined, link: CallingLink, open: (socket: Socket) => void): void {
     const host = hostOf(target);
     const path = socketPathOf(target);
     // By default, members connect directly: a proxy in the environment is usually meant for external traffic.
@@ -212,7 +215,12 @@ export class GrpcNetwork implements Network {
     const socket =
       path !== undefined
         ? connect({ path: pipeName(path) })
-        : connect({ host, port: portOf(target), noDelay: true, autoSelectFamilyAttemptTimeout: ATTEMPT_MS });
+        : connect({
+            host: ip ?? host,
+            port: portOf(target),
+            noDelay: true,
+            autoSelectFamilyAttemptTimeout: ATTEMPT_MS,
+          });
     socket.on('error', ({ message }) => link.fail(message));
     socket.once('connect', () => open(socket));
     link.await(socket);

@@ -48,6 +48,7 @@ function scene(initial: readonly PeerAddress[] = []) {
       hasRoutingRules: false,
       routingRules: [],
       knowsGrowing: true,
+      join: undefined,
       ...query,
     });
   return { following, table, updates, sendQuery, removals: () => removals, changes: () => changes };

@@ -1,0 +1,213 @@
+// Runs a member with automatic membership (docs/design/joining.md): it founds or joins a cluster, serves as a node, and
+// with a cluster size it waits after its removal until it is wanted again.
+
+import type { NodeConfig } from '../config.js';
+import { discardMember, joinRecordIn, readJoinRecord, writeJoinRecord } from '../data-directory/join-record.js';
+import { foundingIdentity, type Identity } from '../data-directory/member-identity.js';
+import { invariant, RemovedError } from '../errors.js';
+import type { NodeServices } from '../kv/node-services.js';
+import type { MultiRaft } from '../multiraft/host.js';
+import { Candidate, type ClusterKey, type Entry } from '../placement/members/automatic/candidate.js';
+import { JoinChannel } from '../placement/members/automatic/channel.js';
+import { MembershipManager } from '../placement/members/automatic/manager.js';
+import type { JoinSettings } from '../placement/members/automatic/settings.js';
+import type { Runtime } from '../runtime/ports.js';
+import { LockedDirectory } from '../storage/locked-directory.js';
+import { type JoinHooks, type Node, type NodeDeps, startNode } from './node.js';
+import { whileServingProbes } from './waiting-listeners.js';
+
+export interface ManagedMemberDeps extends NodeDeps {
+  /** Called with each node that the member starts. */
+  readonly onNode?: (node: Node) => void;
+}
+
+/** Starts the member and returns at once. `stopped` reports a failure to start. */
+export function runMember(
+  config: NodeConfig,
+  runtime: Runtime,
+  deps: ManagedMemberDeps,
+  settings: JoinSettings,
+): Pick<Node, 'ready' | 'stopped' | 'stop'> {
+  return new ManagedMember(config, runtime, deps, settings);
+}
+
+/** Ends the wait for a cluster. */
+class StoppedError extends Error {}
+
+class ManagedMember {
+  readonly ready: Promise<void>;
+  readonly stopped: Promise<Error | undefined>;
+  readonly #config: NodeConfig;
+  readonly #runtime: Runtime;
+  readonly #deps: ManagedMemberDeps;
+  readonly #settings: JoinSettings;
+  readonly #stopRequest: Promise<void>;
+  #isStopped = false;
+  #manager: MembershipManager | undefined;
+  #cluster: (() => ClusterKey) | undefined;
+  /** The current node's listener for new encryption keys. That of a former node would overwrite the key file. */
+  #onKeyChange: ((renews: boolean) => void) | undefined;
+  #requestStop!: () => void;
+  #resolveReady!: () => void;
+
+  constructor(config: NodeConfig, runtime: Runtime, deps: ManagedMemberDeps, settings: JoinSettings) {
+    const { name, advertisePeerUrls: peerUrls, encryption } = config;
+    encryption?.onChange?.((renews) => this.#onKeyChange?.(renews));
+    const onChange = (fn: (renews: boolean) => void): void => {
+      this.#onKeyChange = fn;
+    };
+    this.#config = {
+      ...config,
+      initialCluster: [{ name, peerUrls }],
+      initialClusterState: 'existing',
+      encryption: encryption && { ...encryption, onChange },
+    };
+    this.#runtime = runtime;
+    this.#deps = deps;
+    this.#settings = settings;
+    this.#stopRequest = new Promise((resolve) => {
+      this.#requestStop = resolve;
+    });
+    this.stopped = this.#run().then(
+      () => undefined,
+      (error: Error) => (error instanceof StoppedError ? undefined : error),
+    );
+    this.ready = new Promise((resolve, reject) => {
+      this.#resolveReady = resolve;
+      void this.stopped.then((reason) => reject(reason ?? new Error('the node was stopped')));
+    });
+    this.ready.catch(() => {});
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#requestStop();
+    await this.stopped;
+  }
+
+  async #run(): Promise<void> {
+    await this.#finishDiscarding();
+    while (!this.#isStopped) {
+      try {
+        return await this.#serve();
+      } catch (error) {
+        if (!(error instanceof RemovedError) || this.#settings.size === undefined) throw error;
+      }
+      this.#onKeyChange = undefined;
+      if (!this.#isStopped) await this.#rejoin();
+    }
+  }
+
+  /** Runs one node until it stops. Rejects with the reason if it stops by itself. */
+  async #serve(): Promise<void> {
+    const joinHooks: JoinHooks = {
+      firstIdentity: () => this.#firstIdentity(),
+      identified: (identity) => this.#identified(identity),
+      manage: (services, host, identity) => this.#manage(services, host, identity),
+    };
+    const node = await startNode(this.#config, this.#runtime, { ...this.#deps, joinHooks });
+    this.#deps.onNode?.(node);
+    node.ready.then(this.#resolveReady, () => {});
+    const manager = this.#manager;
+    await Promise.race([node.stopped, this.#stopRequest]);
+    if (this.#isStopped) await Promise.race([node.stopped, manager?.prepareToStop()]);
+    await node.stop();
+    const reason = await node.stopped;
+    if (reason !== undefined) throw reason;
+  }
+
+  async #firstIdentity(): Promise<Identity> {
+    const entry = await this.#findCluster(undefined);
+    const { joined, clusterId, memberId } = entry;
+    const fields = { 'cluster-id': clusterId.toString(16), member: memberId.toString(16) };
+    this.#runtime.logger.info(fields, joined ? 'joining the cluster as a learner' : 'founding a new cluster');
+    return { ...entry, changed: joined, foundsRules: !joined && this.#config.routingRules !== undefined, origin: '' };
+  }
+
+  async #identified({ clusterId, memberId, lineage }: Identity): Promise<void> {
+    const { dataDir } = this.#config;
+    const { disk } = this.#runtime;
+    this.#cluster = () => ({ clusterId, incarnationId: lineage?.incarnation ?? 0n });
+    // A record with another ID belongs to the next attempt to rejoin, which the cluster may have admitted already.
+    if ((await readJoinRecord(dataDir, disk))?.memberId === memberId) await disk.remove(joinRecordIn(dataDir));
+  }
+
+  #manage(services: NodeServices, host: MultiRaft, identity: Identity): MembershipManager {
+    const { clusterId, memberId: self, partitions, grows, joined, members } = identity;
+    const { router, runtime, membership } = services;
+    const { admission } = host.transport;
+    this.#cluster = () => ({ clusterId, incarnationId: admission?.lineage.incarnation ?? 0n });
+    this.#manager = new MembershipManager({
+      clusterId,
+      self,
+      partitions,
+      grows,
+      founders: joined ? [] : members,
+      config: this.#config,
+      settings: this.#settings,
+      runtime,
+      router,
+      membership,
+      channel: new JoinChannel(runtime, this.#settings.tokens),
+      isConnected: (id) => id === self || host.peer(id)?.up === true,
+      handOver: () => host.handOver(),
+      fail: (error) => host.fail(error),
+    });
+    return this.#manager;
+  }
+
+  /** The caller holds the lock of the data directory. */
+  async #findCluster(former: ClusterKey | undefined): Promise<Entry> {
+    const config = this.#config;
+    const runtime = this.#runtime;
+    const { partitions, grows } = foundingIdentity(config, '');
+    const candidate = new Candidate({
+      config,
+      runtime,
+      settings: this.#settings,
+      layout: { partitions, grows },
+      record: await readJoinRecord(config.dataDir, runtime.disk),
+      save: (record) => writeJoinRecord(config.dataDir, runtime.disk, record),
+      former,
+      isStopped: () => this.#isStopped,
+    });
+    const { createFront } = this.#deps;
+    const entry = await whileServingProbes(config, { createFront, logger: runtime.logger }, () => candidate.run());
+    if (entry === undefined) throw new StoppedError();
+    return entry;
+  }
+
+  /** Keeps the removed member's data until its cluster has admitted the node again, which proves that it has a quorum. */
+  async #rejoin(): Promise<void> {
+    const { logger } = this.#runtime;
+    invariant(this.#cluster !== undefined, 'a member without an identity was removed');
+    const former = this.#cluster();
+    logger.info({}, 'this member was removed; it joins again when --cluster-size-file includes its ordinal');
+    await this.#underLock(async (directory) => {
+      const { memberId } = await this.#findCluster(former);
+      logger.warn(
+        { dataDir: directory.dataDir },
+        'admitted with a new member ID; deleting the data of the removed member',
+      );
+      await discardMember(directory, memberId);
+    });
+  }
+
+  async #finishDiscarding(): Promise<void> {
+    const read = () => readJoinRecord(this.#config.dataDir, this.#runtime.disk);
+    if ((await read())?.discarding !== true) return;
+    await this.#underLock(async (directory) => {
+      const record = await read();
+      if (record?.discarding === true) await discardMember(directory, record.memberId);
+    });
+  }
+
+  async #underLock(work: (directory: LockedDirectory) => Promise<void>): Promise<void> {
+    const directory = await LockedDirectory.lock(this.#config, this.#runtime.disk);
+    try {
+      await work(directory);
+    } finally {
+      await directory.release();
+    }
+  }
+}

@@ -1,0 +1,107 @@
+// Sends and receives the messages of automatic membership. Each carries an HMAC for every join token of its sender, so
+// the token itself is never sent, and both sides prove that they know it.
+
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import {
+  JoinRequest,
+  type JoinRequestInit,
+  JoinResponse,
+  type JoinResponseInit,
+  type MemberAnswerInit,
+  type SignedMessage,
+} from '../../../../proto/gen/peer.js';
+import { addressOf } from '../../../config.js';
+import { queryMember } from '../../../multiraft/transport/member-query.js';
+import type { Runtime } from '../../../runtime/ports.js';
+import type { JoinSettings } from './settings.js';
+
+/** What a member's table says about the requesting candidate. */
+export const JoinStatus = {
+  unknown: 0,
+  founder: 1,
+  /** It is a learner that has not run yet. */
+  admitted: 2,
+  /** Its ID cannot be used any more, so it must draw another. */
+  spent: 3,
+} as const;
+
+export const StopPhase = {
+  running: 0,
+  /** The member was told to stop, and serves until that is safe. */
+  waiting: 1,
+  exiting: 2,
+} as const;
+
+/** Why there is no usable response. `unmanaged`: a member responded that runs without automatic membership. */
+export type JoinFailure = 'silent' | 'wrong token' | 'unmanaged';
+
+const WRONG_TOKEN = 'the join token does not match';
+const REQUEST = Buffer.from('hexkeep join request\n');
+const RESPONSE = Buffer.from('hexkeep join response\n');
+
+const hmac = (token: string, context: Uint8Array, body: Uint8Array): Buffer =>
+  createHmac('sha256', token).update(context).update(body).digest();
+
+/** Ties a response to its request. The length keeps the boundary between the two unambiguous. */
+const contextOfResponse = (request: Uint8Array): Buffer =>
+  Buffer.concat([RESPONSE, Buffer.from(`${request.length}\n`), request]);
+
+/** The addresses of those URLs that are valid. */
+export const addressesOf = (urls: readonly string[]): string[] =>
+  urls.flatMap((url) => {
+    try {
+      return [addressOf(url)];
+    } catch {
+      return [];
+    }
+  });
+
+export class JoinChannel {
+  readonly #runtime: Pick<Runtime, 'network' | 'timers' | 'random'>;
+  readonly #tokens: JoinSettings['tokens'];
+
+  constructor(runtime: Pick<Runtime, 'network' | 'timers' | 'random'>, tokens: JoinSettings['tokens']) {
+    this.#runtime = runtime;
+    this.#tokens = tokens;
+  }
+
+  async request(address: string, request: JoinRequestInit): Promise<JoinResponse | JoinFailure> {
+    const body = JoinRequest.encode({ ...request, nonce: this.#runtime.random.uint64().toString(16) });
+    const answer = await queryMember(this.#runtime, address, { join: this.#sign(REQUEST, body) });
+    if (answer === undefined) return 'silent';
+    if (answer.join === undefined) return answer.refused === WRONG_TOKEN ? 'wrong token' : 'unmanaged';
+    return this.#open(contextOfResponse(body), answer.join, JoinResponse.decode) ?? 'wrong token';
+  }
+
+  /** Tries a node's peer URLs in order. Resolves to undefined if none gives a usable response. */
+  async requestAt(urls: readonly string[], request: JoinRequestInit): Promise<JoinResponse | undefined> {
+    for (const address of addressesOf(urls)) {
+      const response = await this.request(address, request);
+      if (typeof response !== 'string') return response;
+    }
+    return undefined;
+  }
+
+  /** Calls `handle` only for an authentic request. */
+  respond(message: SignedMessage, handle: (request: JoinRequest) => JoinResponseInit): MemberAnswerInit {
+    const request = this.#open(REQUEST, message, JoinRequest.decode);
+    if (request === undefined) return { refused: WRONG_TOKEN };
+    return { join: this.#sign(contextOfResponse(message.body), JoinResponse.encode(handle(request))) };
+  }
+
+  #sign(context: Uint8Array, body: Uint8Array): SignedMessage {
+    return { body, signatures: this.#tokens().map((token) => hmac(token, context, body)) };
+  }
+
+  #open<T>(context: Uint8Array, { body, signatures }: SignedMessage, decode: (body: Uint8Array) => T): T | undefined {
+    const expected = this.#tokens().map((token) => hmac(token, context, body));
+    const isValid = (given: Uint8Array): boolean =>
+      expected.some((one) => one.length === given.length && timingSafeEqual(one, given));
+    if (expected.length > 0 && !signatures.some(isValid)) return undefined;
+    try {
+      return decode(body);
+    } catch {
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,224 @@
+// Automatic membership on a running member: responds to candidates, promotes itself, removes surplus members while it
+// leads, and delays its own stop while that would cost a quorum.
+
+import type {
+  JoinCandidate,
+  JoinMemberInit,
+  JoinRequest,
+  MemberAnswerInit,
+  SignedMessage,
+} from '../../../../proto/gen/peer.js';
+import { errors, RpcError } from '../../../errors.js';
+import { MemberAction } from '../../../mvcc/tables/member-table.js';
+import type { NodeId } from '../../../raft/raft-types.js';
+import type { Timer } from '../../../runtime/ports.js';
+import { sleep } from '../../../runtime/sleep.js';
+import type { Membership } from '../membership.js';
+import { Admitter } from './admitter.js';
+import { JoinStatus, StopPhase } from './channel.js';
+import { commitChange, type MemberContext, queryMembers } from './member-context.js';
+import { mustStay, nextSurplus, type Presence } from './scale-down.js';
+import { isSurplus } from './settings.js';
+
+export interface ManagerOptions extends MemberContext {
+  readonly partitions: number;
+  readonly grows: boolean;
+  /** The founding members. Empty if this member is not one of them. */
+  readonly founders: readonly { readonly memberId: NodeId; readonly peerUrls: readonly string[] }[];
+  readonly membership: Pick<Membership, 'promote' | 'remove'>;
+  /** Transfers this member's leaderships, and declines new ones. */
+  readonly handOver: () => Promise<void>;
+  readonly fail: (error: unknown) => void;
+}
+
+/** Election timeouts after which a disconnected learner no longer keeps others from joining. */
+const ABSENT_TIMEOUTS = 10;
+/** Election timeouts after which a learner that has never run is removed. It has no name, and so no ordinal. */
+const ABANDONED_TIMEOUTS = 60;
+const RETRIES_PER_TIMEOUT = 4;
+
+export class MembershipManager {
+  readonly #options: ManagerOptions;
+  readonly #admitter: Admitter;
+  readonly #timer: Timer;
+  /** For each disconnected learner, the election timeouts that it has been so. */
+  #absences = new Map<NodeId, number>();
+  #stopPhase: number = StopPhase.running;
+  /** Members that have announced their stop since this member last queried them. */
+  readonly #stopping = new Set<NodeId>();
+  #isScaling = false;
+  #hasWarned = false;
+  #closed = false;
+
+  constructor(options: ManagerOptions) {
+    this.#options = options;
+    this.#admitter = new Admitter(options, (id) => (this.#absences.get(id) ?? 0) >= ABSENT_TIMEOUTS, options.fail);
+    this.#timer = options.runtime.timers.every(options.config.electionMs, () => this.#tick());
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#timer.cancel();
+  }
+
+  get #table() {
+    return this.#options.router.system.store.memberTable;
+  }
+
+  respond(message: SignedMessage): MemberAnswerInit {
+    return this.#options.channel.respond(message, (request) => ({ member: this.#describe(request) }));
+  }
+
+  #describe({ candidate, memberId }: JoinRequest): JoinMemberInit {
+    const { clusterId, self, partitions, grows, founders, settings } = this.#options;
+    const { members, incarnation } = this.#table;
+    if (members.has(memberId)) this.#stopping.add(memberId);
+    const status = candidate === undefined ? JoinStatus.unknown : this.#statusOf(candidate);
+    const asks = candidate?.clusterId === clusterId && status === JoinStatus.unknown;
+    return {
+      clusterId,
+      incarnationId: incarnation,
+      memberId: self,
+      partitions,
+      grows,
+      status,
+      members:
+        status === JoinStatus.founder
+          ? founders.map((m) => ({ memberId: m.memberId, peerUrls: [...m.peerUrls] }))
+          : [...members.values()].map((m) => ({ memberId: m.ID, peerUrls: m.peerURLs })),
+      reason: asks ? this.#admitter.consider(candidate) : '',
+      size: settings.size?.() ?? 0,
+      stopPhase: this.#stopPhase,
+    };
+  }
+
+  #statusOf({ memberId }: JoinCandidate): number {
+    const { members, leaving, removed } = this.#table;
+    const member = members.get(memberId);
+    if (removed.has(memberId) || leaving.has(memberId) || (member?.name ?? '') !== '') return JoinStatus.spent;
+    if (this.#options.founders.some((m) => m.memberId === memberId)) return JoinStatus.founder;
+    return member?.isLearner === true ? JoinStatus.admitted : JoinStatus.unknown;
+  }
+
+  /** Resolves once this member is no learner any more, or is being removed or closed. */
+  async promoteSelf(): Promise<void> {
+    const { self, membership, runtime } = this.#options;
+    while (!this.#closed && this.#table.members.get(self)?.isLearner === true && !this.#table.leaving.has(self)) {
+      try {
+        await membership.promote(self);
+        runtime.logger.info({}, 'this member has caught up and was promoted to a voter');
+      } catch (error) {
+        if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
+        await this.#pause();
+      }
+    }
+  }
+
+  #tick(): void {
+    const { router, settings, isConnected, fail } = this.#options;
+    const absent = [...this.#table.members.values()].filter((m) => m.isLearner && !isConnected(m.ID));
+    this.#absences = new Map(absent.map(({ ID }) => [ID, (this.#absences.get(ID) ?? 0) + 1]));
+    if (settings.size === undefined) return this.#warnIfOutgrown();
+    const { ready, term } = router.system.leadership;
+    if (!ready || this.#isScaling) return;
+    this.#isScaling = true;
+    this.#scaleDown(settings.size(), term)
+      .catch(this.#unlessRetriable(fail))
+      .finally(() => {
+        this.#isScaling = false;
+      });
+  }
+
+  #warnIfOutgrown(): void {
+    const { bootstrapExpect = 0 } = this.#options.settings;
+    const { size } = this.#table.members;
+    if (this.#hasWarned || bootstrapExpect === 0 || size <= bootstrapExpect) return;
+    this.#hasWarned = true;
+    this.#options.runtime.logger.warn(
+      { members: size, bootstrapExpect },
+      'the cluster has more members than --bootstrap-expect: that many members could found a second cluster if they lose their data and reach no other; raise or remove the flag',
+    );
+  }
+
+  /** Begins the removal of at most one member, and only after the previous removal is complete. */
+  async #scaleDown(size: number, term: number): Promise<void> {
+    const { self, runtime } = this.#options;
+    if (this.#table.leaving.size > 0) return;
+    const members = [...this.#table.members.values()];
+    let next = members.find(({ ID, name }) => name === '' && (this.#absences.get(ID) ?? 0) >= ABANDONED_TIMEOUTS);
+    if (next === undefined && members.some(({ name }) => isSurplus(name, size))) {
+      const connected = await this.#presences(0n);
+      next = nextSurplus(members, connected.set(self, { size, stopPhase: this.#stopPhase }));
+    }
+    if (next === undefined || this.#closed || this.#table.leaving.size > 0) return;
+    await commitChange(this.#options, term, MemberAction.leave, { ID: next.ID });
+    runtime.logger.info({ name: next.name, member: next.ID.toString(16), size }, 'removing a surplus member');
+  }
+
+  async #presences(stopping: NodeId): Promise<Map<NodeId, Presence>> {
+    const { self, isConnected } = this.#options;
+    const responses = await queryMembers(this.#options, { memberId: stopping });
+    const ids = [...this.#table.members.keys()].filter((id) => id !== self && isConnected(id));
+    return new Map(ids.map((id) => [id, responses.get(id) ?? {}]));
+  }
+
+  /** Resolves when this member may stop: no quorum depends on it, it has been closed, or the timeout has passed. */
+  async prepareToStop(): Promise<void> {
+    const { self, settings, runtime, config, membership, handOver, fail } = this.#options;
+    if (settings.size === undefined) return;
+    const deadlineMs = runtime.clock.monotonicMs() + settings.leaveTimeoutMs;
+    this.#stopPhase = StopPhase.waiting;
+    let isRemoving = false;
+    for (let round = 0; !this.#closed; round++) {
+      this.#stopping.clear();
+      const connected = await this.#presences(self);
+      // Nothing is awaited between this decision and the change of phase. So of two members that stop at once, at least
+      // one knows of the other's stop when it decides.
+      const size = settings.size();
+      if (this.#closed || !this.#mustStay(connected, size)) break;
+      if (runtime.clock.monotonicMs() >= deadlineMs) {
+        runtime.logger.warn({}, '--leave-timeout has passed; stopping without having left the cluster');
+        break;
+      }
+      if (round === 0) runtime.logger.info({}, 'serving until this member is removed, or no quorum depends on it');
+      if (isSurplus(config.name, size) && !this.#table.leaving.has(self) && !isRemoving) {
+        isRemoving = true;
+        void membership
+          .remove(self)
+          .catch(this.#unlessRetriable(fail))
+          .finally(() => {
+            isRemoving = false;
+          });
+      }
+      // The leader decides with its own reading of the size, which may never be updated on a member that is stopping.
+      await handOver();
+      await this.#pause();
+    }
+    this.#stopPhase = StopPhase.exiting;
+  }
+
+  #mustStay(connected: Map<NodeId, Presence>, size: number): boolean {
+    const { self, config, router } = this.#options;
+    const { members } = this.#table;
+    if (!members.has(self)) return false;
+    for (const id of this.#stopping)
+      if (connected.get(id)?.stopPhase === StopPhase.running) connected.set(id, { stopPhase: StopPhase.waiting });
+    const { placement } = router.system.store;
+    const voterSets = [router.system, ...router.inUse].flatMap(({ id, isHere, store }) =>
+      isHere ? [store.confState.voters, store.confState.votersOutgoing] : [placement.voters.get(id) ?? []],
+    );
+    const own = { ID: self, name: config.name, isLearner: false };
+    return mustStay({ self: own, members: [...members.values()], connected, voterSets, size });
+  }
+
+  /** An RpcError is retried by the next round. */
+  #unlessRetriable(fail: (error: unknown) => void): (error: unknown) => void {
+    return (error) => {
+      if (!(error instanceof RpcError)) fail(error);
+    };
+  }
+
+  #pause(): Promise<void> {
+    return sleep(this.#options.runtime.timers, this.#options.config.electionMs / RETRIES_PER_TIMEOUT);
+  }
+}
