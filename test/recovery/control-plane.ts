@@ -1,9 +1,10 @@
-// A Kubernetes API server and controller manager as real processes on loopback. There are no nodes, so pods stay pending.
+// A Kubernetes API server, controller manager and scheduler as real processes on loopback. Pods stay pending unless a
+// test adds nodes (test/kubernetes/fake-nodes.ts).
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freePorts } from '../../src/net/free-ports.js';
@@ -13,6 +14,8 @@ import { programPath } from './programs.js';
 
 const START_MS = 120_000;
 const LOG_CHARS_MAX = 20_000;
+/** The default of 20 requests a second would make the clients, not the store, the limit of a large deployment. */
+const CLIENT_RATE = ['--kube-api-qps=200', '--kube-api-burst=400'];
 
 /** A running program and the tail of its output. */
 export class Program {
@@ -45,6 +48,7 @@ export class Program {
 export class ControlPlane {
   readonly #folder = temporaryFolder('kubernetes');
   readonly #port: number;
+  readonly #token = randomUUID();
   readonly #programs: Program[] = [];
 
   static async create(): Promise<ControlPlane> {
@@ -54,7 +58,7 @@ export class ControlPlane {
 
   private constructor(port: number) {
     this.#port = port;
-    const token = randomUUID();
+    const token = this.#token;
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const cluster = { server: `https://127.0.0.1:${port}`, 'certificate-authority': this.#path('apiserver.crt') };
     const kubeconfig = {
@@ -71,7 +75,7 @@ export class ControlPlane {
   }
 
   /** Starts an API server on the store at `endpoints`, always on the same port, and waits until it is ready. */
-  async startApiServer(endpoints: readonly string[]): Promise<Program> {
+  async startApiServer(endpoints: readonly string[], flags: readonly string[] = []): Promise<Program> {
     const server = this.#start('kube-apiserver', [
       `--etcd-servers=${endpoints.map((endpoint) => `http://${endpoint}`).join(',')}`,
       '--bind-address=127.0.0.1',
@@ -85,6 +89,7 @@ export class ControlPlane {
       `--service-account-signing-key-file=${this.#path('accounts.key')}`,
       `--service-account-issuer=https://127.0.0.1:${this.#port}`,
       '--service-cluster-ip-range=10.96.0.0/24',
+      ...flags,
     ]);
     const isReady = async (): Promise<boolean> => {
       if (!server.isRunning) throw new Error(`kube-apiserver exited:\n${server.log}`);
@@ -103,7 +108,21 @@ export class ControlPlane {
       // By default it exits if the only API server is down for 10 s, which a restart on a busy machine can take.
       '--leader-elect-renew-deadline=120s',
       '--leader-elect-lease-duration=150s',
+      ...CLIENT_RATE,
     ]);
+  }
+
+  startScheduler(): Program {
+    return this.#start('kube-scheduler', [
+      `--kubeconfig=${this.#path('kubeconfig')}`,
+      '--secure-port=0',
+      ...CLIENT_RATE,
+    ]);
+  }
+
+  /** What a client needs to reach the API server, once that has started. */
+  get access(): { readonly port: number; readonly ca: Buffer; readonly token: string } {
+    return { port: this.#port, ca: readFileSync(this.#path('apiserver.crt')), token: this.#token };
   }
 
   /** Resolves to kubectl's output. */
@@ -122,7 +141,7 @@ export class ControlPlane {
     return join(this.#folder, name);
   }
 
-  #start(name: 'kube-apiserver' | 'kube-controller-manager', args: readonly string[]): Program {
+  #start(name: `kube-${'apiserver' | 'controller-manager' | 'scheduler'}`, args: readonly string[]): Program {
     const program = new Program(programPath(name), args);
     this.#programs.push(program);
     return program;
