@@ -97,7 +97,7 @@ it('does not split if that would not divide the load, and its revisions stay gap
         const leads = cluster.node(name)?.services.router.groups[0]?.leadership.isLeader;
         cluster.machine(name).workload.busy = leads === true ? 0.9 : 0;
       }
-      await world.wait(kv.put(`registry/pods/${i % 50}`, 'x'), CALL_MS);
+      await world.wait(kv.put('registry/pods/one', 'x'), CALL_MS);
       await world.advance(500);
     }
     expect(table()).toMatchObject({ version: 1, numbering: 1 });

@@ -13,7 +13,7 @@ export interface PartitionLoad {
   readonly slots: number;
   readonly leader: NodeId;
   readonly voters: readonly NodeId[];
-  /** Nearly all of its keys share one slot, so a split would not divide them. */
+  /** Neither a split nor a derived routing rule would divide its load. */
   readonly isWhole?: boolean;
   /** Log entries per second. */
   readonly writes: number;
@@ -54,6 +54,12 @@ function hasSpace({ partitions, quotaBytes }: ClusterLoad, to: PartitionLoad, by
   return quotaBytes <= 0 || to.voters.every((id) => heldBy(id) + bytes <= (1 - FREE_SHARE) * quotaBytes);
 }
 
+/** Whether each other partition with slots has space for `share` of `from`, all of which a new rule may move to it. */
+export const canSpread = (load: ClusterLoad, from: PartitionLoad, share: number): boolean =>
+  load.partitions.every((p) => p === from || p.slots === 0 || hasSpace(load, p, share * from.sizeBytes));
+
+export const isLarge = ({ sizeBytes }: PartitionLoad): boolean => sizeBytes >= limits.partitionSplitBytes;
+
 const busyOf = ({ busy }: ClusterLoad, id: NodeId): number => busy.get(id) ?? 0;
 
 function split(load: ClusterLoad): GrowthStep | undefined {
@@ -61,7 +67,7 @@ function split(load: ClusterLoad): GrowthStep | undefined {
   // With so few members, each holds every partition, or soon will if it has just joined.
   if (members.length <= replicationFactor) return undefined;
   const full = partitions
-    .filter((p) => p.slots > 1 && p.isWhole !== true && (isBusy(load, p) || p.sizeBytes >= limits.partitionSplitBytes))
+    .filter((p) => p.slots > 1 && p.isWhole !== true && (isBusy(load, p) || isLarge(p)))
     .filter((p) => members.some((id) => !p.voters.includes(id) && busyOf(load, id) <= busyOf(load, p.leader) / 2))
     .sort((a, b) => busyOf(load, b.leader) - busyOf(load, a.leader) || b.writes - a.writes);
   const [from] = full;
@@ -75,7 +81,7 @@ function split(load: ClusterLoad): GrowthStep | undefined {
 }
 
 /** Whether the leader is busy and this partition has the highest write rate among those it leads. */
-function isBusy(load: ClusterLoad, { leader, writes }: PartitionLoad): boolean {
+export function isBusy(load: ClusterLoad, { leader, writes }: PartitionLoad): boolean {
   if (busyOf(load, leader) < limits.partitionSplitBusy || writes < limits.partitionSplitWrites) return false;
   return load.partitions.every((other) => other.leader !== leader || other.writes <= writes);
 }

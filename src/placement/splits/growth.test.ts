@@ -32,13 +32,14 @@ function start() {
     },
   };
   const callLeader = async () => Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs });
-  const reader = { range: async () => ({ response: { kvs: [], count: 100 } }) };
+  const kvs = ['a', 'b'].map((key) => ({ key: Buffer.from(key), lease: 0n }));
+  const reader = { closedRevision: async () => 0, rangeAt: async () => ({ kvs, more: false }) };
   const router = {
     system,
     groups: [1, 2].map((id) => ({ id, callLeader, reader })),
-    routes: { view: { slots: new SlotMap(2, [], [{ first: 0, partition: 1 }]) } },
+    routes: { view: { table: { rules: [] }, slots: new SlotMap(2, [], [{ first: 0, partition: 1 }]) } },
   } as unknown as Router;
-  const creator = { has: (partition: number) => partition === 1, foundersFor: () => [2n, 3n, 4n] };
+  const creator = { has: (partition: number) => partition === 1, foundersFor: () => [2n, 3n, 4n], check: () => {} };
   const growth = new Growth({ router, creator, self: 1n, runtime, isConnected: () => true });
   const polls = (count: number) => scheduler.advance(count * limits.growthSampleMs);
   return { growth, alarms, requested, polls };

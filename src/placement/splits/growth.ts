@@ -1,21 +1,32 @@
 // Automatic splits and merges for `--partitions auto`. The system group's leader samples the load periodically and acts
 // once several consecutive samples call for the same step. It takes one step at a time.
 
-import { RoutingEdit } from '../../../proto/gen/routing.js';
+import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
+import { historyAtLeader } from '../../multiraft/remote/replica-reader.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { queryStanding } from '../replicas/partition-status.js';
 import type { Router } from '../routing/router-types.js';
-import { type ClusterLoad, type GrowthStep, nextGrowth, type PartitionLoad } from './growth-planner.js';
-import { isDivisible } from './key-spread.js';
+import { formatRule } from '../routing/routing-rules.js';
+import { divide } from './division.js';
+import {
+  type ClusterLoad,
+  canSpread,
+  type GrowthStep,
+  isBusy,
+  isLarge,
+  nextGrowth,
+  type PartitionLoad,
+} from './growth-planner.js';
+import type { KeySource } from './key-sample.js';
 
 export interface GrowthOptions {
   readonly router: Router;
-  readonly creator: Pick<GroupCreator, 'has' | 'foundersFor'>;
+  readonly creator: Pick<GroupCreator, 'has' | 'foundersFor' | 'check'>;
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly isConnected: (id: NodeId) => boolean;
@@ -57,9 +68,9 @@ export class Growth {
       const load = await this.#load();
       this.#want(load && nextGrowth(load));
       const step = this.#wanted;
-      if (step === undefined || this.#samples < samplesNeeded(step)) return;
+      if (load === undefined || step === undefined || this.#samples < samplesNeeded(step)) return;
       this.#want(undefined);
-      await this.#execute(step);
+      await this.#execute(step, load);
     } finally {
       this.#isBusy = false;
     }
@@ -110,28 +121,48 @@ export class Growth {
     return { ...about, isWhole, leader, sizeBytes, writes: (1_000 * (index - before.index)) / (atMs - before.atMs) };
   }
 
-  /** Splitting a partition whose keys cannot be divided would move either all of its load or none. */
-  async #canSplit(partition: number): Promise<boolean> {
-    const { router, runtime } = this.#options;
-    const group = router.groups[partition - FIRST_PARTITION] as GroupHandle;
-    if (await isDivisible(group.reader, router.routes.view.slots)) return true;
-    this.#indivisibleUntil.set(partition, runtime.clock.monotonicMs() + limits.growthIndivisibleMs);
+  /** The edit that divides the partition: a split, or a rule that prepares one. Undefined if there is none. */
+  async #divide({ from, to }: GrowthStep, load: ClusterLoad): Promise<RoutingEditInit | undefined> {
+    const { router, creator, runtime } = this.#options;
+    // A rule is useless if no split can follow, as during an upgrade.
+    creator.check(to);
+    const group = router.groups[from - FIRST_PARTITION] as GroupHandle;
+    const { slots, table } = router.routes.view;
+    const partition = load.partitions.find(({ number }) => number === from) as PartitionLoad;
+    const source: KeySource = {
+      reader: group.reader,
+      history: (first, last, eventsMax) => historyAtLeader(group, first, last, eventsMax, false),
+    };
+    const needs = { isBusy: isBusy(load, partition), isLarge: isLarge(partition) };
+    const division = await divide(source, { partition: from, slots, rules: table.rules, ...needs });
+    // Reading the keys takes time, in which an operator or another leader may have changed the routing.
+    if (!router.system.leadership.ready || router.routes.view.table.version !== table.version) return undefined;
+    if (division.kind === 'slots') {
+      runtime.logger.warn({ from, to }, 'splitting a busy partition automatically; --auto-split=false prevents this');
+      return { slots: { from, to, firstSlot: division.firstSlot, endSlot: division.endSlot } };
+    }
+    if (division.kind === 'rule' && canSpread(load, partition, division.movedShare)) {
+      const fields = { partition: from, rule: formatRule(division.rule) };
+      runtime.logger.warn(fields, 'adding a routing rule for a busy prefix; --auto-split=false prevents this');
+      return { add: division.rule };
+    }
+    this.#indivisibleUntil.set(from, runtime.clock.monotonicMs() + limits.growthIndivisibleMs);
+    const reason = division.kind === 'none' ? division.reason : 'the moved keys would exceed a space quota';
     runtime.logger.warn(
-      { partition },
-      'cannot split a busy partition: nearly all of its keys hash to one slot; a routing rule can spread them',
+      { partition: from, reason },
+      'cannot split a busy partition; a routing rule may spread its keys',
     );
-    return false;
+    return undefined;
   }
 
-  async #execute({ kind, from, to }: GrowthStep): Promise<void> {
+  async #execute(step: GrowthStep, load: ClusterLoad): Promise<void> {
     const { router, runtime } = this.#options;
-    const edit = RoutingEdit.encode({ slots: { from, to, all: kind === 'merge' } });
+    const { kind, from, to } = step;
     try {
-      if (kind === 'split' && !(await this.#canSplit(from))) return;
       if (kind === 'merge') runtime.logger.info({ from, to }, 'joining two idle partitions');
-      else
-        runtime.logger.warn({ from, to }, 'splitting a busy partition automatically; --auto-split=false prevents this');
-      await router.system.callLeader(PeerMethod.routingChange, edit, undefined, true);
+      const edit = kind === 'merge' ? { slots: { from, to, all: true } } : await this.#divide(step, load);
+      if (edit === undefined) return;
+      await router.system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(edit), undefined, true);
     } catch (error) {
       // The current or next leader decides again from later samples.
       runtime.logger.warn({ from, to, error: String(error) }, 'automatic split or merge failed to start');

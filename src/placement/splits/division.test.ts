@@ -1,0 +1,158 @@
+import { describe, expect, it } from 'vitest';
+import { KeyValue } from '../../../proto/gen/kv.js';
+import type { RangeRequest } from '../../../proto/gen/rpc.js';
+import { SlotMap } from '../../../proto/slots.js';
+import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { rangeContains } from '../../mvcc/format/key-range.js';
+import { formatRule, parseRules } from '../routing/routing-rules.js';
+import { type Division, divide } from './division.js';
+import { type KeySource, sampleStored, sampleWrites } from './key-sample.js';
+
+const many = (prefix: string, count = 50, suffix = ''): string[] =>
+  Array.from({ length: count }, (_, i) => `${prefix}${i}${suffix}`);
+
+/** A name that ends with `*` has a lease. */
+const kvOf = (name: string): KeyValue => ({
+  ...KeyValue.empty(),
+  key: Buffer.from(name.replace(/\*$/, '')),
+  lease: name.endsWith('*') ? 7n : 0n,
+});
+
+interface Case {
+  /** One revision each; a space separates the keys of a transaction, and a leading `-` makes it a deletion. */
+  readonly writes?: readonly string[];
+  /** By default, the written keys. */
+  readonly stored?: readonly string[];
+  readonly rules?: string;
+  readonly isLarge?: boolean;
+  readonly compacted?: number;
+}
+
+function sourceOf({ writes = [], stored = writes, compacted = 0 }: Case): KeySource {
+  const all = [...new Set(stored)].map(kvOf).sort((a, b) => Buffer.compare(a.key, b.key));
+  const read = ({ key, rangeEnd, limit }: RangeRequest) => {
+    const found = all.filter((kv) => rangeContains(key, rangeEnd, kv.key));
+    return { header: undefined, kvs: found.slice(0, limit), more: found.length > limit, count: found.length };
+  };
+  return {
+    reader: {
+      closedRevision: async () => writes.length,
+      range: async (request) => ({ revision: Math.max(compacted, writes.length), response: read(request) }),
+      rangeAt: async (request, at) => (at < compacted ? Promise.reject(errors.compacted()) : read(request)),
+    },
+    history: async (from, to) => {
+      if (from < compacted) throw errors.compacted();
+      return writes.slice(from - 1, to).map((write, i) => {
+        const type = write.startsWith('-') ? 'delete' : 'put';
+        const names = write.replace(/^-/, '').split(' ');
+        return {
+          revision: from + i,
+          events: names.map((name, sub) => ({ type, sub, kv: kvOf(name), prev: undefined })),
+        };
+      });
+    },
+  };
+}
+
+const mapOf = (rules = ''): SlotMap => new SlotMap(4, parseRules(rules), [{ first: 0, partition: 1 }]);
+
+const divisionOf = (c: Case, slots = mapOf(c.rules)): Promise<Division> =>
+  divide(sourceOf(c), {
+    partition: 1,
+    slots,
+    rules: parseRules(c.rules ?? ''),
+    isBusy: c.writes !== undefined,
+    isLarge: c.isLarge ?? c.writes === undefined,
+  });
+
+async function outcome(c: Case): Promise<string> {
+  const division = await divisionOf(c);
+  if (division.kind === 'slots') return 'split';
+  return division.kind === 'rule' ? formatRule(division.rule) : division.reason;
+}
+
+const PODS = many('/registry/pods/default/p', 60);
+const LEASES = many('/registry/leases/kube-node-lease/n', 20);
+const EVENTS = many('/registry/events/default/e', 20, '*');
+const KUBERNETES = [...PODS, ...LEASES, ...EVENTS, '/registry/masterleases/10.0.0.1*', 'compact_rev_key'];
+const HOT = Array<string>(50).fill('app/hot');
+
+describe('a derived rule', () => {
+  it.each<[string, Case, string]>([
+    ['separates the resource types of Kubernetes', { writes: KUBERNETES }, '/registry/ +1'],
+    ['follows the stored keys of a large partition', { stored: KUBERNETES }, '/registry/ +1'],
+    ['follows the writes of a busy partition', { writes: many('a/'), stored: [...many('a/'), ...many('b/')] }, 'a/ +1'],
+    [
+      'follows the stored keys if the writes go to one key',
+      { writes: HOT, stored: many('b/'), isLarge: true },
+      'b/ +1',
+    ],
+    ['is as long as needed', { writes: [...many('app/v1/users/'), 'app/config'] }, 'app/v1/users/ +1'],
+    ['separates whole locks', { writes: many('locks/l', 50, '/694d7a1b2c3d4e5f*') }, 'locks/ +1'],
+    ['separates whole queues', { writes: many('q/').map((q) => `${q}/data/1 ${q}/ready/1`) }, 'q/ +1'],
+    ['ignores deletions of many keys', { writes: [...many('a/'), '-a/1 a/2 a/3'] }, 'a/ +1'],
+    ['ignores a lock under another prefix', { writes: [...many('app/users/'), 'app/lock/1f*'] }, 'app/users/ +1'],
+  ])('%s', async (_, c, rule) => expect(await outcome(c)).toBe(rule));
+
+  const GROUP = 'one lock or recipe';
+  it.each<[string, Case, string]>([
+    ['one key', { writes: HOT }, 'on one key'],
+    ['keys with one hash tag', { writes: many('{a}/') }, 'hash tag'],
+    ['keys that have a rule', { writes: PODS, rules: '/registry/ +1' }, 'a rule'],
+    ['the candidates of a lock', { writes: many('app/lock/', 50, '*'), stored: [] }, GROUP],
+    ['the name of a held lock', { writes: many('a/'), stored: [...many('a/', 9_000), 'a/f1*'] }, GROUP],
+    ['a part of a held lock', { writes: many('a/b/'), stored: ['a/f1*'] }, GROUP],
+    ["etcd's read-write lock", { writes: [...many('rw/read/', 50, '*'), ...many('rw/write/', 50, '*')] }, GROUP],
+    ['the backlog of a queue', { stored: [...many('jobs/data/'), ...many('jobs/dead/')] }, GROUP],
+    ['the messages of an outbox', { writes: many('app/out/messages/') }, GROUP],
+    ['an ownership group', { writes: many('cells/', 50, '/owner*'), stored: ['cells/.group/plan'] }, GROUP],
+    ['keys that are written together', { writes: [...many('bank/'), 'bank/1 bank/2'] }, 'transactions'],
+    ['a prefix with control characters', { writes: many('a\u001b/') }, 'not printable'],
+    ['a prefix that is too long', { writes: many(`${'a'.repeat(limits.routingPrefixBytesMax)}/`) }, 'on one key'],
+    ['the reserved rules', { writes: many('a/'), rules: many('r', 128, '/ +1').join() }, 'reserved'],
+  ])('is not made for %s', async (_, c, reason) => expect(await outcome(c)).toContain(reason));
+
+  it('reports how much it moves to other partitions', async () => {
+    const home = mapOf().slotOf(Buffer.from('a/'));
+    const runs = [0, home, home + 1].map((first) => ({ first, partition: first === home ? 1 : 2 }));
+    expect(await divisionOf({ writes: many('a/') }, new SlotMap(4, [], runs))).toMatchObject({ movedShare: 1 });
+    expect(await divisionOf({ writes: many('a/') })).toMatchObject({ movedShare: 0 });
+  });
+});
+
+describe('a split', () => {
+  async function moved(c: Case): Promise<string[]> {
+    const division = await divisionOf(c);
+    if (division.kind !== 'slots') throw new Error(`no split: ${JSON.stringify(division)}`);
+    const map = mapOf(c.rules);
+    return (c.writes ?? []).filter((name) => {
+      const slot = map.slotOf(kvOf(name).key);
+      return slot >= division.firstSlot && slot < division.endSlot;
+    });
+  }
+
+  it('halves an even load', async () => {
+    expect(await moved({ writes: many('cell', 100, '/state') })).toHaveLength(50);
+  });
+
+  it.each([
+    [PODS, LEASES],
+    [PODS, EVENTS],
+    [[...LEASES, ...LEASES.map((name) => `${name}b`)], EVENTS],
+  ])('separates two resource types, and moves the one with fewer keys (%#)', async (more, fewer) => {
+    expect(await moved({ writes: [...more, ...fewer], rules: '/registry/ +1' })).toEqual(fewer);
+  });
+});
+
+describe('the samples', () => {
+  it('cover all stored keys evenly, within their limit, even if the scan is overtaken by a compaction', async () => {
+    const sample = await sampleStored(sourceOf({ stored: [...many('a/', 7_500), ...many('b/', 2_500)], compacted: 5 }));
+    expect(sample).toHaveLength(2_500);
+    expect(sample.filter(({ key }) => key[0] === 0x62)).toHaveLength(625);
+  });
+
+  it('include only writes that are not compacted', async () => {
+    expect(await sampleWrites(sourceOf({ writes: many('a/', 100), compacted: 60 }))).toHaveLength(25);
+  });
+});
