@@ -9,8 +9,10 @@ import type { NodeId } from '../../raft/raft-types.js';
 
 export interface PartitionLoad {
   readonly number: number;
-  /** Number of hash slots that the partition owns. 0: it owns no keys and is idle. */
+  /** Number of hash slots that the partition owns. 0: it owns no keys and is idle, unless it is regional. */
   readonly slots: number;
+  /** It is dedicated to the prefixes of placement rules, and never gets slots. */
+  readonly isRegional?: boolean;
   readonly leader: NodeId;
   readonly voters: readonly NodeId[];
   /** Neither a split nor a derived routing rule would divide its load. */
@@ -73,7 +75,7 @@ function split(load: ClusterLoad): GrowthStep | undefined {
   const [from] = full;
   if (from === undefined) return undefined;
   const to = partitions
-    .filter((p) => p.slots === 0 && p.voters.every((id) => members.includes(id)))
+    .filter((p) => p.slots === 0 && p.isRegional !== true && p.voters.every((id) => members.includes(id)))
     .filter((p) => hasSpace(load, p, from.sizeBytes / 2))
     .map((p) => ({ number: p.number, busy: p.voters.reduce((sum, id) => sum + busyOf(load, id), 0) }))
     .sort((a, b) => a.busy - b.busy || a.number - b.number)[0];

@@ -8,7 +8,7 @@ import type { Router } from '../routing/router-types.js';
 import { Growth } from './growth.js';
 
 /** A busy partition on three of four members, and one unused partition. Requested splits never take effect. */
-function start() {
+function start(regional: readonly number[] = []) {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
   const alarms: unknown[] = [];
@@ -22,6 +22,7 @@ function start() {
       memberTable: { members: new Map([1n, 2n, 3n, 4n].map((ID) => [ID, { ID }])), leaving: new Set() },
       placement: {
         replicationFactor: 3,
+        regions: new Map(regional.map((partition) => [partition, {}])),
         voters: new Map([[1, [1n, 2n, 3n]]]),
       },
       routing: { table: { pending: false }, numbersItself: false },
@@ -39,7 +40,11 @@ function start() {
     groups: [1, 2].map((id) => ({ id, callLeader, reader })),
     routes: { view: { table: { rules: [] }, slots: new SlotMap(2, [], [{ first: 0, partition: 1 }]) } },
   } as unknown as Router;
-  const creator = { has: (partition: number) => partition === 1, foundersFor: () => [2n, 3n, 4n], check: () => {} };
+  const creator = {
+    has: (partition: number) => partition === 1 || regional.includes(partition),
+    foundersFor: () => [2n, 3n, 4n],
+    check: () => {},
+  };
   const growth = new Growth({ router, creator, self: 1n, runtime, isConnected: () => true });
   const polls = (count: number) => scheduler.advance(count * limits.growthSampleMs);
   return { growth, alarms, requested, polls };
@@ -60,5 +65,12 @@ it('requests a split after enough consecutive samples, and counts again from zer
   expect(requested).toHaveLength(2);
   await polls(1);
   expect(requested).toHaveLength(3);
+  growth.close();
+});
+
+it('never splits into the partition of a placement rule', async () => {
+  const { growth, requested, polls } = start([2]);
+  await polls(2 * limits.growthSamplesToSplit);
+  expect(requested).toEqual([]);
   growth.close();
 });

@@ -88,7 +88,7 @@ export class Growth {
     const { memberTable, placement, quotaBytes } = router.system.store;
     const busy = new Map<NodeId, number>();
     // Partitions without a group are interchangeable, so one is enough as a split target.
-    const unused = router.groups.find(({ id }) => !creator.has(id));
+    const unused = router.groups.find(({ id }) => !creator.has(id) && !placement.regions.has(id));
     const groups = router.groups.filter((group) => creator.has(group.id) || group === unused);
     const partitions = await Promise.all(groups.map((group) => this.#loadOf(group, busy)));
     if (partitions.includes(undefined)) return undefined;
@@ -104,9 +104,10 @@ export class Growth {
     const slots = router.routes.view.slots.slotsOf(group.id);
     const placed = router.system.store.placement.voters.get(group.id) ?? [];
     const voters = creator.has(group.id) ? placed : creator.foundersFor(group.id);
-    const about = { number: group.id, slots, voters };
+    const isRegional = router.system.store.placement.regions.has(group.id);
+    const about = { number: group.id, slots, voters, isRegional };
     // Do not query empty partitions: that would wake their quiescent groups.
-    if (slots === 0) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
+    if (slots === 0 && !(isRegional && creator.has(group.id))) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
     const status = await queryStanding(group, limits.partitionStatusTimeoutMs, { unconfirmed: true }).catch(
       () => undefined,
     );
