@@ -1,0 +1,131 @@
+// The client's sagas on a simulated cluster.
+
+import { expect, it } from 'vitest';
+import { Code, type Saga, type SagaStatus, type SagaStep, type Session } from '../../src/client/index.js';
+import { collect, inScene } from './recipe-scene.js';
+
+/** Works until the saga `s` has ended. */
+async function finish(saga: Saga, session: Session): Promise<SagaStatus> {
+  const stop = new AbortController();
+  const worker = saga.work(session, { signal: stop.signal });
+  const status = await saga.wait('s');
+  stop.abort();
+  await worker;
+  return status;
+}
+
+/** A step that logs its calls. */
+const logged = (log: string[], name: string, more: Partial<SagaStep> = {}): SagaStep => ({
+  ...more,
+  name,
+  run: (step) => log.push(`${name} ${step.attempt}`) && more.run?.(step),
+  compensate: (step) => log.push(`undo ${name} ${step.attempt}`) && more.compensate?.(step),
+});
+
+const throws = (): never => {
+  throw new Error('declined');
+};
+
+it('runs the steps once, passes results on, and keeps only the record', () =>
+  inScene(async ({ client, session }) => {
+    const saga = client.saga.define('b', [
+      { name: 'price', run: ({ input }) => Number(input) * 2 },
+      { name: 'bill', run: ({ tx, results }) => tx.put('bill', String(results['price'])) },
+    ]);
+    await client.atomically((tx) => saga.startIn(tx, 's', 21));
+    expect([await saga.start('s', 1), await saga.forget('s'), await saga.retry('s')]).toEqual([false, false, false]);
+    expect(await finish(saga, session)).toMatchObject({ state: 'completed', input: 21, results: { price: 42 } });
+    expect([await client.kv.getText('bill'), (await client.kv.prefix('b/')).count]).toEqual(['42', 1]);
+    expect((await collect(saga.list())).map(({ id }) => id)).toEqual(['s']);
+    expect([await saga.forget('s'), await saga.status('s')]).toEqual([true, undefined]);
+    await expect(saga.wait('s')).rejects.toMatchObject({ code: Code.notFound });
+  }));
+
+it('gives each step its own attempts, and then compensates in reverse order', () =>
+  inScene(async ({ client, session }) => {
+    const log: string[] = [];
+    const flaky = logged(log, 'b', { run: ({ attempt }) => attempt === 1 && throws() });
+    const saga = client.saga.define('b', [logged(log, 'a'), flaky, logged(log, 'c', { run: throws })], {
+      attemptsMax: 2,
+    });
+    await saga.start('s', null);
+    expect(await finish(saga, session)).toMatchObject({ state: 'compensated', error: 'declined' });
+    expect(log).toEqual(['a 1', 'b 1', 'b 2', 'c 1', 'c 2', 'undo b 1', 'undo a 1']);
+  }));
+
+it('drops the writes of an aborted step, and compensates that step on request', () =>
+  inScene(async ({ client, session }) => {
+    const log: string[] = [];
+    const run: SagaStep['run'] = ({ tx, abort }) => {
+      tx.put('effect', '');
+      abort('no funds');
+    };
+    const saga = client.saga.define('b', [logged(log, 'a', { run, compensateOnFailure: true })]);
+    await saga.start('s', null);
+    expect(await finish(saga, session)).toMatchObject({ state: 'compensated', error: 'no funds' });
+    expect([log, await client.kv.get('effect')]).toEqual([['a 1', 'undo a 1'], undefined]);
+  }));
+
+it('is stuck after a failed compensation, until it is retried', () =>
+  inScene(async ({ client, session }) => {
+    let isDown = true;
+    const steps = [logged([], 'a', { compensate: () => isDown && throws() }), logged([], 'b', { run: throws })];
+    const saga = client.saga.define('b', steps, { attemptsMax: 1 });
+    await saga.start('s', null);
+    expect(await finish(saga, session)).toMatchObject({ state: 'stuck', step: 'a', compensationError: 'declined' });
+    isDown = false;
+    expect(await saga.retry('s')).toBe(true);
+    expect(await finish(saga, session)).toMatchObject({ state: 'compensated', compensationError: undefined });
+  }));
+
+it('continues at the step of a crashed worker, with the same idempotency key', () =>
+  inScene(async ({ client, session, process }) => {
+    const [log, keys]: [string[], string[]] = [[], []];
+    const first = await process('first');
+    const run: SagaStep['run'] = ({ attempt, idempotencyKey, tx }) => {
+      keys.push(idempotencyKey);
+      tx.put(`effect/${attempt}`, '');
+      if (attempt === 1) first.client.close();
+    };
+    const steps = [logged(log, 'a'), logged(log, 'b', { run })];
+    const saga = client.saga.define('b', steps);
+    await saga.start('s', null);
+    await expect(first.client.saga.define('b', steps).work(first.session)).rejects.toThrow('abandoned');
+    expect((await finish(saga, session)).state).toBe('completed');
+    expect([log, keys]).toEqual([
+      ['a 1', 'b 1', 'b 2'],
+      ['b/s/b/run', 'b/s/b/run'],
+    ]);
+    expect((await client.kv.prefix('effect/')).count).toBe(1);
+  }));
+
+it('stops between steps, without using an attempt', () =>
+  inScene(async ({ client, session }) => {
+    const log: string[] = [];
+    const stop = new AbortController();
+    const saga = client.saga.define('b', [logged(log, 'a', { run: () => stop.abort() }), logged(log, 'b')]);
+    await saga.start('s', null);
+    await saga.work(session, { signal: stop.signal });
+    expect(await saga.status('s')).toMatchObject({ state: 'running', step: 'b' });
+    await finish(saga, session);
+    expect(log).toEqual(['a 1', 'b 1']);
+  }));
+
+it('is stuck rather than skip a step that is no longer defined', () =>
+  inScene(async ({ client, session }) => {
+    await client.saga.define('b', [logged([], 'old')]).start('s', null);
+    const status = await finish(client.saga.define('b', [logged([], 'new')], { attemptsMax: 1 }), session);
+    expect(status).toMatchObject({ state: 'stuck', error: 'this process has no definition of the step "old"' });
+  }));
+
+it('refuses invalid definitions, and ends a wait when the client closes', () =>
+  inScene(async ({ client, sleep }) => {
+    const step = logged([], 'a');
+    expect(() => client.saga.define('b', [])).toThrow('steps is');
+    expect(() => client.saga.define('b', [step, step])).toThrow('steps[1].name is');
+    expect(() => client.saga.define('b', [{ name: 'a' } as never])).toThrow('steps[0].run is');
+    const saga = client.saga.define('b', [step]);
+    await saga.start('s', null);
+    void sleep(100).then(() => client.close());
+    await expect(saga.wait('s')).rejects.toMatchObject({ code: Code.canceled });
+  }));
