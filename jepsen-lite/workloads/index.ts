@@ -6,13 +6,16 @@ import { election } from './election.js';
 import { lease } from './lease.js';
 import { leaseCheckpoints } from './lease-checkpoints.js';
 import { lock, lockService, sessionLock, sharedLock, sharedLockService, unfencedLock } from './lock.js';
+import { outbox } from './outbox.js';
 import { ownership } from './ownership.js';
 import { past } from './past.js';
+import { queue } from './queue.js';
 import { register } from './register.js';
 import { registry } from './registry.js';
 import { repeat } from './repeat.js';
 import { restore } from './restore.js';
 import { revision } from './revision.js';
+import { saga } from './saga.js';
 import { set } from './set.js';
 import { snapshot } from './snapshot.js';
 import type { Workload } from './types.js';
@@ -51,6 +54,9 @@ export const RECIPE_WORKLOADS: readonly Workload[] = [
   rateLimiter,
   mergeableCounter,
   registry,
+  queue,
+  outbox,
+  saga,
 ];
 
 /** Workloads whose guarantees must hold under every fault. */

@@ -4,6 +4,7 @@ import { consensusMutants } from './consensus.js';
 import { countersMutants } from './counters.js';
 import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
+import { queueMutants } from './queue.js';
 import { stateMutants } from './state.js';
 import { usersMutants } from './users.js';
 
@@ -14,6 +15,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...partitionsMutants,
   ...usersMutants,
   ...clientsMutants,
+  ...queueMutants,
   ...countersMutants,
   ...ownershipMutants,
 ];
