@@ -6,6 +6,7 @@ import {
   type Fault,
   type FaultKind,
   GROWTH_FAULTS,
+  JOIN_FAULTS,
   LATER_FAULTS,
   MEMBER_FAULTS,
   OPERATION_FAULTS,
@@ -65,6 +66,9 @@ const SHAPES: Readonly<Record<FaultKind, Shape>> = {
   replaceChain: { weight: 1, forMs: [0, 0] },
   maintain: { weight: 4, forMs: [300, 2_500] },
   moveBoth: { weight: 4, forMs: [2_000, 4_000] },
+  loseVolume: { weight: 3, forMs: [0, 0] },
+  rescale: { weight: 2, forMs: [0, 0] },
+  emptyQuorum: { weight: 1, forMs: [0, 0] },
 };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[];
@@ -76,6 +80,7 @@ const DRAWN_SEPARATELY: readonly FaultKind[] = [
   ...ROUTING_FAULTS,
   ...GROWTH_FAULTS,
   ...OPERATION_FAULTS,
+  ...JOIN_FAULTS,
 ];
 export const USUAL_KINDS = FAULT_KINDS.filter((kind) => !DRAWN_SEPARATELY.includes(kind));
 

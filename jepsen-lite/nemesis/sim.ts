@@ -6,13 +6,14 @@ import type { FaultBand } from '../report/types.js';
 import { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
 import { emptyMajority } from './empty-majority.js';
+import type { SimJoining } from './joining.js';
 import { maintain } from './maintenance.js';
 import { type Mangling, mangler } from './mangle.js';
 import { moveBoth } from './move-both.js';
 import { type Pair, partition, shuffled } from './partitions.js';
 import { changeRules, moveSlots, settle } from './rules.js';
 import { SimMembers } from './sim-members.js';
-import { type Fault, type FaultKind, REPLICA_MOVED_WITH_KEYS, STARTED_ON_EMPTY_DISK } from './types.js';
+import { type Fault, type FaultKind, MANUAL_FAULTS, REPLICA_MOVED_WITH_KEYS, STARTED_ON_EMPTY_DISK } from './types.js';
 
 /** Clock drift within the supported bound: the rates of two clocks differ by at most 4%. */
 const DRIFT = 0.02;
@@ -41,11 +42,13 @@ export class SimNemesis {
   readonly #mangling: Mangling = { duplicate: 0, reorder: 0, lateOutcomes: 0, lost: this.#lost };
   readonly #open = new Set<() => void>();
   readonly #members: SimMembers;
+  readonly #joining: SimJoining | undefined;
   #healed = false;
   /** Set by the fault `emptyMajority`, which is deferred until `finish`. */
   #lastFault: SimRandom | undefined;
 
-  constructor(cluster: SimCluster, onFault?: (band: FaultBand, begins: boolean) => void) {
+  constructor(cluster: SimCluster, onFault?: (band: FaultBand, begins: boolean) => void, joining?: SimJoining) {
+    this.#joining = joining;
     this.#cluster = cluster;
     this.#onFault = onFault;
     this.#beginMs = cluster.world.nowMs;
@@ -59,7 +62,7 @@ export class SimNemesis {
   }
 
   #begin(fault: Fault): void {
-    if (this.#healed) return;
+    if (this.#healed || (this.#joining !== undefined && MANUAL_FAULTS.includes(fault.kind))) return;
     const random = new SimRandom(fault.seed);
     const started = this.#start(fault.kind, random);
     if (started === undefined) return;
@@ -81,7 +84,7 @@ export class SimNemesis {
 
   /** True if no membership change is in progress. */
   get idle(): boolean {
-    return this.#members.idle;
+    return this.#members.idle && this.#joining?.idle !== false;
   }
 
   /** Ends all faults, prevents new ones, and restarts the nodes that are down. */
@@ -102,6 +105,7 @@ export class SimNemesis {
    * Resolves to whether the schedule contained it. Rejects if a check fails.
    */
   async finish(): Promise<boolean> {
+    await this.#joining?.finish((what) => this.#note('emptyQuorum', what));
     if (this.#lastFault === undefined) return false;
     await emptyMajority(this.#cluster, this.#lastFault, (what) => this.#note('emptyMajority', what));
     return true;
@@ -200,6 +204,10 @@ export class SimNemesis {
         return moveBoth(this.#cluster, random, (what) => this.#note(REPLICA_MOVED_WITH_KEYS, what));
       case 'maintain':
         return this.#maintain(random);
+      case 'loseVolume':
+      case 'rescale':
+      case 'emptyQuorum':
+        return void this.#joining?.begin(kind, random, (what) => this.#note(kind, what));
       case 'emptyMajority':
         this.#lastFault = random;
         return undefined;

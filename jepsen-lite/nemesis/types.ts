@@ -45,6 +45,10 @@ export const FAULTS = {
   replaceChain: 'the members are replaced one after another, up to three times each, dead or alive',
   maintain: 'defragmentations, compactions, snapshots, hashes and key rotations run at the same time',
   moveBoth: 'replicas of the partitions move while keys move between them',
+  loseVolume: 'with automatic membership, a member restarts on an empty volume and replaces itself',
+  rescale: 'with automatic membership, the cluster size changes; nodes join, or get SIGTERM and leave',
+  emptyQuorum:
+    'with automatic membership, after the workloads, a majority runs on empty volumes and must found nothing',
 } as const;
 
 export type FaultKind = keyof typeof FAULTS;
@@ -98,6 +102,23 @@ export const OPERATION_FAULTS: readonly FaultKind[] = [
   'replaceChain',
   'maintain',
   'moveBoth',
+];
+
+/**
+ * A plan with one of these runs its nodes with automatic membership, and disturbs the founding of the cluster too. Drawn
+ * only by the `recipes` profile.
+ */
+export const JOIN_FAULTS: readonly FaultKind[] = ['loseVolume', 'rescale', 'emptyQuorum'];
+
+/** Faults in which an operator changes the membership, or that rely on --initial-cluster. */
+export const MANUAL_FAULTS: readonly FaultKind[] = [
+  'replaceMember',
+  'loseMember',
+  'extraMember',
+  'refactor',
+  'emptyDisk',
+  'emptyMajority',
+  'replaceChain',
 ];
 
 /** An event listed in the fault statistics: a partition's voters changed while keys were migrating to or from it. */

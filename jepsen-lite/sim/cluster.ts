@@ -6,11 +6,12 @@ import type { NodeConfig } from '../../src/config.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import type { GroupHandle } from '../../src/multiraft/group-handle.js';
+import type { ManagedMemberDeps } from '../../src/node/managed-member.js';
 import { type Node, startNode } from '../../src/node/node.js';
 import { isSettled } from '../../src/placement/replicas/planner.js';
 import type { Router } from '../../src/placement/routing/router-types.js';
 import type { ConfState } from '../../src/raft/raft-types.js';
-import type { LogFields, Logger } from '../../src/runtime/ports.js';
+import type { LogFields, Logger, Runtime } from '../../src/runtime/ports.js';
 import { SimNetwork } from '../runtime/sim-network.js';
 import { SimNode } from '../runtime/sim-node.js';
 import { SimWorld } from '../runtime/sim-world.js';
@@ -31,6 +32,9 @@ export interface ClusterEvents {
    */
   stopped?(node: string, reason: Error, expected: boolean): void;
 }
+
+/** Starts a process that runs one node after another, each of which it passes to `deps.onNode`. */
+export type Launcher = (config: NodeConfig, runtime: Runtime, deps: ManagedMemberDeps) => Pick<Node, 'stopped'>;
 
 export class SimCluster {
   readonly world: SimWorld;
@@ -65,6 +69,8 @@ export class SimCluster {
    * must never serve.
    */
   emptiedMayServe = false;
+  /** Set for automatic membership; see stateful-set.ts. */
+  launcher: Launcher | undefined;
   readonly #events: ClusterEvents;
   /** Nodes whose disk fails or returns bad data. They are allowed to stop by themselves. */
   readonly sick = new Set<string>();
@@ -153,7 +159,8 @@ export class SimCluster {
 
   /** Creates the machine for a newly added member. Start it with `start`. */
   addNode(name: string, id = 0n): void {
-    this.nodes.set(name, new SimNode(name, this.world, this.network));
+    if (!this.nodes.has(name)) this.nodes.set(name, new SimNode(name, this.world, this.network));
+    this.#retired.delete(name);
     this.names = [...this.names, name];
     this.#joining.set(name, id);
   }
@@ -168,6 +175,7 @@ export class SimCluster {
     const machine = this.machine(name);
     if (this.#running.has(name) || this.#starting.has(name) || this.#retired.has(name)) return;
     this.#starting.add(name);
+    if (this.launcher !== undefined) return this.#launch(name, this.launcher);
     const life = machine.life;
     try {
       const runtime = machine.runtime(this.#logger(name));
@@ -190,6 +198,29 @@ export class SimCluster {
     } finally {
       if (machine.life === life) this.#starting.delete(name);
     }
+  }
+
+  /** The name stays in `#starting` for the life of the process, which may be without a node at any time. */
+  #launch(name: string, launcher: Launcher): void {
+    const machine = this.machine(name);
+    const { life } = machine;
+    const runtime = machine.runtime(this.#logger(name));
+    const onNode = (node: Node): void => {
+      if (machine.life !== life) return;
+      this.#running.set(name, node);
+      node.ready.then(
+        () => this.#becameReady(name, node),
+        () => {},
+      );
+      void node.stopped.then(() => this.#running.get(name) === node && this.#running.delete(name));
+    };
+    this.#joining.delete(name);
+    const deps = { createFront: simListener(runtime), processMetrics: false, onNode };
+    void launcher(this.#configOf(name), runtime, deps).stopped.then((reason) => {
+      if (machine.life !== life) return;
+      if (reason === undefined) this.crash(name, false);
+      else this.#ended(name, reason);
+    });
   }
 
   #becameReady(name: string, node: Node): void {
@@ -279,7 +310,7 @@ export class SimCluster {
   }
 
   runs(name: string): boolean {
-    return this.#running.has(name);
+    return this.#running.has(name) || (this.launcher !== undefined && this.#starting.has(name));
   }
 
   /**

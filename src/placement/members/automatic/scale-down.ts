@@ -42,18 +42,14 @@ export interface StopView {
 /** Whether a member that is told to stop keeps serving, because it is surplus or some group needs it for a quorum. */
 export function mustStay({ self, members, connected, voterSets, size }: StopView): boolean {
   const ordinal = ordinalOf(self.name) ?? 0;
+  if (isSurplus(self.name, size)) return true;
   // No scale-down removes ordinal 0. If no other member keeps running, the whole cluster is being stopped.
   if (ordinal === 0 || [...connected.values()].every((p) => p.stopPhase)) return false;
-  const isUp = (id: NodeId): boolean =>
-    id === self.ID || (connected.has(id) && connected.get(id)?.stopPhase !== StopPhase.exiting);
-  const hasQuorum = (voters: readonly NodeId[], counts: (id: NodeId) => boolean): boolean =>
-    voters.filter(counts).length > voters.length / 2;
-  if (isSurplus(self.name, size) && hasQuorum(voterSets[0] ?? [], isUp)) return true;
   // Of two waiting members the higher ordinal exits first, and the lower one does not count on it.
   const stays = (id: NodeId): boolean => {
     const phase = connected.get(id)?.stopPhase;
     const other = ordinalOf(members.find((m) => m.ID === id)?.name ?? '') ?? ordinal;
     return phase === StopPhase.running || (phase === StopPhase.waiting && other < ordinal);
   };
-  return voterSets.some((voters) => voters.includes(self.ID) && hasQuorum(voters, isUp) && !hasQuorum(voters, stays));
+  return voterSets.some((voters) => voters.includes(self.ID) && voters.filter(stays).length <= voters.length / 2);
 }
