@@ -3,6 +3,7 @@
 import type { Client } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import { joiningFor } from '../nemesis/joining.js';
 import { MemberChanges } from '../nemesis/members.js';
 import { SimNemesis } from '../nemesis/sim.js';
 import { operated } from '../nemesis/sim-members.js';
@@ -126,13 +127,15 @@ class SimRun {
 
   async #phases(): Promise<WorkloadResult[]> {
     const { world } = this.#cluster;
+    const joining = joiningFor(this.#cluster, this.#plan.seed, this.#plan.faults);
     for (const name of this.#cluster.names) void this.#cluster.start(name);
+    if (joining !== undefined) await joining.disturbFounding();
     await world.until('the cluster starts', START_MS, () => this.#isWhole());
     if (this.#plan.grownFromOne === true) await this.#grow();
     this.#beginMs = world.nowMs;
     this.#watchRoles();
     const running = await this.#prepare();
-    this.#nemesis = new SimNemesis(this.#cluster, (band, begins) => this.#trace?.fault(band, begins));
+    this.#nemesis = new SimNemesis(this.#cluster, (band, begins) => this.#trace?.fault(band, begins), joining);
     this.#nemesis.schedule(this.#plan.faults);
     for (const driver of running) driver.start();
     await world.advance(this.#plan.safetyMs);

@@ -20,6 +20,8 @@ const RESTARTS: readonly FaultKind[] = [
   'crashAll',
   'crashLoop',
   'crashBetweenWrites',
+  'loseVolume',
+  'rescale',
   'fullDisk',
   'failSync',
   'flipBit',

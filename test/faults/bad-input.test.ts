@@ -62,7 +62,7 @@ describe('an invalid configuration is refused', () => {
     ['an unknown flag', ['--data-dri=x'], /data-dri.*data-dir/],
     ['a flag without a number', ['--heartbeat-interval=soon'], /heartbeat-interval/],
     ['a bad URL', ['--listen-client-urls=127.0.0.1'], /listen-client-urls.*http/],
-    ['a flag that cannot be honoured', ['--discovery-srv=example.invalid'], /discovery-srv/],
+    ['a flag that cannot be honoured', ['--discovery-token=abc'], /discovery-token/],
     ['timeouts that do not fit', ['--heartbeat-interval=1000', '--election-timeout=1500'], /election-timeout/],
     ['an initial cluster without this member', ['--initial-cluster=other=http://127.0.0.1:1'], /initial.cluster/],
   ])('%s', async (_, flags, says) => {

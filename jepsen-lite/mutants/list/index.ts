@@ -2,6 +2,7 @@ import type { Mutant } from '../types.js';
 import { clientsMutants } from './clients.js';
 import { consensusMutants } from './consensus.js';
 import { countersMutants } from './counters.js';
+import { joiningMutants } from './joining.js';
 import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
 import { queueMutants } from './queue.js';
@@ -13,6 +14,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...consensusMutants,
   ...stateMutants,
   ...partitionsMutants,
+  ...joiningMutants,
   ...usersMutants,
   ...clientsMutants,
   ...queueMutants,
