@@ -6,6 +6,7 @@ import type { NodeConfig } from '../../src/config.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import type { GroupHandle } from '../../src/multiraft/group-handle.js';
+import { mayHold } from '../../src/mvcc/tables/region-checks.js';
 import type { ManagedMemberDeps } from '../../src/node/managed-member.js';
 import { type Node, startNode } from '../../src/node/node.js';
 import { isSettled } from '../../src/placement/replicas/planner.js';
@@ -58,6 +59,8 @@ export class SimCluster {
   readonly #config: Partial<NodeConfig>;
   /** The `--region` of nodes, by name, from their next start on. */
   readonly regions = new Map<string, string>();
+  /** Called when the machine of a new member has been created. */
+  onAdded: ((name: string) => void) | undefined;
   /** Whether clients batch their requests on a pipeline. */
   pipelining = false;
   /** Whether clients send requests directly to partition leaders. */
@@ -163,6 +166,7 @@ export class SimCluster {
     this.#retired.delete(name);
     this.names = [...this.names, name];
     this.#joining.set(name, id);
+    this.onAdded?.(name);
   }
 
   /** Drops a removed member from `names`. Its node is expected to stop. */
@@ -434,8 +438,10 @@ export class SimCluster {
           const conf = this.confOf(id, routers.values());
           if (conf === undefined || !isSettled(conf, placement.voters.get(id) ?? [])) return false;
           const holds = conf.voters.includes(memberId) || conf.learners.includes(memberId);
+          const isAllowed = (member: bigint): boolean =>
+            mayHold(placement.regions.get(id), memberTable.regions.get(member));
           return (
-            conf.learners.length === members.length - voting.length &&
+            conf.learners.length === members.filter((m) => m.isLearner && isAllowed(m.ID)).length &&
             isHere === holds &&
             store.confState.voters.length > 0 === holds
           );

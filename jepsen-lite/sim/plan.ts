@@ -11,6 +11,7 @@ import {
 } from '../nemesis/types.js';
 import { SimRandom } from '../runtime/random.js';
 import { LATER_WORKLOADS, USUAL_WORKLOADS, workloadNamed } from '../workloads/index.js';
+import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
 import { withOperations } from './operations-plan.js';
 import type { Plan, PlanOptions } from './plan-types.js';
 import { withRecipes } from './recipes-plan.js';
@@ -69,7 +70,8 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   return options.profile === 'recipes' ? withRecipes(seed, options, general) : withOperations(seed, options, general);
 }
 
-function generalPlan(seed: number, options: PlanOptions): Plan {
+function generalPlan(seed: number, given: PlanOptions): Plan {
+  const options = given.workloads?.includes(regions.name) === true ? { ...given, ...REGIONS_CLUSTER } : given;
   const random = new SimRandom(seed);
   // Always draw these values, in this order, so that setting one option changes nothing else in the plan.
   const nodes = random.float() < 0.8 ? 3 : 5;

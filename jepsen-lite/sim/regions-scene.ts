@@ -3,13 +3,32 @@
 import type { Client } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
+import { HOME, MARK, MEMBER_REGIONS } from '../workloads/regions.js';
 import { SimCluster } from './cluster.js';
 
+export { MARK };
 export const ROUND_TRIP_MS = 80;
 const WAIT_MS = 60_000;
 
-/** Tests put values that begin with this text, and `writers` reports where they went. */
-export const MARK = 'confidential';
+/** Puts a machine in a region, and calls `onMark` whenever it writes a value that contains MARK to its disk. */
+function locate(cluster: SimCluster, name: string, region: string, onMark: (path: string) => void): void {
+  cluster.regions.set(name, region);
+  cluster.machine(name).disk.onData = (path, data) => {
+    if (Buffer.from(data.buffer, data.byteOffset, data.length).includes(MARK)) onMark(path);
+  };
+}
+
+/** For a run with the `regions` workload: gives all members regions, and fails if a marked value leaves its region. */
+export function watchRegions(cluster: SimCluster, fail: (why: string) => void): void {
+  cluster.onAdded = (name) => {
+    if (cluster.regions.has(name)) return;
+    const region = MEMBER_REGIONS[cluster.regions.size % MEMBER_REGIONS.length] as string;
+    locate(cluster, name, region, (path) => {
+      if (region !== HOME) fail(`${name} in region ${region} wrote a value that is placed in ${HOME} to ${path}`);
+    });
+  };
+  for (const name of cluster.names) cluster.onAdded(name);
+}
 
 export class RegionsScene {
   readonly cluster: SimCluster;
@@ -26,16 +45,13 @@ export class RegionsScene {
   static async start(regions: readonly string[], config: Partial<NodeConfig> = {}, seed = 1): Promise<RegionsScene> {
     const scene = new RegionsScene(regions, config, seed);
     await scene.cluster.startAll();
-    await scene.until('the cluster has an incarnation', () => scene.store.memberTable.regions.size === regions.length);
+    await scene.until('all regions are recorded', () => scene.store.memberTable.regions.size === regions.length);
     return scene;
   }
 
   /** Puts a machine in a region, and watches its disk. */
   locate(name: string, region: string): void {
-    this.cluster.regions.set(name, region);
-    this.cluster.machine(name).disk.onData = (_path, data) => {
-      if (Buffer.from(data.buffer, data.byteOffset, data.length).includes(MARK)) this.#writers.add(name);
-    };
+    locate(this.cluster, name, region, () => this.#writers.add(name));
   }
 
   regionOf(machine: string): string | undefined {

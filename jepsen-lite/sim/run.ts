@@ -12,9 +12,11 @@ import type { NodeChange, NodeRole, RunResult, WorkloadResult } from '../report/
 import { Driver } from '../workloads/driver.js';
 import { workloadNamed } from '../workloads/index.js';
 import { settled } from '../workloads/operate.js';
+import { regions } from '../workloads/regions.js';
 import { SimCluster } from './cluster.js';
 import { surviveMinorityFailure, surviveOneFailure } from './outlive.js';
 import type { Plan } from './plan.js';
+import { watchRegions } from './regions-scene.js';
 import { withLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
 import { simWorld } from './world.js';
@@ -106,6 +108,7 @@ class SimRun {
     this.#cluster.names.forEach((name, i) => {
       this.#cluster.machine(name).workload.busy = [0, 0.5, i === 0 ? 0.9 : 0.1][plan.seed % 3] ?? 0;
     });
+    if (plan.workloads.includes(regions.name)) watchRegions(this.#cluster, (why) => this.fail(why));
     this.#trace?.attach(this.#cluster);
   }
 

@@ -10,6 +10,7 @@ import { outbox } from './outbox.js';
 import { ownership } from './ownership.js';
 import { past } from './past.js';
 import { queue } from './queue.js';
+import { regions } from './regions.js';
 import { register } from './register.js';
 import { registry } from './registry.js';
 import { repeat } from './repeat.js';
@@ -50,6 +51,7 @@ export const LATER_WORKLOADS: readonly Workload[] = [
 export const RECIPE_WORKLOADS: readonly Workload[] = [
   ownership,
   leaseCheckpoints,
+  regions,
   counter,
   rateLimiter,
   mergeableCounter,

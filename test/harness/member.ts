@@ -35,6 +35,8 @@ export class Member {
   #readyAfter = 0;
   /** The build of kvd that the next start runs. Upgrade tests set it to an earlier release. */
   kvd = KVD;
+  /** Further environment variables for the next start. */
+  environment: Readonly<Record<string, string>> = {};
 
   constructor(options: MemberOptions) {
     this.options = options;
@@ -90,6 +92,7 @@ export class Member {
       kind === 'etcd' ? (['etcd', []] as const) : ([process.execPath, [...nodeOptions, this.kvd]] as const);
     const env = { ...process.env };
     for (const name of Object.keys(env)) if (name.startsWith('ETCD_') || name.startsWith('VITEST')) delete env[name];
+    Object.assign(env, this.environment);
     const child = spawn(program, [...prefix, ...this.args()], { stdio: ['ignore', 'pipe', 'pipe'], env });
     track(child);
     this.#child = child;

@@ -6,6 +6,7 @@ import { joiningMutants } from './joining.js';
 import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
 import { queueMutants } from './queue.js';
+import { regionsMutants } from './regions.js';
 import { stateMutants } from './state.js';
 import { usersMutants } from './users.js';
 
@@ -15,6 +16,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...stateMutants,
   ...partitionsMutants,
   ...joiningMutants,
+  ...regionsMutants,
   ...usersMutants,
   ...clientsMutants,
   ...queueMutants,
