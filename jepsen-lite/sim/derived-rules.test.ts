@@ -63,6 +63,7 @@ it('separates pods, events and leases, although the leader crashes between the r
 }, async () => {
   await withLimits(LIMITS, async () => {
     const types = ['pods', 'pods', 'pods', 'leases', 'events'];
+    const history: { type: string | undefined; revision: number }[] = [];
     const written = new Map<string, string>();
     const load = await startLoad(async ({ kv, lease }) => {
       const { lease: hour } = await lease.session(3_600);
@@ -71,7 +72,8 @@ it('separates pods, events and leases, although the leader crashes between the r
         const key = `/registry/${type}/default/object-${i % 40}`;
         const put = () => kv.put(key, `${i}`, type === 'events' ? { lease: hour } : {});
         // The outcome of the put that is in flight at the crash may be unknown.
-        await put().catch(put);
+        const { revision } = await put().catch(put);
+        history.push({ type, revision });
         written.set(key, `${i}`);
       };
     });
@@ -81,10 +83,35 @@ it('separates pods, events and leases, although the leader crashes between the r
     const leader = cluster.names.find((name) => cluster.node(name)?.services.router.system.leadership.isLeader);
     cluster.crash(leader as string);
     await cluster.world.wait(cluster.start(leader as string), CALL_MS);
+    // One watch for each type on each member, some of which have no replica of it. None may notice the splits.
+    const { revision: start } = await cluster.world.wait(client.kv.put('start', ''), CALL_MS);
+    const watches = cluster.names.flatMap((name) => {
+      const { watch } = cluster.client(`watcher-${name}`, { endpoints: [`${name}:2379`] });
+      return types.slice(2).map((type) => {
+        const seen: number[] = [];
+        const reading = async (): Promise<void> => {
+          for await (const { events } of watch.prefix(`/registry/${type}/`, { startRevision: start, prevKv: true }))
+            seen.push(...events.map(({ kv }) => kv?.modRevision ?? 0));
+        };
+        reading().catch(() => {});
+        return { type, seen };
+      });
+    });
     await load.busyUntil('the first split', '/registry/', () => new Set(homes()).size === 2);
-    const shared = types[2 + homes().findIndex((home, i, all) => all.indexOf(home) !== i)];
-    await load.busyUntil('the second split', `/registry/${shared}/`, () => new Set(homes()).size === 3);
+    for (const name of cluster.names) cluster.machine(name).workload.busy = 0;
+    await cluster.world.until('the second split', CALL_MS, () => new Set(homes()).size === 3);
+    for (let round = 0; round < 2; round++) {
+      const { revision } = await cluster.world.wait(client.kv.put('mark', ''), CALL_MS);
+      await cluster.world.advance(1_000);
+      await cluster.world.wait(client.kv.compact(revision), CALL_MS);
+    }
+    await cluster.world.advance(1_000);
     await load.stop();
+    await cluster.world.advance(1_000);
+    for (const { type, seen } of watches)
+      expect(seen).toEqual(
+        history.filter((one) => one.type === type && one.revision > start).map((one) => one.revision),
+      );
     expect(load.rules()).toEqual(['/registry/ +1']);
     const { kvs } = await cluster.world.wait(client.kv.prefix('/registry/'), CALL_MS);
     expect(new Map(kvs.map(({ key, value }) => [`${Buffer.from(key)}`, `${Buffer.from(value)}`]))).toEqual(written);
@@ -106,6 +133,13 @@ it.each<[string, Parameters<typeof startLoad>[0]]>([
     async (client) => {
       const queue = client.queue.open<number>('app/jobs');
       return (i) => queue.enqueue(i);
+    },
+  ],
+  [
+    'one mergeable counter',
+    async (client) => {
+      const counters = Array.from({ length: 8 }, () => client.counter.mergeable('app/hits', { syncMs: 100 }));
+      return async (i) => counters[i % counters.length]?.add(1);
     },
   ],
   [

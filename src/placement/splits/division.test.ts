@@ -128,9 +128,18 @@ describe('a split', () => {
     const map = mapOf(c.rules);
     return (c.writes ?? []).filter((name) => {
       const slot = map.slotOf(kvOf(name).key);
-      return slot >= division.firstSlot && slot < division.endSlot;
+      return slot >= division.first.firstSlot && slot < division.first.endSlot;
     });
   }
+
+  it.each<[string, string[], boolean]>([
+    ['three heavily written prefixes', KUBERNETES, true],
+    ['two such prefixes and a light one', [...PODS, ...LEASES, ...EVENTS.slice(0, 5)], false],
+    ['an even load', many('cell', 100, '/state'), false],
+  ])('is followed by a second one only if needed: %s', async (_, writes, hasSecond) => {
+    const second = hasSecond ? expect.anything() : undefined;
+    expect(await divisionOf({ writes, rules: '/registry/ +1' })).toMatchObject({ kind: 'slots', second });
+  });
 
   it('halves an even load', async () => {
     expect(await moved({ writes: many('cell', 100, '/state') })).toHaveLength(50);

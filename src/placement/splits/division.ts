@@ -32,9 +32,16 @@ export interface Subject {
   readonly isLarge: boolean;
 }
 
+/** Of the partition that owns `slot`, move the slots in [firstSlot, endSlot). */
+export interface Cut {
+  readonly slot: number;
+  readonly firstSlot: number;
+  readonly endSlot: number;
+}
+
 export type Division =
-  /** Move the partition's slots in [firstSlot, endSlot). */
-  | { readonly kind: 'slots'; readonly firstSlot: number; readonly endSlot: number }
+  /** Split. `second` splits one of the two results again, because it still has two heavily loaded slots. */
+  | { readonly kind: 'slots'; readonly first: Cut; readonly second: Cut | undefined }
   /** Add a rule, which moves about `movedShare` of the partition's keys to the other partitions that own slots. */
   | { readonly kind: 'rule'; readonly rule: RoutingRule; readonly movedShare: number }
   | { readonly kind: 'none'; readonly reason: string };
@@ -50,12 +57,9 @@ export async function divide(source: KeySource, subject: Subject): Promise<Divis
   const usesWrites = subject.isBusy && written.length >= WRITES_MIN;
   const loads = usesWrites ? [written, ...(subject.isLarge ? [stored] : [])] : [stored];
   for (const load of loads) {
-    const cut = bestCut(load, slots);
-    if (cut === undefined) continue;
-    const below = stored.filter(({ key }) => slots.slotOf(key) < cut).length;
-    // Move the side with fewer keys.
-    const [firstSlot, endSlot] = 2 * below < stored.length ? [0, cut] : [cut, SLOTS];
-    return { kind: 'slots', firstSlot, endSlot };
+    const [loaded, held] = [slotsOf(load, slots), slotsOf(stored, slots)];
+    const first = bestCut(loaded, held);
+    if (first !== undefined) return { kind: 'slots', first, second: secondCut(first, loaded, held) };
   }
   let reason = 'nearly all of its load is on one key, or on keys that a rule or hash tag keeps together';
   for (const load of loads) {
@@ -75,16 +79,36 @@ export async function divide(source: KeySource, subject: Subject): Promise<Divis
 const withRule = ({ slots, rules }: Subject, rule: RoutingRule): SlotMap =>
   new SlotMap(slots.partitions, [...rules, rule], slots.runs);
 
-/** The slot before which a cut divides `load` most evenly; undefined if no cut gives both sides SHARE_MIN of it. */
-function bestCut(load: readonly SampledKey[], map: SlotMap): number | undefined {
-  const slots = Uint16Array.from(load, ({ key }) => map.slotOf(key)).sort();
-  let [cut, most] = [0, 0];
-  for (let i = 1; i < slots.length; i++) {
-    const [before, after] = [slots[i - 1] as number, slots[i] as number];
-    const smaller = Math.min(i, slots.length - i);
-    if (before !== after && smaller > most) [cut, most] = [Math.ceil((before + after) / 2), smaller];
+/** The slot of each key, in ascending order. */
+const slotsOf = (keys: readonly SampledKey[], map: SlotMap): Uint16Array =>
+  Uint16Array.from(keys, ({ key }) => map.slotOf(key)).sort();
+
+/**
+ * The cut that divides the load most evenly, and moves the side with fewer keys. Undefined if no cut gives both sides
+ * SHARE_MIN of the load. The arguments are the sorted slots of a sample of the load and of the stored keys.
+ */
+function bestCut(loaded: Uint16Array, held: Uint16Array): Cut | undefined {
+  let [slot, at, most] = [0, 0, 0];
+  for (let i = 1; i < loaded.length; i++) {
+    const [before, after] = [loaded[i - 1] as number, loaded[i] as number];
+    const smaller = Math.min(i, loaded.length - i);
+    if (before !== after && smaller > most) [slot, at, most] = [after, Math.ceil((before + after) / 2), smaller];
   }
-  return most > 0 && most >= SHARE_MIN * slots.length ? cut : undefined;
+  if (most === 0 || most < SHARE_MIN * loaded.length) return undefined;
+  const movesLower = 2 * held.filter((one) => one < at).length < held.length;
+  return movesLower ? { slot, firstSlot: 0, endSlot: at } : { slot, firstSlot: at, endSlot: SLOTS };
+}
+
+/**
+ * The cut of a side of `first` that has two slots with SHARE_MIN of the whole load each. Without it, a burst under one
+ * heavily written prefix, such as Kubernetes' events, would still delay the other, such as its node heartbeats.
+ */
+function secondCut({ firstSlot, endSlot }: Cut, loaded: Uint16Array, held: Uint16Array): Cut | undefined {
+  const span = Math.ceil(SHARE_MIN * loaded.length) - 1;
+  const heavy = [...new Set(loaded.filter((slot, i) => loaded[i + span] === slot))];
+  const isMoved = (slot: number): boolean => slot >= firstSlot && slot < endSlot;
+  const side = [isMoved, (slot: number) => !isMoved(slot)].find((has) => heavy.filter(has).length >= 2);
+  return side && bestCut(loaded.filter(side), held.filter(side));
 }
 
 /**
@@ -105,7 +129,7 @@ function dividingRule(load: readonly SampledKey[], subject: Subject): RoutingRul
     if (heaviest === undefined || 2 * heaviest[1].length < load.length) return undefined;
     const rule = { prefix: fromName(heaviest[0]), segments: 1 };
     if (ruleProblem(rule) !== undefined) return undefined;
-    if (bestCut(load, withRule(subject, rule)) !== undefined) return rule;
+    if (bestCut(slotsOf(load, withRule(subject, rule)), new Uint16Array()) !== undefined) return rule;
     [keys, length] = [heaviest[1], rule.prefix.length];
   }
 }

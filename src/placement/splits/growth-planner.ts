@@ -73,7 +73,12 @@ function split(load: ClusterLoad): GrowthStep | undefined {
     .filter((p) => members.some((id) => !p.voters.includes(id) && busyOf(load, id) <= busyOf(load, p.leader) / 2))
     .sort((a, b) => busyOf(load, b.leader) - busyOf(load, a.leader) || b.writes - a.writes);
   const [from] = full;
-  if (from === undefined) return undefined;
+  return from && splitOf(load, from);
+}
+
+/** A split of `from` into the empty partition on the least loaded members; undefined if none has space. */
+export function splitOf(load: ClusterLoad, from: PartitionLoad): GrowthStep | undefined {
+  const { partitions, members } = load;
   const to = partitions
     .filter((p) => p.slots === 0 && p.isRegional !== true && p.voters.every((id) => members.includes(id)))
     .filter((p) => hasSpace(load, p, from.sizeBytes / 2))

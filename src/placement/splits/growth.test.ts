@@ -33,7 +33,7 @@ function start(regional: readonly number[] = []) {
     },
   };
   const callLeader = async () => Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs });
-  const kvs = ['a', 'b'].map((key) => ({ key: Buffer.from(key), lease: 0n }));
+  const kvs = ['a', 'b'].map((key) => ({ key: Buffer.from(key), lease: 0n, value: Buffer.of() }));
   const reader = { closedRevision: async () => 0, rangeAt: async () => ({ kvs, more: false }) };
   const router = {
     system,

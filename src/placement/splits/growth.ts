@@ -12,7 +12,7 @@ import type { GroupCreator } from '../replicas/group-creator.js';
 import { queryStanding } from '../replicas/partition-status.js';
 import type { Router } from '../routing/router-types.js';
 import { formatRule } from '../routing/routing-rules.js';
-import { divide } from './division.js';
+import { type Cut, divide } from './division.js';
 import {
   type ClusterLoad,
   canSpread,
@@ -21,6 +21,7 @@ import {
   isLarge,
   nextGrowth,
   type PartitionLoad,
+  splitOf,
 } from './growth-planner.js';
 import type { KeySource } from './key-sample.js';
 
@@ -47,6 +48,8 @@ export class Growth {
   #wanted: GrowthStep | undefined;
   /** Number of consecutive load samples that called for the same split or merge. */
   #samples = 0;
+  /** The second cut of the latest split. Another leader does not learn of it, and splits only by load. */
+  #secondCut: Cut | undefined;
   #isBusy = false;
 
   constructor(options: GrowthOptions) {
@@ -62,15 +65,17 @@ export class Growth {
     const { system } = this.#options.router;
     if (this.#isBusy || system.store.standby.isReadOnly) return;
     const { routing, alarms } = system.store;
+    if (!system.leadership.ready) this.#secondCut = undefined;
     if (!system.leadership.ready || routing.table.pending || alarms.length > 0) return this.#want(undefined);
     this.#isBusy = true;
     try {
       const load = await this.#load();
+      if (load !== undefined && this.#secondCut !== undefined) return await this.#cutAgain(this.#secondCut, load);
       this.#want(load && nextGrowth(load));
       const step = this.#wanted;
       if (load === undefined || step === undefined || this.#samples < samplesNeeded(step)) return;
       this.#want(undefined);
-      await this.#execute(step, load);
+      await this.#attempt(step, step.kind === 'merge' ? this.#merge(step) : this.#divide(step, load));
     } finally {
       this.#isBusy = false;
     }
@@ -122,8 +127,8 @@ export class Growth {
     return { ...about, isWhole, leader, sizeBytes, writes: (1_000 * (index - before.index)) / (atMs - before.atMs) };
   }
 
-  /** The edit that divides the partition: a split, or a rule that prepares one. Undefined if there is none. */
-  async #divide({ from, to }: GrowthStep, load: ClusterLoad): Promise<RoutingEditInit | undefined> {
+  /** Starts a split, or adds a rule that prepares one. */
+  async #divide({ from, to }: GrowthStep, load: ClusterLoad): Promise<void> {
     const { router, creator, runtime } = this.#options;
     // A rule is useless if no split can follow, as during an upgrade.
     creator.check(to);
@@ -137,15 +142,16 @@ export class Growth {
     const needs = { isBusy: isBusy(load, partition), isLarge: isLarge(partition) };
     const division = await divide(source, { partition: from, slots, rules: table.rules, ...needs });
     // Reading the keys takes time, in which an operator or another leader may have changed the routing.
-    if (!router.system.leadership.ready || router.routes.view.table.version !== table.version) return undefined;
+    if (!router.system.leadership.ready || router.routes.view.table.version !== table.version) return;
     if (division.kind === 'slots') {
-      runtime.logger.warn({ from, to }, 'splitting a busy partition automatically; --auto-split=false prevents this');
-      return { slots: { from, to, firstSlot: division.firstSlot, endSlot: division.endSlot } };
+      await this.#split(from, to, division.first);
+      this.#secondCut = division.second;
+      return;
     }
     if (division.kind === 'rule' && canSpread(load, partition, division.movedShare)) {
       const fields = { partition: from, rule: formatRule(division.rule) };
       runtime.logger.warn(fields, 'adding a routing rule for a busy prefix; --auto-split=false prevents this');
-      return { add: division.rule };
+      return this.#request({ add: division.rule });
     }
     this.#indivisibleUntil.set(from, runtime.clock.monotonicMs() + limits.growthIndivisibleMs);
     const reason = division.kind === 'none' ? division.reason : 'the moved keys would exceed a space quota';
@@ -153,20 +159,37 @@ export class Growth {
       { partition: from, reason },
       'cannot split a busy partition; a routing rule may spread its keys',
     );
-    return undefined;
   }
 
-  async #execute(step: GrowthStep, load: ClusterLoad): Promise<void> {
-    const { router, runtime } = this.#options;
-    const { kind, from, to } = step;
+  async #cutAgain(cut: Cut, load: ClusterLoad): Promise<void> {
+    this.#secondCut = undefined;
+    const owner = this.#options.router.routes.view.slots.partitionOfSlot(cut.slot);
+    const from = load.partitions.find(({ number }) => number === owner);
+    const step = from && splitOf(load, from);
+    if (step !== undefined) await this.#attempt(step, this.#split(step.from, step.to, cut));
+  }
+
+  #split(from: number, to: number, { firstSlot, endSlot }: Cut): Promise<void> {
+    const { logger } = this.#options.runtime;
+    logger.warn({ from, to }, 'splitting a busy partition automatically; --auto-split=false prevents this');
+    return this.#request({ slots: { from, to, firstSlot, endSlot } });
+  }
+
+  #merge({ from, to }: GrowthStep): Promise<void> {
+    this.#options.runtime.logger.info({ from, to }, 'joining two idle partitions');
+    return this.#request({ slots: { from, to, all: true } });
+  }
+
+  async #request(edit: RoutingEditInit): Promise<void> {
+    await this.#options.router.system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(edit), undefined, true);
+  }
+
+  async #attempt({ from, to }: GrowthStep, work: Promise<void>): Promise<void> {
     try {
-      if (kind === 'merge') runtime.logger.info({ from, to }, 'joining two idle partitions');
-      const edit = kind === 'merge' ? { slots: { from, to, all: true } } : await this.#divide(step, load);
-      if (edit === undefined) return;
-      await router.system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(edit), undefined, true);
+      await work;
     } catch (error) {
       // The current or next leader decides again from later samples.
-      runtime.logger.warn({ from, to, error: String(error) }, 'automatic split or merge failed to start');
+      this.#options.runtime.logger.warn({ from, to, error: String(error) }, 'automatic split or merge failed to start');
     }
   }
 }

@@ -10,24 +10,27 @@ const SLASH = 0x2f;
 const RECIPE_SEGMENTS: ReadonlySet<string> = new Set([
   // Queues, outboxes and sagas.
   ...['data', 'ready', 'scheduled', 'active', 'claim', 'dead', 'waiting', 'messages', 'consumer', 'progress'],
-  // Ownership groups and sharded counters.
-  ...['.group', 'shard', 'shards'],
+  // Ownership groups and mergeable counters.
+  ...['.group', 'base'],
   // The read-write locks and double barriers of etcd's Go client.
   ...['read', 'write', 'waiters'],
 ]);
+
+/** The value that each process of a mergeable counter stores directly under the counter's name. */
+const TALLY = /^\d+ \d+$/;
 
 /**
  * Whether the key shows that `prefix`, or a shorter prefix of it that ends with a `/`, is the name of a lock or recipe.
  * A rule for `prefix` would then separate its keys. Groups with longer names are not affected by the rule.
  */
-export function namesGroup({ key, lease }: SampledKey, prefix: Uint8Array): boolean {
+export function namesGroup({ key, lease, value }: SampledKey, prefix: Uint8Array): boolean {
   // A leading `/` does not end a segment.
   for (let start = 2; start <= prefix.length; start++) {
     if (prefix[start - 1] !== SLASH) continue;
     if (Buffer.compare(key.subarray(0, start), prefix.subarray(0, start)) !== 0) return false;
     const end = key.indexOf(SLASH, start);
     // Candidates of locks and elections, and registered services, are leased keys directly under the name.
-    if (end < 0 && lease !== 0n) return true;
+    if (end < 0 && (lease !== 0n || TALLY.test(toName(value)))) return true;
     if (RECIPE_SEGMENTS.has(toName(key.subarray(start, end < 0 ? key.length : end)))) return true;
   }
   return false;

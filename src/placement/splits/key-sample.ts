@@ -14,7 +14,8 @@ export interface KeySource {
   history(from: number, to: number, eventsMax: number): Promise<RevisionEvents[]>;
 }
 
-export type SampledKey = Pick<KeyValue, 'key' | 'lease'>;
+/** `value` is empty for a stored key, and for a write of more than VALUE_BYTES_MAX. */
+export type SampledKey = Pick<KeyValue, 'key' | 'lease' | 'value'>;
 
 /** The keys that one revision changed. */
 export interface SampledWrite {
@@ -24,12 +25,14 @@ export interface SampledWrite {
 }
 
 const PAGE_KEYS = 1_000;
+const VALUE_BYTES_MAX = 100;
 const ZERO = Buffer.of(0);
 
 /** A copy does not keep the whole response in memory. Bytes beyond twice the longest rule hardly affect routing. */
-const sampled = ({ key, lease }: SampledKey): SampledKey => ({
+const sampled = ({ key, lease, value }: SampledKey): SampledKey => ({
   key: Buffer.from(key.subarray(0, 2 * limits.routingPrefixBytesMax)),
   lease,
+  value: Buffer.from(value.length > VALUE_BYTES_MAX ? [] : value),
 });
 
 /** Yields the keys under `prefix` in pages, without their values. */
