@@ -1,0 +1,126 @@
+// Kubernetes-shaped load on six members with default settings. Lets Hexkeep divide the resource types by itself, and then
+// measures it beside etcd. `npm run bench:kubernetes`
+
+import { Command } from 'commander';
+import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
+import { formatRules } from '../../src/placement/routing/routing-rules.js';
+import { Cluster } from '../../test/harness/cluster.js';
+import { sleep } from '../../test/harness/wait.js';
+import { CpuShares } from '../clusters/cgroup.js';
+import { note } from '../clusters/limited-cluster.js';
+import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
+import { RESOURCE_TYPES, ResourceLoad } from '../load/resources.js';
+import { measureCpu } from '../measure/cpu.js';
+import { OTHER_CORES_MAX } from '../measure/measure.js';
+import { positive } from '../options.js';
+
+const MEMBERS = 6;
+const START_MS = 60_000;
+const CALL_MS = 20_000;
+const ROUND_SECONDS = 5;
+/** Unmeasured load before a measurement. It ends before Hexkeep's first split, which needs two decisions of 15 s. */
+const WARM_UP_SECONDS = 10;
+
+const options = new Command('bench:kubernetes')
+  .description('Updates of pods and leases and new events on six members, each with the same share of one core.')
+  .option('--share <percent>', 'share of one core for each member', positive, 25)
+  .option('--callers <n>', 'requests in flight', positive, 60)
+  .option('--pods <n>', 'number of pods', positive, 2_000)
+  .option('--seconds <n>', 'duration of a measurement', positive, 15)
+  .option('--grow <seconds>', 'longest time to wait for the resource types to separate', positive, 90)
+  .option('--no-peer', 'leave out etcd')
+  .parse()
+  .opts<{ share: number; callers: number; pods: number; seconds: number; grow: number; peer: boolean }>();
+
+const rows = [
+  '| server | partitions of pods, leases, events | writes/s | p50 ms | p99 ms | watch lag, events | failed |',
+  '| --- | --- | ---: | ---: | ---: | ---: | ---: |',
+];
+
+/** The partition of each resource type. */
+async function homesOf(cluster: Cluster): Promise<number[]> {
+  const caller = cluster.caller(await cluster.leader());
+  const locate = RESOURCE_TYPES.map(({ keys }) => caller.unary(PartitionsService.locate, { key: keys.at(0) }, CALL_MS));
+  return (await Promise.all(locate)).map(({ partition }) => partition);
+}
+
+async function routingOf(cluster: Cluster): Promise<{ readonly text: string; readonly isMoving: boolean }> {
+  const caller = cluster.caller(await cluster.leader());
+  const { rules } = await caller.unary(RoutingService.list, {}, CALL_MS);
+  const { keyMove } = await caller.unary(PartitionsService.list, {}, CALL_MS);
+  const text = `rules: ${formatRules(rules)}; partitions: ${(await homesOf(cluster)).join(', ')}`;
+  return { text, isMoving: keyMove !== undefined };
+}
+
+/** Runs `work`, and adds the requests that complete meanwhile to the table. */
+async function measure(name: string, cluster: Cluster, load: ResourceLoad, work: () => Promise<void>): Promise<void> {
+  const stop = measureCpu(cluster.pids);
+  load.take();
+  await work();
+  const { perSecond, p50Ms, p99Ms, watchLag, failures } = load.take();
+  const { otherCores } = stop();
+  const noisy = otherCores > OTHER_CORES_MAX ? ` (others took ${otherCores.toFixed(1)} cores)` : '';
+  const homes = cluster.kind === 'hexkeep' ? (await homesOf(cluster)).join(', ') : '–';
+  const figures = [
+    Math.round(perSecond).toLocaleString('en-US'),
+    p50Ms.toFixed(0),
+    p99Ms.toFixed(0),
+    watchLag,
+    failures.length,
+  ];
+  rows.push(`| ${name}${noisy} | ${homes} | ${figures.join(' | ')} |`);
+  note(`${rows.at(-1)} ${failures[0] ?? ''}`);
+}
+
+/** Keeps up the load until every resource type has its own partition, or for `--grow` seconds. */
+async function grow(cluster: Cluster, load: ResourceLoad): Promise<void> {
+  let last = '';
+  while (load.seconds < WARM_UP_SECONDS + options.seconds + options.grow) {
+    await sleep(ROUND_SECONDS * 1_000);
+    const { text, isMoving } = await routingOf(cluster);
+    if (text !== last) note(`after ${Math.round(load.seconds)} s of load: ${text}`);
+    last = text;
+    if (!isMoving && new Set(await homesOf(cluster)).size === RESOURCE_TYPES.length) return;
+  }
+}
+
+async function run(server: Server): Promise<void> {
+  const shares = new CpuShares(options.share / 100);
+  const cluster = await Cluster.create({ ...clusterOptions(server), size: MEMBERS });
+  let load: ResourceLoad | undefined;
+  try {
+    for (const member of cluster.members) member.start();
+    for (const pid of cluster.pids) shares.add(pid);
+    await Promise.all(cluster.members.map((member) => member.ready(START_MS)));
+    const started = await ResourceLoad.start(cluster.endpoints, options.callers, options.pods);
+    load = started;
+    await sleep(WARM_UP_SECONDS * 1_000);
+    for (const pid of cluster.pids) shares.limit(pid);
+    const steady = (): Promise<void> => sleep(options.seconds * 1_000);
+    if (server.kind === 'hexkeep') {
+      await measure(`${server.name}, at the start`, cluster, started, steady);
+      await measure(`${server.name}, while it splits`, cluster, started, () => grow(cluster, started));
+      await measure(`${server.name}, afterwards`, cluster, started, steady);
+      if (new Set(await homesOf(cluster)).size < RESOURCE_TYPES.length) {
+        note('some resource types still share a partition');
+        process.exitCode = 1;
+      }
+    } else await measure(server.name, cluster, started, steady);
+    await started.finish();
+  } catch (error) {
+    throw new Error(`${server.name}: ${(error as Error).message}\n${cluster.logs(500)}`, { cause: error });
+  } finally {
+    load?.close();
+    await cluster.close();
+    await shares.close();
+  }
+}
+
+try {
+  await new CpuShares(options.share / 100).close();
+} catch (error) {
+  note(`bench:kubernetes needs control groups, as root on Linux: ${(error as Error).message}`);
+  process.exit(2);
+}
+for (const server of options.peer ? [HEXKEEP, ETCD] : [HEXKEEP]) await run(server);
+process.stdout.write(`${rows.join('\n')}\n`);
