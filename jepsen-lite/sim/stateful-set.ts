@@ -8,9 +8,10 @@ import type { JoinSettings } from '../../src/placement/members/automatic/setting
 import type { Launcher, SimCluster } from './cluster.js';
 
 const LEAVE_TIMEOUT_MS = 30_000;
+export const SIM_JOIN_TOKEN = 'the token of the simulation';
 
 /** Node `n1` has the ordinal 0. */
-export const ordinalOfNode = (name: string): number => Number(name.slice(1)) - 1;
+const ordinalOfNode = (name: string): number => Number(name.slice(1)) - 1;
 
 export class StatefulSet {
   readonly cluster: SimCluster;
@@ -56,7 +57,7 @@ export class StatefulSet {
     const visible = (): string[] => this.cluster.names.filter((other) => !this.hidden.has(other));
     return {
       seeds: async () => ({ addresses: visible().map((other) => `${other}:2380`) }),
-      tokens: () => ['the token of the simulation'],
+      tokens: () => [SIM_JOIN_TOKEN],
       leaveTimeoutMs: LEAVE_TIMEOUT_MS,
       ...(this.hasSizeFile
         ? { size: () => this.readings.get(name) ?? this.#founders }

@@ -101,6 +101,7 @@ class ManagedMember {
   /** Runs one node until it stops. Rejects with the reason if it stops by itself. */
   async #serve(): Promise<void> {
     const joinHooks: JoinHooks = {
+      rejoins: this.#settings.size !== undefined,
       firstIdentity: () => this.#firstIdentity(),
       identified: (identity) => this.#identified(identity),
       manage: (services, host, identity) => this.#manage(services, host, identity),

@@ -68,6 +68,8 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
 
 /** What automatic membership adds to a node. `runMember` provides it. */
 export interface JoinHooks {
+  /** Whether the member can join again after its removal, which is then no error. */
+  readonly rejoins: boolean;
   /** Founds or joins a cluster. Called if the data directory is empty. */
   firstIdentity(): Promise<Identity>;
   /** Called under the lock of the data directory, once the identity is durable. */
@@ -366,7 +368,8 @@ class RunningNode implements Node {
 
   #failed(error: Error): void {
     const { logger } = this.#runtime;
-    if (error instanceof ConfigError || error instanceof RemovedError)
+    if (error instanceof RemovedError && this.#deps.joinHooks?.rejoins) logger.info({}, 'stopping the removed node');
+    else if (error instanceof ConfigError || error instanceof RemovedError)
       logger.error(
         { error: error.message },
         'stopping the node: its configuration is invalid or it was removed from the cluster',

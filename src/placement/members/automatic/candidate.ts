@@ -112,11 +112,6 @@ export class Candidate {
     this.#knowsCluster = former !== undefined;
   }
 
-  /** What the node is waiting for. */
-  get reason(): string {
-    return this.#reason;
-  }
-
   /**
    * Resolves to undefined if the node is stopped first. For the coordinator, the cluster exists only once the caller has
    * stored the entry. Rejects with ConfigError if a port is in use or the cluster has other partitions.
