@@ -62,7 +62,7 @@ describe('automatic membership', () => {
     [{ ...JOIN, 'bootstrap-expect': '-1' }, 'not a number from 0'],
     [{ ...JOIN, 'cluster-size-file': file('zero', '0') }, 'one number from 1'],
     [{ ...JOIN, 'cluster-size-file': file('three', '3'), name: 'kvd' }, 'ends in an ordinal'],
-  ])('refuses %j', async (flags, message) => {
+  ])('refuses invalid settings (%#)', async (flags, message) => {
     await expect(settingsOf(flags)).rejects.toThrow(message);
   });
 

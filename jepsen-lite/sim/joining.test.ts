@@ -87,10 +87,10 @@ describe('founding', () => {
   });
 
   it.each([
-    [{ bootstrapExpect: 0 }, 'this node founds none'],
-    [{ seeds: async () => ({ addresses: ['n9:2380'] }) }, 'n9:2380 does not respond'],
-    [{ seeds: async () => ({ addresses: [], problem: 'no address in DNS' }) }, 'no address in DNS'],
-  ])('does not happen with %j', async (settings, reason) => {
+    ['this node founds none', { bootstrapExpect: 0 }],
+    ['n9:2380 does not respond', { seeds: async () => ({ addresses: ['n9:2380'] }) }],
+    ['no address in DNS', { seeds: async () => ({ addresses: [], problem: 'no address in DNS' }) }],
+  ])('does not happen: %s', async (reason, settings) => {
     create(1);
     set.overrides.set('n1', settings);
     start('n1');
@@ -132,6 +132,22 @@ describe('founding', () => {
     start('n2', 'n3');
     await settle();
     expect(await readAt('n1')).toBe('value');
+  });
+
+  it('waits while a node that has seen a cluster runs, and follows a restart of one node at a time', async () => {
+    await found(3);
+    for (const name of ['n1', 'n2']) set.wipe(name);
+    start('n1', 'n2');
+    await cluster.world.advance(2_000);
+    for (const name of ['n3', 'n2', 'n1']) {
+      expect(messages.filter((message) => message === 'founding a new cluster')).toHaveLength(3);
+      set.wipe(name);
+      start(name);
+      await cluster.world.advance(WAIT_MS);
+    }
+    await settle();
+    // The check cannot know that all data of the first cluster is gone.
+    expect(cluster.failures.splice(0)).toEqual(Array(3).fill(expect.stringContaining('two clusters')));
   });
 
   it('is prevented by contact from a cluster that the seeds do not name', async () => {

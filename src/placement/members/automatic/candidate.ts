@@ -167,7 +167,9 @@ export class Candidate {
     this.#proposal = undefined;
     if (members.length > 0) return this.#join(members);
     const obstacle = seeds.problem ?? firstFailure(round);
-    if (this.#knowsCluster) return obstacle === undefined ? KNOWS_CLUSTER : `${KNOWS_CLUSTER} (${obstacle})`;
+    // What other nodes have seen is not remembered, or it would outlive a restart of all of them, one at a time.
+    if (this.#knowsCluster || responsesOf(round).some((r) => r.knowsCluster))
+      return obstacle === undefined ? KNOWS_CLUSTER : `${KNOWS_CLUSTER} (${obstacle})`;
     return obstacle ?? this.#found(round, seeds.addresses, proposal);
   }
 
@@ -193,7 +195,7 @@ export class Candidate {
       for (const other of member?.members ?? []) this.#learn(other.peerUrls);
     }
     this.#neighbourUrls = [...new Set(responses.flatMap(({ candidate }) => candidate?.peerUrls[0] ?? []))];
-    if ([...round.values()].includes('unmanaged') || responses.some((r) => r.member !== undefined || r.knowsCluster))
+    if ([...round.values()].includes('unmanaged') || responses.some((r) => r.member !== undefined))
       this.#knowsCluster = true;
   }
 
