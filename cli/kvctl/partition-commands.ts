@@ -101,7 +101,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
     usage: 'partition show <partition> [flags]',
     summary: 'Shows the replicas of a partition, as its leader sees them',
     description:
-      'Columns: member ID, name, zone, role, planned change, entries behind the leader, recently active or not.',
+      'Columns: member ID, name, zone, role, planned change, entries behind the leader, recently active or not.\nIf the members have regions, the region follows.',
     examples: ['kvctl partition show 2 -w table'],
     flags: [],
     load: async () => (await partition()).show,

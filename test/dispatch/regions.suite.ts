@@ -46,6 +46,7 @@ it('refuses a rule that cannot be met, and moves existing keys for one that can'
     expect(stdout).toMatch(/cells\/vienna\/, eu, , in effect, 2, n[123], n1@eu n2@eu n3@eu/);
     expect(code).toBe(0);
   }
+  expect((await kvctl('partition', 'show', '2')).stdout).toMatch(/^(.*, eu\n){3}$/);
   const listed = JSON.parse((await kvctl('placement', 'list', '-w', 'json')).stdout);
   expect(listed.rules).toMatchObject([{ regions: 'eu', state: 'in effect' }]);
   expect(await regional.client('ap').kv.getText(`${VIENNA}earlier`)).toBe('x');

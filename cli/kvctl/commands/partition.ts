@@ -59,6 +59,7 @@ export const show: Run = async (context, args) => {
   const partition = numberOf('partition show', args);
   const response = await context.ask(PartitionsService.show, { partition }, 'read');
   const { leaderMemberId, commitIndex } = response;
+  const hasRegions = response.replicas.some(({ region }) => region !== '');
   const records = response.replicas.map((r) => {
     const role = r.memberId === leaderMemberId ? 'leader' : r.votes ? 'voter' : 'learner';
     const plan = r.wanted === r.votes ? 'stays' : r.wanted ? 'is to vote' : 'is to learn';
@@ -70,6 +71,7 @@ export const show: Run = async (context, args) => {
       ['plan', plan],
       ['entries_behind', Math.max(0, commitIndex - r.matchIndex)],
       ['heard_of', r.active],
+      ...(hasRegions ? [['region', r.region] as const] : []),
     ] as const;
   });
   (await context.printer()).report({ header: response.header, title: 'replicas', records });
