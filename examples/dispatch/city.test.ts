@@ -1,6 +1,6 @@
 import { cellToLatLng, cellToParent, getResolution, latLngToCell } from 'h3-js';
 import { expect, it } from 'vitest';
-import { CENTRE, cellAt, cityCells, isInCell, isInside } from './city.js';
+import { AREAS, type Area, CENTRE, cellAt, cityCells, isInCell, isInside, outlineOf } from './city.js';
 import { candidatesFor, spreadCells } from './keys.js';
 import { percentile } from './report.js';
 import { demandAt, rideStream } from './rides.js';
@@ -54,6 +54,18 @@ it('generates the same rides for the same seed, all inside the city', () => {
     expect(isInCell(pickup, cell)).toBe(true);
     expect(isInside(pickup) && isInside(dropOff)).toBe(true);
   }
+});
+
+it('keeps the rides of the second city inside it, and draws it beside the first', () => {
+  const washington = AREAS[1] as Area;
+  const its = cityCells(80, washington);
+  const stream = rideStream(1, new Set(its), washington);
+  for (let i = 0; i < 100; i++) {
+    const { cell, pickup, dropOff } = stream.next().value;
+    expect([isInCell(pickup, cell), isInside(dropOff, washington), isInside(dropOff)]).toEqual([true, true, false]);
+  }
+  const xs = (some: readonly string[]): number[] => some.flatMap(outlineOf).map(([x]) => x);
+  expect(Math.max(...xs(its))).toBeLessThan(Math.min(...xs(cityCells(90))));
 });
 
 it('spreads cells over dispatchers, and reassigns only those of a removed dispatcher', () => {

@@ -1,4 +1,4 @@
-// The outline of Vienna, accurate to about a kilometre, and the H3 cells that cover it.
+// The outlines of the cities, accurate to about a kilometre, and the H3 cells that cover them.
 
 import {
   cellToBoundary,
@@ -13,8 +13,16 @@ import {
 import type { Point } from './page/city.js';
 import { distance, type Place } from './place.js';
 
-/** [latitude, longitude], degrees (WGS 84), counter-clockwise from the north. */
-const OUTLINE: [number, number][] = [
+export interface Area {
+  readonly name: string;
+  /** The region that stores the city's keys in a run with two cities. */
+  readonly region: string;
+  readonly centre: Place;
+  /** [latitude, longitude], degrees (WGS 84), counter-clockwise from the north. */
+  readonly outline: [number, number][];
+}
+
+const VIENNA_OUTLINE: [number, number][] = [
   [48.3225, 16.385],
   [48.289, 16.345],
   [48.273, 16.263],
@@ -41,19 +49,37 @@ const FINEST = 10;
 /** St. Stephen's Cathedral. */
 export const CENTRE: Place = { latitude: 48.2085, longitude: 16.3731 };
 
+export const VIENNA: Area = { name: 'Vienna', region: 'eu', centre: CENTRE, outline: VIENNA_OUTLINE };
+
+const WASHINGTON: Area = {
+  name: 'Washington',
+  region: 'us',
+  centre: { latitude: 38.9036, longitude: -77.0239 },
+  outline: [
+    [38.996, -77.041],
+    [38.934, -77.12],
+    [38.899, -77.069],
+    [38.867, -77.04],
+    [38.792, -77.039],
+    [38.893, -76.909],
+  ],
+};
+
+export const AREAS: readonly Area[] = [VIENNA, WASHINGTON];
+
 /**
  * Returns about `count` cells, ordered by distance from the centre. A small count selects the innermost cells of the
  * coarsest resolution. A larger one covers the whole city in two resolutions, with finer cells in the centre, where
  * most rides start.
  */
-export function cityCells(count: number): string[] {
+export function cityCells(count: number, area = VIENNA): string[] {
   let resolution = COARSEST;
-  let cells = cellsOf(resolution);
+  let cells = cellsOf(area, resolution);
   if (count <= cells.length) return cells.slice(0, count);
-  for (let finer = cellsOf(resolution + 1); finer.length <= count && resolution + 2 < FINEST; ) {
+  for (let finer = cellsOf(area, resolution + 1); finer.length <= count && resolution + 2 < FINEST; ) {
     resolution++;
     cells = finer;
-    finer = cellsOf(resolution + 1);
+    finer = cellsOf(area, resolution + 1);
   }
   const childrenOf = (cell: string): string[] => cellToChildren(cell, resolution + 1);
   const each = childrenOf(cells[0] as string).length;
@@ -61,12 +87,12 @@ export function cityCells(count: number): string[] {
   return [...cells.slice(0, divided).flatMap(childrenOf), ...cells.slice(divided)];
 }
 
-function cellsOf(resolution: number): string[] {
+function cellsOf({ centre, outline }: Area, resolution: number): string[] {
   const fromCentre = (cell: string): number => {
     const [latitude, longitude] = cellToLatLng(cell);
-    return distance(CENTRE, { latitude, longitude });
+    return distance(centre, { latitude, longitude });
   };
-  return polygonToCells(OUTLINE, resolution).sort((a, b) => fromCentre(a) - fromCentre(b) || (a < b ? -1 : 1));
+  return polygonToCells(outline, resolution).sort((a, b) => fromCentre(a) - fromCentre(b) || (a < b ? -1 : 1));
 }
 
 /** Returns the cell of this resolution that contains a place. */
@@ -86,32 +112,41 @@ export const isInCell = (place: Place, cell: string): boolean =>
   isValidCell(cell) && cellOf(place, getResolution(cell)) === cell;
 
 const UNITS_A_DEGREE = 100_000;
-/** A degree of longitude is shorter than one of latitude. */
-const LONGITUDE_SCALE = Math.cos((CENTRE.latitude * Math.PI) / 180);
+/** The distance between the centres of the two cities on the map, in units. */
+const CITY_SPACING = 24_000;
 
-/** Projects the corners of a cell onto a flat map with north at the top. */
+/** Projects a place onto a flat map with north at the top, on which the cities lie side by side. */
+export function pointOf(place: Place): Point {
+  const index = Math.abs(place.longitude - CENTRE.longitude) < 1 ? 0 : 1;
+  const { latitude, longitude } = (AREAS[index] as Area).centre;
+  // A degree of longitude is shorter than one of latitude.
+  const east = (place.longitude - longitude) * Math.cos((latitude * Math.PI) / 180);
+  return [
+    Math.round(east * UNITS_A_DEGREE) - index * CITY_SPACING,
+    Math.round((latitude - place.latitude) * UNITS_A_DEGREE),
+  ];
+}
+
+/** The corners of a cell on the map. */
 export const outlineOf = (cell: string): Point[] =>
-  cellToBoundary(cell).map(([latitude, longitude]) => [
-    Math.round(longitude * LONGITUDE_SCALE * UNITS_A_DEGREE),
-    Math.round(-latitude * UNITS_A_DEGREE),
-  ]);
+  cellToBoundary(cell).map(([latitude, longitude]) => pointOf({ latitude, longitude }));
 
 /** Whether a point is inside the outline (ray casting). */
-export function isInside(place: Place): boolean {
+export function isInside(place: Place, { outline } = VIENNA): boolean {
   let inside = false;
-  for (let i = 0, j = OUTLINE.length - 1; i < OUTLINE.length; j = i++) {
-    const [yi, xi] = OUTLINE[i] as [number, number];
-    const [yj, xj] = OUTLINE[j] as [number, number];
+  for (let i = 0, j = outline.length - 1; i < outline.length; j = i++) {
+    const [yi, xi] = outline[i] as [number, number];
+    const [yj, xj] = outline[j] as [number, number];
     const crosses = yi > place.latitude !== yj > place.latitude;
     if (crosses && place.longitude < ((xj - xi) * (place.latitude - yi)) / (yj - yi) + xi) inside = !inside;
   }
   return inside;
 }
 
-/** The bounding box of the outline: [south, north, west, east]. */
-export const BOX = [
-  Math.min(...OUTLINE.map(([lat]) => lat)),
-  Math.max(...OUTLINE.map(([lat]) => lat)),
-  Math.min(...OUTLINE.map(([, lng]) => lng)),
-  Math.max(...OUTLINE.map(([, lng]) => lng)),
-] as const;
+/** The bounding box of a city. */
+export function boxOf({ outline }: Area): readonly [south: number, north: number, west: number, east: number] {
+  const [latitudes, longitudes] = [outline.map(([latitude]) => latitude), outline.map(([, longitude]) => longitude)];
+  return [Math.min(...latitudes), Math.max(...latitudes), Math.min(...longitudes), Math.max(...longitudes)];
+}
+
+export const BOX = boxOf(VIENNA);

@@ -5,23 +5,20 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LocalCluster } from '../../cli/kvctl/cluster/local-cluster.js';
-import { Client, Code, op, type RpcError, when } from '../../src/client/index.js';
+import { Client } from '../../src/client/index.js';
 import { ConfigError } from '../../src/errors.js';
 import { pause } from '../../src/timer.js';
-import { cityCells } from './city.js';
-import { Drivers } from './drivers.js';
+import { AREAS, pointOf } from './city.js';
+import { CityRun, POLL_MS, SETTLE_MS } from './city-run.js';
 import { FAULTS, type Fault, inject, type Scene } from './faults.js';
-import { Fleet } from './fleet.js';
 import { Growth } from './growth.js';
-import { ROUTING_RULES, rideKey } from './keys.js';
+import { ownerKey, ROUTING_RULES } from './keys.js';
 import { CityLines } from './lines.js';
 import { CityMap } from './map.js';
-import { Observer } from './observer.js';
 import type { Options } from './options.js';
-import type { Holding } from './page/city.js';
-import { prove } from './proof.js';
-import { report } from './report.js';
-import { demandAt, generator, type Ride, rideStream } from './rides.js';
+import type { Holding, Point, Traffic } from './page/city.js';
+import { Regions } from './regions.js';
+import { demandAt, generator } from './rides.js';
 import { ringOf, ringTable } from './ring.js';
 import { Screen } from './screen.js';
 
@@ -29,41 +26,23 @@ import { Screen } from './screen.js';
 const FAULT_GAP_MS = 3_000;
 /** No fault starts within this time of the end of the run. */
 const LAST_FAULT_MS = 6_000;
-const SETTLE_MS = 30_000;
-/** Extra time per cell at startup, when all dispatchers campaign for all their cells at once. */
-const SETTLE_MS_A_CELL = 60;
-const POLL_MS = 100;
 /** The cluster starts to grow after this fraction of the run. No split starts within `LAST_SPLIT_MS` of the end. */
 const GROWTH_BEGINS = 0.1;
 const LAST_SPLIT_MS = 8_000;
 /** How long a split or join in progress may continue after the end of the run. */
 const GROWTH_MS = 60_000;
 const RING_EVERY_MS = 2_000;
-const REVOKE_MS = 500;
-const POSITIONS_EVERY_MS = 500;
-/** Drivers for each ride per second of the mean rate. A ride takes four seconds, and rush hours double the rate. */
-const DRIVERS_PER_RATE = 16;
-
-async function waitFor(what: string, timeoutMs: number, holds: () => boolean): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}`);
-    await pause(POLL_MS);
-  }
-}
+const TRAFFIC_EVERY_MS = 100;
 
 export class Demo {
   readonly #options: Options;
   readonly #screen = new Screen();
-  readonly #cells: string[];
-  readonly #dispatchers: readonly string[];
-  readonly #drivers: Drivers;
-  readonly #observer: Observer;
+  readonly #cities: readonly CityRun[];
+  readonly #cityOf: ReadonlyMap<string, CityRun>;
   readonly #map: CityMap;
   readonly #lines = new CityLines();
   readonly #random: () => number;
-  /** The ride requests whose writes the cluster has acknowledged. */
-  readonly #stored = new Set<string>();
+  readonly #say = (line: string): void => this.#screen.say(line);
   /** The nodes that the demo has started and that have become ready. */
   readonly #nodes = new Set<string>();
   /**
@@ -75,18 +54,25 @@ export class Demo {
   #folder: string | undefined;
   #cluster: LocalCluster | undefined;
   #client: Client | undefined;
-  #fleet: Fleet | undefined;
-  #positionTimer: NodeJS.Timeout | undefined;
+  /** Set if there are two cities. */
+  #regions: Regions | undefined;
+  #trafficTimer: NodeJS.Timeout | undefined;
   #cleaning: Promise<void> | undefined;
 
   constructor(options: Options) {
     this.#options = options;
-    this.#cells = cityCells(options.cells);
-    this.#dispatchers = Array.from({ length: options.dispatchers }, (_, i) => `dispatcher-${i + 1}`);
     this.#random = generator(options.seed ^ 0x5eed);
-    this.#drivers = new Drivers(options.rate * DRIVERS_PER_RATE, options.seed ^ 0xd21e, performance.now());
-    this.#observer = new Observer(this.#drivers, (cell) => this.#map.changed(cell));
-    this.#map = new CityMap(this.#cells, this.#dispatchers, (cell) => this.#observer.leaderOf(cell));
+    this.#cities = AREAS.slice(0, options.cities ?? 1).map(
+      (area) => new CityRun(area, options, this.#lines, (cell, cause) => this.#map.changed(cell, cause)),
+    );
+    this.#cityOf = new Map(this.#cities.flatMap((city) => city.cells.map((cell) => [cell, city])));
+    const dispatchers = this.#cities.flatMap(({ fleet }) => fleet.names);
+    const leaderOf = (cell: string): string | undefined => this.#cityOf.get(cell)?.observer.leaderOf(cell);
+    this.#map = new CityMap([...this.#cityOf.keys()], dispatchers, leaderOf);
+    this.#map.captions = this.#cities.map(({ area: { name, region, centre } }, _, { length }) => ({
+      text: length === 1 ? name : `${name} (region ${region})`,
+      x: pointOf(centre)[0],
+    }));
   }
 
   /** Runs the demo. Resolves to true if the cluster's event history passes verification. */
@@ -98,49 +84,54 @@ export class Demo {
     const { header, count } = await client.kv.prefix('', { countOnly: true });
     if (count > 0) throw new ConfigError('the demo needs an empty cluster, because it verifies the whole history');
     const from = (header?.revision ?? 0) + 1;
-    // If the watch fails, the observer stops counting, and the waits below time out and end the run.
-    const following = this.#observer
-      .follow(client, from)
-      .catch((error: Error) => this.#screen.say(`watch: ${error.message}`));
-    const fleet = await this.#startDispatchers(client, endpoints);
-    this.#screen.say(
-      `${this.#cells.length} cells of Vienna, ${fleet.names.length} dispatchers, ${this.#drivers.count} drivers, ${endpoints.length} nodes`,
-    );
-    await waitFor(
-      'every cell has a leader and standbys',
-      SETTLE_MS + this.#cells.length * SETTLE_MS_A_CELL,
-      () => this.#observer.candidacies >= fleet.candidacies,
-    );
-    this.#screen.say('every cell has a leader and standbys; rides begin');
-    this.#screen.say(`the map: ${map}`);
-    if (this.#cluster !== undefined) this.#screen.say(`the dashboard: ${endpoints[0]}/ui#partitions`);
+    await this.#regions?.place(client, this.#lines, this.#say);
+    for (const city of this.#cities) {
+      for (const name of city.fleet.names) await this.#lines.connect(name);
+      const nearest = this.#regions?.nodesOf(city).map(({ clientUrl }) => clientUrl);
+      city.fleet.endpoints = this.#lines.between(nearest ?? endpoints);
+      await city.start(client, from, this.#say);
+    }
+    this.#say('every cell has a leader; rides begin');
+    this.#say(`the map: ${map}`);
+    if (this.#cluster !== undefined) this.#say(`the dashboard: ${endpoints[0]}/ui#partitions`);
     this.#before = await this.#showRing(
       client,
       'placement of the cells before the rides (each partition has its own leader):',
     );
     this.#ringPoll = setInterval(() => void this.#ring(client), RING_EVERY_MS);
-    await this.#traffic(client, fleet);
-    await waitFor('every ride is over', SETTLE_MS, () => this.#observer.finished >= this.#observer.rides);
+    this.#trafficTimer = setInterval(() => this.#map.traffic(() => this.#view()), TRAFFIC_EVERY_MS);
+    await this.#traffic(client);
+    for (const city of this.#cities) await city.settle();
     await this.#showRing(client, 'placement of the cells after the rides:');
-    const led = fleet.names.map((name) => this.#observer.cellsOf(name).length);
-    await fleet.stop();
     this.#screen.clear();
-    const proof = await prove(client, from, this.#stored);
-    client.close();
-    await following;
-    process.stdout.write(`\n${report(this.#observer, fleet, led, proof, this.#options.seed)}`);
-    return proof.violations.length === 0;
+    return this.#verify(client, from);
+  }
+
+  async #verify(client: Client, from: number): Promise<boolean> {
+    let isCorrect = true;
+    for (const city of this.#cities) {
+      const { isProven, text } = await city.verify(from);
+      process.stdout.write(`\n${this.#regions === undefined ? '' : `${city.area.name}\n`}${text}`);
+      isCorrect &&= isProven;
+    }
+    if (this.#regions === undefined) return isCorrect;
+    const violations = await this.#regions.violations(client);
+    const verdict =
+      violations.length > 0 ? `FAILED: ${violations.join('; ')}` : "Each city's replicas are all in its region.";
+    process.stdout.write(`\n${verdict}\n`);
+    return isCorrect && violations.length === 0;
   }
 
   async #endpoints(): Promise<string[]> {
-    const { endpoints, nodes, partitions } = this.#options;
+    const { endpoints, partitions } = this.#options;
+    const nodes = this.#options.nodes * this.#cities.length;
     if (endpoints !== undefined) {
       const given = endpoints.split(',');
       for (const endpoint of given) await this.#lines.listens(endpoint, endpoint);
       return given;
     }
     this.#folder = mkdtempSync(join(tmpdir(), 'hexkeep-demo-'));
-    this.#screen.say(`starting ${nodes} nodes in ${this.#folder}`);
+    this.#say(`starting ${nodes} nodes in ${this.#folder}`);
     const rules = `--routing-rules=${ROUTING_RULES.join(',')}`;
     // Nodes join while others are down, which the strict reconfiguration check would refuse. The replication factor is
     // 3 so that new nodes take load off the others; by default, up to five nodes all hold every partition.
@@ -152,7 +143,11 @@ export class Demo {
       await this.#lines.listens(name, peerUrl);
       await this.#lines.connect(name);
     }
-    cluster.environmentOf = ({ name }) => this.#lines.environment(name);
+    if (this.#cities.length > 1) this.#regions = new Regions(this.#cities, cluster);
+    cluster.environmentOf = ({ name }) => ({
+      ...this.#lines.environment(name),
+      ETCD_REGION: this.#regions?.regionOf(name),
+    });
     this.#cluster = cluster;
     await cluster.start();
     for (const { name } of cluster.members) this.#nodes.add(name);
@@ -161,8 +156,10 @@ export class Demo {
 
   /** Reads which partitions and nodes currently store the city's cells, and sends that to the map page. */
   async #ring(client: Client): Promise<readonly Holding[] | undefined> {
-    const now = await ringOf(client, this.#cells).then(
-      ({ holdings }) => holdings,
+    const keyOf = (cell: string): string => this.#cityOf.get(cell)?.prefix + ownerKey(cell);
+    const now = await ringOf(client, [...this.#cityOf.keys()], keyOf).then(
+      // With two cities, the partition that owns the slots is empty.
+      ({ holdings }) => holdings.filter(({ cells }) => cells > 0 || this.#regions === undefined),
       () => undefined,
     );
     if (now !== undefined) this.#map.stores({ before: this.#before ?? now, now });
@@ -178,52 +175,43 @@ export class Demo {
       ring = await this.#ring(client);
     }
     if (ring === undefined) return undefined;
-    this.#screen.say(title);
+    this.#say(title);
     this.#screen.show(ringTable(ring));
     return ring;
   }
 
-  /** Starts the dispatchers and the periodic broadcast of driver positions. */
-  async #startDispatchers(client: Client, endpoints: readonly string[]): Promise<Fleet> {
-    const names = this.#dispatchers;
-    for (const name of names) await this.#lines.connect(name);
-    const session = { ttlSeconds: this.#options.ttl, graceMs: this.#options.grace };
-    const fleet = new Fleet({
-      ...{ names, endpoints: this.#lines.between(endpoints), session, cells: this.#cells },
-      environmentOf: (name) => this.#lines.environment(name),
-      ended: (lease) => void this.#revokeLease(client, lease),
-    });
-    this.#fleet = fleet;
-    await fleet.start();
-    this.#positionTimer = setInterval(() => fleet.tell(this.#drivers.positions(performance.now())), POSITIONS_EVERY_MS);
-    return fleet;
+  #view(): Traffic {
+    const drivers = this.#cities.flatMap((city) => city.drivers.view(performance.now()));
+    return {
+      free: drivers.filter(({ to }) => to === undefined).map(({ at }) => pointOf(at)),
+      busy: drivers.flatMap(({ at, to }): [Point, Point][] => (to === undefined ? [] : [[pointOf(at), pointOf(to)]])),
+      waiting: this.#cities.flatMap(({ observer }) => observer.waiting.map(({ pickup }) => pointOf(pickup))),
+      billed: this.#sum(({ observer }) => observer.billed),
+    };
   }
 
-  /**
-   * Revokes the lease of a dispatcher that has exited, to speed up failover. If that fails, the lease expires anyway.
-   */
-  async #revokeLease(client: Client, lease: bigint): Promise<void> {
-    const deadline = performance.now() + this.#options.ttl * 1_000;
-    while (performance.now() < deadline) {
-      // The timeout is short because the node that receives the request may be down too.
-      const isOver = await client.lease.revoke(lease, { timeoutMs: REVOKE_MS }).then(
-        () => true,
-        (error: RpcError) => error.code === Code.notFound,
-      );
-      if (isOver) return;
-      await pause(POLL_MS);
-    }
+  #sum(count: (city: CityRun) => number): number {
+    return this.#cities.reduce((sum, city) => sum + count(city), 0);
+  }
+
+  #status(): string {
+    return [
+      `${this.#sum(({ observer }) => observer.rides)} rides`,
+      `${this.#sum(({ observer }) => observer.rides - observer.assigned)} waiting`,
+      `${this.#sum(({ drivers }) => drivers.busy)} of ${this.#sum(({ drivers }) => drivers.count)} drivers busy`,
+      `${this.#sum(({ fleet }) => fleet.running.length)} dispatchers`,
+      `${this.#sum(({ fleet }) => fleet.refused)} stale writes refused`,
+    ].join(' · ');
   }
 
   /** Requests rides for the duration of the run, while faults are injected and the cluster grows. */
-  async #traffic(client: Client, fleet: Fleet): Promise<void> {
-    const { seconds, seed, rate } = this.#options;
+  async #traffic(client: Client): Promise<void> {
+    const { seconds, rate } = this.#options;
     const began = performance.now();
     const end = began + seconds * 1_000;
-    const faults = this.#faults(end - LAST_FAULT_MS, fleet);
-    const growth = this.#grow(client, fleet, began, end);
-    const stream = rideStream(seed, new Set(this.#cells));
-    const requests: Promise<void>[] = [];
+    const faults = this.#faults(end - LAST_FAULT_MS);
+    const growth = this.#grow(client, this.#cities[0] as CityRun, began, end);
+    const requests: Promise<unknown>[] = [];
     let failure: unknown;
     // A failure to inject a fault, for example during shutdown, must end the run immediately.
     faults.catch((error) => {
@@ -231,17 +219,14 @@ export class Demo {
     });
     for (let dueMs = began; performance.now() < end; ) {
       if (failure !== undefined) throw failure;
-      const ride = this.#requestRide(client, stream.next().value);
+      const ride = Promise.all(this.#cities.map((city) => city.requestRide()));
       requests.push(ride);
       ride.catch((error) => {
         failure ??= error;
       });
-      const { rides, assigned } = this.#observer;
-      const [now, running] = [performance.now(), fleet.running.length];
-      this.#screen.progress(
-        (now - began) / (end - began),
-        `${Math.max(0, Math.ceil((end - now) / 1_000))} s · ${rides} rides · ${rides - assigned} waiting · ${this.#drivers.busy} of ${this.#drivers.count} drivers busy · ${running} dispatchers · ${fleet.refused} stale writes refused`,
-      );
+      const now = performance.now();
+      const left = Math.max(0, Math.ceil((end - now) / 1_000));
+      this.#screen.progress((now - began) / (end - began), `${left} s · ${this.#status()}`);
       dueMs += 1_000 / rate / demandAt((dueMs - began) / (end - began));
       await pause(dueMs - now);
     }
@@ -251,13 +236,13 @@ export class Demo {
   }
 
   /** Grows the cluster. It never rejects, because the verification does not depend on the growth completing. */
-  async #grow(client: Client, fleet: Fleet, began: number, end: number): Promise<void> {
+  async #grow(client: Client, { fleet, cells }: CityRun, began: number, end: number): Promise<void> {
     const [cluster, { join }] = [this.#cluster, this.#options];
     if (cluster === undefined || join === 0) return;
     await pause((end - began) * GROWTH_BEGINS);
-    const say = (line: string): void => this.#screen.say(line);
+    const say = this.#say;
     const growth = new Growth({
-      ...{ cluster, client, say, lines: this.#lines, cells: this.#cells, deadlineMs: end + GROWTH_MS },
+      ...{ cluster, client, say, lines: this.#lines, cells, deadlineMs: end + GROWTH_MS },
       joined: ({ name }) => {
         this.#nodes.add(name);
         fleet.endpoints = this.#lines.between(cluster.endpoints);
@@ -268,45 +253,32 @@ export class Demo {
       .catch((error: Error) => say(`growing the cluster failed: ${error.message}`));
   }
 
-  /** Retries a ride request until it is stored. The comparison makes the retries idempotent. */
-  async #requestRide(client: Client, ride: Ride): Promise<void> {
-    const key = rideKey(ride.cell, ride.id);
-    const deadline = performance.now() + SETTLE_MS;
-    for (;;) {
-      try {
-        await client.kv
-          .txn()
-          .if(when.missing(key))
-          .do(op.put(key, JSON.stringify(ride)))
-          .commit();
-        this.#stored.add(`${ride.cell}/${ride.id}`);
-        return;
-      } catch (error) {
-        if (performance.now() > deadline) throw error;
-        await pause(POLL_MS);
-      }
-    }
-  }
-
-  async #faults(until: number, fleet: Fleet): Promise<void> {
-    const scene: Scene = {
-      fleet,
-      observer: this.#observer,
-      cluster: this.#cluster,
-      nodes: this.#nodes,
-      lines: this.#lines,
+  async #faults(until: number): Promise<void> {
+    let nodeIsAway = false;
+    const sceneOf = ({ fleet, observer }: CityRun): Scene => ({
+      ...{ fleet, observer, cluster: this.#cluster, nodes: this.#nodes, lines: this.#lines, random: this.#random },
       leader: () => this.#leadingNode(),
-      say: (line) => this.#screen.say(line),
-      random: this.#random,
-      nodeIsAway: false,
-    };
+      say: (text) => {
+        this.#say(text);
+        this.#map.fault({ seconds: this.#screen.seconds, text });
+      },
+      // The cities share the cluster.
+      get nodeIsAway() {
+        return nodeIsAway;
+      },
+      set nodeIsAway(value) {
+        nodeIsAway = value;
+      },
+    });
     const { faultEvery } = this.#options;
     const overlaps = faultEvery !== undefined;
     const gapMs = overlaps ? faultEvery * 1_000 : FAULT_GAP_MS;
     const inProgress: Promise<void>[] = [];
     await pause(FAULT_GAP_MS);
     for (let i = 0; performance.now() < until; i++) {
-      const fault = inject(FAULTS[i % FAULTS.length] as Fault, scene);
+      // Faults of dispatchers and of nodes alternate, so each city gets one of each in turn.
+      const city = this.#cities[Math.floor(i / 2) % this.#cities.length] as CityRun;
+      const fault = inject(FAULTS[i % FAULTS.length] as Fault, sceneOf(city));
       if (overlaps) inProgress.push(fault);
       else await fault;
       await pause(gapMs);
@@ -322,7 +294,7 @@ export class Demo {
 
   /** The most recent errors of the dispatchers, which are printed if the run fails. */
   get troubles(): readonly string[] {
-    return this.#fleet?.troubles ?? [];
+    return this.#cities.flatMap(({ fleet }) => fleet.troubles);
   }
 
   /** Stops all processes and removes all files, at any stage of the run. It is idempotent. */
@@ -333,9 +305,9 @@ export class Demo {
 
   async #clean(): Promise<void> {
     this.#screen.clear();
-    clearInterval(this.#positionTimer);
+    clearInterval(this.#trafficTimer);
     clearInterval(this.#ringPoll);
-    await this.#fleet?.stop();
+    await Promise.all(this.#cities.map((city) => city.stop()));
     this.#client?.close();
     await this.#map.close();
     await this.#cluster?.down(true);

@@ -1,12 +1,19 @@
 // Simulates the drivers. Their positions are not stored in the cluster: they are sent to the dispatchers twice a
 // second, as phones would send them.
 
+import { VIENNA } from './city.js';
 import type { Arrival, Positions } from './messages.js';
 import { distance, type Place } from './place.js';
 import { generator, Places, type Ride } from './rides.js';
 
 /** A run simulates a whole day, so a car crosses the city in seconds. */
 const DEGREES_PER_SECOND = 0.03;
+const FARE_CENTS_BASE = 400;
+/** About 1.50 for each kilometre. */
+const FARE_CENTS_PER_DEGREE = 16_000;
+
+const fareOf = ({ pickup, dropOff }: Ride): number =>
+  FARE_CENTS_BASE + Math.round(distance(pickup, dropOff) * FARE_CENTS_PER_DEGREE);
 
 /** A driver who moves in a straight line at constant speed. */
 class Driver {
@@ -54,8 +61,8 @@ export class Drivers {
   readonly #drivers = new Map<string, Driver>();
   readonly #places: Places;
 
-  constructor(count: number, seed: number, nowMs: number) {
-    this.#places = new Places(generator(seed));
+  constructor(count: number, seed: number, nowMs: number, area = VIENNA) {
+    this.#places = new Places(generator(seed), area);
     for (let i = 1; i <= count; i++) {
       const driver = new Driver(`driver-${i}`, this.#places.anywhere(), nowMs);
       this.#drivers.set(driver.id, driver);
@@ -69,6 +76,11 @@ export class Drivers {
   /** The number of drivers who have a ride. */
   get busy(): number {
     return [...this.#drivers.values()].filter(({ ride }) => ride !== undefined).length;
+  }
+
+  /** Returns each driver's position and, during a ride, its destination. */
+  view(nowMs: number): { readonly at: Place; readonly to: Place | undefined }[] {
+    return [...this.#drivers.values()].map((driver) => ({ at: driver.at(nowMs), to: driver.ride?.dropOff }));
   }
 
   /** Called when a dispatcher has assigned a ride to a driver. */
@@ -92,7 +104,8 @@ export class Drivers {
     for (const driver of this.#drivers.values()) {
       const { id, ride } = driver;
       if (ride !== undefined) {
-        if (driver.hasArrived(nowMs)) arrived.push({ cell: ride.cell, ride: ride.id, driver: id });
+        if (driver.hasArrived(nowMs))
+          arrived.push({ cell: ride.cell, ride: ride.id, driver: id, fareCents: fareOf(ride) });
         continue;
       }
       if (driver.hasArrived(nowMs)) driver.drive(this.#places.next(), nowMs);

@@ -102,6 +102,7 @@ async function cutOffDispatcher(scene: Scene): Promise<void> {
   await pause(AWAY_MS);
   const backMs = performance.now();
   await heal();
+  scene.say(`${name} is connected again`);
   await pause(1_000);
   scene.observer.backSince(name, backMs);
 }
@@ -113,6 +114,7 @@ async function cutOffNode(name: string, scene: Scene): Promise<void> {
   scene.say(`cut ${name} off from the network for ${NODE_DOWN_MS / 1_000} s`);
   await pause(NODE_DOWN_MS);
   await heal();
+  scene.say(`${name} is connected again`);
 }
 
 async function pauseNode(cluster: LocalCluster, name: string, scene: Scene): Promise<void> {
@@ -122,6 +124,7 @@ async function pauseNode(cluster: LocalCluster, name: string, scene: Scene): Pro
   scene.say(`paused ${name} for ${NODE_DOWN_MS / 1_000} s`);
   await pause(NODE_DOWN_MS);
   cluster.kill(member, 'SIGCONT');
+  scene.say(`${name} resumed`);
 }
 
 async function killNode(cluster: LocalCluster, name: string, led: boolean, scene: Scene): Promise<void> {

@@ -4,11 +4,8 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { spreadCells } from './keys.js';
-import type { FromDispatcher, Positions, SessionTimes, Stand, ToDispatcher } from './messages.js';
+import type { FromDispatcher, Positions, SessionTimes, ToDispatcher } from './messages.js';
 
-/** Each cell has three candidates: the preferred dispatcher and two standbys. */
-const CANDIDATES = 3;
 const RESTART_MS = 3_000;
 const ERRORS_MAX = 20;
 /** The limit on position reports queued for a dispatcher. A paused dispatcher misses further reports. */
@@ -25,7 +22,8 @@ interface FleetOptions {
   /** The endpoints of the cluster. */
   readonly endpoints: readonly string[];
   readonly session: SessionTimes;
-  readonly cells: readonly string[];
+  /** The prefix of the city's keys. Default: none. */
+  readonly prefix?: string;
   /** Returns the additional environment variables of a dispatcher. */
   readonly environmentOf: (name: string) => NodeJS.ProcessEnv;
   /** Called when the process that held this lease has exited. */
@@ -37,12 +35,10 @@ export class Fleet {
   /** The cluster endpoints that newly started dispatchers receive. */
   endpoints: readonly string[];
   readonly #session: SessionTimes;
-  readonly #candidates: ReadonlyMap<string, readonly string[]>;
+  readonly #prefix: string;
   readonly #environmentOf: FleetOptions['environmentOf'];
   readonly #ended: FleetOptions['ended'];
   readonly #processes = new Map<string, Member>();
-  /** The dispatchers that have campaigned for their preferred cells at least once. */
-  readonly #standing = new Set<string>();
   #stopped = false;
   /** The number of writes by former leaders that the cluster has rejected. */
   refused = 0;
@@ -51,20 +47,20 @@ export class Fleet {
   /** The most recent distinct errors of the dispatchers. */
   readonly troubles: string[] = [];
 
-  constructor({ names, endpoints, session, cells, environmentOf, ended }: FleetOptions) {
+  constructor({ names, endpoints, session, prefix = '', environmentOf, ended }: FleetOptions) {
     this.names = names;
     this.endpoints = endpoints;
     this.#session = session;
-    this.#candidates = spreadCells(cells, names, CANDIDATES);
+    this.#prefix = prefix;
     this.#environmentOf = environmentOf;
     this.#ended = ended;
   }
 
-  /** Starts all processes. They begin to campaign only when all of them are running. */
+  /** Starts all processes. They join the group only when all of them are running. */
   async start(): Promise<void> {
     const left = [...this.names];
     const launchNext = async (): Promise<void> => {
-      for (let name = left.shift(); name !== undefined; name = left.shift()) await this.#launch(name);
+      for (let name = left.shift(); name !== undefined && !this.#stopped; name = left.shift()) await this.#launch(name);
     };
     // Starting all processes at once would starve the nodes of CPU time.
     await Promise.all(Array.from({ length: availableParallelism() }, launchNext));
@@ -80,7 +76,6 @@ export class Fleet {
     const member: Member = { child, unread: 0, lease: undefined };
     child.on('message', (message: FromDispatcher) => {
       if (message.type === 'ready') return;
-      if (message.type === 'standing') return this.#onCampaigning(name);
       if (message.type === 'session') {
         member.lease = BigInt(`0x${message.lease}`);
         return;
@@ -94,7 +89,7 @@ export class Fleet {
       if (this.#stopped) return;
       // Like a supervisor, the demo revokes the lease of a process that has exited instead of waiting for it to expire.
       if (member.lease !== undefined) this.#ended(member.lease);
-      // The standbys lead its cells until it has restarted.
+      // The others lead its cells until it has restarted.
       setTimeout(() => void this.#replace(name), RESTART_MS).unref();
     });
     this.#processes.set(name, member);
@@ -102,15 +97,6 @@ export class Fleet {
       child.once('message', () => resolve());
       child.once('exit', () => resolve());
     });
-  }
-
-  /** Allows standby campaigns only after every cell has its preferred candidate. */
-  #onCampaigning(name: string): void {
-    const wasOpen = this.#standing.size === this.names.length;
-    this.#standing.add(name);
-    if (this.#standing.size < this.names.length) return;
-    const admitted = wasOpen ? [name] : this.names;
-    for (const each of admitted) this.#send(each, { type: 'standby' });
   }
 
   #send(name: string, message: ToDispatcher): void {
@@ -132,8 +118,7 @@ export class Fleet {
   }
 
   #begin(name: string): void {
-    const [endpoints, session, cells] = [this.endpoints, this.#session, this.#cellsOf(name)];
-    this.#send(name, { type: 'start', name, endpoints, session, cells });
+    this.#send(name, { type: 'start', name, endpoints: this.endpoints, session: this.#session, prefix: this.#prefix });
   }
 
   /** Sends the drivers' positions to every dispatcher. */
@@ -144,18 +129,6 @@ export class Fleet {
       // A send error means that the process is exiting.
       member.child.send(positions, () => member.unread--);
     }
-  }
-
-  #cellsOf(name: string): Stand[] {
-    return [...this.#candidates].flatMap(([cell, names]) => {
-      const rank = names.indexOf(name);
-      return rank < 0 ? [] : [{ cell, before: names.slice(0, rank) }];
-    });
-  }
-
-  /** The total number of leaders and standbys when all dispatchers are running. */
-  get candidacies(): number {
-    return [...this.#candidates.values()].reduce((sum, names) => sum + names.length, 0);
   }
 
   /** The names of the dispatchers whose processes are running. */

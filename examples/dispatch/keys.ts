@@ -1,15 +1,25 @@
 // The key layout of the demo.
-//   cells/CELL/leader/LEASE    the candidates for a cell; the oldest is the leader
+//   cells/.group/...           the ownership group of the dispatchers
+//   cells/CELL/owner           the leader of a cell
 //   cells/CELL/assigned/RIDE   the assignment of a ride, written by the cell's leader with its fencing token
 //   cells/CELL/finished/RIDE   the completion of a ride, written in the same way, possibly by a later leader
 //   rides/CELL/RIDE            a ride request
 //   drivers/DRIVER             the current ride of a busy driver
+//   billing/sagas/...          the billing sagas
+//   billing/ledger/RIDE/ENTRY  the charge, payout or refund of a ride
+// With two cities, each has these keys under its own prefix, such as `vienna/`.
 // An assignment writes the cell's key and the driver's key atomically, although they may be in different partitions.
 
 /** Hashes each cell's and each driver's keys separately, so that a partition split can separate any two of them. */
 export const ROUTING_RULES = ['cells/ +1', 'rides/ +1', 'drivers/ +1'];
 
-export const electionName = (cell: string): string => `cells/${cell}/leader`;
+export const GROUP = 'cells';
+export const BILLING = 'billing/sagas';
+
+export type Entry = 'charge' | 'payout' | 'refund';
+
+export const ownerKey = (cell: string): string => `${GROUP}/${cell}/owner`;
+export const ledgerKey = (ride: string, entry: Entry): string => `billing/ledger/${ride}/${entry}`;
 export const rideKey = (cell: string, ride: string): string => `rides/${cell}/${ride}`;
 export const assignedKey = (cell: string, ride: string): string => `cells/${cell}/assigned/${ride}`;
 export const finishedKey = (cell: string, ride: string): string => `cells/${cell}/finished/${ride}`;
@@ -27,10 +37,10 @@ export interface Assignment extends Signature {
 }
 
 export interface Place {
-  readonly kind: 'leader' | 'assigned' | 'finished' | 'ride' | 'driver';
-  /** Empty for a driver. */
+  readonly kind: 'leader' | 'assigned' | 'finished' | 'ride' | 'driver' | Entry;
+  /** Empty for a driver and for a ledger entry. */
   readonly cell: string;
-  /** The ID of the ride or the driver, or the lease ID of a candidate. */
+  /** The ID of the ride or the driver, or the lease ID of a candidate in an election. It is empty for an owner key. */
   readonly id: string;
 }
 
@@ -39,17 +49,25 @@ const OF_CELL: ReadonlySet<string> = new Set(['leader', 'assigned', 'finished'])
 /** Parses a key. Returns undefined if it is not one of the demo's keys. */
 export function placeOf(key: Uint8Array): Place | undefined {
   const [first, cell = '', second = '', id = ''] = Buffer.from(key).toString('utf8').split('/');
+  if (cell === '.group') return undefined;
   if (first === 'rides') return { kind: 'ride', cell, id: second };
   if (first === 'drivers') return { kind: 'driver', cell: '', id: cell };
-  if (first === 'cells' && OF_CELL.has(second)) return { kind: second as Place['kind'], cell, id };
+  if (first === 'billing' && cell === 'ledger') return { kind: id as Entry, cell: '', id: second };
+  if (first === GROUP && second === 'owner') return { kind: 'leader', cell, id };
+  if (first === GROUP && OF_CELL.has(second)) return { kind: second as Place['kind'], cell, id };
   return undefined;
 }
 
 export const parse = <T>(value: Uint8Array): T => JSON.parse(Buffer.from(value).toString('utf8')) as T;
 
+/** @deprecated The demo uses `client.ownership` instead of an election for each cell. */
+export const electionName = (cell: string): string => `cells/${cell}/leader`;
+
 /**
  * Chooses the candidates for a cell by rendezvous hashing, with the preferred dispatcher first. Removing a dispatcher
  * reassigns only its own cells.
+ *
+ * @deprecated Use `client.ownership`.
  */
 export function candidatesFor(cell: string, dispatchers: readonly string[], count: number): string[] {
   const weight = (name: string): number => {
@@ -67,6 +85,8 @@ const LOAD_MAX = 1.1;
 /**
  * Like `candidatesFor` for every cell, but skips dispatchers that have reached their share (hashing with bounded
  * loads).
+ *
+ * @deprecated Use `client.ownership`.
  */
 export function spreadCells(
   cells: readonly string[],

@@ -80,6 +80,12 @@ export class CityLines {
     return this.#environments.get(name) ?? {};
   }
 
+  /** Delays the traffic between two processes by `ms` in each direction. */
+  async delay(a: string, b: string, ms: number): Promise<void> {
+    await this.#proxies.send({ do: 'delay', from: a, to: b, ms });
+    await this.#proxies.send({ do: 'delay', from: b, to: a, ms });
+  }
+
   /** Blocks all traffic to and from `name`. Returns a function that heals the partition. */
   async cutOff(name: string): Promise<() => Promise<void>> {
     const others = [...this.#names].filter((other) => other !== name);

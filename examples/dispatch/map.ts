@@ -1,4 +1,4 @@
-// Serves a web page with a live map of the cells, their leaders and each takeover.
+// Serves a web page with a live map of the cells and their leaders, the drivers and rides, the faults and each takeover.
 
 import { readFile } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { outlineOf } from './city.js';
-import type { City, Store, Takeover } from './page/city.js';
+import type { Caption, Cause, City, FaultNote, Store, Takeover, Traffic } from './page/city.js';
 
 const HOST = '127.0.0.1';
 const PAGE = fileURLToPath(new URL('./page', import.meta.url));
@@ -21,6 +21,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.js': 'text/javascript; charset=utf-8',
 };
 const POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:";
+const FAULTS_KEPT = 30;
 
 const eventOf = (name: string, data: object): string => `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
 
@@ -35,7 +36,11 @@ export class CityMap {
     else void this.#serve(FILES[path], response);
   });
   readonly #page: string;
+  /** The cells whose leader is out of action. */
+  readonly #down = new Set<string>();
+  readonly #faults: FaultNote[] = [];
   #store: Store | undefined;
+  captions: readonly Caption[] = [];
 
   /** `page` is the folder of the built page. */
   constructor(
@@ -59,10 +64,26 @@ export class CityMap {
     return `http://${HOST}:${(this.#server.address() as AddressInfo).port}/`;
   }
 
-  /** Notifies viewers that the leader of `cell` has changed. */
-  changed(cell: string): void {
-    const takeover: Takeover = { cell, leader: this.#leaderOf(cell) ?? '' };
+  /** Notifies viewers that the leader of `cell` has changed or suffered a fault. */
+  changed(cell: string, cause?: Cause): void {
+    if (cause !== undefined && cause.tookMs === undefined) this.#down.add(cell);
+    else this.#down.delete(cell);
+    const takeover: Takeover = { cell, leader: this.#leaderOf(cell) ?? '', cause };
     for (const viewer of this.#viewers) viewer.write(eventOf('takeover', takeover));
+  }
+
+  /** Notifies viewers that a fault has begun or ended. */
+  fault(note: FaultNote): void {
+    if (this.#faults.push(note) > FAULTS_KEPT) this.#faults.shift();
+    for (const viewer of this.#viewers) viewer.write(eventOf('fault', note));
+  }
+
+  /** Sends the drivers and rides. A viewer that has not read the previous ones yet misses them. */
+  traffic(current: () => Traffic): void {
+    const ready = [...this.#viewers].filter(({ writableNeedDrain }) => !writableNeedDrain);
+    if (ready.length === 0) return;
+    const event = eventOf('traffic', current());
+    for (const viewer of ready) viewer.write(event);
   }
 
   /** Tells the connected browsers which partitions and nodes store the cells, if that has changed. */
@@ -91,17 +112,24 @@ export class CityMap {
   }
 
   /**
-   * Streams server-sent events: the whole city first, then takeovers and placement changes. A browser reconnects
+   * Streams server-sent events: the whole city first, then its changes. A browser reconnects
    * automatically if it loses the stream.
    */
   #follow(response: ServerResponse): void {
     const city: City = {
       dispatchers: this.#dispatchers,
-      cells: this.#cells.map((name) => ({ name, outline: outlineOf(name), leader: this.#leaderOf(name) ?? '' })),
+      cells: this.#cells.map((name) => ({
+        name,
+        outline: outlineOf(name),
+        leader: this.#leaderOf(name) ?? '',
+        isDown: this.#down.has(name),
+      })),
+      captions: this.captions,
     };
     response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
     response.write(eventOf('city', city));
     if (this.#store !== undefined) response.write(eventOf('store', this.#store));
+    for (const note of this.#faults) response.write(eventOf('fault', note));
     this.#viewers.add(response);
     response.once('close', () => this.#viewers.delete(response));
   }

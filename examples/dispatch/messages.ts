@@ -1,12 +1,5 @@
 // The messages between the demo and its dispatcher processes.
 
-/** A cell that a dispatcher campaigns for. */
-export interface Stand {
-  readonly cell: string;
-  /** The dispatchers that take precedence for this cell. It is empty for the preferred dispatcher. */
-  readonly before: readonly string[];
-}
-
 export interface SessionTimes {
   readonly ttlSeconds: number;
   readonly graceMs: number;
@@ -17,7 +10,8 @@ export interface Start {
   readonly name: string;
   readonly endpoints: readonly string[];
   readonly session: SessionTimes;
-  readonly cells: readonly Stand[];
+  /** The prefix of the city's keys, which may be empty. */
+  readonly prefix: string;
 }
 
 /** Reports that a driver has reached the destination of a ride. */
@@ -25,6 +19,7 @@ export interface Arrival {
   readonly cell: string;
   readonly ride: string;
   readonly driver: string;
+  readonly fareCents: number;
 }
 
 /** The drivers' reports, which are sent twice a second. */
@@ -35,21 +30,14 @@ export interface Positions {
   readonly arrived: readonly Arrival[];
 }
 
-/** Every cell has its preferred candidate, so standbys may now campaign. */
-export interface StandBy {
-  readonly type: 'standby';
-}
-
-export type ToDispatcher = Start | StandBy | Positions;
+export type ToDispatcher = Start | Positions;
 
 export type FromDispatcher =
   /** The process is running and waits for its start message. */
   | { readonly type: 'ready' }
   /** The dispatcher has a new session. `lease` is its ID in hex. */
   | { readonly type: 'session'; readonly lease: string }
-  /** The dispatcher is a candidate for all its preferred cells. */
-  | { readonly type: 'standing' }
-  /** The cluster rejected a write because its leadership was lost. */
+  /** The cluster rejected a write because the dispatcher had lost the cell. */
   | {
       readonly type: 'refused';
       readonly dispatcher: string;

@@ -1,14 +1,10 @@
 // Watches leaderships and assignments during the run, to measure how long takeovers take.
 
-import { type Client, type Event, EventType } from '../../src/client/index.js';
+import { type Event, EventType, type Keys } from '../../src/client/index.js';
 import type { Drivers } from './drivers.js';
 import { type Assignment, type Place, parse, placeOf } from './keys.js';
+import type { Cause } from './page/city.js';
 import type { Ride } from './rides.js';
-
-interface Candidacy {
-  readonly revision: number;
-  readonly dispatcher: string;
-}
 
 interface Fault {
   readonly fault: string;
@@ -24,7 +20,9 @@ interface Outage extends Fault {
 const NODE_FAULT_MS = 4_000;
 
 export class Observer {
-  readonly #cells = new Map<string, Map<string, Candidacy>>();
+  readonly #leaders = new Map<string, string>();
+  /** When each cell that has no leader lost its last one. */
+  readonly #vacantSinceMs = new Map<string, number>();
   /** The cells whose leader was affected by a fault and has not been replaced yet. */
   readonly #outages = new Map<string, Outage>();
   /** The unassigned rides and the times of their requests. */
@@ -41,18 +39,19 @@ export class Observer {
   rides = 0;
   assigned = 0;
   finished = 0;
+  /** The rides whose driver was paid or whose rider got a refund. */
+  billed = 0;
   readonly #drivers: Drivers;
+  readonly #led: (cell: string, cause?: Cause) => void;
 
-  readonly #led: (cell: string) => void;
-
-  /** `drivers` is notified of assignments and completions. `led` is called when the leader of a cell changes. */
-  constructor(drivers: Drivers, led: (cell: string) => void) {
+  /** `drivers` is notified of assignments and completions. `led` is called when a cell's leader changes or has a fault. */
+  constructor(drivers: Drivers, led: (cell: string, cause?: Cause) => void) {
     this.#drivers = drivers;
     this.#led = led;
   }
 
   /** Watches all keys from revision `from` until the client is closed. */
-  async follow(client: Client, from: number): Promise<void> {
+  async follow(client: Keys, from: number): Promise<void> {
     for await (const batch of client.watch.prefix('', { startRevision: from })) {
       for (const event of batch.events) this.#apply(event);
     }
@@ -61,10 +60,11 @@ export class Observer {
   #apply(event: Event): void {
     if (event.kv === undefined) return;
     const place = placeOf(event.kv.key);
-    if (place?.kind === 'leader') this.#candidacy(place, event);
+    if (place?.kind === 'leader') this.#ownership(place.cell, event);
     else if (place?.kind === 'ride') this.#ride(place, parse(event.kv.value));
     else if (place?.kind === 'assigned') this.#assignment(place, parse(event.kv.value));
     else if (place?.kind === 'finished') this.finished++;
+    else if (place?.kind === 'payout' || place?.kind === 'refund') this.billed++;
     else if (place?.kind === 'driver' && event.type === EventType.DELETE) this.#drivers.finished(place.id);
   }
 
@@ -94,40 +94,36 @@ export class Observer {
     this.#lastAssignedMs = now;
   }
 
-  /** Returns undefined if the cell has no candidates. */
+  /** The rides that have no driver yet. */
+  get waiting(): Ride[] {
+    return [...this.#requested.values()].map(({ ride }) => ride);
+  }
+
   leaderOf(cell: string): string | undefined {
-    let best: Candidacy | undefined;
-    for (const c of this.#cells.get(cell)?.values() ?? [])
-      if (best === undefined || c.revision < best.revision) best = c;
-    return best?.dispatcher;
+    return this.#leaders.get(cell);
   }
 
   cellsOf(dispatcher: string): string[] {
-    return [...this.#cells.keys()].filter((cell) => this.leaderOf(cell) === dispatcher);
+    return [...this.#leaders].filter(([, leader]) => leader === dispatcher).map(([cell]) => cell);
   }
 
   get ledCells(): number {
-    return [...this.#cells.values()].filter((queue) => queue.size > 0).length;
+    return this.#leaders.size;
   }
 
-  /** The number of leaders and standbys of all cells. */
-  get candidacies(): number {
-    return [...this.#cells.values()].reduce((sum, queue) => sum + queue.size, 0);
-  }
-
-  #candidacy({ cell, id }: Place, event: Event): void {
-    const before = this.leaderOf(cell);
-    const queue = this.#cells.get(cell) ?? new Map<string, Candidacy>();
-    this.#cells.set(cell, queue);
-    const kv = event.kv;
-    if (event.type === EventType.PUT && kv !== undefined) {
-      queue.set(id, { revision: kv.createRevision, dispatcher: Buffer.from(kv.value).toString('utf8') });
-    } else queue.delete(id);
-    const after = this.leaderOf(cell);
-    if (after !== before) this.#led(cell);
-    const outage = this.#outages.get(cell);
-    if (outage === undefined || after === undefined || after === before) return;
-    this.#endOutage(cell, outage, performance.now());
+  #ownership(cell: string, { type, kv }: Event): void {
+    const [nowMs, outage, vacantSinceMs] = [performance.now(), this.#outages.get(cell), this.#vacantSinceMs.get(cell)];
+    if (type === EventType.DELETE) {
+      this.#leaders.delete(cell);
+      this.#vacantSinceMs.set(cell, nowMs);
+      this.#led(cell, outage && { reason: outage.fault });
+      return;
+    }
+    this.#leaders.set(cell, Buffer.from(kv?.value ?? []).toString('utf8'));
+    this.#vacantSinceMs.delete(cell);
+    if (outage !== undefined) this.#endOutage(cell, outage, nowMs);
+    else if (vacantSinceMs === undefined) this.#led(cell);
+    else this.#led(cell, { reason: 'handover', tookMs: nowMs - vacantSinceMs });
   }
 
   #endOutage(cell: string, { fault, sinceMs }: Outage, nowMs: number): void {
@@ -135,12 +131,16 @@ export class Observer {
     const times = this.takeovers.get(fault) ?? [];
     this.takeovers.set(fault, times);
     times.push(nowMs - sinceMs);
+    this.#led(cell, { reason: fault, tookMs: nowMs - sinceMs });
   }
 
   /** Starts timing the takeover of the cells of `dispatcher`, just before a fault. Returns the number of cells. */
   faultAt(dispatcher: string, fault: string): number {
     const cells = this.cellsOf(dispatcher);
-    for (const cell of cells) this.#outages.set(cell, { fault, sinceMs: performance.now(), dispatcher });
+    for (const cell of cells) {
+      this.#outages.set(cell, { fault, sinceMs: performance.now(), dispatcher });
+      this.#led(cell, { reason: fault });
+    }
     return cells.length;
   }
 

@@ -3,6 +3,8 @@
 export interface Options {
   readonly seconds: number;
   readonly seed: number;
+  /** With 2, each city has its own region, and `cells`, `dispatchers`, `rate` and `nodes` apply to each. Default: 1. */
+  readonly cities?: number;
   readonly cells: number;
   readonly dispatchers: number;
   readonly rate: number;
@@ -48,6 +50,12 @@ interface DemoOption {
 export const DEMO_OPTIONS: readonly DemoOption[] = [
   { name: 'seconds', help: 'how long rides are requested', parse: between(5, 3_600), fallback: '45' },
   { name: 'seed', help: 'seed of rides and faults', parse: between(0, 2 ** 32 - 1), fallback: '1' },
+  {
+    name: 'cities',
+    help: '2 runs two cities in two regions, each with its own nodes and dispatchers',
+    parse: between(1, 2),
+    fallback: '1',
+  },
   {
     name: 'cells',
     help: 'number of cells; about 90 or more cover the whole city',
@@ -97,5 +105,17 @@ export function parseOptions(given: ReadonlyMap<string, string>): Options {
       throw new RangeError(`--${name}=${text}: ${(error as Error).message}`);
     }
   });
-  return Object.fromEntries(entries);
+  const options: Options = Object.fromEntries(entries);
+  return options.cities === 2 ? forTwoCities(options, given.has('join')) : options;
+}
+
+function forTwoCities(options: Options, isJoinGiven: boolean): Options {
+  const refuse = (reason: string): never => {
+    throw new RangeError(`--cities=2: ${reason}`);
+  };
+  if (options.endpoints !== undefined) refuse('the demo must start the nodes of both regions; leave out --endpoints');
+  if (options.partitions !== 'auto') refuse('placement rules require --partitions=auto');
+  if (options.nodes < 3 || options.nodes > 4) refuse('--nodes is the number of nodes in each region; write 3 or 4');
+  if (isJoinGiven && options.join > 0) refuse('the cluster does not grow; leave out --join');
+  return { ...options, join: 0 };
 }

@@ -102,6 +102,14 @@ describe('the proof', () => {
     expect(history.result.handedOver).toBe(1);
   });
 
+  it("follows a cell's owner key, and ignores the keys of the ownership group", () => {
+    const owner = `cells/${cell}/owner`;
+    const moved = (): History =>
+      new History().put(owner, 'A').delete(owner).put(owner, 'B').put(`cells/.group/assigned/b/${cell}`, '').ask();
+    expect(moved().assign(4).finish(4).violations).toEqual([]);
+    expect(moved().assign(2).finish(4).violations).toEqual([expect.stringContaining('token 2 while 4 led')]);
+  });
+
   it('accepts a leader that proclaims another value', () => {
     expect(led().ask().put(`cells/${cell}/leader/a`, 'A2').assign(2).finish(2).violations).toEqual([]);
   });

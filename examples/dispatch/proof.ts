@@ -1,7 +1,7 @@
 // Replays the cluster's history, without relying on the dispatchers' reports, and verifies that each assignment was
 // written once, with the token of the cell's leader at that revision.
 
-import { type Client, type Event, EventType } from '../../src/client/index.js';
+import { type Event, EventType, type Keys } from '../../src/client/index.js';
 import { isInCell } from './city.js';
 import { type Assignment, type Place, parse, placeOf, type Signature } from './keys.js';
 import type { Ride } from './rides.js';
@@ -18,7 +18,7 @@ export interface Proof {
   readonly violations: readonly string[];
 }
 
-/** The create revisions of a cell's candidates, by lease ID. The smallest belongs to the leader. */
+/** The create revision of a cell's owner key, or those of its candidates by lease ID. The smallest is the leader's. */
 type Queue = Map<string, number>;
 
 /** The assignment and completion of a ride. The driver's key must be created and deleted at the same two revisions. */
@@ -170,7 +170,7 @@ export class Replay {
  * Verifies the history of a cluster that was empty before revision `from`. It also compares the result with the current
  * keys and with the acknowledged requests in `stored`.
  */
-export async function prove(client: Client, from: number, stored: Iterable<string>): Promise<Proof> {
+export async function prove(client: Keys, from: number, stored: Iterable<string>): Promise<Proof> {
   const { kvs } = await client.kv.prefix('', { keysOnly: true });
   const assigned = kvs.filter((kv) => placeOf(kv.key)?.kind === 'assigned').length;
   // Replays up to the last modified key, because the revision in a header may have no event.

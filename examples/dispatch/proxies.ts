@@ -9,6 +9,7 @@ export type LineCall = { readonly number: number } & (
   | { readonly do: 'listen'; readonly name: string; readonly address: string }
   | { readonly do: 'connect'; readonly name: string }
   | { readonly do: 'cut'; readonly from: string; readonly to: string; readonly cut: boolean }
+  | { readonly do: 'delay'; readonly from: string; readonly to: string; readonly ms: number }
   | { readonly do: 'close' }
 );
 
@@ -26,6 +27,7 @@ async function run(call: LineCall): Promise<LineAnswer> {
   const { number } = call;
   if (call.do === 'listen') listeners.set(call.address, call.name);
   else if (call.do === 'cut') await proxies.setCut(call.from, call.to, call.cut);
+  else if (call.do === 'delay') await proxies.setDelay(call.from, call.to, call.ms);
   else if (call.do === 'close') await proxies.close();
   else {
     await proxies.add(call.name);

@@ -2,6 +2,7 @@
 
 import Table from 'cli-table3';
 import type { Fleet } from './fleet.js';
+import type { Audit } from './ledger.js';
 import type { Observer } from './observer.js';
 import type { Proof } from './proof.js';
 
@@ -28,7 +29,14 @@ function times(title: string, unit: string, byFault: ReadonlyMap<string, readonl
 }
 
 /** `led` has the number of cells that each dispatcher led at the end. */
-export function report(observer: Observer, fleet: Fleet, led: readonly number[], proof: Proof, seed: number): string {
+export function report(
+  observer: Observer,
+  fleet: Fleet,
+  led: readonly number[],
+  proof: Proof,
+  seed: number,
+  billing?: Audit,
+): string {
   const { waits } = observer;
   const rides = new Table(plain);
   rides.push(
@@ -43,10 +51,11 @@ export function report(observer: Observer, fleet: Fleet, led: readonly number[],
     { 'stale writes refused': fleet.refused },
     { 'events in the history': proof.events },
   );
+  if (billing !== undefined) rides.push({ 'drivers paid': billing.paid }, { 'riders refunded': billing.refunded });
   const shown = proof.violations.slice(0, VIOLATIONS_SHOWN).join('\n  ');
   const verdict =
     proof.violations.length === 0
-      ? 'PROVEN from the history of the store: no ride was lost, and each ride was assigned exactly once,\nby the leader of its cell, to a free driver.'
+      ? `PROVEN from the history of the store: no ride was lost, and each ride was assigned exactly once,\nby the leader of its cell, to a free driver${billing === undefined ? '' : ', and billed exactly once'}.`
       : `FAILED: ${proof.violations.length} violations\n  ${shown}`;
   const takeovers = times('time to a new cell leader', 'cells', observer.takeovers);
   const stalls = times('gap in assignments', 'faults', observer.stalls);

@@ -1,6 +1,6 @@
 // Generates ride requests deterministically from a seed.
 
-import { BOX, CENTRE, cellAt, isInside } from './city.js';
+import { type Area, boxOf, cellAt, isInside, VIENNA } from './city.js';
 import type { Place } from './place.js';
 
 export interface Ride {
@@ -27,37 +27,40 @@ const CENTRE_DEGREES = 0.02;
 /** Generates random places in the city. */
 export class Places {
   readonly #random: () => number;
+  readonly #area: Area;
 
-  constructor(random: () => number) {
+  constructor(random: () => number, area = VIENNA) {
+    this.#area = area;
     this.#random = random;
   }
 
   /** Returns a place that is near the centre half of the time. */
   next(): Place {
     const place = this.#random() < 0.5 ? this.#central() : this.anywhere();
-    return isInside(place) ? place : this.anywhere();
+    return isInside(place, this.#area) ? place : this.anywhere();
   }
 
   anywhere(): Place {
-    const [south, north, west, east] = BOX;
+    const [south, north, west, east] = boxOf(this.#area);
     for (;;) {
       const latitude = south + this.#random() * (north - south);
       const found = { latitude, longitude: west + this.#random() * (east - west) };
-      if (isInside(found)) return found;
+      if (isInside(found, this.#area)) return found;
     }
   }
 
   #central(): Place {
     /** Returns an offset near 0. The sum of three uniform numbers approximates a normal distribution. */
     const near = (): number => (this.#random() + this.#random() + this.#random() - 1.5) * 2 * CENTRE_DEGREES;
-    const east = near() / Math.cos((CENTRE.latitude * Math.PI) / 180);
-    return { latitude: CENTRE.latitude + near(), longitude: CENTRE.longitude + east };
+    const { centre } = this.#area;
+    const east = near() / Math.cos((centre.latitude * Math.PI) / 180);
+    return { latitude: centre.latitude + near(), longitude: centre.longitude + east };
   }
 }
 
 /** Generates an endless sequence of rides that start in `cells`. */
-export function* rideStream(seed: number, cells: ReadonlySet<string>): Generator<Ride, never> {
-  const places = new Places(generator(seed));
+export function* rideStream(seed: number, cells: ReadonlySet<string>, area = VIENNA): Generator<Ride, never> {
+  const places = new Places(generator(seed), area);
   for (let number = 1; ; number++) {
     let pickup = places.next();
     let cell = cellAt(pickup, cells);

@@ -4,7 +4,7 @@ import Table from 'cli-table3';
 import { PartitionsService, type RingPartition, ServerService } from '../../proto/gen/hexkeep.js';
 import { SlotMap } from '../../proto/slots.js';
 import type { Client } from '../../src/client/index.js';
-import { electionName } from './keys.js';
+import { ownerKey } from './keys.js';
 import type { Holding } from './page/city.js';
 
 export interface Ring {
@@ -17,21 +17,22 @@ export interface Ring {
   readonly isMoving: boolean;
 }
 
-/** Rejects if the server has no partition service, like etcd. */
-export async function ringOf(client: Client, cells: readonly string[]): Promise<Ring> {
+/** Rejects if the server has no partition service, like etcd. `keyOf` returns a key of a cell. */
+export async function ringOf(client: Client, cells: readonly string[], keyOf = ownerKey): Promise<Ring> {
   const [{ members, partitions }, routes] = await Promise.all([
     client.call(PartitionsService.ring, {}, 'read'),
     client.call(ServerService.routes, {}, 'read'),
   ]);
   const names = new Map(members.map(({ memberId, name }) => [memberId, name]));
   const nameOf = (id: bigint): string => names.get(id) ?? '';
-  const filled = partitions.filter(({ slots }) => slots > 0);
-  const slots = new SlotMap(routes.partitions, routes.rules, routes.slots);
+  const slots = new SlotMap(routes.partitions, routes.rules, routes.slots, routes.placed);
   const counts = new Map<number, number>();
   for (const cell of cells) {
-    const partition = slots.partitionOf(Buffer.from(electionName(cell)));
+    const partition = slots.partitionOf(Buffer.from(keyOf(cell)));
     counts.set(partition, (counts.get(partition) ?? 0) + 1);
   }
+  // The partition of a placement rule owns no slots.
+  const filled = partitions.filter(({ slots, number }) => slots > 0 || counts.has(number));
   const holdings = filled.map(({ number, leaderMemberId: leader, voters }) => ({
     partition: number,
     cells: counts.get(number) ?? 0,
@@ -41,7 +42,7 @@ export async function ringOf(client: Client, cells: readonly string[]): Promise<
       .map(nameOf)
       .sort(),
   }));
-  const spare = partitions.filter((partition) => partition.slots === 0);
+  const spare = partitions.filter((partition) => !filled.includes(partition));
   return {
     holdings: holdings.sort((a, b) => a.partition - b.partition),
     spare: byWork(spare, filled).map(({ number }) => number),

@@ -14,9 +14,13 @@ export class Screen {
     if (this.#live) process.stdout.write(`\r\x1b[2K${this.#status.slice(0, (process.stdout.columns ?? 80) - 1)}`);
   }
 
+  /** The time since the demo started. */
+  get seconds(): number {
+    return (performance.now() - this.#beganMs) / 1_000;
+  }
+
   say(line: string): void {
-    const seconds = ((performance.now() - this.#beganMs) / 1_000).toFixed(1).padStart(5);
-    this.show(`${seconds} s  ${line}`);
+    this.show(`${this.seconds.toFixed(1).padStart(5)} s  ${line}`);
   }
 
   /** Prints text without a timestamp. */

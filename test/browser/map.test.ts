@@ -6,6 +6,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { cityCells } from '../../examples/dispatch/city.js';
 import { CityMap } from '../../examples/dispatch/map.js';
+import type { Cause } from '../../examples/dispatch/page/city.js';
 import { ROOT } from '../harness/paths.js';
 import { expectReadable, launch, load } from './browser.js';
 
@@ -18,13 +19,15 @@ const map = new CityMap(CELLS, ['anna', 'bert', 'carl'], (cell) => leaders.get(c
 let url: string;
 let browser: Browser;
 
-function lead(cell: string, leader: string | undefined): void {
+function lead(cell: string, leader: string | undefined, cause?: Cause): void {
   if (leader === undefined) leaders.delete(cell);
   else leaders.set(cell, leader);
-  map.changed(cell);
+  map.changed(cell, cause);
 }
 
 beforeAll(async () => {
+  map.captions = [{ text: 'Vienna', x: 0 }];
+  map.fault({ seconds: 3, text: 'killed <b>node1</b>' });
   url = await map.listen(0);
   browser = await launch();
 }, 60_000);
@@ -37,7 +40,7 @@ afterAll(async () => {
 it.each([
   [1_280, 'light'],
   [390, 'dark'],
-] as const)('shows leaders and takeovers, %s pixels wide and %s', async (width, colorScheme) => {
+] as const)('shows leaders, faults, takeovers and rides, %s pixels wide and %s', async (width, colorScheme) => {
   const context = await browser.newContext({ viewport: { width, height: 900 }, colorScheme, bypassCSP: true });
   const page = await context.newPage();
   page.setDefaultTimeout(15_000);
@@ -45,17 +48,37 @@ it.each([
   page.on('pageerror', (error) => wrong.push(error.message));
   await load(page, url);
   await page.getByText('anna: 10').waitFor();
-  expect(await page.locator('#map path').count()).toBe(CELLS.length);
-  const colour = (): Promise<string | null> => page.locator('#map path').first().getAttribute('fill');
+  expect(await page.locator('#cells path').count()).toBe(CELLS.length);
+  const colour = (): Promise<string | null> => page.locator('#cells path').first().getAttribute('fill');
   const before = await colour();
-  lead(FIRST, undefined);
-  lead(FIRST, 'carl');
+  expect(await page.locator('#captions').textContent()).toBe('Vienna');
+  // A fault from before the page was opened is shown too, and as text.
+  await page.getByText('3 s: killed <b>node1</b>').waitFor();
+  map.fault({ seconds: width, text: 'paused anna' });
+  lead(FIRST, 'anna', { reason: 'dispatcher paused' });
+  await page.locator('#cells .down').waitFor();
+  expect(await page.locator('#faults li').first().textContent()).toBe(`${width} s: paused anna`);
+  lead(FIRST, undefined, { reason: 'dispatcher paused' });
+  lead(FIRST, 'carl', { reason: 'dispatcher paused', tookMs: 1_930 });
+  await page.locator('#durations').getByText('1.9 s').waitFor();
   await page.getByText('carl: 1').waitFor();
   expect(await colour()).not.toBe(before);
-  expect(await page.locator('#takeovers li').allTextContents()).toEqual([
-    `${FIRST}: nobody → carl`,
-    `${FIRST}: anna → nobody`,
-  ]);
+  expect(await page.locator('#cells .down').count()).toBe(0);
+  expect(await page.locator('#takeovers li').allTextContents()).toEqual(['anna → carl in 1.9 s (dispatcher paused)']);
+  map.traffic(() => ({
+    free: [[1, 2]],
+    busy: [
+      [
+        [3, 4],
+        [5, 6],
+      ],
+    ],
+    waiting: [[7, 8]],
+    billed: 9,
+  }));
+  await page.getByText('rides billed: 9').waitFor();
+  const paths = ['free', 'busy', 'routes', 'waiting'].map((id) => page.locator(`#${id}`).getAttribute('d'));
+  expect(await Promise.all(paths)).toEqual(['M1,2h0', 'M3,4h0', 'M3,4L5,6', 'M7,8h0']);
   map.stores({
     before: [{ partition: 1, cells: 20, leader: 'node1', copies: ['node2'] }],
     now: [

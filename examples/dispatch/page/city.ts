@@ -4,6 +4,13 @@
 export interface City {
   readonly dispatchers: readonly string[];
   readonly cells: readonly Cell[];
+  readonly captions: readonly Caption[];
+}
+
+/** The name of a city, which is drawn above its centre. */
+export interface Caption {
+  readonly text: string;
+  readonly x: number;
 }
 
 export interface Cell {
@@ -12,14 +19,42 @@ export interface Cell {
   readonly outline: readonly Point[];
   /** Empty if the cell has no leader. */
   readonly leader: string;
+  /** Whether a fault has put the leader out of action, and no other has taken over yet. */
+  readonly isDown: boolean;
 }
 
 export type Point = readonly [x: number, y: number];
 
-/** Sent whenever the leader of a cell changes. */
+/** Why the leader of a cell changes. */
+export interface Cause {
+  /** The kind of fault, or `handover`. */
+  readonly reason: string;
+  /** How long the cell had no working leader. Absent while it still has none. */
+  readonly tookMs?: number;
+}
+
+/** Sent whenever the leader of a cell changes or suffers a fault. */
 export interface Takeover {
   readonly cell: string;
   readonly leader: string;
+  readonly cause?: Cause | undefined;
+}
+
+/** Sent when a fault begins or ends. A new viewer gets the latest ones. */
+export interface FaultNote {
+  /** Since the demo started. */
+  readonly seconds: number;
+  readonly text: string;
+}
+
+/** The drivers and rides, which are sent several times a second. */
+export interface Traffic {
+  readonly free: readonly Point[];
+  /** The drivers who have a ride. */
+  readonly busy: readonly (readonly [at: Point, destination: Point])[];
+  /** The pickups of the rides that have no driver yet. */
+  readonly waiting: readonly Point[];
+  readonly billed: number;
 }
 
 /** The number of cells in a partition, and the nodes that replicate it. */

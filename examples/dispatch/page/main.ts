@@ -1,20 +1,26 @@
-// Draws the map in the browser and updates it on each takeover.
+// Draws the map in the browser and updates it on each event.
 
-import type { City, Store, Takeover } from './city.js';
+import type { City, FaultNote, Point, Store, Takeover, Traffic } from './city.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
-const TAKEOVERS_MAX = 60;
+const LINES_MAX = 60;
 const GOLDEN_ANGLE = 137.5;
 /** Only about eight hues are easy to distinguish, so further dispatchers get lighter colours. */
 const LIGHTNESS = [42, 55, 66];
 const FLASH_MS = 1_500;
+/** How long the duration of a takeover stays on its cell. */
+const DURATION_SHOWN_MS = 4_000;
+/** The size of the text on a cell and of a caption, as fractions of the cell's and the map's width. */
+const [CELL_TEXT, CAPTION_TEXT] = [0.24, 0.026];
 
 const element = (id: string): Element => document.getElementById(id) as Element;
 
 let dispatchers: readonly string[] = [];
 const shapes = new Map<string, SVGPathElement>();
-/** The leader of each cell, or empty if it has none. It survives a reconnect, so missed takeovers can be shown. */
+/** The leader of each cell, or empty if it has none. */
 const leaders = new Map<string, string>();
+/** The most recent leader of each cell. It survives a reconnect, so missed takeovers can be shown. */
+const lastLeaders = new Map<string, string>();
 
 function colourOf(dispatcher: string): string {
   const place = dispatchers.indexOf(dispatcher);
@@ -22,11 +28,11 @@ function colourOf(dispatcher: string): string {
   return `hsl(${(150 + place * GOLDEN_ANGLE) % 360} 50% ${LIGHTNESS[Math.floor(place / 8) % 3]}%)`;
 }
 
-/** Creates a list item with the dispatcher's colour and a text. */
-function item(dispatcher: string, text: string): HTMLLIElement {
+/** Creates a list item with a coloured dot and a text. */
+function item(colour: string, text: string): HTMLLIElement {
   const dot = document.createElement('span');
   dot.className = 'dot';
-  dot.style.background = colourOf(dispatcher);
+  dot.style.background = colour;
   const line = document.createElement('li');
   line.append(dot, text);
   return line;
@@ -35,23 +41,70 @@ function item(dispatcher: string, text: string): HTMLLIElement {
 function drawLegend(): void {
   const lines = [...dispatchers, ''].flatMap((name) => {
     const count = [...leaders.values()].filter((leader) => leader === name).length;
-    return name === '' && count === 0 ? [] : [item(name, `${name || 'nobody'}: ${count}`)];
+    return name === '' && count === 0 ? [] : [item(colourOf(name), `${name || 'nobody'}: ${count}`)];
   });
   element('legend').replaceChildren(...lines);
 }
 
-/** Colours a cell, and logs a takeover if its leader has changed. */
-function lead({ cell, leader }: Takeover): void {
-  const before = leaders.get(cell);
+function log(list: string, line: HTMLLIElement): void {
+  element(list).prepend(line);
+  while (element(list).childElementCount > LINES_MAX) element(list).lastElementChild?.remove();
+}
+
+function label(text: string, [x, y]: Point, size: number): SVGTextElement {
+  const node = document.createElementNS(SVG, 'text');
+  for (const [name, value] of Object.entries({ x, y, 'font-size': size })) node.setAttribute(name, String(value));
+  node.textContent = text;
+  return node;
+}
+
+const durationOf = (ms: number): string => (ms < 1_000 ? `${ms.toFixed(0)} ms` : `${(ms / 1_000).toFixed(1)} s`);
+
+function showDuration(shape: SVGPathElement, ms: number): void {
+  const { x, y, width, height } = shape.getBBox();
+  const text = label(durationOf(ms), [x + width / 2, y + height / 2], width * CELL_TEXT);
+  element('durations').append(text);
+  setTimeout(() => text.remove(), DURATION_SHOWN_MS);
+}
+
+/** Colours a cell, and logs a takeover if it has a new leader. */
+function lead({ cell, leader, cause }: Takeover): void {
+  const [shape, before] = [shapes.get(cell), lastLeaders.get(cell)];
+  if (shape === undefined) return;
   leaders.set(cell, leader);
-  const shape = shapes.get(cell);
-  shape?.setAttribute('fill', colourOf(leader));
-  shape?.firstElementChild?.replaceChildren(`${cell}: ${leader || 'nobody'}`);
-  if (before === undefined || before === leader) return;
-  shape?.animate([{ fillOpacity: 0.1 }, { fillOpacity: 1 }], FLASH_MS);
-  const list = element('takeovers');
-  list.prepend(item(leader, `${cell}: ${before || 'nobody'} → ${leader || 'nobody'}`));
-  while (list.childElementCount > TAKEOVERS_MAX) list.lastElementChild?.remove();
+  shape.setAttribute('fill', colourOf(leader));
+  shape.classList.toggle('down', cause !== undefined && cause.tookMs === undefined);
+  shape.firstElementChild?.replaceChildren(`${cell}: ${leader || 'nobody'}`);
+  if (leader === '') return;
+  lastLeaders.set(cell, leader);
+  if (before === undefined || (before === leader && cause?.tookMs === undefined)) return;
+  shape.animate([{ fillOpacity: 0.1 }, { fillOpacity: 1 }], FLASH_MS);
+  const took = cause?.tookMs === undefined ? '' : ` in ${durationOf(cause.tookMs)} (${cause.reason})`;
+  const line = item(colourOf(leader), `${before} → ${leader}${took}`);
+  line.title = `cell ${cell}`;
+  log('takeovers', line);
+  if (cause?.tookMs !== undefined) showDuration(shape, cause.tookMs);
+}
+
+function drawFault({ seconds, text }: FaultNote): void {
+  const line = document.createElement('li');
+  line.textContent = `${seconds.toFixed(0)} s: ${text}`;
+  log('faults', line);
+}
+
+/** Each kind of marker is one path, in which a line of length zero with round ends is a dot. */
+function drawTraffic({ free, busy, waiting, billed }: Traffic): void {
+  const dots = (points: readonly Point[]): string => points.map((point) => `M${point}h0`).join('');
+  element('free').setAttribute('d', dots(free));
+  element('busy').setAttribute('d', dots(busy.map(([at]) => at)));
+  element('waiting').setAttribute('d', dots(waiting));
+  element('routes').setAttribute('d', busy.map(([at, destination]) => `M${at}L${destination}`).join(''));
+  element('traffic').replaceChildren(
+    item('#fff', `free drivers: ${free.length}`),
+    item('var(--text)', `on a ride: ${busy.length}`),
+    item('var(--waiting)', `riders waiting: ${waiting.length}`),
+    Object.assign(document.createElement('li'), { textContent: `rides billed: ${billed}` }),
+  );
 }
 
 function draw(city: City): void {
@@ -62,7 +115,12 @@ function draw(city: City): void {
   const least = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.min(a, b));
   const most = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.max(a, b));
   const [left, top] = [least(xs), least(ys)];
-  element('map').setAttribute('viewBox', `${left} ${top} ${most(xs) - left} ${most(ys) - top}`);
+  const width = most(xs) - left;
+  const size = width * CAPTION_TEXT;
+  element('map').setAttribute('viewBox', `${left} ${top - 2 * size} ${width} ${most(ys) - top + 2 * size}`);
+  element('captions').replaceChildren(...city.captions.map(({ text, x }) => label(text, [x, top - size], size)));
+  // The latest faults follow this event.
+  element('faults').replaceChildren();
   shapes.clear();
   for (const { name, outline } of city.cells) {
     const shape = document.createElementNS(SVG, 'path');
@@ -70,9 +128,12 @@ function draw(city: City): void {
     shape.append(document.createElementNS(SVG, 'title'));
     shapes.set(name, shape);
   }
-  element('map').replaceChildren(...shapes.values());
-  for (const cell of leaders.keys()) if (!shapes.has(cell)) leaders.delete(cell);
-  for (const { name, leader } of city.cells) lead({ cell: name, leader });
+  element('cells').replaceChildren(...shapes.values());
+  leaders.clear();
+  for (const { name, leader, isDown } of city.cells) {
+    lead({ cell: name, leader });
+    shapes.get(name)?.classList.toggle('down', isDown);
+  }
   drawLegend();
 }
 
@@ -111,5 +172,7 @@ stream.addEventListener('takeover', ({ data }) => {
   lead(JSON.parse(data));
   drawLegend();
 });
+stream.addEventListener('fault', ({ data }) => drawFault(JSON.parse(data)));
+stream.addEventListener('traffic', ({ data }) => drawTraffic(JSON.parse(data)));
 stream.addEventListener('store', ({ data }) => drawStore(JSON.parse(data)));
 stream.addEventListener('error', () => showStatus('the demo has ended or is not responding', true));

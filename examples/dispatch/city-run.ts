@@ -1,0 +1,146 @@
+// One city during a run: its cells, drivers and dispatchers, the requests for its rides, and its verification.
+
+import { type Client, Code, type Keys, op, type RpcError, when } from '../../src/client/index.js';
+import { pause } from '../../src/timer.js';
+import { type Area, cityCells } from './city.js';
+import { Drivers } from './drivers.js';
+import { Fleet } from './fleet.js';
+import { GROUP, rideKey } from './keys.js';
+import { audit } from './ledger.js';
+import type { CityLines } from './lines.js';
+import { Observer } from './observer.js';
+import type { Options } from './options.js';
+import type { Cause } from './page/city.js';
+import { prove } from './proof.js';
+import { report } from './report.js';
+import { type Ride, rideStream } from './rides.js';
+
+export const SETTLE_MS = 30_000;
+export const POLL_MS = 100;
+const REVOKE_MS = 500;
+const POSITIONS_EVERY_MS = 500;
+/** Drivers for each ride per second of the mean rate. A ride takes four seconds, and rush hours double the rate. */
+const DRIVERS_PER_RATE = 16;
+
+async function waitFor(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + SETTLE_MS;
+  while (!(await holds())) {
+    if (performance.now() > deadline) throw new Error(`timed out after ${SETTLE_MS / 1_000} s waiting until ${what}`);
+    await pause(POLL_MS);
+  }
+}
+
+export class CityRun {
+  readonly area: Area;
+  /** The prefix of all the city's keys. It is empty if there is only one city. */
+  readonly prefix: string;
+  readonly cells: readonly string[];
+  readonly drivers: Drivers;
+  readonly observer: Observer;
+  readonly fleet: Fleet;
+  readonly #options: Options;
+  readonly #rides: Generator<Ride, never>;
+  /** The ride requests whose writes the cluster has acknowledged. */
+  readonly #stored = new Set<string>();
+  #client: Client | undefined;
+  #keys: Keys | undefined;
+  #positionTimer: NodeJS.Timeout | undefined;
+
+  /** `onChange` is called when the leader of a cell changes or suffers a fault. */
+  constructor(area: Area, options: Options, lines: CityLines, onChange: (cell: string, cause?: Cause) => void) {
+    const { cities = 1, cells, dispatchers, rate, seed, ttl, grace } = options;
+    const role = cities === 1 ? 'dispatcher' : area.name.toLowerCase();
+    this.area = area;
+    this.prefix = cities === 1 ? '' : `${role}/`;
+    this.cells = cityCells(cells, area);
+    this.drivers = new Drivers(rate * DRIVERS_PER_RATE, seed ^ 0xd21e, performance.now(), area);
+    this.observer = new Observer(this.drivers, onChange);
+    this.fleet = new Fleet({
+      names: Array.from({ length: dispatchers }, (_, i) => `${role}-${i + 1}`),
+      endpoints: [],
+      prefix: this.prefix,
+      session: { ttlSeconds: ttl, graceMs: grace },
+      environmentOf: (name) => lines.environment(name),
+      ended: (lease) => void this.#revokeLease(lease),
+    });
+    this.#options = options;
+    this.#rides = rideStream(seed, new Set(this.cells), area);
+  }
+
+  /** Resolves when every cell has a leader. `from` is the first revision of the run. */
+  async start(client: Client, from: number, say: (line: string) => void): Promise<void> {
+    const { cells, drivers, fleet, observer } = this;
+    this.#client = client;
+    this.#keys = this.prefix === '' ? client : client.namespace(this.prefix);
+    // If the watch fails, the observer stops counting, and the waits time out and end the run.
+    observer.follow(this.#keys, from).catch((error: Error) => say(`watch: ${error.message}`));
+    await fleet.start();
+    this.#positionTimer = setInterval(() => fleet.tell(drivers.positions(performance.now())), POSITIONS_EVERY_MS);
+    say(`${cells.length} cells of ${this.area.name}, ${fleet.names.length} dispatchers, ${drivers.count} drivers`);
+    // The cells are added last, because the first dispatcher would otherwise acquire all of them and hand most over.
+    const group = this.#keys.ownership.group(GROUP);
+    await waitFor('every dispatcher has joined', async () => (await group.workers()).length >= fleet.names.length);
+    await group.add(cells);
+    await waitFor('every cell has a leader', () => observer.ledCells === cells.length);
+  }
+
+  /** Revokes the lease of a dispatcher that has exited, to speed up failover. If that fails, the lease expires anyway. */
+  async #revokeLease(lease: bigint): Promise<void> {
+    const deadline = performance.now() + this.#options.ttl * 1_000;
+    while (performance.now() < deadline) {
+      // The timeout is short because the node that receives the request may be down too.
+      const isOver = await this.#client?.lease.revoke(lease, { timeoutMs: REVOKE_MS }).then(
+        () => true,
+        (error: RpcError) => error.code === Code.notFound,
+      );
+      if (isOver) return;
+      await pause(POLL_MS);
+    }
+  }
+
+  /** Retries the next ride request until it is stored. The comparison makes the retries idempotent. */
+  async requestRide(): Promise<void> {
+    const ride = this.#rides.next().value;
+    const key = rideKey(ride.cell, ride.id);
+    const deadline = performance.now() + SETTLE_MS;
+    for (;;) {
+      try {
+        await (this.#keys as Keys).kv
+          .txn()
+          .if(when.missing(key))
+          .do(op.put(key, JSON.stringify(ride)))
+          .commit();
+        this.#stored.add(`${ride.cell}/${ride.id}`);
+        return;
+      } catch (error) {
+        if (performance.now() > deadline) throw error;
+        await pause(POLL_MS);
+      }
+    }
+  }
+
+  async settle(): Promise<void> {
+    await waitFor('every ride is over', () => this.observer.finished >= this.#stored.size);
+    // At a high rate the sagas may have a long backlog, so only a lack of progress is a timeout.
+    for (let { billed } = this.observer; billed < this.#stored.size; billed = this.observer.billed)
+      await waitFor('the next ride is billed', () => this.observer.billed > billed);
+  }
+
+  /** Stops the dispatchers, and verifies the history from revision `from`. */
+  async verify(from: number): Promise<{ readonly isProven: boolean; readonly text: string }> {
+    const { fleet, observer } = this;
+    const keys = this.#keys as Keys;
+    const led = fleet.names.map((name) => observer.cellsOf(name).length);
+    await this.stop();
+    const rides = await prove(keys, from, this.#stored);
+    const billing = audit((await keys.kv.prefix('', { keysOnly: true })).kvs);
+    const proof = { ...rides, violations: [...rides.violations, ...billing.violations] };
+    const text = report(observer, fleet, led, proof, this.#options.seed, billing);
+    return { isProven: proof.violations.length === 0, text };
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#positionTimer);
+    await this.fleet.stop();
+  }
+}
