@@ -5,7 +5,7 @@ import { pause } from '../../src/timer.js';
 import { type Area, cityCells } from './city.js';
 import { Drivers } from './drivers.js';
 import { Fleet } from './fleet.js';
-import { GROUP, rideKey } from './keys.js';
+import { rideKey } from './keys.js';
 import { audit } from './ledger.js';
 import type { CityLines } from './lines.js';
 import { Observer } from './observer.js';
@@ -22,9 +22,9 @@ const POSITIONS_EVERY_MS = 500;
 /** Drivers for each ride per second of the mean rate. A ride takes four seconds, and rush hours double the rate. */
 const DRIVERS_PER_RATE = 16;
 
-async function waitFor(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+async function waitFor(what: string, holds: () => boolean): Promise<void> {
   const deadline = performance.now() + SETTLE_MS;
-  while (!(await holds())) {
+  while (!holds()) {
     if (performance.now() > deadline) throw new Error(`timed out after ${SETTLE_MS / 1_000} s waiting until ${what}`);
     await pause(POLL_MS);
   }
@@ -58,6 +58,7 @@ export class CityRun {
     this.fleet = new Fleet({
       names: Array.from({ length: dispatchers }, (_, i) => `${role}-${i + 1}`),
       endpoints: [],
+      cells: this.cells,
       prefix: this.prefix,
       session: { ttlSeconds: ttl, graceMs: grace },
       environmentOf: (name) => lines.environment(name),
@@ -77,11 +78,10 @@ export class CityRun {
     await fleet.start();
     this.#positionTimer = setInterval(() => fleet.tell(drivers.positions(performance.now())), POSITIONS_EVERY_MS);
     say(`${cells.length} cells of ${this.area.name}, ${fleet.names.length} dispatchers, ${drivers.count} drivers`);
-    // The cells are added last, because the first dispatcher would otherwise acquire all of them and hand most over.
-    const group = this.#keys.ownership.group(GROUP);
-    await waitFor('every dispatcher has joined', async () => (await group.workers()).length >= fleet.names.length);
-    await group.add(cells);
     await waitFor('every cell has a leader', () => observer.ledCells === cells.length);
+    const sharing = Math.min(cells.length, fleet.names.length);
+    const leading = (): string[] => fleet.names.filter((name) => observer.cellsOf(name).length > 0);
+    await waitFor('the dispatchers share the cells', () => leading().length === sharing);
   }
 
   /** Revokes the lease of a dispatcher that has exited, to speed up failover. If that fails, the lease expires anyway. */

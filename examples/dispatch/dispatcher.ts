@@ -45,11 +45,12 @@ class Dispatcher {
     this.#billing = new Billing(this.#city, this.#onError);
   }
 
-  /** Retries until the dispatcher has joined. From then on, the worker recovers from errors by itself. */
+  /** Retries until the dispatcher has joined and added its cells. From then on, the worker recovers from errors by itself. */
   async join(): Promise<void> {
     const options = { name: this.#start.name, session: () => this.#session(), onError: this.#onError };
     const group = this.#city.ownership.group(GROUP);
     while (!(await group.join(options, (cell) => this.#serve(cell)).catch(this.#onError))) await pause(RETRY_MS);
+    while (!(await group.add(this.#start.cells).then(() => true, this.#onError))) await pause(RETRY_MS);
   }
 
   async #session(): Promise<Session> {

@@ -22,6 +22,7 @@ interface FleetOptions {
   /** The endpoints of the cluster. */
   readonly endpoints: readonly string[];
   readonly session: SessionTimes;
+  readonly cells: readonly string[];
   /** The prefix of the city's keys. Default: none. */
   readonly prefix?: string;
   /** Returns the additional environment variables of a dispatcher. */
@@ -35,6 +36,7 @@ export class Fleet {
   /** The cluster endpoints that newly started dispatchers receive. */
   endpoints: readonly string[];
   readonly #session: SessionTimes;
+  readonly #cells: readonly string[];
   readonly #prefix: string;
   readonly #environmentOf: FleetOptions['environmentOf'];
   readonly #ended: FleetOptions['ended'];
@@ -47,10 +49,11 @@ export class Fleet {
   /** The most recent distinct errors of the dispatchers. */
   readonly troubles: string[] = [];
 
-  constructor({ names, endpoints, session, prefix = '', environmentOf, ended }: FleetOptions) {
+  constructor({ names, endpoints, session, cells, prefix = '', environmentOf, ended }: FleetOptions) {
     this.names = names;
     this.endpoints = endpoints;
     this.#session = session;
+    this.#cells = cells;
     this.#prefix = prefix;
     this.#environmentOf = environmentOf;
     this.#ended = ended;
@@ -118,7 +121,10 @@ export class Fleet {
   }
 
   #begin(name: string): void {
-    this.#send(name, { type: 'start', name, endpoints: this.endpoints, session: this.#session, prefix: this.#prefix });
+    // Any dispatcher could add the cells, but one is enough.
+    const cells = name === this.names[0] ? this.#cells : [];
+    const [endpoints, session, prefix] = [this.endpoints, this.#session, this.#prefix];
+    this.#send(name, { type: 'start', name, endpoints, session, prefix, cells });
   }
 
   /** Sends the drivers' positions to every dispatcher. */
@@ -129,6 +135,11 @@ export class Fleet {
       // A send error means that the process is exiting.
       member.child.send(positions, () => member.unread--);
     }
+  }
+
+  /** @deprecated The number of cells, which each have one owner and no standbys. */
+  get candidacies(): number {
+    return this.#cells.length;
   }
 
   /** The names of the dispatchers whose processes are running. */

@@ -12,6 +12,8 @@ export interface Start {
   readonly session: SessionTimes;
   /** The prefix of the city's keys, which may be empty. */
   readonly prefix: string;
+  /** The cells that this dispatcher adds to the group. */
+  readonly cells: readonly string[];
 }
 
 /** Reports that a driver has reached the destination of a ride. */

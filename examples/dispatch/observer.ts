@@ -111,6 +111,11 @@ export class Observer {
     return this.#leaders.size;
   }
 
+  /** @deprecated Use `ledCells`. */
+  get candidacies(): number {
+    return this.ledCells;
+  }
+
   #ownership(cell: string, { type, kv }: Event): void {
     const [nowMs, outage, vacantSinceMs] = [performance.now(), this.#outages.get(cell), this.#vacantSinceMs.get(cell)];
     if (type === EventType.DELETE) {

@@ -22,7 +22,7 @@ async function demo(...flags: string[]): Promise<string> {
 }
 
 it('runs two cities under faults, and keeps each in its region', async () => {
-  const output = await demo('--cities=2', '--seconds=30');
+  const output = await demo('--cities=2', '--seconds=35');
   expect(output.match(/^PROVEN/gm)).toHaveLength(2);
   expect(output).toMatch(/killed vienna-\d.*paused washington-\d/s);
   expect(output).toMatch(
