@@ -178,7 +178,7 @@ class ManagedMember {
     return entry;
   }
 
-  /** Keeps the removed member's data until its cluster has admitted the node again, which proves that it has a quorum. */
+  /** Rule M17: keeps the removed member's data until its cluster has admitted the node again, which takes a quorum. */
   async #rejoin(): Promise<void> {
     const { logger } = this.#runtime;
     invariant(this.#cluster !== undefined, 'a member without an identity was removed');

@@ -254,6 +254,7 @@ export class Candidate {
     this.#proposal = { clusterId, members };
     const hasPromised = ({ memberId }: PeerMember): boolean =>
       responses.some((r) => r.candidate?.memberId === memberId && r.proposal?.clusterId === clusterId);
+    // Rule M16: every founder must have promised, not only a majority.
     if (!members.slice(1).every(hasPromised)) return 'waiting for the other founders';
     return { clusterId, memberId: self.memberId, ...layout, members, joined: false };
   }
