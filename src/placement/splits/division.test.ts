@@ -27,11 +27,20 @@ interface Case {
   readonly rules?: string;
   readonly isLarge?: boolean;
   readonly compacted?: number;
+  /** The size of a stored key's value. By default, all keys together make the partition large. */
+  readonly valueBytes?: (key: string) => number;
 }
 
-function sourceOf({ writes = [], stored = writes, compacted = 0 }: Case): KeySource {
+function sourceOf({ writes = [], stored = writes, compacted = 0, valueBytes }: Case): KeySource {
   const all = [...new Set(stored)].map(kvOf).sort((a, b) => Buffer.compare(a.key, b.key));
+  const byName = new Map(all.map((kv) => [`${kv.key}`, kv]));
   const read = ({ key, rangeEnd, limit }: RangeRequest) => {
+    const one = rangeEnd.length === 0 && byName.get(`${key}`);
+    if (one) {
+      // Only the length of a stored value is read.
+      const value = { length: valueBytes?.(`${key}`) ?? limits.partitionSplitBytes / all.length } as Uint8Array;
+      return { header: undefined, kvs: [{ ...one, value }], more: false, count: 1 };
+    }
     const found = all.filter((kv) => rangeContains(key, rangeEnd, kv.key));
     return { header: undefined, kvs: found.slice(0, limit), more: found.length > limit, count: found.length };
   };
@@ -41,9 +50,10 @@ function sourceOf({ writes = [], stored = writes, compacted = 0 }: Case): KeySou
       range: async (request) => ({ revision: Math.max(compacted, writes.length), response: read(request) }),
       rangeAt: async (request, at) => (at < compacted ? Promise.reject(errors.compacted()) : read(request)),
     },
-    history: async (from, to) => {
+    history: async (from, to, eventsMax) => {
       if (from < compacted) throw errors.compacted();
-      return writes.slice(from - 1, to).map((write, i) => {
+      const end = writes.findIndex((write, i) => i >= from - 1 && write.split(' ').length >= eventsMax) + 1;
+      return writes.slice(from - 1, end || to).map((write, i) => {
         const type = write.startsWith('-') ? 'delete' : 'put';
         const names = write.replace(/^-/, '').split(' ');
         return {
@@ -64,6 +74,7 @@ const divisionOf = (c: Case, slots = mapOf(c.rules)): Promise<Division> =>
     rules: parseRules(c.rules ?? ''),
     isBusy: c.writes !== undefined,
     isLarge: c.isLarge ?? c.writes === undefined,
+    isNearQuota: c.valueBytes !== undefined,
   });
 
 async function outcome(c: Case): Promise<string> {
@@ -92,6 +103,11 @@ describe('a derived rule', () => {
     ['separates whole locks', { writes: many('locks/l', 50, '/694d7a1b2c3d4e5f*') }, 'locks/ +1'],
     ['separates whole queues', { writes: many('q/').map((q) => `${q}/data/1 ${q}/ready/1`) }, 'q/ +1'],
     ['ignores deletions of many keys', { writes: [...many('a/'), '-a/1 a/2 a/3'] }, 'a/ +1'],
+    [
+      'follows the writes after a deletion that exceeds the sample',
+      { writes: [`-${many('old/', 5_000).join(' ')}`, ...many('a/')], stored: many('a/') },
+      'a/ +1',
+    ],
     ['ignores a lock under another prefix', { writes: [...many('app/users/'), 'app/lock/1f*'] }, 'app/users/ +1'],
   ])('%s', async (_, c, rule) => expect(await outcome(c)).toBe(rule));
 
@@ -104,6 +120,10 @@ describe('a derived rule', () => {
     ['the name of a held lock', { writes: many('a/'), stored: [...many('a/', 9_000), 'a/f1*'] }, GROUP],
     ['a part of a held lock', { writes: many('a/b/'), stored: ['a/f1*'] }, GROUP],
     ["etcd's read-write lock", { writes: [...many('rw/read/', 50, '*'), ...many('rw/write/', 50, '*')] }, GROUP],
+    ["etcd's queue", { writes: many('jobs/17000000000000000', 100).slice(10) }, GROUP],
+    ["etcd's priority queue", { writes: many('jobs/0000', 5).flatMap((p) => many(`${p}/000000000000000`, 9)) }, GROUP],
+    ['a prefix of too many segments', { writes: many('a/'.repeat(17)) }, 'on one key'],
+    ['a partition that is large only by its history', { stored: many('a/'), valueBytes: () => 100 }, 'history'],
     ['the backlog of a queue', { stored: [...many('jobs/data/'), ...many('jobs/dead/')] }, GROUP],
     ['the messages of an outbox', { writes: many('app/out/messages/') }, GROUP],
     ['an ownership group', { writes: many('cells/', 50, '/owner*'), stored: ['cells/.group/plan'] }, GROUP],
@@ -116,8 +136,25 @@ describe('a derived rule', () => {
   it('reports how much it moves to other partitions', async () => {
     const home = mapOf().slotOf(Buffer.from('a/'));
     const runs = [0, home, home + 1].map((first) => ({ first, partition: first === home ? 1 : 2 }));
-    expect(await divisionOf({ writes: many('a/') }, new SlotMap(4, [], runs))).toMatchObject({ movedShare: 1 });
-    expect(await divisionOf({ writes: many('a/') })).toMatchObject({ movedShare: 0 });
+    const c = { writes: many('a/'), valueBytes: (key: string) => 100 - key.length };
+    expect(await divisionOf(c, new SlotMap(4, [], runs))).toMatchObject({ movedBytes: 5_000 });
+    expect(await divisionOf(c)).toMatchObject({ movedBytes: 0 });
+  });
+
+  it('is not made for a prefix that is not UTF-8', async () => {
+    const source = sourceOf({ writes: many('a/') });
+    const history: KeySource['history'] = async (...range) => {
+      const revisions = await source.history(...range);
+      for (const { events } of revisions) for (const { kv } of events) kv.key[0] = 0xff;
+      return revisions;
+    };
+    const subject = { partition: 1, slots: mapOf(), rules: [], isBusy: true, isLarge: false, isNearQuota: false };
+    expect(await divide({ ...source, history }, subject)).toMatchObject({ reason: expect.stringMatching(/printable/) });
+  });
+
+  it('is postponed if a compaction has just removed the writes of a busy partition', async () => {
+    const writes = many('bank/').map((account) => `${account} bank/total`);
+    await expect(divisionOf({ writes, stored: many('bank/'), compacted: 50 })).rejects.toThrow('too few recent writes');
   });
 });
 
@@ -154,9 +191,17 @@ describe('a split', () => {
   });
 });
 
+it('moves the side with fewer bytes, not fewer keys, if space is short', async () => {
+  const valueBytes = (key: string): number => (key.includes('leases') ? 1_000_000 : 100) - key.length;
+  const division = await divisionOf({ writes: [...PODS, ...LEASES], rules: '/registry/ +1', valueBytes });
+  expect(division).toMatchObject({ first: { movedBytes: 100 * PODS.length } });
+});
+
 describe('the samples', () => {
   it('cover all stored keys evenly, within their limit, even if the scan is overtaken by a compaction', async () => {
-    const sample = await sampleStored(sourceOf({ stored: [...many('a/', 7_500), ...many('b/', 2_500)], compacted: 5 }));
+    const stored = [...many('a/', 7_500), ...many('b/', 2_500)];
+    const sample = await sampleStored(sourceOf({ stored, compacted: 5, valueBytes: (key) => 100 - key.length }), true);
+    expect(sample.reduce((sum, { bytes }) => sum + bytes, 0)).toBe(100 * stored.length);
     expect(sample).toHaveLength(2_500);
     expect(sample.filter(({ key }) => key[0] === 0x62)).toHaveLength(625);
   });

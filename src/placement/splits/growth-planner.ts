@@ -56,9 +56,13 @@ function hasSpace({ partitions, quotaBytes }: ClusterLoad, to: PartitionLoad, by
   return quotaBytes <= 0 || to.voters.every((id) => heldBy(id) + bytes <= (1 - FREE_SHARE) * quotaBytes);
 }
 
-/** Whether each other partition with slots has space for `share` of `from`, all of which a new rule may move to it. */
-export const canSpread = (load: ClusterLoad, from: PartitionLoad, share: number): boolean =>
-  load.partitions.every((p) => p === from || p.slots === 0 || hasSpace(load, p, share * from.sizeBytes));
+/** Whether each other partition with slots has space for `bytes` of `from`, all of which a new rule may move to it. */
+export const canSpread = (load: ClusterLoad, from: PartitionLoad, bytes: number): boolean =>
+  load.partitions.every((p) => p === from || p.slots === 0 || hasSpace(load, p, bytes));
+
+/** Whether some member lacks the space for two moves of all of `from`, which is the most that one decision causes. */
+export const isNearQuota = (load: ClusterLoad, from: PartitionLoad): boolean =>
+  !hasSpace(load, { ...from, voters: load.members }, 2 * from.sizeBytes);
 
 export const isLarge = ({ sizeBytes }: PartitionLoad): boolean => sizeBytes >= limits.partitionSplitBytes;
 
@@ -73,15 +77,15 @@ function split(load: ClusterLoad): GrowthStep | undefined {
     .filter((p) => members.some((id) => !p.voters.includes(id) && busyOf(load, id) <= busyOf(load, p.leader) / 2))
     .sort((a, b) => busyOf(load, b.leader) - busyOf(load, a.leader) || b.writes - a.writes);
   const [from] = full;
-  return from && splitOf(load, from);
+  return from && splitOf(load, from, from.sizeBytes / 2);
 }
 
-/** A split of `from` into the empty partition on the least loaded members; undefined if none has space. */
-export function splitOf(load: ClusterLoad, from: PartitionLoad): GrowthStep | undefined {
+/** A split of `from` into the empty partition on the least loaded members; undefined if none has space for `bytes`. */
+export function splitOf(load: ClusterLoad, from: PartitionLoad, bytes: number): GrowthStep | undefined {
   const { partitions, members } = load;
   const to = partitions
     .filter((p) => p.slots === 0 && p.isRegional !== true && p.voters.every((id) => members.includes(id)))
-    .filter((p) => hasSpace(load, p, from.sizeBytes / 2))
+    .filter((p) => hasSpace(load, p, bytes))
     .map((p) => ({ number: p.number, busy: p.voters.reduce((sum, id) => sum + busyOf(load, id), 0) }))
     .sort((a, b) => a.busy - b.busy || a.number - b.number)[0];
   return to && { kind: 'split', from: from.number, to: to.number };

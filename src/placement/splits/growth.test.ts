@@ -1,14 +1,35 @@
 import { expect, it } from 'vitest';
 import { Standing } from '../../../proto/gen/remote.js';
 import { RoutingEdit } from '../../../proto/gen/routing.js';
+import type { RangeRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { movedSlots } from '../migration/key-move.js';
 import type { Router } from '../routing/router-types.js';
+import { parseRules } from '../routing/routing-rules.js';
 import { Growth } from './growth.js';
 
-/** A busy partition on three of four members, and one unused partition. Requested splits never take effect. */
-function start(regional: readonly number[] = []) {
+interface Setup {
+  readonly regional?: readonly number[];
+  readonly keys?: readonly string[];
+  readonly valueBytes?: number;
+  readonly sizeBytes?: number;
+  readonly quotaBytes?: number;
+  /** What becomes of a requested split. By default it is accepted, but never takes effect. */
+  readonly outcome?: 'applied' | 'rejected';
+}
+
+/** A busy partition on three of four members, and two unused partitions. */
+function start({
+  regional = [],
+  keys = ['a', 'b'],
+  valueBytes = 0,
+  sizeBytes = 0,
+  quotaBytes = 0,
+  outcome,
+}: Setup = {}) {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
   const alarms: unknown[] = [];
@@ -17,7 +38,7 @@ function start(regional: readonly number[] = []) {
     leadership: { ready: true },
     store: {
       alarms,
-      quotaBytes: 0,
+      quotaBytes,
       standby: { isReadOnly: false },
       memberTable: { members: new Map([1n, 2n, 3n, 4n].map((ID) => [ID, { ID }])), leaving: new Set() },
       placement: {
@@ -30,24 +51,32 @@ function start(regional: readonly number[] = []) {
     callLeader: async (_: unknown, body: Uint8Array) => {
       const { slots } = RoutingEdit.decode(body);
       requested.push(`${slots?.from} to ${slots?.to} after ${scheduler.nowMs / limits.growthSampleMs} polls`);
+      if (outcome === 'rejected') throw errors.tooManyRuleChanges();
+      if (outcome === 'applied' && slots) view.slots = new SlotMap(3, [], movedSlots(view.slots, slots));
     },
   };
-  const callLeader = async () => Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs });
-  const kvs = ['a', 'b'].map((key) => ({ key: Buffer.from(key), lease: 0n, value: Buffer.of() }));
-  const reader = { closedRevision: async () => 0, rangeAt: async () => ({ kvs, more: false }) };
+  const callLeader = async () =>
+    Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs, sizeBytes });
+  const kvs = keys.map((key) => ({ key: Buffer.from(key), lease: 0n, value: Buffer.of() }));
+  const reader = {
+    closedRevision: async () => 0,
+    rangeAt: async () => ({ kvs, more: false }),
+    range: async ({ key }: RangeRequest) => ({ response: { kvs: [{ key, value: Buffer.alloc(valueBytes) }] } }),
+  };
+  const view = { table: { rules: parseRules('') }, slots: new SlotMap(3, [], [{ first: 0, partition: 1 }]) };
   const router = {
     system,
-    groups: [1, 2].map((id) => ({ id, callLeader, reader })),
-    routes: { view: { table: { rules: [] }, slots: new SlotMap(2, [], [{ first: 0, partition: 1 }]) } },
+    groups: [1, 2, 3].map((id) => ({ id, callLeader, reader })),
+    routes: { view },
   } as unknown as Router;
   const creator = {
-    has: (partition: number) => partition === 1 || regional.includes(partition),
+    has: (partition: number) => view.slots.owners.includes(partition) || regional.includes(partition),
     foundersFor: () => [2n, 3n, 4n],
     check: () => {},
   };
   const growth = new Growth({ router, creator, self: 1n, runtime, isConnected: () => true });
   const polls = (count: number) => scheduler.advance(count * limits.growthSampleMs);
-  return { growth, alarms, requested, polls };
+  return { growth, alarms, requested, polls, view };
 }
 
 it('requests a split after enough consecutive samples, and counts again from zero afterwards', async () => {
@@ -69,8 +98,57 @@ it('requests a split after enough consecutive samples, and counts again from zer
 });
 
 it('never splits into the partition of a placement rule', async () => {
-  const { growth, requested, polls } = start([2]);
+  const { growth, requested, polls } = start({ regional: [2, 3] });
   await polls(2 * limits.growthSamplesToSplit);
   expect(requested).toEqual([]);
   growth.close();
+});
+
+const FIRST_DECISION = 1 + limits.growthSamplesToSplit;
+
+it.each([
+  [300, 1],
+  [400, 0],
+])('checks the quota against the estimated size of the moved keys (%i bytes)', async (valueBytes, splits) => {
+  // The planner assumes that half of the reported size moves, which fits.
+  const { growth, requested, polls } = start({ valueBytes, sizeBytes: 550, quotaBytes: 1_000 });
+  await polls(FIRST_DECISION);
+  expect(requested).toHaveLength(splits);
+  growth.close();
+});
+
+it('waits longer after each failed attempt', async () => {
+  const { growth, requested, polls } = start({ outcome: 'rejected' });
+  await polls(45);
+  expect(requested).toEqual([4, 7, 12, 23].map((poll) => `1 to 2 after ${poll} polls`));
+  growth.close();
+});
+
+it('reconsiders an indivisible partition as soon as an operator adds a rule', async () => {
+  const { growth, requested, polls, view } = start({ keys: ['a/x/1', 'a/x/2'] });
+  view.table.rules = parseRules('a/ +1');
+  view.slots = new SlotMap(3, view.table.rules, view.slots.runs);
+  await polls(FIRST_DECISION);
+  expect(requested).toEqual([]);
+  view.table.rules = parseRules('a/ +2');
+  view.slots = new SlotMap(3, view.table.rules, view.slots.runs);
+  await polls(limits.growthSamplesToSplit);
+  expect(requested).toHaveLength(1);
+  growth.close();
+});
+
+it.each<[string, number, (cluster: ReturnType<typeof start>) => void]>([
+  ['nothing else happens', 2, () => {}],
+  ['an operator changes the rules', 1, ({ view }) => view.table.rules.push(...parseRules('x/ +1'))],
+  ['an operator undoes the first', 1, ({ view }) => (view.slots = new SlotMap(3, [], [{ first: 0, partition: 1 }]))],
+  ['an alarm is raised', 1, ({ alarms }) => alarms.push('no space')],
+])('plans two splits for three busy slots; if %s, it requests %i', async (_, splits, interfere) => {
+  const cluster = start({ keys: ['a', 'b', 'c'], outcome: 'applied' });
+  await cluster.polls(FIRST_DECISION);
+  interfere(cluster);
+  await cluster.polls(1);
+  cluster.alarms.length = 0;
+  await cluster.polls(1);
+  expect(cluster.requested).toHaveLength(splits);
+  cluster.growth.close();
 });

@@ -1,17 +1,18 @@
 // Automatic splits and merges for `--partitions auto`. The system group's leader samples the load periodically and acts
 // once several consecutive samples call for the same step. It takes one step at a time.
 
-import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
-import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { RoutingEdit, type RoutingEditInit, type RoutingTable } from '../../../proto/gen/routing.js';
+import { FIRST_PARTITION, type SlotMap } from '../../../proto/slots.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { historyAtLeader } from '../../multiraft/remote/replica-reader.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { movedSlots } from '../migration/key-move.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { queryStanding } from '../replicas/partition-status.js';
 import type { Router } from '../routing/router-types.js';
-import { formatRule } from '../routing/routing-rules.js';
+import { formatRule, formatRules } from '../routing/routing-rules.js';
 import { type Cut, divide } from './division.js';
 import {
   type ClusterLoad,
@@ -19,6 +20,7 @@ import {
   type GrowthStep,
   isBusy,
   isLarge,
+  isNearQuota,
   nextGrowth,
   type PartitionLoad,
   splitOf,
@@ -39,17 +41,32 @@ interface Mark {
   readonly atMs: number;
 }
 
+/** A partition is not considered for a split until `untilMs`, or until the routing differs from `routing`. */
+interface Pause {
+  readonly untilMs: number;
+  readonly routing: string;
+  /** Number of consecutive attempts that failed. */
+  readonly failures: number;
+}
+
+/** Equal for tables that route every key alike. The version also changes for other reasons, such as lease ranges. */
+const routingOf = ({ rules }: Pick<RoutingTable, 'rules'>, { runs }: Pick<SlotMap, 'runs'>): string =>
+  `${formatRules(rules)} ${runs.map(({ first, partition }) => `${first}:${partition}`)}`;
+
 export class Growth {
   readonly #options: GrowthOptions;
   readonly #marks = new Map<number, Mark>();
-  /** Partitions whose keys cannot be divided, with the time at which to check them again. */
-  readonly #indivisibleUntil = new Map<number, number>();
+  /** Each attempt reads all keys of a busy partition, so one that achieved nothing is not repeated at once. */
+  readonly #pauses = new Map<number, Pause>();
   readonly #timer: { cancel(): void };
   #wanted: GrowthStep | undefined;
   /** Number of consecutive load samples that called for the same split or merge. */
   #samples = 0;
-  /** The second cut of the latest split. Another leader does not learn of it, and splits only by load. */
-  #secondCut: Cut | undefined;
+  /**
+   * The second cut of the latest split, and the routing that the first cut leads to. Another leader does not learn of it,
+   * and splits only by load.
+   */
+  #second: { readonly cut: Cut; readonly routing: string } | undefined;
   #isBusy = false;
 
   constructor(options: GrowthOptions) {
@@ -65,12 +82,12 @@ export class Growth {
     const { system } = this.#options.router;
     if (this.#isBusy || system.store.standby.isReadOnly) return;
     const { routing, alarms } = system.store;
-    if (!system.leadership.ready) this.#secondCut = undefined;
+    if (!system.leadership.ready || alarms.length > 0) this.#second = undefined;
     if (!system.leadership.ready || routing.table.pending || alarms.length > 0) return this.#want(undefined);
     this.#isBusy = true;
     try {
       const load = await this.#load();
-      if (load !== undefined && this.#secondCut !== undefined) return await this.#cutAgain(this.#secondCut, load);
+      if (load !== undefined && this.#second !== undefined) return await this.#cutAgain(load);
       this.#want(load && nextGrowth(load));
       const step = this.#wanted;
       if (load === undefined || step === undefined || this.#samples < samplesNeeded(step)) return;
@@ -79,6 +96,21 @@ export class Growth {
     } finally {
       this.#isBusy = false;
     }
+  }
+
+  get #routing(): string {
+    const { table, slots } = this.#options.router.routes.view;
+    return routingOf(table, slots);
+  }
+
+  #pauseOf(partition: number): Pause | undefined {
+    const pause = this.#pauses.get(partition);
+    return pause?.routing === this.#routing ? pause : undefined;
+  }
+
+  #pause(partition: number, durationMs: number, failures = 0): void {
+    const untilMs = this.#options.runtime.clock.monotonicMs() + Math.min(durationMs, limits.growthIndivisibleMs);
+    this.#pauses.set(partition, { untilMs, routing: this.#routing, failures });
   }
 
   #want(step: GrowthStep | undefined): void {
@@ -123,7 +155,7 @@ export class Growth {
     const atMs = runtime.clock.monotonicMs();
     this.#marks.set(group.id, { index, atMs });
     if (before === undefined || atMs <= before.atMs) return undefined;
-    const isWhole = atMs < (this.#indivisibleUntil.get(group.id) ?? 0);
+    const isWhole = atMs < (this.#pauseOf(group.id)?.untilMs ?? 0);
     return { ...about, isWhole, leader, sizeBytes, writes: (1_000 * (index - before.index)) / (atMs - before.atMs) };
   }
 
@@ -139,21 +171,30 @@ export class Growth {
       reader: group.reader,
       history: (first, last, eventsMax) => historyAtLeader(group, first, last, eventsMax, false),
     };
-    const needs = { isBusy: isBusy(load, partition), isLarge: isLarge(partition) };
-    const division = await divide(source, { partition: from, slots, rules: table.rules, ...needs });
+    const division = await divide(source, {
+      partition: from,
+      slots,
+      rules: table.rules,
+      isBusy: isBusy(load, partition),
+      isLarge: isLarge(partition),
+      isNearQuota: isNearQuota(load, partition),
+    });
     // Reading the keys takes time, in which an operator or another leader may have changed the routing.
     if (!router.system.leadership.ready || router.routes.view.table.version !== table.version) return;
-    if (division.kind === 'slots') {
-      await this.#split(from, to, division.first);
-      this.#secondCut = division.second;
+    const split = division.kind === 'slots' && splitOf(load, partition, division.first.movedBytes);
+    if (split) {
+      const { first, second } = division;
+      await this.#split(from, split.to, first);
+      const runs = movedSlots(slots, { ...split, ...first, all: false });
+      this.#second = second && { cut: second, routing: routingOf(table, { runs }) };
       return;
     }
-    if (division.kind === 'rule' && canSpread(load, partition, division.movedShare)) {
+    if (division.kind === 'rule' && canSpread(load, partition, division.movedBytes)) {
       const fields = { partition: from, rule: formatRule(division.rule) };
       runtime.logger.warn(fields, 'adding a routing rule for a busy prefix; --auto-split=false prevents this');
       return this.#request({ add: division.rule });
     }
-    this.#indivisibleUntil.set(from, runtime.clock.monotonicMs() + limits.growthIndivisibleMs);
+    this.#pause(from, limits.growthIndivisibleMs);
     const reason = division.kind === 'none' ? division.reason : 'the moved keys would exceed a space quota';
     runtime.logger.warn(
       { partition: from, reason },
@@ -161,11 +202,15 @@ export class Growth {
     );
   }
 
-  async #cutAgain(cut: Cut, load: ClusterLoad): Promise<void> {
-    this.#secondCut = undefined;
+  async #cutAgain(load: ClusterLoad): Promise<void> {
+    const second = this.#second;
+    this.#second = undefined;
+    // The cut is meaningless if the first split was dropped, or if an operator has changed the routing since.
+    if (second?.routing !== this.#routing) return;
+    const { cut } = second;
     const owner = this.#options.router.routes.view.slots.partitionOfSlot(cut.slot);
     const from = load.partitions.find(({ number }) => number === owner);
-    const step = from && splitOf(load, from);
+    const step = from && splitOf(load, from, cut.movedBytes);
     if (step !== undefined) await this.#attempt(step, this.#split(step.from, step.to, cut));
   }
 
@@ -184,12 +229,15 @@ export class Growth {
     await this.#options.router.system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(edit), undefined, true);
   }
 
-  async #attempt({ from, to }: GrowthStep, work: Promise<void>): Promise<void> {
+  async #attempt({ kind, from, to }: GrowthStep, work: Promise<void>): Promise<void> {
     try {
       await work;
     } catch (error) {
       // The current or next leader decides again from later samples.
       this.#options.runtime.logger.warn({ from, to, error: String(error) }, 'automatic split or merge failed to start');
+      if (kind === 'merge') return;
+      const failures = this.#pauseOf(from)?.failures ?? 0;
+      this.#pause(from, (2 ** failures - 1) * limits.growthSamplesToSplit * limits.growthSampleMs, failures + 1);
     }
   }
 }

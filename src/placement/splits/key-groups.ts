@@ -19,6 +19,9 @@ const RECIPE_SEGMENTS: ReadonlySet<string> = new Set([
 /** The value that each process of a mergeable counter stores directly under the counter's name. */
 const TALLY = /^\d+ \d+$/;
 
+/** The entries of the queues of etcd's Go client: a time in nanoseconds, or a priority and a sequence number. */
+const QUEUE_ENTRY = /^(\d{19}|\d{5}\/\d{16})$/;
+
 /**
  * Whether the key shows that `prefix`, or a shorter prefix of it that ends with a `/`, is the name of a lock or recipe.
  * A rule for `prefix` would then separate its keys. Groups with longer names are not affected by the rule.
@@ -32,6 +35,7 @@ export function namesGroup({ key, lease, value }: SampledKey, prefix: Uint8Array
     // Candidates of locks and elections, and registered services, are leased keys directly under the name.
     if (end < 0 && (lease !== 0n || TALLY.test(toName(value)))) return true;
     if (RECIPE_SEGMENTS.has(toName(key.subarray(start, end < 0 ? key.length : end)))) return true;
+    if (QUEUE_ENTRY.test(toName(key.subarray(start)))) return true;
   }
   return false;
 }

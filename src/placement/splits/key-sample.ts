@@ -17,14 +17,18 @@ export interface KeySource {
 /** `value` is empty for a stored key, and for a write of more than VALUE_BYTES_MAX. */
 export type SampledKey = Pick<KeyValue, 'key' | 'lease' | 'value'>;
 
-/** The keys that one revision changed. */
-export interface SampledWrite {
-  readonly keys: readonly SampledKey[];
-  /** False for a range deletion or a lease expiry, whose keys need not belong together. */
-  readonly hasPut: boolean;
+export interface StoredKey extends SampledKey {
+  /** The size of the keys and values for which this key stands in the sample. 0 if sizes were not requested. */
+  readonly bytes: number;
 }
 
+/** The keys that one revision changed. Of a range deletion or a lease expiry, only the first: they need not belong together. */
+export type SampledWrite = readonly SampledKey[];
+
 const PAGE_KEYS = 1_000;
+const PARALLEL_READS = 16;
+/** A read of the history ends early at large values, and at a deletion of many keys. */
+const HISTORY_READS_MAX = 4;
 const VALUE_BYTES_MAX = 100;
 const ZERO = Buffer.of(0);
 
@@ -56,8 +60,11 @@ export async function* keysUnder({ reader }: KeySource, prefix: Uint8Array): Asy
   }
 }
 
-/** Every n-th stored key, with the smallest power of two that keeps the sample within its limit. */
-export async function sampleStored(source: KeySource): Promise<SampledKey[]> {
+/**
+ * Every n-th stored key, with the smallest power of two that keeps the sample within its limit. `withSizes` costs one
+ * more read for each sampled key.
+ */
+export async function sampleStored(source: KeySource, withSizes: boolean): Promise<StoredKey[]> {
   let sample: SampledKey[] = [];
   let [seen, stride] = [0, 1];
   for await (const page of keysUnder(source, Buffer.alloc(0))) {
@@ -68,7 +75,15 @@ export async function sampleStored(source: KeySource): Promise<SampledKey[]> {
       stride *= 2;
     }
   }
-  return sample;
+  if (!withSizes) return sample.map((one) => ({ ...one, bytes: 0 }));
+  const sized = async (one: SampledKey): Promise<StoredKey> => {
+    const [kv] = (await source.reader.range({ ...RangeRequest.empty(), key: one.key })).response.kvs;
+    return { ...one, bytes: stride * (one.key.length + (kv?.value.length ?? 0)) };
+  };
+  const found: StoredKey[] = [];
+  for (let i = 0; i < sample.length; i += PARALLEL_READS)
+    found.push(...(await Promise.all(sample.slice(i, i + PARALLEL_READS).map(sized))));
+  return found;
 }
 
 /** The writes of the latest revisions, as far as they are not compacted. */
@@ -76,14 +91,27 @@ export async function sampleWrites(source: KeySource): Promise<SampledWrite[]> {
   const to = await source.reader.closedRevision();
   for (let span = Math.min(to, limits.growthSampleKeys); span > 0; span >>= 1) {
     try {
-      const revisions = await source.history(to - span + 1, to, limits.growthSampleKeys);
-      return revisions.map(({ events }) => ({
-        keys: events.map(({ kv }) => sampled(kv)),
-        hasPut: events.some(({ type }) => type === 'put'),
-      }));
+      return await writesIn(source, to - span + 1, to);
     } catch (error) {
       if (!errors.compacted.is(error)) throw error;
     }
   }
   return [];
+}
+
+/** A deletion of many keys counts as one write, so that it neither outweighs nor hides the writes after it. */
+async function writesIn(source: KeySource, from: number, to: number): Promise<SampledWrite[]> {
+  const writes: SampledWrite[] = [];
+  let [at, left] = [from, limits.growthSampleKeys];
+  for (let reads = 0; reads < HISTORY_READS_MAX && at <= to && left > 0; reads++) {
+    const revisions = await source.history(at, to, left);
+    for (const { events } of revisions) {
+      const isDeletion = events.every(({ type }) => type === 'delete');
+      const keys = (isDeletion ? events.slice(0, 1) : events).map(({ kv }) => sampled(kv));
+      writes.push(keys);
+      left -= keys.length;
+    }
+    at = (revisions.at(-1)?.revision ?? to) + 1;
+  }
+  return writes;
 }
