@@ -20,6 +20,7 @@ import { noWarnings, type Settings, type Warn } from './settings.js';
 import { snapshotFormatOf } from './snapshot-format.js';
 import { tlsOf, tlsWarnings } from './tls.js';
 import { checkBindUrls, parseUrls } from './urls.js';
+import { zoneOf } from './zone.js';
 
 const ELECTION_MS_MAX = 50_000;
 const PROGRESS_INTERVAL_MS_MIN = 100;
@@ -162,7 +163,7 @@ export function toNodeConfig(
     sequencerLease: read.bool('sequencer-lease'),
     gatherLeaders: read.bool('gather-leaders'),
     ...replicationFactor(read, initialCluster.length),
-    zone: read.text('zone'),
+    zone: zoneOf(settings),
     region: read.text('region'),
     autoSplit: read.bool('auto-split'),
     replaceAfterMs: durationFlagMs('replace-after', read.text('replace-after')),

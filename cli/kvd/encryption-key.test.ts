@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { encryptionOf, encryptionWarnings, keysIn } from './encryption-key.js';
+import { encryptionOf, encryptionWarnings, exposesKey, keysIn } from './encryption-key.js';
 
 const KEY = Buffer.from(Array.from({ length: 32 }, (_, i) => 7 * i + 3));
 const [HEX, BASE64] = [KEY.toString('hex'), KEY.toString('base64')];
@@ -62,6 +62,14 @@ describe('an encryption key', () => {
     [KEY.subarray(1), 'FILE: it holds 31 bytes, and a key has 32'],
   ])('is rejected if the file contains %j', (content, message) => {
     expect(() => read(content)).toThrow(message);
+  });
+
+  it('file may be readable by its group only if the server needs that to read it', () => {
+    expect(exposesKey({ mode: 0o440, uid: 0 }, 1000)).toBe(false);
+    expect(exposesKey({ mode: 0o444, uid: 0 }, 1000)).toBe(true);
+    expect(exposesKey({ mode: 0o460, uid: 0 }, 1000)).toBe(true);
+    expect(exposesKey({ mode: 0o440, uid: 1000 }, 1000)).toBe(true);
+    expect(exposesKey({ mode: 0o440, uid: 1000 }, 0)).toBe(true);
   });
 
   it('file inside the data directory, or readable by others, causes a warning', () => {

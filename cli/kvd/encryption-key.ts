@@ -105,6 +105,15 @@ export function encryptionOf(read: Pick<Reader, 'text' | 'bool'>): EncryptionCon
   };
 }
 
+/**
+ * Whether a key file gives more access than the user `uid` needs. A file of another user, such as a Kubernetes secret,
+ * can only be read through its group.
+ */
+export function exposesKey(file: { readonly mode: number; readonly uid: number }, uid: number | undefined): boolean {
+  const needsGroup = uid !== undefined && uid !== 0 && uid !== file.uid;
+  return (file.mode & (needsGroup ? 0o037 : 0o077)) !== 0;
+}
+
 /** Returns warnings about an empty key flag or a poorly protected key file. */
 export function encryptionWarnings(
   read: Pick<Reader, 'text'> & { has(name: string): boolean },
@@ -125,7 +134,7 @@ export function encryptionWarnings(
   }
   const found = statSync(file, { throwIfNoEntry: false });
   // Do not suggest chmod 400 if the path is a directory, which was given by mistake.
-  const isOpenToOthers = found?.isDirectory() === false && (found.mode & 0o077) !== 0;
+  const isOpenToOthers = found?.isDirectory() === false && exposesKey(found, process.getuid?.());
   if (isOpenToOthers) warnings.push(`--encryption-key-file: ${file} is accessible to other users: chmod 400 ${file}`);
   return warnings;
 }

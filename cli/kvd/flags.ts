@@ -6,6 +6,7 @@ import { AUTH_FLAGS } from './auth-flags.js';
 import { BACKUP_FLAGS } from './backup-flags.js';
 import { ALIASES } from './flag-aliases.js';
 import { JOIN_FLAGS } from './join-flags.js';
+import { LOCATION_FLAGS } from './location-flags.js';
 import { NO_OP_FLAGS } from './no-op-flags.js';
 import { STANDBY_FLAGS } from './standby-flags.js';
 import { TRACING_FLAGS } from './tracing-flags.js';
@@ -201,18 +202,7 @@ export const FLAGS: readonly Flag[] = [
       '5',
       'Number of voters in each partition, limited by the number of members. If it is not set, every member votes, up to five. To change it in an existing cluster, use "kvctl partition balance".',
     ],
-    [
-      'zone',
-      'string',
-      '',
-      'Failure zone of this member. The replicas of a partition are placed in different zones where possible.',
-    ],
-    [
-      'region',
-      'string',
-      '',
-      'Region of this member. "kvctl placement set" keeps the keys under a prefix in named regions.',
-    ],
+    ...LOCATION_FLAGS,
     [
       'replace-after',
       'duration',
