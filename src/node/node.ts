@@ -336,11 +336,16 @@ class RunningNode implements Node {
     const isNewCluster = (): boolean => this.#host.transport.admission?.lineage.legacy === false;
     await publishSelf(system, memberId, this.#config, runtime, isNewCluster);
     await publishRegion(system, memberId, this.#config.region, runtime, (error) => this.#host.fail(error));
-    if (this.#manager !== undefined) await this.#manager.promoteSelf();
-    await waitUntilVoting(services.router, memberId, runtime, () => this.#stopping !== undefined);
+    const isStopping = (): boolean => this.#stopping !== undefined;
+    await waitUntilVoting(services.router, memberId, runtime, isStopping);
     if (this.#deps.standbyOf !== undefined) await this.#standby?.begin();
     if (routingRules !== undefined)
       await agreeOnRules({ system, given: parseRules(routingRules.join()), founds, runtime });
+    if (this.#manager !== undefined) {
+      // Only after the checks of the flags above: a voter that exits because of them may cost the cluster its quorum.
+      await this.#manager.promoteSelf();
+      await waitUntilVoting(services.router, memberId, runtime, isStopping);
+    }
     // Try only once to catch up with each group: a partition without a leader must not keep the others from being served.
     const awaited = new Set([system, ...services.router.inUse]);
     const isAwaited = (group: Group): boolean => awaited.has(group);
@@ -348,7 +353,7 @@ class RunningNode implements Node {
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
     await checks.start();
     if (this.#deps.rootPassword !== undefined)
-      await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, () => this.#stopping !== undefined);
+      await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, isStopping);
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();
