@@ -609,6 +609,7 @@ export interface JoinCandidate {
   peerUrls: string[];
   expected: number;
   clusterId: bigint;
+  removed: bigint;
 }
 
 /** JoinCandidate as input to the encoder: omitted fields have their zero value. */
@@ -618,13 +619,14 @@ export interface JoinCandidateInit {
   peerUrls?: readonly string[] | undefined;
   expected?: number | undefined;
   clusterId?: bigint | undefined;
+  removed?: bigint | undefined;
 }
 
 export const JoinCandidate: Codec<JoinCandidate, JoinCandidateInit> = {
   name: 'hexkeep.peer.v1.JoinCandidate',
-  fields: { memberId: 'bigint', name: 'string', peerUrls: ['string'], expected: 'number', clusterId: 'bigint' },
+  fields: { memberId: 'bigint', name: 'string', peerUrls: ['string'], expected: 'number', clusterId: 'bigint', removed: 'bigint' },
   empty(): JoinCandidate {
-    return { memberId: 0n, name: '', peerUrls: [], expected: 0, clusterId: 0n };
+    return { memberId: 0n, name: '', peerUrls: [], expected: 0, clusterId: 0n, removed: 0n };
   },
   encodeTo(m: JoinCandidateInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -632,6 +634,7 @@ export const JoinCandidate: Codec<JoinCandidate, JoinCandidateInit> = {
     if (m.peerUrls !== undefined) for (const v of m.peerUrls) w.uint32(26).string(v);
     if (m.expected !== undefined && m.expected !== 0) w.uint32(32).uint32(m.expected);
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(40).uint64(fromUnsigned(m.clusterId));
+    if (m.removed !== undefined && m.removed !== 0n) w.uint32(48).uint64(fromUnsigned(m.removed));
     return w;
   },
   encode(m: JoinCandidateInit): Uint8Array {
@@ -661,8 +664,11 @@ export const JoinCandidate: Codec<JoinCandidate, JoinCandidateInit> = {
         case 40:
           m.clusterId = toUnsigned(r.uint64());
           break;
+        case 48:
+          m.removed = toUnsigned(r.uint64());
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.JoinCandidate');
