@@ -29,7 +29,7 @@ function createCluster(size: number, config: Partial<NodeConfig> = {}): void {
   messages = [];
   cluster = new SimCluster(1, size, config, {
     log: (node, _, message, { reason }) => {
-      messages.push(message);
+      messages.push(reason === undefined ? message : `${message}: ${reason}`);
       if (message === 'waiting to join a cluster') reasons.set(node, reason);
     },
   });
@@ -47,6 +47,7 @@ const call = <T>(promise: Promise<T>): Promise<T> => cluster.world.wait(promise,
 const idOf = (name: string): bigint | undefined => cluster.node(name)?.services.memberId;
 const hasIdentity = (name: string): Promise<boolean> => cluster.machine(name).disk.exists(identityFileIn(`/${name}`));
 const memberCount = (): number | undefined => cluster.node('n1')?.services.router.system.store.memberTable.members.size;
+const logged = (text: string): boolean => messages.some((message) => message.includes(text));
 const readAt = (name: string): Promise<string | undefined> =>
   call(cluster.client('reader', { endpoints: [`${name}:2379`] }).kv.getText('key'));
 
@@ -276,14 +277,155 @@ describe('scaling', () => {
     expect(reasons.get('n2')).toContain('belongs to another cluster');
   });
 
+  it('removes a founder that never ran, once the cluster has too many members', async () => {
+    create(3);
+    start(...cluster.names);
+    await cluster.world.until('n1 founds the cluster', WAIT_MS, () => logged('founding a new cluster'));
+    cluster.crash('n3');
+    await cluster.world.advance(70_000);
+    expect(memberCount()).toBe(3);
+    await scale(2);
+  });
+
   it('finishes the deletion of old data after a crash', async () => {
     await found(3);
     cluster.crash('n3');
     const { disk } = cluster.machine('n3');
-    await writeJoinRecord('/n3', disk, { memberId: 7n, discarding: true });
+    await writeJoinRecord('/n3', disk, { memberId: 7n, peerUrls: [peerUrlOf('n3')], discarding: true });
     await disk.remove(identityFileIn('/n3'));
     start('n3');
     await settle();
     expect(idOf('n3')).toBe(7n);
+  });
+});
+
+describe('mistakes', () => {
+  it('does not promote a member that exits because of its flags', async () => {
+    await found(1, true, { partitions: 2 });
+    set.configs.set('n2', { routingRules: ['cells/ +1'] });
+    set.readings.set('n1', 2);
+    set.resize(2);
+    await cluster.world.until('n2 exits', SETTLE_MS, () => cluster.failures.length > 0);
+    expect(cluster.failures.splice(0)).toEqual([expect.stringContaining('routing rules')]);
+    await cluster.world.advance(3_000);
+    expect(await readAt('n1')).toBe('value');
+    set.configs.clear();
+    start('n2');
+    await settle();
+  });
+
+  it('draws new IDs in copies of a volume that was waiting for a cluster', async () => {
+    create(3);
+    for (const name of cluster.names)
+      await writeJoinRecord(`/${name}`, cluster.machine(name).disk, { memberId: 7n, peerUrls: [peerUrlOf('n1')] });
+    start(...cluster.names);
+    await settle();
+    expect(idOf('n1')).toBe(7n);
+  });
+
+  it.each([
+    [['n-1', 'n-2', 'n-3'], 3, 'no member has a name that ends in -0'],
+    [['eu-0', 'us-0', 'us-1'], 1, 'two members have names that end in -0'],
+  ])('removes none of %j for the size %i', async (names, size, reason) => {
+    createCluster(3);
+    await cluster.startAll();
+    for (const name of cluster.names) cluster.crash(name);
+    set = new StatefulSet(cluster);
+    cluster.names.forEach((name, i) => {
+      set.configs.set(name, { name: names[i] as string });
+      set.readings.set(name, size);
+    });
+    start(...cluster.names);
+    await cluster.world.advance(WAIT_MS);
+    set.terminate('n3');
+    await cluster.world.advance(WAIT_MS);
+    expect([memberCount(), logged(`cannot be removed yet: ${reason}`)]).toEqual([3, true]);
+  });
+
+  it('reports a seed that belongs to another cluster', async () => {
+    create(2, false);
+    for (const name of cluster.names)
+      set.overrides.set(name, { bootstrapExpect: 1, seeds: async () => ({ addresses: [] }) });
+    start(...cluster.names);
+    await cluster.world.advance(2 * WAIT_MS);
+    expect(logged('a seed')).toBe(false);
+    cluster.crash('n1');
+    set.overrides.clear();
+    start('n1');
+    await cluster.world.advance(WAIT_MS);
+    expect(logged('a seed belongs to another cluster')).toBe(true);
+    expect(cluster.failures.splice(0)).toEqual([expect.stringContaining('two clusters')]);
+  });
+
+  it('reports members with another token, and does not wait for them to stop', async () => {
+    await found(3);
+    cluster.crash('n3');
+    set.overrides.set('n3', { tokens: () => ['a token that the others lack'] });
+    start('n3');
+    await cluster.world.advance(WAIT_MS);
+    expect(logged('a seed has another join token')).toBe(true);
+    set.terminate('n3');
+    await cluster.world.until('n3 exits', 2_000, () => !cluster.runs('n3'));
+  });
+
+  it('does not delay a stop while the other members run without --join', async () => {
+    createCluster(3);
+    await cluster.startAll();
+    cluster.crash('n3');
+    set = new StatefulSet(cluster);
+    start('n3');
+    await settle();
+    set.terminate('n3');
+    await cluster.world.until('n3 exits', 2_000, () => !cluster.runs('n3'));
+  });
+});
+
+describe('a partition without a quorum', () => {
+  /** Returns two of the three voters of partition 1. */
+  async function foundFive(): Promise<string[]> {
+    await found(5, true, { partitions: 2, replicationFactor: 3 });
+    return cluster.names.filter((name) => cluster.confOf(1)?.voters.includes(idOf(name) ?? 0n)).slice(0, 2);
+  }
+
+  async function recover(lost: readonly string[], ids: readonly (bigint | undefined)[]): Promise<void> {
+    const { recovery } = cluster.node(cluster.names.find((name) => !lost.includes(name)) as string)!.services;
+    const request = { lost: ids.map((id) => id?.toString(16) ?? '') };
+    const { plan } = await call(recovery.recover({ ...request, confirm: '' }));
+    await call(recovery.recover({ ...request, confirm: plan }));
+  }
+
+  it.each(['a volume returns', 'the partition is recovered'])('delays the replacements until %s', async (remedy) => {
+    const lost = await foundFive();
+    const [ids, first] = [lost.map(idOf), lost[0] as string];
+    for (const name of lost) cluster.crash(name);
+    for (const name of lost) cluster.detachVolume(name);
+    cluster.emptiedMayServe = true;
+    start(...lost);
+    await cluster.world.advance(2 * WAIT_MS);
+    expect(reasons.get(first)).toContain('needs a quorum in each of its partitions');
+    if (remedy === 'a volume returns') {
+      cluster.crash(first);
+      cluster.reattachVolume(first);
+      start(first);
+    } else await recover(lost, ids);
+    await cluster.world.until('all are ready', 60_000, () =>
+      lost.every((name, i) => cluster.isReady(name) && idOf(name) !== ids[i]),
+    );
+    expect(await readAt(first)).toBe('value');
+  });
+
+  it('keeps the data of members that return after its recovery', async () => {
+    const lost = await foundFive();
+    const ids = lost.map(idOf);
+    for (const name of lost) cluster.crash(name);
+    await cluster.world.advance(WAIT_MS);
+    await recover(lost, ids);
+    start(...lost);
+    await cluster.world.advance(2 * WAIT_MS);
+    for (const name of lost) expect(reasons.get(name)).toContain('only copy of acknowledged writes');
+    expect(logged('deleting the data')).toBe(false);
+    for (const name of lost) set.wipe(name);
+    start(...lost);
+    await settle();
   });
 });

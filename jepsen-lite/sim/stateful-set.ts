@@ -23,6 +23,7 @@ export class StatefulSet {
   readonly readings = new Map<string, number>();
   /** Settings that differ from the usual ones, by node. */
   readonly overrides = new Map<string, Partial<JoinSettings>>();
+  readonly configs = new Map<string, Partial<NodeConfig>>();
   readonly #founders: number;
   readonly #processes = new Map<string, Pick<Node, 'stop'>>();
   /** The cluster that became ready first. Before that, a coordinator may lose its volume and with it its cluster. */
@@ -38,7 +39,7 @@ export class StatefulSet {
 
   readonly #launch: Launcher = (given, runtime, deps) => {
     const { name } = given;
-    const config: NodeConfig = { ...given, name: `n-${ordinalOfNode(name)}` };
+    const config: NodeConfig = { ...given, name: `n-${ordinalOfNode(name)}`, ...this.configs.get(name) };
     const onNode = (node: Node): void => {
       deps.onNode?.(node);
       this.#check(name, node);

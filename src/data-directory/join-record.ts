@@ -23,8 +23,9 @@ export function writeJoinRecord(dataDir: string, disk: Disk, record: JoinRecord)
   return disk.writeFile(joinRecordIn(dataDir), Buffer.from(`${text}\n`));
 }
 
-const isValid = ({ memberId, promise }: JoinRecord): boolean =>
+const isValid = ({ memberId, peerUrls, promise }: JoinRecord): boolean =>
   typeof memberId === 'bigint' &&
+  Array.isArray(peerUrls) &&
   (promise === undefined ||
     (typeof promise.clusterId === 'bigint' &&
       promise.members.every((m) => typeof m.memberId === 'bigint' && Array.isArray(m.peerUrls))));
@@ -45,15 +46,18 @@ export async function readJoinRecord(dataDir: string, disk: Disk): Promise<JoinR
 }
 
 /** Deletes the data of a removed member, and keeps the new ID. If it is interrupted, the record says to repeat it. */
-export async function discardMember(directory: LockedDirectory, memberId: bigint): Promise<void> {
+export async function discardMember(
+  directory: LockedDirectory,
+  { memberId, peerUrls }: CandidateRecord,
+): Promise<void> {
   const { disk, dataDir, log, state } = directory;
   const stamps = new Stamps(directory);
   // Another member may have started to use the WAL directory since an interruption.
   await stamps.refuseForeign();
-  await writeJoinRecord(dataDir, disk, { memberId, discarding: true });
+  await writeJoinRecord(dataDir, disk, { memberId, peerUrls, discarding: true });
   await disk.remove(identityFileIn(dataDir));
   for (const folder of [...formsOf(state), ...formsOf(log)]) await disk.clear(folder);
   await stamps.remove();
   for (const file of [passwordResetIn(dataDir), keyFileIn(dataDir)]) await disk.remove(file);
-  await writeJoinRecord(dataDir, disk, { memberId });
+  await writeJoinRecord(dataDir, disk, { memberId, peerUrls });
 }

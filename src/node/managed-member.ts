@@ -7,7 +7,7 @@ import { foundingIdentity, type Identity } from '../data-directory/member-identi
 import { invariant, RemovedError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import type { MultiRaft } from '../multiraft/host.js';
-import { Candidate, type ClusterKey, type Entry } from '../placement/members/automatic/candidate.js';
+import { Candidate, type Entry, type FormerMember } from '../placement/members/automatic/candidate.js';
 import { JoinChannel } from '../placement/members/automatic/channel.js';
 import { MembershipManager } from '../placement/members/automatic/manager.js';
 import type { JoinSettings } from '../placement/members/automatic/settings.js';
@@ -44,7 +44,7 @@ class ManagedMember {
   readonly #stopRequest: Promise<void>;
   #isStopped = false;
   #manager: MembershipManager | undefined;
-  #cluster: (() => ClusterKey) | undefined;
+  #member: (() => FormerMember) | undefined;
   /** The current node's listener for new encryption keys. That of a former node would overwrite the key file. */
   #onKeyChange: ((renews: boolean) => void) | undefined;
   #requestStop!: () => void;
@@ -128,7 +128,7 @@ class ManagedMember {
   async #identified({ clusterId, memberId, lineage }: Identity): Promise<void> {
     const { dataDir } = this.#config;
     const { disk } = this.#runtime;
-    this.#cluster = () => ({ clusterId, incarnationId: lineage?.incarnation ?? 0n });
+    this.#member = () => ({ clusterId, memberId, incarnationId: lineage?.incarnation ?? 0n });
     // A record with another ID belongs to the next attempt to rejoin, which the cluster may have admitted already.
     if ((await readJoinRecord(dataDir, disk))?.memberId === memberId) await disk.remove(joinRecordIn(dataDir));
   }
@@ -137,7 +137,7 @@ class ManagedMember {
     const { clusterId, memberId: self, partitions, grows, joined, members } = identity;
     const { router, runtime, membership } = services;
     const { admission } = host.transport;
-    this.#cluster = () => ({ clusterId, incarnationId: admission?.lineage.incarnation ?? 0n });
+    this.#member = () => ({ clusterId, memberId: self, incarnationId: admission?.lineage.incarnation ?? 0n });
     this.#manager = new MembershipManager({
       clusterId,
       self,
@@ -158,7 +158,7 @@ class ManagedMember {
   }
 
   /** The caller holds the lock of the data directory. */
-  async #findCluster(former: ClusterKey | undefined): Promise<Entry> {
+  async #findCluster(former: FormerMember | undefined): Promise<Entry> {
     const config = this.#config;
     const runtime = this.#runtime;
     const { partitions, grows } = foundingIdentity(config, '');
@@ -181,8 +181,8 @@ class ManagedMember {
   /** Rule M17: keeps the removed member's data until its cluster has admitted the node again, which takes a quorum. */
   async #rejoin(): Promise<void> {
     const { logger } = this.#runtime;
-    invariant(this.#cluster !== undefined, 'a member without an identity was removed');
-    const former = this.#cluster();
+    invariant(this.#member !== undefined, 'a member without an identity was removed');
+    const former = this.#member();
     logger.info({}, 'this member was removed; it joins again when --cluster-size-file includes its ordinal');
     await this.#underLock(async (directory) => {
       const { memberId } = await this.#findCluster(former);
@@ -190,7 +190,7 @@ class ManagedMember {
         { dataDir: directory.dataDir },
         'admitted with a new member ID; deleting the data of the removed member',
       );
-      await discardMember(directory, memberId);
+      await discardMember(directory, { memberId, peerUrls: this.#config.advertisePeerUrls });
     });
   }
 
@@ -199,7 +199,7 @@ class ManagedMember {
     if ((await read())?.discarding !== true) return;
     await this.#underLock(async (directory) => {
       const record = await read();
-      if (record?.discarding === true) await discardMember(directory, record.memberId);
+      if (record?.discarding === true) await discardMember(directory, record);
     });
   }
 

@@ -10,6 +10,8 @@ import { addressesOf } from './channel.js';
 import { commitChange, type MemberContext } from './member-context.js';
 
 const REASONS_MAX = 256;
+const HOLDS_LOST_WRITES =
+  'a partition recovery removed this member, so its data may be the only copy of acknowledged writes: save it if needed with "kvctl snapshot save FILE --data-dir DIR --accept-data-loss", then restart with an empty data directory';
 
 const nameOf = ({ ID, name }: Member): string => `member ${ID.toString(16)} (${JSON.stringify(name)})`;
 
@@ -50,13 +52,16 @@ export class Admitter {
     return this.#reasons.get(memberId) ?? '';
   }
 
-  async #admit({ memberId, name, peerUrls }: JoinCandidate, term: number): Promise<string> {
+  async #admit({ memberId, name, peerUrls, removed }: JoinCandidate, term: number): Promise<string> {
     const context = this.#context;
     const { router, channel, clusterId, config, runtime } = context;
     if (memberId === 0n || addressesOf(peerUrls).length < peerUrls.length) return 'the join request is invalid';
     await router.system.readIndex();
+    if (router.system.store.placement.recovery?.lost.some((lost) => lost.memberId === removed))
+      return HOLDS_LOST_WRITES;
     // The request may be old, or come from a node with a wrong URL. Only the node that is at that URL now may take it.
-    const there = (await channel.requestAt(peerUrls, {}))?.candidate;
+    const response = await channel.requestAt(peerUrls, {});
+    const there = typeof response === 'string' ? undefined : response.candidate;
     if (there?.memberId !== memberId || there.clusterId !== clusterId)
       return `the leader does not reach this node at ${peerUrls.join(',')}: check --initial-advertise-peer-urls`;
     const members = [...router.system.store.memberTable.members.values()];
@@ -89,6 +94,6 @@ export class Admitter {
         'removing a member that returned without its data',
       );
     }
-    return `waiting for the removal of ${nameOf(former)}, which this node replaces`;
+    return `waiting for the removal of ${nameOf(former)}, which this node replaces; that needs a quorum in each of its partitions: see "kvctl partition ring"`;
   }
 }

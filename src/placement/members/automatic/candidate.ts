@@ -15,18 +15,28 @@ import { addressOf, type NodeConfig } from '../../../config.js';
 import { ConfigError } from '../../../errors.js';
 import type { Link, Listener, Runtime } from '../../../runtime/ports.js';
 import { sleep } from '../../../runtime/sleep.js';
-import { addressesOf, JoinChannel, type JoinFailure, JoinStatus } from './channel.js';
+import {
+  addressesOf,
+  type ClusterKey,
+  FAILURES,
+  isSameCluster,
+  JoinChannel,
+  type JoinFailure,
+  JoinStatus,
+} from './channel.js';
 import { chooseFounders } from './founders.js';
 import { expectedFounders, isSurplus, type JoinSettings } from './settings.js';
 
 /** What a candidate keeps on disk. */
 export interface CandidateRecord {
   readonly memberId: bigint;
+  /** The URLs under which other nodes know that ID. A node with other URLs, such as a copy of this one, draws another. */
+  readonly peerUrls: readonly string[];
   /** Invariant: while it is set, the node promises no other proposal and enters no other cluster. */
   readonly promise?: FoundingProposal | undefined;
 }
 
-export type ClusterKey = Pick<JoinMember, 'clusterId' | 'incarnationId'>;
+export type FormerMember = ClusterKey & Pick<JoinMember, 'memberId'>;
 
 /** The node's place in a cluster. */
 export interface Entry extends Pick<JoinMember, 'clusterId' | 'memberId' | 'partitions' | 'grows' | 'members'> {
@@ -42,8 +52,8 @@ export interface CandidateOptions {
   readonly layout: Pick<Entry, 'partitions' | 'grows'>;
   readonly record: CandidateRecord | undefined;
   readonly save: (record: CandidateRecord) => Promise<void>;
-  /** The cluster that removed this node, if the node still has its data. It joins no other, and founds none. */
-  readonly former?: ClusterKey | undefined;
+  /** The removed member whose data this node still has. The node joins only that member's cluster, and founds none. */
+  readonly former?: FormerMember | undefined;
   readonly isStopped: () => boolean;
 }
 
@@ -56,11 +66,6 @@ const ADDRESSES_MAX = 256;
 const FIRST_FRAME_TIMEOUT_MS = 5_000;
 const REPEATED_LOG_MS = 30_000;
 
-const FAILURES: Readonly<Record<JoinFailure, string>> = {
-  silent: 'does not respond',
-  'wrong token': 'has another join token: compare --join-token-file',
-  unmanaged: 'runs without --join: restart the members of its cluster with --join',
-};
 const KNOWS_CLUSTER =
   'a cluster exists, but none of its members responds: start them. If its data is lost for good, restart all members with empty data directories';
 
@@ -70,9 +75,8 @@ const hex = (id: bigint): string => id.toString(16);
 const idsOf = (members: readonly { readonly memberId: bigint }[]): string => members.map((m) => m.memberId).join();
 const responsesOf = (round: Round): JoinResponse[] => [...round.values()].filter((r) => typeof r !== 'string');
 
-const isSameCluster = (a: ClusterKey, b: ClusterKey): boolean =>
-  a.clusterId === b.clusterId &&
-  (a.incarnationId === b.incarnationId || a.incarnationId === 0n || b.incarnationId === 0n);
+const withDetail = (reason: string, detail: string | undefined): string =>
+  detail === undefined ? reason : `${reason} (${detail})`;
 
 function firstFailure(round: Round): string | undefined {
   const failures = [...round].flatMap(([address, r]) => (typeof r === 'string' ? [{ address, failure: r }] : []));
@@ -103,11 +107,12 @@ export class Candidate {
   #loggedMs = 0;
 
   constructor(options: CandidateOptions) {
-    const { runtime, settings, record, former } = options;
+    const { config, runtime, settings, former } = options;
+    const record = options.record?.peerUrls.join() === config.advertisePeerUrls.join() ? options.record : undefined;
     this.#options = options;
     this.#channel = new JoinChannel(runtime, settings.tokens);
     this.#startedMs = this.#now();
-    this.#record = record ?? { memberId: this.#randomId() };
+    this.#record = record ?? this.#newRecord();
     this.#durable = record;
     this.#knowsCluster = former !== undefined;
   }
@@ -159,17 +164,17 @@ export class Candidate {
     const round: Round = new Map(await Promise.all(this.#targets(seeds.addresses).map(query)));
     this.#absorb(round);
     // Only a request that was sent after the promise can show that its proposal was abandoned.
-    if (promise !== undefined && isAbandoned(promise, round)) this.#store({ memberId: this.#record.memberId });
+    if (promise !== undefined && isAbandoned(promise, round)) this.#store({ ...this.#record, promise: undefined });
     const members = responsesOf(round).flatMap(({ member }) => member ?? []);
     this.#mayPromise = false;
     this.#wanted = 0n;
     const proposal = this.#proposal;
     this.#proposal = undefined;
-    if (members.length > 0) return this.#join(members);
+    if (members.length > 0) return this.#join(members, firstFailure(round));
     const obstacle = seeds.problem ?? firstFailure(round);
     // What other nodes have seen is not remembered, or it would outlive a restart of all of them, one at a time.
     if (this.#knowsCluster || responsesOf(round).some((r) => r.knowsCluster))
-      return obstacle === undefined ? KNOWS_CLUSTER : `${KNOWS_CLUSTER} (${obstacle})`;
+      return withDetail(KNOWS_CLUSTER, obstacle);
     return obstacle ?? this.#found(round, seeds.addresses, proposal);
   }
 
@@ -199,7 +204,7 @@ export class Candidate {
       this.#knowsCluster = true;
   }
 
-  #join(members: readonly JoinMember[]): Entry | string {
+  #join(members: readonly JoinMember[], failure: string | undefined): Entry | string {
     const { config, former, settings } = this.#options;
     const { memberId, promise } = this.#record;
     const first = members.find((m) => m.incarnationId !== 0n) ?? (members[0] as JoinMember);
@@ -218,7 +223,7 @@ export class Candidate {
     }
     const withStatus = (status: number): JoinMember | undefined => members.find((m) => m.status === status);
     if (withStatus(JoinStatus.spent) !== undefined) {
-      this.#store({ memberId: this.#randomId() });
+      this.#store(this.#newRecord());
       return 'the cluster has removed the member ID of this node; retrying with a new ID';
     }
     const found = withStatus(JoinStatus.founder) ?? withStatus(JoinStatus.admitted);
@@ -232,7 +237,8 @@ export class Candidate {
         joined: found.status !== JoinStatus.founder,
       };
     if (!isSurplus(config.name, settings.size?.())) this.#wanted = clusterId;
-    return members.find((m) => m.reason !== '')?.reason ?? `waiting for the leader of cluster ${hex(clusterId)}`;
+    const noLeader = `waiting for the leader of cluster ${hex(clusterId)}, which needs a quorum of members with data`;
+    return members.find((m) => m.reason !== '')?.reason ?? withDetail(noLeader, failure);
   }
 
   /** Every address of the round has responded as empty. `proposal` is what this node proposed in that round. */
@@ -280,7 +286,7 @@ export class Candidate {
     this.#learn(candidate?.peerUrls ?? []);
     const isFree = this.#mayPromise && !this.#knowsCluster && promise === undefined && this.#proposal === undefined;
     if (isFree && proposal?.members.slice(1).some((m) => m.memberId === memberId))
-      this.#store({ memberId, promise: proposal });
+      this.#store({ ...this.#record, promise: proposal });
     return {
       candidate: this.#self(),
       proposal: this.#proposal ?? (this.#durable === this.#record ? this.#record.promise : undefined),
@@ -290,9 +296,10 @@ export class Candidate {
   }
 
   #self(): JoinCandidate {
-    const { config, settings } = this.#options;
+    const { config, settings, former } = this.#options;
     return {
       memberId: this.#record.memberId,
+      removed: former?.memberId ?? 0n,
       name: config.name,
       peerUrls: [...config.advertisePeerUrls],
       expected: expectedFounders(settings),
@@ -316,6 +323,10 @@ export class Candidate {
     this.#reason = reason;
     this.#loggedMs = this.#now();
     this.#options.runtime.logger[level]({ reason }, 'waiting to join a cluster');
+  }
+
+  #newRecord(): CandidateRecord {
+    return { memberId: this.#randomId(), peerUrls: this.#options.config.advertisePeerUrls };
   }
 
   #randomId(): bigint {

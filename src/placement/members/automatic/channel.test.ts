@@ -6,7 +6,12 @@ import { Frame, type MemberAnswerInit, type SignedMessage } from '../../../../pr
 import { JoinChannel } from './channel.js';
 
 /** Sends two requests. `alter` may replace the genuine responses. */
-async function exchange(ours: string[], theirs: string[], alter = (answer: MemberAnswerInit) => answer) {
+async function exchange(
+  ours: string[],
+  theirs: string[],
+  alter = (answer: MemberAnswerInit) => answer,
+  address = 'https://b:1',
+) {
   const world = new SimWorld(1);
   const network = new SimNetwork(world);
   const [a, b] = [new SimNode('a', world, network).runtime(), new SimNode('b', world, network).runtime()];
@@ -14,7 +19,7 @@ async function exchange(ours: string[], theirs: string[], alter = (answer: Membe
   network.onFrame = (_, __, frame) => frames.push(Buffer.from(frame));
   let handled = 0;
   const responder = new JoinChannel(b, () => theirs);
-  await b.network.listen('b:1', (link) =>
+  await b.network.listen(address, (link) =>
     link.onFrame((bytes) => {
       const answer = responder.respond(Frame.decode(bytes).query?.join as SignedMessage, () => ({
         knowsCluster: ++handled > 0,
@@ -24,7 +29,7 @@ async function exchange(ours: string[], theirs: string[], alter = (answer: Membe
   );
   const requester = new JoinChannel(a, () => ours);
   const send = async (): Promise<string> => {
-    const response = await world.wait(requester.request('b:1', {}), 5_000);
+    const response = await world.wait(requester.request(address, {}), 5_000);
     return typeof response === 'string' ? response : 'accepted';
   };
   const outcomes = [await send(), await send()];
@@ -41,6 +46,11 @@ it.each([
   const result = await exchange(ours, theirs);
   expect(result).toMatchObject({ outcomes: [outcome, outcome], handled });
   expect(result.traffic.includes('secret')).toBe(false);
+});
+
+it('sends nothing to an address without TLS unless it has a token', async () => {
+  expect(await exchange([], [], undefined, 'b:1')).toMatchObject({ outcomes: ['insecure', 'insecure'], handled: 0 });
+  expect((await exchange(['secret'], ['secret'], undefined, 'b:1')).outcomes).toEqual(['accepted', 'accepted']);
 });
 
 it('does not accept the response to an earlier request', async () => {

@@ -3,6 +3,7 @@
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import {
+  type JoinMember,
   JoinRequest,
   type JoinRequestInit,
   JoinResponse,
@@ -10,7 +11,7 @@ import {
   type MemberAnswerInit,
   type SignedMessage,
 } from '../../../../proto/gen/peer.js';
-import { addressOf } from '../../../config.js';
+import { addressOf, isSecure } from '../../../config.js';
 import { queryMember } from '../../../multiraft/transport/member-query.js';
 import type { Runtime } from '../../../runtime/ports.js';
 import type { JoinSettings } from './settings.js';
@@ -32,8 +33,26 @@ export const StopPhase = {
   exiting: 2,
 } as const;
 
-/** Why there is no usable response. `unmanaged`: a member responded that runs without automatic membership. */
-export type JoinFailure = 'silent' | 'wrong token' | 'unmanaged';
+/**
+ * Why there is no usable response. `unmanaged`: a member responded that runs without automatic membership. `insecure`:
+ * the address was not queried, because neither a token nor a certificate would authenticate the response.
+ */
+export type JoinFailure = 'silent' | 'wrong token' | 'unmanaged' | 'insecure';
+
+/** What to log after the address. */
+export const FAILURES: Readonly<Record<JoinFailure, string>> = {
+  silent: 'does not respond',
+  'wrong token': 'has another join token: compare --join-token-file',
+  unmanaged: 'runs without --join: restart the members of its cluster with --join',
+  insecure: 'does not use TLS: use https peer URLs, or set --join-token-file',
+};
+
+export type ClusterKey = Pick<JoinMember, 'clusterId' | 'incarnationId'>;
+
+/** A member that has not learned the incarnation yet fits any. */
+export const isSameCluster = (a: ClusterKey, b: ClusterKey): boolean =>
+  a.clusterId === b.clusterId &&
+  (a.incarnationId === b.incarnationId || a.incarnationId === 0n || b.incarnationId === 0n);
 
 const WRONG_TOKEN = 'the join token does not match';
 const REQUEST = Buffer.from('hexkeep join request\n');
@@ -66,6 +85,8 @@ export class JoinChannel {
   }
 
   async request(address: string, request: JoinRequestInit): Promise<JoinResponse | JoinFailure> {
+    // The flags allow no such address, but an SRV record or another node may name one.
+    if (this.#tokens().length === 0 && !isSecure(address)) return 'insecure';
     const body = JoinRequest.encode({ ...request, nonce: this.#runtime.random.uint64().toString(16) });
     const answer = await queryMember(this.#runtime, address, { join: this.#sign(REQUEST, body) });
     if (answer === undefined) return 'silent';
@@ -73,13 +94,15 @@ export class JoinChannel {
     return this.#open(contextOfResponse(body), answer.join, JoinResponse.decode) ?? 'wrong token';
   }
 
-  /** Tries a node's peer URLs in order. Resolves to undefined if none gives a usable response. */
-  async requestAt(urls: readonly string[], request: JoinRequestInit): Promise<JoinResponse | undefined> {
+  /** Tries a node's peer URLs in order, until one gives a usable response. */
+  async requestAt(urls: readonly string[], request: JoinRequestInit): Promise<JoinResponse | JoinFailure> {
+    let failure: JoinFailure = 'silent';
     for (const address of addressesOf(urls)) {
       const response = await this.request(address, request);
       if (typeof response !== 'string') return response;
+      if (failure === 'silent') failure = response;
     }
-    return undefined;
+    return failure;
   }
 
   /** Calls `handle` only for an authentic request. */

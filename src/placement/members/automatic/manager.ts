@@ -8,6 +8,7 @@ import type {
   MemberAnswerInit,
   SignedMessage,
 } from '../../../../proto/gen/peer.js';
+import type { Member } from '../../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../../errors.js';
 import { MemberAction } from '../../../mvcc/tables/member-table.js';
 import type { NodeId } from '../../../raft/raft-types.js';
@@ -18,7 +19,8 @@ import { Admitter } from './admitter.js';
 import { JoinStatus, StopPhase } from './channel.js';
 import { commitChange, type MemberContext, queryMembers } from './member-context.js';
 import { mustStay, nextSurplus, type Presence } from './scale-down.js';
-import { isSurplus } from './settings.js';
+import { checkSeeds } from './seed-check.js';
+import { isSurplus, numberingProblem } from './settings.js';
 
 export interface ManagerOptions extends MemberContext {
   readonly partitions: number;
@@ -33,21 +35,34 @@ export interface ManagerOptions extends MemberContext {
 
 /** Election timeouts after which a disconnected learner no longer keeps others from joining. */
 const ABSENT_TIMEOUTS = 10;
-/** Election timeouts after which a learner that has never run is removed. It has no name, and so no ordinal. */
+/** Election timeouts after which a member that has never run is removed. It has no name, and so no ordinal. */
 const ABANDONED_TIMEOUTS = 60;
 const RETRIES_PER_TIMEOUT = 4;
+/** Election timeouts until the first check of the seeds, which leaves members that start together time to listen. */
+const FIRST_CHECK_TIMEOUTS = 5;
+/** Election timeouts between two checks of the seeds, and between two warnings about the same obstacle. */
+const REPEAT_TIMEOUTS = 60;
+/** Election timeouts after which a learner reports why it is not promoted. */
+const SLOW_PROMOTION_TIMEOUTS = 10;
+
+const NOT_REMOVED = 'a surplus member cannot be removed yet';
 
 export class MembershipManager {
   readonly #options: ManagerOptions;
   readonly #admitter: Admitter;
   readonly #timer: Timer;
-  /** For each disconnected learner, the election timeouts that it has been so. */
+  /** For each disconnected member, the election timeouts that it has been so. */
   #absences = new Map<NodeId, number>();
   #stopPhase: number = StopPhase.running;
   /** Members that have announced their stop since this member last queried them. */
   readonly #stopping = new Set<NodeId>();
   #isScaling = false;
   #hasWarned = false;
+  #ticks = 0;
+  /** The ticks for which this member, as the leader, has seen a surplus member. */
+  #surplusTicks = 0;
+  /** The tick at which each warning was last logged. */
+  readonly #warnedAt = new Map<string, number>();
   #closed = false;
 
   constructor(options: ManagerOptions) {
@@ -103,12 +118,14 @@ export class MembershipManager {
   /** Resolves once this member is no learner any more, or is being removed or closed. */
   async promoteSelf(): Promise<void> {
     const { self, membership, runtime } = this.#options;
+    const slowAt = this.#ticks + SLOW_PROMOTION_TIMEOUTS;
     while (!this.#closed && this.#table.members.get(self)?.isLearner === true && !this.#table.leaving.has(self)) {
       try {
         await membership.promote(self);
         runtime.logger.info({}, 'this member has caught up and was promoted to a voter');
       } catch (error) {
         if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
+        if (this.#ticks >= slowAt) this.#warn('this member is still a learner', error.message);
         await this.#pause();
       }
     }
@@ -116,14 +133,15 @@ export class MembershipManager {
 
   #tick(): void {
     const { router, settings, isConnected, fail } = this.#options;
-    const absent = [...this.#table.members.values()].filter((m) => m.isLearner && !isConnected(m.ID));
+    const absent = [...this.#table.members.values()].filter(({ ID }) => !isConnected(ID));
     this.#absences = new Map(absent.map(({ ID }) => [ID, (this.#absences.get(ID) ?? 0) + 1]));
+    if (++this.#ticks % REPEAT_TIMEOUTS === FIRST_CHECK_TIMEOUTS) checkSeeds(this.#options).catch(fail);
     if (settings.size === undefined) return this.#warnIfOutgrown();
     const { ready, term } = router.system.leadership;
     if (!ready || this.#isScaling) return;
     this.#isScaling = true;
     this.#scaleDown(settings.size(), term)
-      .catch(this.#unlessRetriable(fail))
+      .catch((error: unknown) => this.#removalFailed(error))
       .finally(() => {
         this.#isScaling = false;
       });
@@ -145,33 +163,39 @@ export class MembershipManager {
     const { self, runtime } = this.#options;
     if (this.#table.leaving.size > 0) return;
     const members = [...this.#table.members.values()];
-    let next = members.find(({ ID, name }) => name === '' && (this.#absences.get(ID) ?? 0) >= ABANDONED_TIMEOUTS);
-    if (next === undefined && members.some(({ name }) => isSurplus(name, size))) {
-      const connected = await this.#presences(0n);
+    // A voter without a name is a founder that is late, unless the cluster has too many members.
+    const isAbandoned = ({ ID, name, isLearner }: Member): boolean =>
+      name === '' && (isLearner || members.length > size) && (this.#absences.get(ID) ?? 0) >= ABANDONED_TIMEOUTS;
+    let next = members.find(isAbandoned);
+    const hasSurplus = members.some(({ name }) => isSurplus(name, size));
+    this.#surplusTicks = hasSurplus ? this.#surplusTicks + 1 : 0;
+    if (next === undefined && hasSurplus && this.#mayScaleDown()) {
+      const connected = await queryMembers(this.#options, {});
       next = nextSurplus(members, connected.set(self, { size, stopPhase: this.#stopPhase }));
+      if (next === undefined && this.#surplusTicks >= REPEAT_TIMEOUTS)
+        this.#warn(NOT_REMOVED, 'a member reads a larger size or none, or too few of the wanted members are connected');
     }
     if (next === undefined || this.#closed || this.#table.leaving.size > 0) return;
     await commitChange(this.#options, term, MemberAction.leave, { ID: next.ID });
     runtime.logger.info({ name: next.name, member: next.ID.toString(16), size }, 'removing a surplus member');
   }
 
-  async #presences(stopping: NodeId): Promise<Map<NodeId, Presence>> {
-    const { self, isConnected } = this.#options;
-    const responses = await queryMembers(this.#options, { memberId: stopping });
-    const ids = [...this.#table.members.keys()].filter((id) => id !== self && isConnected(id));
-    return new Map(ids.map((id) => [id, responses.get(id) ?? {}]));
+  #mayScaleDown(): boolean {
+    const problem = numberingProblem([...this.#table.members.values()].map(({ name }) => name));
+    if (problem !== undefined) this.#warn(NOT_REMOVED, problem);
+    return problem === undefined;
   }
 
   /** Resolves when this member may stop: no quorum depends on it, it has been closed, or the timeout has passed. */
   async prepareToStop(): Promise<void> {
-    const { self, settings, runtime, config, membership, handOver, fail } = this.#options;
+    const { self, settings, runtime, config, membership, handOver } = this.#options;
     if (settings.size === undefined) return;
     const deadlineMs = runtime.clock.monotonicMs() + settings.leaveTimeoutMs;
     this.#stopPhase = StopPhase.waiting;
     let isRemoving = false;
     for (let round = 0; !this.#closed; round++) {
       this.#stopping.clear();
-      const connected = await this.#presences(self);
+      const connected = await queryMembers(this.#options, { memberId: self });
       // Nothing is awaited between this decision and the change of phase. So of two members that stop at once, at least
       // one knows of the other's stop when it decides.
       const size = settings.size();
@@ -181,11 +205,11 @@ export class MembershipManager {
         break;
       }
       if (round === 0) runtime.logger.info({}, 'serving until this member is removed, or no quorum depends on it');
-      if (isSurplus(config.name, size) && !this.#table.leaving.has(self) && !isRemoving) {
+      if (isSurplus(config.name, size) && !this.#table.leaving.has(self) && !isRemoving && this.#mayScaleDown()) {
         isRemoving = true;
         void membership
           .remove(self)
-          .catch(this.#unlessRetriable(fail))
+          .catch((error: unknown) => this.#removalFailed(error))
           .finally(() => {
             isRemoving = false;
           });
@@ -212,10 +236,15 @@ export class MembershipManager {
   }
 
   /** An RpcError is retried by the next round. */
-  #unlessRetriable(fail: (error: unknown) => void): (error: unknown) => void {
-    return (error) => {
-      if (!(error instanceof RpcError)) fail(error);
-    };
+  #removalFailed(error: unknown): void {
+    if (!(error instanceof RpcError)) this.#options.fail(error);
+    else if (!this.#closed && this.#table.leaving.size === 0) this.#warn(NOT_REMOVED, error.message);
+  }
+
+  #warn(message: string, reason: string): void {
+    if (this.#ticks - (this.#warnedAt.get(message) ?? -REPEAT_TIMEOUTS) < REPEAT_TIMEOUTS) return;
+    this.#warnedAt.set(message, this.#ticks);
+    this.#options.runtime.logger.warn({ reason }, message);
   }
 
   #pause(): Promise<void> {

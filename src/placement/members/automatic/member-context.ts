@@ -1,6 +1,6 @@
 // What the parts of automatic membership share on a running member.
 
-import type { JoinMember, JoinRequestInit } from '../../../../proto/gen/peer.js';
+import type { JoinRequestInit } from '../../../../proto/gen/peer.js';
 import type { Member, MemberInit } from '../../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../../config.js';
 import { limits } from '../../../limits.js';
@@ -9,7 +9,8 @@ import { encodeMemberChange, type MemberAction } from '../../../mvcc/tables/memb
 import type { NodeId } from '../../../raft/raft-types.js';
 import type { Runtime } from '../../../runtime/ports.js';
 import type { Router } from '../../routing/router-types.js';
-import type { JoinChannel } from './channel.js';
+import { type JoinChannel, StopPhase } from './channel.js';
+import type { Presence } from './scale-down.js';
 import type { JoinSettings } from './settings.js';
 
 export interface MemberContext {
@@ -40,15 +41,18 @@ export async function commitChange(
   if (error !== undefined) throw error;
 }
 
-/** The responses of the other connected members, by member ID. */
-export async function queryMembers(context: MemberContext, request: JoinRequestInit): Promise<Map<NodeId, JoinMember>> {
+/** The state of each other connected member, by member ID. */
+export async function queryMembers(context: MemberContext, request: JoinRequestInit): Promise<Map<NodeId, Presence>> {
   const { router, channel, self, clusterId, isConnected } = context;
-  const others = [...router.system.store.memberTable.members.values()].filter(
-    ({ ID }) => ID !== self && isConnected(ID),
-  );
-  const query = async ({ ID, peerURLs }: Member): Promise<[NodeId, JoinMember][]> => {
-    const member = (await channel.requestAt(peerURLs, request))?.member;
-    return member?.clusterId === clusterId && member.memberId === ID ? [[ID, member]] : [];
+  const connected = (): Member[] =>
+    [...router.system.store.memberTable.members.values()].filter(({ ID }) => ID !== self && isConnected(ID));
+  const query = async ({ ID, peerURLs }: Member): Promise<[NodeId, Presence]> => {
+    const response = await channel.requestAt(peerURLs, request);
+    // Such a member cannot announce its stop, but it counts for a quorum as much as in a cluster without --join.
+    if (response === 'unmanaged' || response === 'wrong token') return [ID, { stopPhase: StopPhase.running }];
+    const member = typeof response === 'string' ? undefined : response.member;
+    return [ID, member?.clusterId === clusterId && member.memberId === ID ? member : {}];
   };
-  return new Map((await Promise.all(others.map(query))).flat());
+  const responses = new Map(await Promise.all(connected().map(query)));
+  return new Map(connected().map(({ ID }) => [ID, responses.get(ID) ?? {}]));
 }

@@ -30,6 +30,17 @@ export function ordinalOf(name: string): number | undefined {
 export const isSurplus = (name: string, size: number | undefined): boolean =>
   size !== undefined && (ordinalOf(name) ?? -1) >= size;
 
+/**
+ * Why the size does not describe a cluster with these member names; undefined if it does. With names that start at 1,
+ * for example, a member would be removed although the size equals the number of members.
+ */
+export function numberingProblem(names: readonly string[]): string | undefined {
+  const ordinals = names.flatMap((name) => ordinalOf(name) ?? []);
+  if (!ordinals.includes(0)) return 'no member has a name that ends in -0';
+  const shared = ordinals.find((ordinal, i) => ordinals.indexOf(ordinal) !== i);
+  return shared === undefined ? undefined : `two members have names that end in -${shared}`;
+}
+
 /** How many empty members it takes to found a cluster; 0 if this member never founds one. */
 export const expectedFounders = ({ bootstrapExpect, size }: JoinSettings): number =>
   bootstrapExpect === 0 ? 0 : Math.max(bootstrapExpect ?? 0, size?.() ?? 0);
