@@ -1,0 +1,149 @@
+# See docs/guide/kubernetes.md. values.schema.json rejects unknown keys.
+
+# The number of members. Change it with "helm upgrade", never with "kubectl scale".
+replicas: 3
+
+image:
+  repository: hexkeep
+  # The default is the chart's appVersion.
+  tag: ''
+  # A digest, such as sha256:..., replaces the tag.
+  digest: ''
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# The name of the StatefulSet. The default is RELEASE-hexkeep, or RELEASE if that contains "hexkeep".
+fullnameOverride: ''
+# Cannot be changed after the installation.
+clusterDomain: cluster.local
+# Listen on IPv6, for pods without an IPv4 address.
+ipv6: false
+
+# Cannot be changed after the installation.
+persistence:
+  size: 10Gi
+  # The default is the cluster's default class.
+  storageClass: ''
+
+# A member uses little more than one core. With a memory limit, a quarter of it becomes the budget for requests.
+resources:
+  requests:
+    cpu: 500m
+    memory: 1Gi
+
+# More flags of kvd, such as --auto-compaction-retention=1h.
+extraArgs: []
+
+# How long a terminating member may keep serving while it waits for its removal, or while a quorum depends on it.
+# It must cover the time that kubelets need to update a mounted ConfigMap, by default up to 90 seconds.
+leaveTimeoutSeconds: 180
+
+# Starts the pods without kvd, so that kvctl can work on their volumes. The cluster is down meanwhile.
+maintenance: false
+
+zone:
+  # Where --zone comes from:
+  #   podLabel  the pod's label, which Kubernetes 1.35 and later copy from the node
+  #   node      the node's label, read by an init container; this creates a ClusterRole that can get nodes
+  #   auto      podLabel if the Kubernetes version and the label allow it, otherwise node
+  #   none      members have no zone
+  from: auto
+  label: topology.kubernetes.io/zone
+
+# How the scheduler spreads the pods: preferred, required or none.
+spread:
+  zones: preferred
+  nodes: preferred
+
+joinToken:
+  # A Secret with the key "token". Without one, and without peer TLS, the chart generates a token.
+  existingSecret: ''
+
+tls:
+  client:
+    enabled: false
+    # A Secret with tls.crt, tls.key and ca.crt. Without one, cert-manager issues the certificate.
+    existingSecret: ''
+    # The cert-manager issuer, such as {kind: ClusterIssuer, name: internal}. The default is a CA of this release.
+    issuerRef: {}
+    # More names for the certificate that cert-manager issues.
+    extraDnsNames: []
+    # Accept only clients with a certificate from ca.crt.
+    requireCertificates: false
+  peer:
+    # Cannot be changed after the installation.
+    enabled: false
+    # A Secret with tls.crt, tls.key and ca.crt. Without one, cert-manager issues the certificate from a separate CA.
+    existingSecret: ''
+
+auth:
+  enabled: false
+  # A Secret with the key "password": the initial password of the user root.
+  existingSecret: ''
+
+encryption:
+  # A Secret with the key "key". It enables encryption at rest.
+  existingSecret: ''
+
+backup:
+  enabled: false
+  # Set either s3.url or existingClaim.
+  s3:
+    # s3://BUCKET/FOLDER
+    url: ''
+    endpoint: ''
+    # A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, if needed, AWS_REGION.
+    existingSecret: ''
+  # A PersistentVolumeClaim that all pods can mount (ReadWriteMany).
+  existingClaim: ''
+  # A Secret with the key "key". It encrypts the backup.
+  encryptionSecret: ''
+  fullInterval: 6h
+  retention: 168h
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+networkPolicy:
+  # Only members may connect to the peer port.
+  enabled: true
+  # The peers of a NetworkPolicy that may connect to the client port. Empty allows all.
+  clients: []
+
+podDisruptionBudget:
+  enabled: true
+
+# Both need the Prometheus Operator. The labels are those by which your Prometheus selects such objects.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+prometheusRule:
+  # The rules cover all Hexkeep clusters that a Prometheus scrapes, so enable them in one release only.
+  enabled: false
+  labels: {}
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+
+podLabels: {}
+podAnnotations: {}
+priorityClassName: ''
+nodeSelector: {}
+tolerations: []
+affinity: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
