@@ -368,6 +368,15 @@ describe('mistakes', () => {
     await cluster.world.until('n3 exits', 2_000, () => !cluster.runs('n3'));
   });
 
+  it('does not call a cluster lost whose members have another token', async () => {
+    await found(3);
+    set.wipe('n3');
+    set.overrides.set('n3', { tokens: () => ['a token that the others lack'] });
+    start('n3');
+    await cluster.world.advance(WAIT_MS);
+    expect(reasons.get('n3')).toBe('n1:2380 has another join token: compare --join-token-file');
+  });
+
   it('does not delay a stop while the other members run without --join', async () => {
     createCluster(3);
     await cluster.startAll();
@@ -412,6 +421,15 @@ describe('a partition without a quorum', () => {
       lost.every((name, i) => cluster.isReady(name) && idOf(name) !== ids[i]),
     );
     expect(await readAt(first)).toBe('value');
+  });
+
+  it('does not keep a member from joining, which need not copy every partition', async () => {
+    for (const name of await foundFive()) cluster.crash(name);
+    for (const name of cluster.names) set.readings.set(name, 6);
+    set.resize(6);
+    await cluster.world.until('n6 is ready', SETTLE_MS, () => cluster.isReady('n6'));
+    start(...cluster.names);
+    await settle();
   });
 
   it('keeps the data of members that return after its recovery', async () => {

@@ -67,7 +67,7 @@ const FIRST_FRAME_TIMEOUT_MS = 5_000;
 const REPEATED_LOG_MS = 30_000;
 
 const KNOWS_CLUSTER =
-  'a cluster exists, but none of its members responds: start them. If its data is lost for good, restart all members with empty data directories';
+  'a cluster exists, but none of its members responds: start them, and check --join. If its data is lost for good, restart all members with empty data directories';
 
 type Round = ReadonlyMap<string, JoinResponse | JoinFailure>;
 
@@ -172,6 +172,8 @@ export class Candidate {
     this.#proposal = undefined;
     if (members.length > 0) return this.#join(members, firstFailure(round));
     const obstacle = seeds.problem ?? firstFailure(round);
+    // A node that responds unusably may be a running member, so do not suggest that the cluster is lost.
+    if ([...round.values()].some((r) => typeof r === 'string' && r !== 'silent')) return firstFailure(round) ?? '';
     // What other nodes have seen is not remembered, or it would outlive a restart of all of them, one at a time.
     if (this.#knowsCluster || responsesOf(round).some((r) => r.knowsCluster))
       return withDetail(KNOWS_CLUSTER, obstacle);

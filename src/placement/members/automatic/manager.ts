@@ -11,6 +11,7 @@ import type {
 import type { Member } from '../../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../../errors.js';
 import { MemberAction } from '../../../mvcc/tables/member-table.js';
+import { votingMembers } from '../../../mvcc/tables/region-checks.js';
 import type { NodeId } from '../../../raft/raft-types.js';
 import type { Timer } from '../../../runtime/ports.js';
 import { sleep } from '../../../runtime/sleep.js';
@@ -117,11 +118,11 @@ export class MembershipManager {
 
   /** Resolves once this member is no learner any more, or is being removed or closed. */
   async promoteSelf(): Promise<void> {
-    const { self, membership, runtime } = this.#options;
+    const { self, runtime } = this.#options;
     const slowAt = this.#ticks + SLOW_PROMOTION_TIMEOUTS;
     while (!this.#closed && this.#table.members.get(self)?.isLearner === true && !this.#table.leaving.has(self)) {
       try {
-        await membership.promote(self);
+        await this.#promote();
         runtime.logger.info({}, 'this member has caught up and was promoted to a voter');
       } catch (error) {
         if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
@@ -129,6 +130,19 @@ export class MembershipManager {
         await this.#pause();
       }
     }
+  }
+
+  /**
+   * A learner receives every partition. If no voter stores them all, they may exceed its quota or its disk, so it does
+   * not wait for them. It still votes in a partition only once its replica has caught up (M1).
+   */
+  async #promote(): Promise<void> {
+    const { self, membership, router } = this.#options;
+    const { replicationFactor } = router.system.store.placement;
+    if (router.inUse.length === 1 || votingMembers(this.#table).length <= replicationFactor)
+      return membership.promote(self);
+    await commitChange(this.#options, undefined, MemberAction.promote, { ID: self });
+    await router.system.readIndex();
   }
 
   #tick(): void {

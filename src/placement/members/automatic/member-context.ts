@@ -26,12 +26,13 @@ export interface MemberContext {
 }
 
 /**
- * Commits a change as the leader of `term`. Rejects with RpcError. The strict reconfiguration check does not apply: it
- * refuses a learner while any voter is down. Each group still changes its voters only if a quorum stays reachable.
+ * Commits a change as the leader of `term`, or without it through any leader. Rejects with RpcError.
+ * The strict reconfiguration check does not apply: it refuses a learner while any voter is down. Each group still
+ * changes its voters only if a quorum stays reachable.
  */
 export async function commitChange(
   { router }: MemberContext,
-  term: number,
+  term: number | undefined,
   action: MemberAction,
   member: MemberInit,
   learnersMax = 0,
