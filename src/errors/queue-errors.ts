@@ -2,11 +2,14 @@
 
 import { Code, RpcError } from './rpc-error.js';
 
+/** Tells the loss of a claim from the server's other refusals with the same code. */
+export class ClaimLostError extends RpcError {}
+
 export const queueErrors = {
   waitTimedOut: (timeoutMs: number): RpcError =>
     new RpcError(Code.deadlineExceeded, `still waiting after ${timeoutMs} ms`),
   claimLost: (id: string): RpcError =>
-    new RpcError(Code.failedPrecondition, `the claim of job ${id} has ended; nothing was written`),
+    new ClaimLostError(Code.failedPrecondition, `the claim of job ${id} has ended; nothing was written`),
   consumerReplaced: (name: string): RpcError =>
     new RpcError(
       Code.failedPrecondition,
