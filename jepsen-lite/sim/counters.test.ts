@@ -1,11 +1,10 @@
 // The counter recipes on a simulated cluster.
 
 import { describe, expect, it, vi } from 'vitest';
-import { KVService, type TxnRequestInit } from '../../proto/gen/rpc.js';
-import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import { type Client, Code } from '../../src/client/index.js';
 import { clientErrors, errors } from '../../src/errors.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import { intercept } from '../../test/support/client-spies.js';
 import { SimCluster } from './cluster.js';
 
 interface Scene {
@@ -29,15 +28,6 @@ const scene = (body: (scene: Scene) => Promise<void>) => async (): Promise<void>
 
 const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 const sorted = (numbers: number[]): number[] => numbers.sort((x, y) => x - y);
-const { unary } = EndpointsConnection.prototype;
-
-/** Passes every transaction of every client through `around`. */
-function intercept(around: (request: TxnRequestInit, send: () => Promise<unknown>) => Promise<unknown>): void {
-  vi.spyOn(EndpointsConnection.prototype, 'unary').mockImplementation(function (this: EndpointsConnection, ...args) {
-    const send = () => unary.apply(this, args);
-    return args[0].path === KVService.txn.path ? around(args[1] as TxnRequestInit, send) : send();
-  });
-}
 
 describe('a counter', () => {
   it(

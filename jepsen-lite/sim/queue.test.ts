@@ -1,32 +1,27 @@
 // The client's work queue on a simulated cluster.
 
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import type { TxnRequestInit } from '../../proto/gen/rpc.js';
-import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import { Code, op, RpcError, textOf } from '../../src/client/index.js';
+import { intercept, warnings } from '../../test/support/client-spies.js';
 import { collect, inScene } from './recipe-scene.js';
 
 const EMPTY = { ready: 0, delayed: 0, active: 0, dead: 0 };
 const LOST = { code: Code.failedPrecondition };
 
-const isClaim = (request: unknown): boolean =>
-  (request as TxnRequestInit).success?.some(
-    ({ requestPut: put }) => put?.key && textOf(put.key).includes('/claim/'),
-  ) === true;
+const isClaim = (request: TxnRequestInit): boolean =>
+  request.success?.some(({ requestPut: put }) => put?.key && textOf(put.key).includes('/claim/')) === true;
 
 /** Calls `onResponse` before the client sees the response to a claim. Returns a count of the claims that were sent. */
 function interceptClaims(onResponse: () => unknown = () => {}): { count: number } {
   const claims = { count: 0 };
-  const { unary } = EndpointsConnection.prototype;
-  const spy = vi.spyOn(EndpointsConnection.prototype, 'unary');
-  spy.mockImplementation(async function (this: EndpointsConnection, ...args) {
-    const response = await unary.apply(this, args);
-    if (!isClaim(args[1])) return response;
+  intercept(async (request, send) => {
+    const response = await send();
+    if (!isClaim(request)) return response;
     claims.count++;
     await onResponse();
     return response;
   });
-  onTestFinished(() => spy.mockRestore());
   return claims;
 }
 
@@ -191,10 +186,47 @@ it('stops waiting when the caller cancels or the session ends, and leaves the li
     await closed;
   }));
 
+it('fails a job whose handler throws a value without a text, and warns if there is no onError', () =>
+  inScene(async ({ client, session }) => {
+    const [queue, stop, warned] = [client.queue.open('q'), new AbortController(), warnings()];
+    await queue.enqueue('a', { attemptsMax: 1 });
+    const handler = (): never => {
+      stop.abort();
+      throw Object.assign(Object.create(null), { status: 503 });
+    };
+    await queue.work(session, handler, { signal: stop.signal });
+    expect([(await collect(queue.deadLetters()))[0]?.error, ...warned]).toEqual([
+      expect.stringContaining('status: 503'),
+      expect.stringContaining('a job of the queue "q": '),
+    ]);
+  }));
+
+it('is idle beside a foreign key among the delayed jobs', () =>
+  inScene(async ({ client, session }) => {
+    await client.queue.open('q/scheduled').enqueue('nested');
+    expect(await client.queue.open('q').tryClaim(session, { timeoutMs: 1_000 })).toBeUndefined();
+  }));
+
+it('lists several pages of dead letters while they are discarded and compacted', () =>
+  inScene(async ({ client }) => {
+    const queue = client.queue.open('q');
+    await Promise.all(Array.from({ length: 120 }, (_, i) => client.kv.put(`q/dead/${i}`, '')));
+    let discarded = 0;
+    for await (const { id } of queue.deadLetters()) {
+      if (await queue.discard(id)) discarded++;
+      if (discarded === 50) await client.kv.compact((await client.kv.put('other', '')).revision);
+    }
+    expect(discarded).toBe(120);
+  }));
+
 it('refuses invalid arguments', () =>
   inScene(async ({ client, session }) => {
     const queue = client.queue.open('q');
     expect(() => client.queue.open('')).toThrow('name is');
+    expect(() => client.queue.open('q/')).toThrow('does not end with "/"');
+    const forgotten = queue.enqueueOp(1);
+    expect(() => client.kv.txn().do(forgotten as never)).toThrow('is an await missing?');
+    await forgotten;
     expect(() => queue.enqueueIn({} as never, 1)).toThrow('attempt is');
     await expect(queue.enqueue(undefined)).rejects.toThrow('value is');
     await expect(queue.enqueue(1, { delayMs: -1 })).rejects.toThrow('options.delayMs is');

@@ -1,13 +1,22 @@
 // The client's sagas on a simulated cluster.
 
 import { expect, it } from 'vitest';
-import { Code, type Saga, type SagaStatus, type SagaStep, type Session } from '../../src/client/index.js';
+import {
+  Code,
+  RpcError,
+  type Saga,
+  type SagaStatus,
+  type SagaStep,
+  type Session,
+  textOf,
+} from '../../src/client/index.js';
+import { intercept } from '../../test/support/client-spies.js';
 import { collect, inScene } from './recipe-scene.js';
 
 /** Works until the saga `s` has ended. */
 async function finish(saga: Saga, session: Session): Promise<SagaStatus> {
   const stop = new AbortController();
-  const worker = saga.work(session, { signal: stop.signal });
+  const worker = saga.work(session, { signal: stop.signal, onError: () => {} });
   const status = await saga.wait('s');
   stop.abort();
   await worker;
@@ -116,6 +125,65 @@ it('is stuck rather than skip a step that is no longer defined', () =>
     await client.saga.define('b', [logged([], 'old')]).start('s', null);
     const status = await finish(client.saga.define('b', [logged([], 'new')], { attemptsMax: 1 }), session);
     expect(status).toMatchObject({ state: 'stuck', error: 'this process has no definition of the step "old"' });
+  }));
+
+it('gives the sagas of different namespaces different idempotency keys, and needs no input', () =>
+  inScene(async ({ client, session }) => {
+    const keys: string[] = [];
+    for (const [space, name] of [
+      [client.namespace('ä/'), 'b'],
+      [client.namespace('z/'), 'b'],
+      [client, 'ä/b'],
+    ] as const) {
+      const saga = space.saga.define(name, [{ name: 'a', run: (step) => keys.push(step.idempotencyKey) }]);
+      await saga.start('s', undefined);
+      await finish(saga, session);
+      await saga.forget('s');
+    }
+    expect(keys).toEqual(['%C3%A4%2Fb/s/a/run', 'z%2Fb/s/a/run', '%C3%A4%2Fb/s/a/run']);
+  }));
+
+it('does not repeat a step whose result is not JSON', () =>
+  inScene(async ({ client, session }) => {
+    const log: string[] = [];
+    const saga = client.saga.define('b', [logged(log, 'a'), logged(log, 'b', { run: () => 1n })]);
+    await saga.start('s', null);
+    expect((await finish(saga, session)).error).toContain('the result of the step is 1n');
+    expect(log).toEqual(['a 1', 'b 1', 'undo a 1']);
+  }));
+
+it('commits a step once if its saga is deleted and started again meanwhile', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const run: SagaStep['run'] = async ({ input, tx }) => {
+      await sleep(input === 'old' ? 500 : 5_000);
+      tx.put(`effect/${input}`, '');
+    };
+    const [saga, stop] = [client.saga.define('b', [{ name: 'a', run }]), new AbortController()];
+    const other = saga.work(session, { signal: stop.signal, onError: () => {} });
+    await saga.start('s', 'old');
+    await sleep(200);
+    await client.kv.deletePrefix('b/progress/');
+    await saga.start('s', 'new');
+    expect(await finish(saga, session)).toMatchObject({ state: 'completed', input: 'new' });
+    await sleep(10_000);
+    stop.abort();
+    await other;
+    expect((await client.kv.prefix('effect/')).kvs.map(({ key, version }) => `${textOf(key)} ${version}`)).toEqual([
+      'effect/new 1',
+    ]);
+  }));
+
+it('keeps its job if the server refuses to schedule the next attempt', () =>
+  inScene(async ({ client, session }) => {
+    const saga = client.saga.define('b', [{ name: 'a', run: throws }]);
+    await saga.start('s', null);
+    intercept(async ({ success = [] }, send) => {
+      const schedules = success.some(({ requestPut: put }) => put?.key && textOf(put.key).includes('/scheduled/'));
+      if (schedules) throw new RpcError(Code.failedPrecondition, 'refused');
+      return send();
+    });
+    await expect(saga.work(session, { onError: () => {} })).rejects.toThrow('refused');
+    expect((await client.queue.open('b').counts()).active).toBe(1);
   }));
 
 it('refuses invalid definitions, and ends a wait when the client closes', () =>

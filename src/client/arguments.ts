@@ -37,6 +37,23 @@ export const flag: Kind = { takes: 'true or false', accepts: (value) => typeof v
 export const text: Kind = { takes: 'a string', accepts: (value) => typeof value === 'string' };
 export const secret: Kind = { ...text, isSecret: true };
 export const wholeNumber: Kind = { takes: 'a whole number', accepts: Number.isSafeInteger };
+export const atLeast = (least: number): Kind => ({
+  takes: `a whole number, ${least} or more`,
+  accepts: (value) => Number.isSafeInteger(value) && (value as number) >= least,
+});
+export const nonEmptyText: Kind = {
+  takes: 'a non-empty string',
+  accepts: (value) => typeof value === 'string' && value !== '' && value.isWellFormed(),
+};
+/** Accepts the name of a recipe whose keys are under `<name>/`. */
+export const prefixName: Kind = {
+  takes: 'a non-empty string that does not end with "/"',
+  accepts: (value) => nonEmptyText.accepts(value) && !(value as string).endsWith('/'),
+};
+export const keySegment: Kind = {
+  takes: 'a non-empty string without "/"',
+  accepts: (value) => nonEmptyText.accepts(value) && !(value as string).includes('/'),
+};
 export const seconds: Kind = { takes: 'a number of seconds', accepts: Number.isFinite };
 export const ttl: Kind = {
   takes: 'a whole number of seconds, 1 or more',
@@ -94,7 +111,8 @@ function describeValue(value: unknown, isSecret = false): string {
 
 /** Creates the error for an invalid argument: a RangeError for a number that is out of range, otherwise a TypeError. */
 export function refusal(name: string, value: unknown, { takes, isSecret }: Omit<Kind, 'accepts'>): Error {
-  const message = `${name} is ${describeValue(value, isSecret)}: give ${takes}`;
+  const advice = types.isPromise(value) ? ' (is an await missing?)' : '';
+  const message = `${name} is ${describeValue(value, isSecret)}: give ${takes}${advice}`;
   return typeof value === 'number' && takes.includes('number') ? new RangeError(message) : new TypeError(message);
 }
 

@@ -25,7 +25,7 @@ import { Sagas } from './recipes/saga/saga.js';
 import { atomically, type StmAttempt, type StmOptions } from './stm.js';
 import { Times } from './time.js';
 import { Roles, Users } from './users.js';
-import { type Followed, NearCache, snapshotThenWatch } from './watch/near-cache.js';
+import { type CacheOptions, cacheOptions, type Followed, NearCache, snapshotThenWatch } from './watch/near-cache.js';
 import { Watches } from './watch/watch.js';
 
 export { type Event, EventType, type KeyValue } from '../../proto/gen/kv.js';
@@ -90,7 +90,7 @@ export { StmAttempt, type StmOptions, type StmPart } from './stm.js';
 export { Times } from './time.js';
 export { type Operator, op, type SumBounds, Txn, when } from './txn.js';
 export { type KeysOfPermission, type PermissionKind, Roles, Users } from './users.js';
-export { type CacheChange, type Followed, NearCache } from './watch/near-cache.js';
+export { type CacheChange, type CacheOptions, type Followed, NearCache } from './watch/near-cache.js';
 export { Watches, type WatchOptions } from './watch/watch.js';
 export { type WatchBatch, WatchCompactedError, Watcher } from './watch/watcher.js';
 
@@ -163,8 +163,8 @@ export class Keys {
    * Loads all keys that start with `prefix` into memory and keeps them up to date. Resolves once they are loaded.
    * `timeoutMs` limits the initial read, and `signal` closes the cache.
    */
-  async cache(prefix: Bytes, options: CallOptions = {}): Promise<NearCache> {
-    checkOptions(options, callOptions);
+  async cache(prefix: Bytes, options: CacheOptions = {}): Promise<NearCache> {
+    checkOptions(options, cacheOptions);
     const cache = await NearCache.open(this.#connection, this.kv, this.watch, prefix, options);
     this.#children.add(cache);
     cache.signal.addEventListener('abort', () => this.#children.delete(cache), { once: true });

@@ -236,7 +236,11 @@ function operationOf({ key, value, lease }: Write, currentLease: bigint): Reques
 }
 
 const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;
-const isCompacted = (error: unknown): boolean => error instanceof RpcError && error.code === Code.outOfRange;
+/** The revision of the first read has been compacted, or the member that served a later read does not have it. */
+const isRevisionMissing = (error: unknown): boolean =>
+  error instanceof RpcError &&
+  error.code === Code.outOfRange &&
+  [errors.compacted, errors.futureRevision].some((kind) => kind().message === error.message);
 
 /** See `Client.atomically`. */
 export async function atomically<T>(
@@ -257,8 +261,7 @@ export async function atomically<T>(
       const result = await action(attempt);
       if (await attempt.commit()) return result;
     } catch (error) {
-      // If the revision of the first read has been compacted, the attempt is retried like a conflict.
-      if (!isCompacted(error)) throw error;
+      if (!isRevisionMissing(error)) throw error;
     }
     if (attempts >= attemptsMax) {
       throw clientErrors.tooManyConflicts(attempts);

@@ -35,8 +35,8 @@ export const queueMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/client/recipes/saga/runner.ts',
-        find: '({ guard: job.guard(), op: put })',
-        replace: '({ op: put })',
+        find: 'guard: [job.guard(), isSameSaga]',
+        replace: 'guard: [isSameSaga]',
       },
     ],
     hint: { workloads: ['saga'], faults: ['clientsDelay', 'freezeClient'] },

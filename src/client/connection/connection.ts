@@ -43,6 +43,19 @@ const NEAR_STREAMS: ReadonlySet<string> = new Set([
   SessionsService.keep.path,
 ]);
 
+/**
+ * The codes with which a server rejects a request without applying it. RESOURCE_EXHAUSTED is not one of them: etcd
+ * applies the write that exceeds its quota, and a response may be too large.
+ */
+const REFUSALS: ReadonlySet<Code> = new Set([
+  Code.invalidArgument,
+  Code.notFound,
+  Code.permissionDenied,
+  Code.failedPrecondition,
+  Code.outOfRange,
+  Code.unauthenticated,
+]);
+
 /** With less time left than this, an attempt may use all of it instead of half. */
 const HALVED_MS_MIN = 200;
 /** Servers remember a write's idempotency key for a minute. A later retry would be applied a second time. */
@@ -213,7 +226,7 @@ export class EndpointsConnection implements Connection {
       }
       if (identity !== undefined && attempt === 0 && login?.isOutdated(failure, identity) === true) continue;
       if (!failure.retryable) {
-        onUncertain(failure);
+        if (!REFUSALS.has(failure.code)) onUncertain(failure);
         if (kind === 'once') deadlineMs = Math.min(deadlineMs, sentAtMs + WRITE_RETRY_WINDOW_MS);
       }
       const { code } = failure;

@@ -39,26 +39,65 @@ export function pause(environment: ClientEnvironment, ms: number, signal?: Abort
   });
 }
 
-const RETRY_DELAY_MS = 100;
+const RETRY_MS_MIN = 50;
+const RETRY_MS_MAX = 1_000;
+
+/** Whether the failure comes from an outage or an overload, so that the same request may succeed later. */
+export const isTransient = (error: unknown): boolean =>
+  error instanceof RpcError &&
+  (error.retryable ||
+    error.code === Code.unavailable ||
+    error.code === Code.deadlineExceeded ||
+    // etcd reports some timeouts without a status code.
+    (error.code === Code.unknown && error.message === 'context deadline exceeded'));
+
+/** Sends a request until it gets a response or `signal` aborts. The request must be safe to apply more than once. */
+export async function persistently<T>(
+  environment: ClientEnvironment,
+  signal: AbortSignal,
+  send: (options: { readonly signal: AbortSignal }, isRetry: boolean) => Promise<T>,
+): Promise<T> {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await send({ signal }, attempt > 0);
+    } catch (error) {
+      if (signal.aborted || !isTransient(error)) throw error;
+    }
+    await pause(environment, backoffMs(environment, attempt, RETRY_MS_MIN, RETRY_MS_MAX), signal);
+  }
+}
 
 /**
- * Resolves to the result of `send`. With `retries`, it retries timeouts and UNAVAILABLE until `signal` aborts, so that
- * a temporary overload does not cost a waiter its place in the queue of a lock or election.
+ * Runs `action` with a signal that aborts with the reason of the first of `signals` that does, or with the result of
+ * `timedOut` after `timeoutMs`.
  */
-export async function answerOf<T>(
+export async function withCancellation<T>(
   environment: ClientEnvironment,
-  retries: boolean,
-  signal: AbortSignal,
-  send: () => Promise<T>,
+  signals: readonly (AbortSignal | undefined)[],
+  timeoutMs: number | undefined,
+  timedOut: (timeoutMs: number) => RpcError,
+  action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  for (;;) {
-    try {
-      return await send();
-    } catch (error) {
-      const isTransient =
-        error instanceof RpcError && (error.code === Code.deadlineExceeded || error.code === Code.unavailable);
-      if (!retries || !isTransient || signal.aborted) throw error;
-    }
-    await pause(environment, RETRY_DELAY_MS, signal);
+  const abort = new AbortController();
+  const stops = signals.map((signal) => {
+    if (signal?.aborted === true) abort.abort(signal.reason);
+    return whenAborted(signal, () => abort.abort(signal?.reason));
+  });
+  const timer =
+    timeoutMs === undefined ? undefined : environment.after(timeoutMs, () => abort.abort(timedOut(timeoutMs)));
+  try {
+    return await action(abort.signal);
+  } finally {
+    timer?.cancel();
+    for (const stop of stops) stop();
   }
+}
+
+/** Settles like `promise`, but rejects as soon as `signal` aborts. The work behind the promise continues. */
+export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const stop = whenAborted(signal, () => reject(signal.reason));
+    promise.then(resolve, reject).finally(stop);
+    if (signal.aborted) reject(signal.reason);
+  });
 }

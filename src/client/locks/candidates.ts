@@ -17,11 +17,11 @@ import { nameOf } from '../bytes.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
 import type { CallOptions } from '../connection/options.js';
-import { answerOf, pause } from '../connection/timing.js';
+import { pause, persistently } from '../connection/timing.js';
 import { absoluteKeyOf, anchorKey } from '../guard.js';
 import type { Session } from '../lease/session.js';
 import type { Watches } from '../watch/watch.js';
-import { WatchCompactedError, type Watcher } from '../watch/watcher.js';
+import { firstEvent, type Watcher } from '../watch/watcher.js';
 import { BlockingKeys, type OnBlocked } from './blocked.js';
 import { type Candidate, LateWrites } from './late-writes.js';
 
@@ -113,7 +113,7 @@ export class Candidates {
       },
       read: async (key, { signal }) => {
         const read = () => connection.unary(KVService.range, { key }, 'read', { signal });
-        const { kvs, header } = await answerOf(this.environment, true, signal, read);
+        const { kvs, header } = await persistently(this.environment, signal, read);
         return { kv: kvs[0], revision: header?.revision ?? 0 };
       },
       remove: (late, session) => this.#retryWhileAlive(session, () => this.#remove(late, {})),
@@ -218,6 +218,11 @@ export class Candidates {
     }
   }
 
+  /** With `mayWait`, a request is retried, so that a temporary overload does not cost a waiter its place in the queue. */
+  #send<T>(mayWait: boolean, signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+    return mayWait ? persistently(this.environment, signal, request) : request();
+  }
+
   /** Creates the key and reads the candidates ahead in one transaction, so an uncontended lock takes one request. */
   async #enqueue(place: Place, mayWait: boolean, signal: AbortSignal) {
     const { key, value, session, admission, prefix } = place;
@@ -228,9 +233,7 @@ export class Candidates {
       place.uncertain = true;
     };
     for (;;) {
-      const response = await answerOf(this.environment, mayWait, signal, () =>
-        this.#commit(request, { signal }, uncertain),
-      );
+      const response = await this.#send(mayWait, signal, () => this.#commit(request, { signal }, uncertain));
       const existing = foundBy(response);
       if (existing === undefined) {
         const token = response.header?.revision ?? 0;
@@ -256,7 +259,7 @@ export class Candidates {
     blocking: BlockingKeys,
   ): QueueStore<Ahead> {
     const { key, value, session, admission, prefix } = place;
-    const send = <T>(call: () => Promise<T>): Promise<T> => answerOf(this.environment, mayWait, signal, call);
+    const send = <T>(call: () => Promise<T>): Promise<T> => this.#send(mayWait, signal, call);
     let isFirstRead = true;
     return {
       look: async () => {
@@ -382,13 +385,7 @@ export class Candidates {
 
 /** Resolves at the watch's next event, or when compaction has made it impossible to know. */
 async function nextEvent(watch: Watcher, signal: AbortSignal): Promise<void> {
-  try {
-    for await (const { events } of watch) if (events.length > 0) return;
-  } catch (error) {
-    if (error instanceof WatchCompactedError) return;
-    throw error;
-  }
-  throw asCanceled(signal.reason);
+  if (!(await firstEvent(watch))) throw asCanceled(signal.reason);
 }
 
 const asCanceled = (reason: unknown): RpcError =>

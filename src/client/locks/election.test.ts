@@ -16,6 +16,7 @@ function setup(answers: (RpcError | boolean)[]) {
   } as unknown as Candidates;
   const environment = {
     nowMs: () => 0,
+    random: () => 0,
     after: (_: number, fn: () => void) => {
       queueMicrotask(fn);
       return { cancel: () => {} };

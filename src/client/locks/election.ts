@@ -12,7 +12,7 @@ import { type Bytes, toBytes } from '../bytes.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { answerOf } from '../connection/timing.js';
+import { persistently } from '../connection/timing.js';
 import type { Session } from '../lease/session.js';
 import type { Watches, WatchOptions } from '../watch/watch.js';
 import { WatchCompactedError } from '../watch/watcher.js';
@@ -52,7 +52,7 @@ export class Elections {
    */
   async #proclaimFirst(leadership: Leadership, value: Bytes, signal: AbortSignal): Promise<void> {
     try {
-      await answerOf(this.#connection.environment, true, signal, () => leadership.proclaim(value));
+      await persistently(this.#connection.environment, signal, () => leadership.proclaim(value));
     } catch (error) {
       await leadership.resign().catch(() => {}); // A failed resignation is retried in the background.
       throw error;

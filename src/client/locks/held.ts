@@ -17,6 +17,7 @@ import {
 import { withCallerStack } from '../caller-stack.js';
 import type { ClientEnvironment } from '../connection/environment.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
+import { withCancellation } from '../connection/timing.js';
 import type { Session } from '../lease/session.js';
 import { when } from '../txn.js';
 import type { Candidates, Entry } from './candidates.js';
@@ -117,17 +118,11 @@ export async function patiently<T>(
   options: WaitOptions,
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const { timeoutMs } = options;
-  const timeout = new AbortController();
-  const fail = (): void => timeout.abort(clientErrors.notAcquired(timeoutMs));
-  const timer = timeoutMs === undefined ? undefined : environment.after(timeoutMs, fail);
-  const all = [session.signal, timeout.signal, ...(options.signal === undefined ? [] : [options.signal])];
+  const signals = [session.signal, options.signal];
   try {
-    return await action(AbortSignal.any(all));
+    return await withCancellation(environment, signals, options.timeoutMs, clientErrors.notAcquired, action);
   } catch (error) {
     // Programs may recognise the reason of a signal by its identity, and all waiters share it.
     throw error === session.signal.reason || error === options.signal?.reason ? error : withCallerStack(error);
-  } finally {
-    timer?.cancel();
   }
 }

@@ -8,24 +8,36 @@ import {
   check,
   checkOption,
   checkOptions,
+  type Fields,
   refuseOptions,
   wholeNumber,
 } from '../arguments.js';
 import { type Bytes, nameOf, prefixRange, toBytes } from '../bytes.js';
+import { callSafely, reporterOf } from '../callbacks.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { pause, whenAborted } from '../connection/timing.js';
+import { backoffMs, isTransient, pause, whenAborted } from '../connection/timing.js';
 import type { Kv } from '../kv.js';
 import { readPages } from '../paged-range.js';
 import type { Watches } from './watch.js';
-import { WatchCompactedError, type Watcher } from './watcher.js';
+import type { Watcher } from './watcher.js';
 
 export interface CacheChange {
   readonly key: Uint8Array;
   /** Undefined if the key was deleted. */
   readonly kv: KeyValue | undefined;
 }
+
+export interface CacheOptions extends CallOptions {
+  /**
+   * Called when the server refuses to reload the keys, for example because a permission was revoked. The last known keys
+   * remain, and the reload is retried. Default: a process warning.
+   */
+  readonly onError?: (error: unknown) => void;
+}
+
+export const cacheOptions: Fields<CacheOptions> = { ...callOptions, onError: callback };
 
 /** A snapshot of some keys, and a watch of all later changes to them. */
 export interface Followed {
@@ -36,6 +48,7 @@ export interface Followed {
 }
 
 const RELOAD_DELAY_MS = 200;
+const REFUSED_DELAY_MS_MAX = 5_000;
 const PROGRESS_RETRY_MS = 200;
 
 /**
@@ -77,6 +90,8 @@ export class NearCache implements Disposable {
   readonly #waiting = new Set<() => void>();
   #watch: Watcher | undefined;
   #revision = 0;
+  /** Set from a reload that was denied until the next successful one. */
+  #denial: RpcError | undefined;
 
   private constructor(connection: Connection, kv: Kv, watches: Watches, prefix: Bytes) {
     this.#connection = connection;
@@ -91,7 +106,7 @@ export class NearCache implements Disposable {
     kv: Kv,
     watches: Watches,
     prefix: Bytes,
-    options: CallOptions = {},
+    options: CacheOptions = {},
   ): Promise<NearCache> {
     const cache = new NearCache(connection, kv, watches, prefix);
     if (options.signal?.aborted === true) cache.close();
@@ -103,7 +118,8 @@ export class NearCache implements Disposable {
     try {
       const followed = await snapshotThenWatch(kv, watches, prefix, cache.signal, options.timeoutMs);
       cache.#replace(followed);
-      void cache.#follow(followed.watch);
+      const subject = `the cache of ${JSON.stringify(Buffer.from(prefix).toString())}`;
+      void cache.#follow(followed.watch, reporterOf(subject, options.onError));
       return cache;
     } catch (error) {
       cache.close();
@@ -136,7 +152,8 @@ export class NearCache implements Disposable {
 
   /**
    * Resolves when the cache reflects all writes up to `revision`. Rejects with CANCELLED if the cache is closed or
-   * `signal` aborts first, and with DEADLINE_EXCEEDED after `timeoutMs`.
+   * `signal` aborts first, with DEADLINE_EXCEEDED after `timeoutMs`, and with PERMISSION_DENIED while the user may
+   * not read the keys.
    */
   async caughtUp(revision: number, options: CallOptions = {}): Promise<void> {
     check('revision', revision, wholeNumber);
@@ -145,32 +162,51 @@ export class NearCache implements Disposable {
     const signal = options.signal === undefined ? this.signal : AbortSignal.any([this.signal, options.signal]);
     const deadlineMs = environment.nowMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY);
     while (this.#revision < revision) {
+      if (signal.aborted) throw withCallerStack(clientErrors.canceled());
+      if (this.#denial !== undefined) throw withCallerStack(this.#denial);
       const leftMs = deadlineMs - environment.nowMs();
       if (leftMs <= 0) throw clientErrors.cacheBehind(revision);
       // Writes outside the prefix produce no events, so the cache requests a progress notification.
       this.#watch?.requestProgress();
-      const change = new Promise<void>((resolve) => this.#waiting.add(resolve));
-      try {
-        await Promise.race([change, pause(environment, Math.min(PROGRESS_RETRY_MS, leftMs), signal)]);
-      } catch (error) {
-        throw withCallerStack(error);
-      }
+      await this.#nextResponse(Math.min(PROGRESS_RETRY_MS, leftMs), signal);
     }
   }
 
-  /** Calls `fn` with each batch of changes, which contains whole revisions. Returns a function that unsubscribes. */
+  /** Resolves when a watch response has been applied, after `waitMsMax`, or when `signal` aborts. */
+  #nextResponse(waitMsMax: number, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        this.#waiting.delete(wake);
+        timer.cancel();
+        stopListening();
+        resolve();
+      };
+      this.#waiting.add(wake);
+      const timer = this.#connection.environment.after(waitMsMax, wake);
+      const stopListening = whenAborted(signal, wake);
+    });
+  }
+
+  /**
+   * Calls `fn` with each batch of changes, which contains whole revisions. An exception in `fn` becomes a process
+   * warning. Returns a function that unsubscribes.
+   */
   onChange(fn: (changes: readonly CacheChange[]) => void): () => void {
     check('fn', fn, callback);
     this.#listeners.add(fn);
     return () => void this.#listeners.delete(fn);
   }
 
-  async #follow(first: Watcher): Promise<void> {
+  async #follow(first: Watcher, report: (error: unknown) => void): Promise<void> {
     const { signal } = this.#closing;
+    const { environment } = this.#connection;
+    let refusals = 0;
     for (let watch: Watcher | undefined = first; !signal.aborted && !this.#connection.closed; ) {
       try {
         watch ??= await this.#reload();
         this.#watch = watch;
+        this.#denial = undefined;
+        refusals = 0;
         for await (const { revision, events } of watch) {
           const changes = events.flatMap(({ type, kv }) =>
             kv === undefined ? [] : [{ key: kv.key, kv: type === EventType.DELETE ? undefined : kv }],
@@ -179,11 +215,16 @@ export class NearCache implements Disposable {
         }
         return;
       } catch (error) {
-        // After a compaction or a failed request, the cache reloads all keys.
-        if (!(error instanceof WatchCompactedError || error instanceof RpcError)) throw error;
-        if (error instanceof RpcError && error.code === Code.permissionDenied) throw error;
+        if (signal.aborted || this.#connection.closed) return;
+        // Whatever has ended the watch, the cache reloads all keys. Only the result of that says whether it can continue.
+        const isRefused = watch === undefined && !isTransient(error);
         watch = undefined;
-        await pause(this.#connection.environment, RELOAD_DELAY_MS, signal).catch(() => {});
+        if (isRefused) report(error);
+        if (isRefused && error instanceof RpcError && error.code === Code.permissionDenied) this.#denial = error;
+        const pauseMs = isRefused
+          ? backoffMs(environment, refusals++, RELOAD_DELAY_MS, REFUSED_DELAY_MS_MAX)
+          : RELOAD_DELAY_MS;
+        await pause(environment, pauseMs, signal).catch(() => {});
       }
     }
   }
@@ -207,9 +248,9 @@ export class NearCache implements Disposable {
       else this.#kvs.set(nameOf(key), kv);
     }
     this.#revision = Math.max(this.#revision, revision);
-    for (const resolve of this.#waiting) resolve();
-    this.#waiting.clear();
-    if (changes.length > 0) for (const listener of [...this.#listeners]) listener(changes);
+    for (const wake of this.#waiting) wake();
+    if (changes.length === 0) return;
+    for (const listener of [...this.#listeners]) callSafely('a listener of a cache', () => listener(changes));
   }
 
   close(): void {

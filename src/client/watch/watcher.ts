@@ -219,6 +219,20 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   }
 }
 
+/**
+ * Waits for one event, and closes the watch. Resolves to true after an event, or after a compaction that may hide one,
+ * and to false if the watch is closed first.
+ */
+export async function firstEvent(watch: Watcher): Promise<boolean> {
+  try {
+    for await (const { events } of watch) if (events.length > 0) return true;
+    return false;
+  } catch (error) {
+    if (error instanceof WatchCompactedError) return true;
+    throw error;
+  }
+}
+
 function sizeOf(events: readonly Event[]): number {
   let bytes = 0;
   for (const { kv, prevKv } of events) {

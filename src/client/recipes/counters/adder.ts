@@ -2,11 +2,12 @@
 
 import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { decodeInteger, encodeInteger } from '../../../../proto/integers.js';
-import { clientErrors, errors } from '../../../errors.js';
+import { Code, clientErrors, errors } from '../../../errors.js';
+import { nameOf } from '../../bytes.js';
 import { withCallerStack } from '../../caller-stack.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions, WriteOptions } from '../../connection/options.js';
-import { backoffMs, pause } from '../../connection/timing.js';
+import { backoffMs, pause, unlessAborted, withCancellation } from '../../connection/timing.js';
 import { Kv } from '../../kv.js';
 import { op, when } from '../../txn.js';
 
@@ -45,6 +46,21 @@ export class Deadline {
     return { ...this.#options, timeoutMs: this.#atMs - this.#connection.environment.nowMs() };
   }
 
+  /** Waits for `earlier`. Rejects if the time is up or the caller cancels first. */
+  async waitFor(earlier: Promise<unknown>): Promise<void> {
+    const { environment } = this.#connection;
+    const { signal } = this.#options;
+    const timedOut = () =>
+      clientErrors.requestAborted(Code.deadlineExceeded, 'earlier adds to the key are still in progress', false);
+    try {
+      await withCancellation(environment, [signal], this.#atMs - environment.nowMs(), timedOut, (stop) =>
+        unlessAborted(earlier, stop),
+      );
+    } catch (error) {
+      throw withCallerStack(signal?.aborted === true ? clientErrors.canceled() : error);
+    }
+  }
+
   /** Waits after a conflict. Rejects with ABORTED if little time is left, because a write that times out may be applied. */
   async backOff(attempts: number): Promise<void> {
     const { environment } = this.#connection;
@@ -57,6 +73,8 @@ export class Deadline {
 export class Adder {
   readonly connection: Connection;
   readonly kv: Kv;
+  /** Resolves when all compare-and-set loops that have been started for a key have ended. */
+  readonly #loops = new Map<string, Promise<unknown>>();
   #fallbackUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(connection: Connection) {
@@ -82,7 +100,20 @@ export class Adder {
         this.#fallbackUntilMs = environment.nowMs() + FALLBACK_MS;
       }
     }
-    return this.#compareAndSet(addition, deadline);
+    return this.#inTurn(addition, deadline);
+  }
+
+  /** Runs one compare-and-set loop at a time for each key, so that the calls of one process do not conflict. */
+  #inTurn(addition: Addition, deadline: Deadline): Promise<number | undefined> {
+    const name = nameOf(addition.key);
+    const earlier = this.#loops.get(name);
+    const run = () => this.#compareAndSet(addition, deadline);
+    const sum = earlier === undefined ? run() : deadline.waitFor(earlier).then(run);
+    const ended: Promise<unknown> = Promise.allSettled([earlier, sum]).then(() => {
+      if (this.#loops.get(name) === ended) this.#loops.delete(name);
+    });
+    this.#loops.set(name, ended);
+    return sum;
   }
 
   #commit(request: TxnRequestInit, options: WriteOptions): Promise<TxnResponse> {

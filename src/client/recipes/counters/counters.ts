@@ -1,6 +1,6 @@
 // The entry point of the counter recipes (docs/guide/recipes/counters.md).
 
-import { callback, check, checkOptions, type Kind, refusal, refuseOptions } from '../../arguments.js';
+import { atLeast, callback, check, checkOptions, refusal, refuseOptions } from '../../arguments.js';
 import { type Bytes, toBytes } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import { Adder } from './adder.js';
@@ -15,11 +15,6 @@ export interface SequenceOptions {
    */
   readonly blockSize?: number;
 }
-
-const atLeast = (least: number): Kind => ({
-  takes: `a whole number, ${least} or more`,
-  accepts: (value) => Number.isSafeInteger(value) && (value as number) >= least,
-});
 
 /** Servers raise a shorter lease TTL to this, with their default election timeout. */
 const WINDOW_SECONDS_MIN = 2;

@@ -3,6 +3,7 @@
 import { KVService, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { clientErrors } from '../../../errors.js';
 import { check, refuseOptions, wholeNumber } from '../../arguments.js';
+import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { pause } from '../../connection/timing.js';
 import { op, when } from '../../txn.js';
@@ -13,7 +14,7 @@ export interface MergeableCounterOptions {
   readonly syncMs?: number;
   /** Another process's key is merged into the base key once it has not changed for this long. Default: 600,000. */
   readonly foldAfterMs?: number;
-  /** Called when an exchange in the background fails. The counter keeps counting and tries again. */
+  /** Called when an exchange in the background fails. The counter keeps counting and retries. Default: a process warning. */
   readonly onError?: (error: unknown) => void;
 }
 
@@ -97,11 +98,12 @@ export class MergeableCounter implements AsyncDisposable {
   async #syncRegularly(options: MergeableCounterOptions): Promise<void> {
     const { syncMs = SYNC_MS, foldAfterMs = FOLD_AFTER_MS, onError } = options;
     const { signal } = this.#closing;
+    const report = reporterOf(`the mergeable counter ${JSON.stringify(Buffer.from(this.#prefix).toString())}`, onError);
     while (!signal.aborted && !this.#connection.closed) {
       try {
         await this.#foldIdle(await this.#sync(), foldAfterMs);
       } catch (error) {
-        if (!signal.aborted) onError?.(error);
+        if (!signal.aborted) report(error);
       }
       await pause(this.#connection.environment, syncMs, signal).catch(() => {});
     }

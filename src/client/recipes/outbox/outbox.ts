@@ -4,17 +4,27 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
-import { callback, check, checkOptions, refuseOptions, session as sessionKind, signal } from '../../arguments.js';
+import {
+  callback,
+  check,
+  checkOptions,
+  nonEmptyText,
+  refuseOptions,
+  session as sessionKind,
+  signal,
+} from '../../arguments.js';
 import { jsonText } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
+import { persistently } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import type { HeldLock, Locks } from '../../locks/lock.js';
 import { type StmAttempt, stmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
-import { nonEmptyText, recordOf, Space } from '../queue/space.js';
-import { firstEvent, persistently, within } from '../queue/waiting.js';
+import { firstEvent } from '../../watch/watcher.js';
+import { recordOf, Space } from '../queue/space.js';
+import { within } from '../queue/waiting.js';
 import { MESSAGES, oldestMessages } from './commit-order.js';
 
 /** A message that is being delivered. */

@@ -2,6 +2,7 @@
 // in a shared one.
 
 import type { TxnRequestInit, TxnResponse } from '../../../../proto/gen/rpc.js';
+import { errors } from '../../../errors.js';
 import type { Connection } from '../../connection/connection.js';
 import { commit, NESTED_PER_TXN_MAX } from './context.js';
 
@@ -68,7 +69,12 @@ export class Batches {
       for (const [i, { resolve }] of batch.entries())
         resolve({ response: responses[i]?.responseTxn as TxnResponse, revision });
     } catch (error) {
-      for (const { reject } of batch) reject(error);
+      // A placement rule covers some of the owner keys, and a placed key cannot be put together with others.
+      const isTooWide = batch.length > 1 && errors.placedKeyAcrossPartitions.is(error);
+      for (const entry of batch) {
+        if (isTooWide) this.#waiting.add({ ...entry, isAlone: true });
+        else entry.reject(error);
+      }
     }
     this.#inFlight--;
     this.#flush();

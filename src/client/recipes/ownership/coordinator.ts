@@ -53,8 +53,8 @@ export class Coordinator {
   }
 
   async #open(): Promise<NearCache> {
-    const { connection, kv, watches, layout } = this.#context;
-    const view = await NearCache.open(connection, kv, watches, layout.group, { signal: this.#signal });
+    const { connection, kv, watches, layout, report } = this.#context;
+    const view = await NearCache.open(connection, kv, watches, layout.group, { signal: this.#signal, onError: report });
     this.#apply([...view.values()].map((one) => ({ key: one.key, kv: one })));
     view.onChange((changes) => this.#apply(changes));
     return view;

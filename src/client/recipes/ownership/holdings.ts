@@ -9,7 +9,7 @@ import { nameOf, toBytes } from '../../bytes.js';
 import { pause, whenAborted } from '../../connection/timing.js';
 import { anchorKey } from '../../guard.js';
 import { op, when } from '../../txn.js';
-import { WatchCompactedError } from '../../watch/watcher.js';
+import { firstEvent } from '../../watch/watcher.js';
 import { Batches } from './batches.js';
 import { backOff, type Context } from './context.js';
 import { OwnedResource } from './owned.js';
@@ -196,12 +196,7 @@ export class Holdings {
 
   /** Resolves when the key changes after `revision`, when that is no longer known, or when the step is interrupted. */
   async #nextChange({ key, step }: Slot, revision: number): Promise<void> {
-    try {
-      const watch = this.#context.watches.key(key, { startRevision: revision + 1, signal: step.signal });
-      for await (const { events } of watch) if (events.length > 0) return;
-    } catch (error) {
-      if (!(error instanceof WatchCompactedError)) throw error;
-    }
+    await firstEvent(this.#context.watches.key(key, { startRevision: revision + 1, signal: step.signal }));
   }
 
   async #auditRegularly(): Promise<void> {

@@ -2,6 +2,7 @@
 // assignments. Only the two oldest watch the whole group.
 
 import { ownershipErrors } from '../../../errors/ownership.js';
+import { Code, RpcError } from '../../../errors.js';
 import { whenAborted } from '../../connection/timing.js';
 import { op, when } from '../../txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
@@ -41,8 +42,9 @@ export class Membership {
   async start(): Promise<void> {
     const { connection, kv, watches, layout, session } = this.#context;
     const { signal } = this;
+    const options = { signal, onError: (error: unknown) => this.#refused(error) };
     // The assignments are watched before any can exist.
-    const assignments = await NearCache.open(connection, kv, watches, layout.assignment(this.#id), { signal });
+    const assignments = await NearCache.open(connection, kv, watches, layout.assignment(this.#id), options);
     assignments.onChange((changes) => this.#assign(changes));
     const key = layout.worker(this.#id);
     const success = [op.put(key, this.#value, { lease: session.lease })];
@@ -52,7 +54,7 @@ export class Membership {
       signal,
     );
     const token = response.responses[0]?.responseRange?.kvs[0]?.createRevision ?? response.header?.revision ?? 0;
-    const workers = await NearCache.open(connection, kv, watches, layout.workers, { signal });
+    const workers = await NearCache.open(connection, kv, watches, layout.workers, options);
     workers.onChange(() => this.#review(workers, { key, token }));
     this.#review(workers, { key, token });
   }
@@ -76,6 +78,12 @@ export class Membership {
     if (older.length >= COORDINATORS) return;
     this.#coordinator = new Coordinator(this.#context, self, this.signal);
     void this.#coordinator.run();
+  }
+
+  /** A worker that may not read its assignments gives up its session, so that its resources move to workers that may. */
+  #refused(error: unknown): void {
+    if (error instanceof RpcError && error.code === Code.permissionDenied) this.#endInBackground(error);
+    else this.#context.report(error);
   }
 
   #endInBackground(reason: unknown): void {

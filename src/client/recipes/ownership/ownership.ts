@@ -1,6 +1,17 @@
 // Balanced ownership: the workers of a group share a changing set of resources. See docs/design/ownership.md.
 
-import { callback, check, checkOptions, type Fields, type Kind, refuseOptions, text } from '../../arguments.js';
+import {
+  callback,
+  check,
+  checkOptions,
+  type Fields,
+  type Kind,
+  keySegment,
+  nonEmptyText,
+  prefixName,
+  refuseOptions,
+  text,
+} from '../../arguments.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import type { Kv } from '../../kv.js';
@@ -37,17 +48,14 @@ export interface JoinOptions {
 
 const HANDOVER_TIMEOUT_MS_DEFAULT = 10_000;
 
-const isName = (value: unknown): value is string => typeof value === 'string' && value !== '' && value.isWellFormed();
-
-const groupName: Kind = {
-  takes: 'a non-empty string that does not end with "/"',
-  accepts: (value) => isName(value) && !value.endsWith('/'),
-};
 const resourceId: Kind = {
-  takes: `a non-empty string without "/", other than "${GROUP_SEGMENT}"`,
-  accepts: (value) => isName(value) && !value.includes('/') && value !== GROUP_SEGMENT,
+  takes: `${keySegment.takes}, other than "${GROUP_SEGMENT}"`,
+  accepts: (value) => keySegment.accepts(value) && value !== GROUP_SEGMENT,
 };
-const workerName: Kind = { takes: 'a non-empty string', accepts: isName };
+const sessionOpener: Kind = {
+  ...callback,
+  takes: 'a function that opens a session, such as () => client.lease.session(5)',
+};
 const weight: Kind = { takes: `a whole number from 1 to ${WEIGHT_MAX}`, accepts: isWeight };
 const list: Kind = { takes: 'an array', accepts: Array.isArray };
 const duration: Kind = {
@@ -57,8 +65,8 @@ const duration: Kind = {
 
 const resourceFields: Fields<ResourceSpec> = { id: resourceId, weight, zone: text };
 const joinOptions: Fields<JoinOptions> = {
-  name: workerName,
-  session: callback,
+  name: nonEmptyText,
+  session: sessionOpener,
   weight,
   zone: text,
   handoverTimeoutMs: duration,
@@ -75,7 +83,7 @@ export class Ownership {
 
   /** Returns the group whose keys are under `name/`. It sends no request. */
   group(name: string): OwnershipGroup {
-    check('name', name, groupName);
+    check('name', name, prefixName);
     return new OwnershipGroup({ ...this.#access, layout: new Layout(name) }, this.#closing.signal);
   }
 
@@ -142,8 +150,8 @@ export class OwnershipGroup {
   async join(options: JoinOptions, run: (resource: OwnedResource) => unknown): Promise<OwnershipWorker> {
     checkOptions(options, joinOptions);
     const { name, session, weight = 1, zone = '', handoverTimeoutMs = HANDOVER_TIMEOUT_MS_DEFAULT, onError } = options;
-    check('options.name', name, workerName);
-    check('options.session', session, callback);
+    check('options.name', name, nonEmptyText);
+    check('options.session', session, sessionOpener);
     check('run', run, callback);
     const settings = { name, session, weight, zone, handoverTimeoutMs, onError, run };
     return OwnershipWorker.start(this.#access, settings, this.#closed);

@@ -1,8 +1,9 @@
 // A worker of an ownership group. It outlives its sessions: when one is lost, it opens another and joins again.
 
 import { ownershipErrors } from '../../../errors/ownership.js';
-import { Code, clientErrors, RpcError } from '../../../errors.js';
+import { clientErrors } from '../../../errors.js';
 import { check, session as sessionKind } from '../../arguments.js';
+import { reporterOf } from '../../callbacks.js';
 import { whenAborted } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { backOff, type GroupAccess } from './context.js';
@@ -18,20 +19,18 @@ export interface WorkerSettings extends Handling, Traits {
 /** A worker's keys are identified by its lease, so two workers must never share a session. */
 const usedSessions = new WeakSet<Session>();
 
-/** Outages are routine for a worker, which retries until they end. */
-const isTransient = (error: unknown): boolean => error instanceof RpcError && error.code === Code.unavailable;
-
 /** A member of a group. States: joined; rejoining (its session was lost); left. */
 export class OwnershipWorker {
   readonly #access: GroupAccess;
   readonly #settings: WorkerSettings;
   readonly #leaving = new AbortController();
+  readonly #report: (error: unknown) => void;
   #membership: Membership | undefined;
-  #lastWarning: string | undefined;
 
   private constructor(access: GroupAccess, settings: WorkerSettings) {
     this.#access = access;
     this.#settings = settings;
+    this.#report = reporterOf(`the ownership worker ${JSON.stringify(settings.name)}`, settings.onError);
   }
 
   /** Resolves when the worker is registered. It stops without a handover when `closed` aborts. */
@@ -62,7 +61,7 @@ export class OwnershipWorker {
     if (usedSessions.has(session))
       throw new TypeError('options.session must open a new session each time it is called');
     usedSessions.add(session);
-    const context = { ...this.#access, session, report: (error: unknown) => this.#report(error) };
+    const context = { ...this.#access, session, report: this.#report };
     const membership = new Membership(context, this.#settings, this.#settings);
     this.#membership = membership;
     try {
@@ -71,8 +70,10 @@ export class OwnershipWorker {
       await membership.start();
       return membership;
     } catch (error) {
-      await membership.end(error).catch(() => {});
-      throw error;
+      // If the session was lost meanwhile, the request only says that it was cancelled.
+      const reason: unknown = membership.signal.aborted ? membership.signal.reason : error;
+      await membership.end(reason).catch(() => {});
+      throw reason;
     }
   }
 
@@ -95,19 +96,6 @@ export class OwnershipWorker {
     if (!signal.aborted) await new Promise<void>((resolve) => whenAborted(signal, resolve));
     if (!this.#leaving.signal.aborted) this.#report(signal.reason);
     await membership.end(signal.reason).catch(() => {});
-  }
-
-  #report(error: unknown): void {
-    const { onError, name } = this.#settings;
-    if (onError !== undefined) {
-      // An exception in the callback must not end the loop that reports the error.
-      this.#access.connection.environment.defer(() => onError(error));
-      return;
-    }
-    const warning = `ownership worker ${JSON.stringify(name)}: ${error instanceof Error ? error.message : String(error)}`;
-    if (isTransient(error) || warning === this.#lastWarning) return;
-    this.#lastWarning = warning;
-    process.emitWarning(warning, { code: 'HEXKEEP_OWNERSHIP' });
   }
 
   /**

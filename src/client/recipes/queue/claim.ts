@@ -3,11 +3,12 @@
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import type { CallOptions } from '../../connection/options.js';
+import { persistently } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
 import { ACTIVE, CLAIM, DATA, DEAD, describeError, encodeState, type JobState, offerOp, retryOp } from './layout.js';
 import type { Space } from './space.js';
-import { persistently, within } from './waiting.js';
+import { within } from './waiting.js';
 
 interface Claimed {
   readonly id: string;

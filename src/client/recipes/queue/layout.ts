@@ -5,8 +5,9 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { type Kind, milliseconds } from '../../arguments.js';
+import { atLeast, type Kind, milliseconds } from '../../arguments.js';
 import { jsonOf } from '../../bytes.js';
+import { messageOf } from '../../callbacks.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import { grpcEnvironment } from '../../connection/grpc-environment.js';
 import { op } from '../../txn.js';
@@ -30,10 +31,7 @@ export const delay: Kind = {
   takes: `a number of milliseconds from 0 to ${DELAY_MS_MAX}`,
   accepts: (value) => milliseconds.accepts(value) && (value as number) >= 0 && (value as number) <= DELAY_MS_MAX,
 };
-export const attemptLimit: Kind = {
-  takes: 'a whole number, 1 or more',
-  accepts: (value) => Number.isSafeInteger(value) && (value as number) >= 1,
-};
+export const attemptLimit: Kind = atLeast(1);
 
 export interface JobState {
   /** The claims so far, without those that were released. */
@@ -61,8 +59,7 @@ export function stateOf({ value }: KeyValue): JobState {
 }
 
 /** The text that is stored for a thrown value. */
-export const describeError = (error: unknown): string =>
-  String(error instanceof Error ? error.message : error).slice(0, ERROR_CHARS_MAX);
+export const describeError = (error: unknown): string => messageOf(error).slice(0, ERROR_CHARS_MAX);
 
 export const wallMs = (environment: ClientEnvironment): number => environment.wallMs?.() ?? grpcEnvironment.wallMs();
 
@@ -73,10 +70,16 @@ export function offerOp(space: Space, id: string, state: JobState, delayMs = 0):
   return op.put(space.key(SCHEDULED, `${sortable(dueMs)}-${id}`), encodeState(state));
 }
 
-/** Decodes a SCHEDULED key. A malformed one is due. */
+/** The SCHEDULED keys whose names sort before this text are due. */
+export const dueBefore = (space: Space): string => sortable(Math.floor(wallMs(space.environment)) + 1);
+
+/** Decodes a SCHEDULED key. A malformed one is due only if its name sorts among those that are. */
 export function scheduleOf(space: Space, kv: KeyValue): { readonly id: string; readonly dueMs: number } {
   const name = space.idOf(SCHEDULED, kv);
-  return { id: name.slice(NUMBER_DIGITS + 1), dueMs: Number(`0x${name.slice(0, NUMBER_DIGITS)}`) || 0 };
+  const id = name.slice(NUMBER_DIGITS + 1);
+  const dueMs = Number(`0x${name.slice(0, NUMBER_DIGITS)}`);
+  if (name.startsWith(sortable(dueMs)) && Number.isFinite(dueMs)) return { id, dueMs };
+  return { id, dueMs: name < dueBefore(space) ? 0 : Number.POSITIVE_INFINITY };
 }
 
 /** After a failed attempt: offers the job again, or makes it a dead letter if it has no attempts left. */

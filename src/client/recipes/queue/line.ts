@@ -6,14 +6,13 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RangeResponse, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { textOf } from '../../bytes.js';
-import { whenAborted } from '../../connection/timing.js';
+import { persistently, unlessAborted, whenAborted } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
 import { Claim } from './claim.js';
 import { ACTIVE, CLAIM, DATA, encodeState, READY, SCHEDULED, scheduleOf, stateOf, WAITING, wallMs } from './layout.js';
 import type { Space } from './space.js';
 import { promoteDue, recoverAbandoned } from './upkeep.js';
-import { persistently, unlessAborted } from './waiting.js';
 import { RECHECK_MS, Wakeups } from './wakeups.js';
 
 /** How long the first ready job may stay unclaimed, plus two round trips, before the line is dissolved. */

@@ -1,17 +1,19 @@
 // Work queues: each job goes to one worker at a time, until it is acknowledged or has used up its attempts.
 
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { Code, RpcError } from '../../../errors.js';
+import { ClaimLostError } from '../../../errors/queue-errors.js';
 import {
   callback,
   check,
   checkOptions,
   type Fields,
+  nonEmptyText,
   refuseOptions,
   session as sessionKind,
   signal,
 } from '../../arguments.js';
-import { jsonOf, jsonText, prefixEnd } from '../../bytes.js';
+import { jsonOf, jsonText } from '../../bytes.js';
+import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { backoffMs } from '../../connection/timing.js';
@@ -35,7 +37,7 @@ import {
   stateOf,
 } from './layout.js';
 import { Line } from './line.js';
-import { nonEmptyText, Space } from './space.js';
+import { Space } from './space.js';
 import { within } from './waiting.js';
 
 export interface EnqueueOptions extends CallOptions {
@@ -50,7 +52,7 @@ export interface WorkOptions<T = unknown> {
   readonly signal?: AbortSignal;
   /** The longest delay before the first retry. It doubles with each attempt, up to 64 times as much. Default: 1,000. */
   readonly retryDelayMs?: number;
-  /** Called with each error that the handler throws. */
+  /** Called with each error that the handler throws. If it throws itself, `work` rejects. Default: a process warning. */
   readonly onError?: (error: unknown, job: Job<T>) => void;
 }
 
@@ -78,10 +80,6 @@ const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError:
 
 export const RETRY_DELAY_MS_DEFAULT = 1_000;
 const RETRY_DELAY_FACTOR_MAX = 64;
-const PAGE_KEYS = 100;
-
-export const isClaimLost = (error: unknown): boolean =>
-  error instanceof RpcError && error.code === Code.failedPrecondition;
 
 export const retryDelayOf = ({ environment }: Space, attempt: number, firstMs: number): number =>
   backoffMs(environment, attempt - 1, firstMs, firstMs * RETRY_DELAY_FACTOR_MAX);
@@ -180,13 +178,14 @@ export class Queue<T = unknown> {
 
   /**
    * Runs `handler` for one job after another. Unless the handler has ended the claim itself, the job is acknowledged when
-   * it returns, and fails when it throws. Resolves after `signal` aborts, and rejects when the session ends. To handle
-   * several jobs at once, call it several times.
+   * it returns, and fails when it throws. Resolves after `signal` aborts, and rejects when the session ends or the
+   * server refuses a request. To handle several jobs at once, call it several times.
    */
   async work(session: Session, handler: (job: Job<T>) => unknown, options: WorkOptions<T> = {}): Promise<void> {
     check('handler', handler, callback);
     checkOptions(options, workOptions);
-    const { signal: stop, retryDelayMs = RETRY_DELAY_MS_DEFAULT, onError } = options;
+    const { signal: stop, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = options;
+    const onError = options.onError ?? reporterOf(`a job of the queue ${JSON.stringify(this.#space.name)}`);
     for (;;) {
       const next = await this.#next(session, stop === undefined ? {} : { signal: stop }, true).catch((error) => {
         if (stop?.aborted !== true) throw error;
@@ -205,9 +204,9 @@ export class Queue<T = unknown> {
         else await claim.fail(failure.error, retryDelayOf(this.#space, job.attempt, retryDelayMs), {});
       } catch (error) {
         // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
-        if (!isClaimLost(error)) throw error;
+        if (!(error instanceof ClaimLostError)) throw error;
       } finally {
-        if (failure !== undefined) onError?.(failure.error, job);
+        if (failure !== undefined) onError(failure.error, job);
       }
     }
   }
@@ -228,16 +227,10 @@ export class Queue<T = unknown> {
   async *deadLetters(options: CallOptions = {}): AsyncGenerator<DeadLetter<T>> {
     checkOptions(options, callOptions);
     const space = this.#space;
-    const prefix = space.prefix(DEAD);
-    for (let from = prefix, more = true; more; ) {
-      const page = await space.kv.range(from, prefixEnd(prefix), { ...options, limit: PAGE_KEYS });
-      more = page.more;
-      for (const kv of page.kvs) {
-        const id = space.idOf(DEAD, kv);
-        const { attempts, error } = stateOf(kv);
-        from = `${prefix}${id}\0`;
-        yield { id, value: parsed<T>((await space.kv.get(space.key(DATA, id), options))?.value), attempts, error };
-      }
+    for await (const kv of space.entries(DEAD, options)) {
+      const id = space.idOf(DEAD, kv);
+      const { attempts, error } = stateOf(kv);
+      yield { id, value: parsed<T>((await space.kv.get(space.key(DATA, id), options))?.value), attempts, error };
     }
   }
 

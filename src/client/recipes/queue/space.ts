@@ -2,19 +2,17 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
-import { check, type Kind } from '../../arguments.js';
-import { jsonOf, toBytes } from '../../bytes.js';
+import { check, prefixName } from '../../arguments.js';
+import { jsonOf, prefixRange, toBytes } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import type { CallOptions } from '../../connection/options.js';
 import { absoluteKeyOf, anchorKey } from '../../guard.js';
 import { Kv } from '../../kv.js';
+import { readPages } from '../../paged-range.js';
 import type { Watches } from '../../watch/watch.js';
 
-export const nonEmptyText: Kind = {
-  takes: 'a string that is not empty',
-  accepts: (value) => typeof value === 'string' && value !== '' && value.isWellFormed(),
-};
+const PAGE_KEYS = 100;
 
 /** Enough for every safe integer. */
 export const NUMBER_DIGITS = 14;
@@ -43,7 +41,7 @@ export class Space {
 
   /** Throws TypeError for an invalid name. */
   constructor(connection: Connection, watch: Watches, name: string) {
-    check('name', name, nonEmptyText);
+    check('name', name, prefixName);
     this.name = name;
     this.connection = connection;
     this.environment = connection.environment;
@@ -64,6 +62,15 @@ export class Space {
   /** The rest of a key that was read under `prefix(kind)`. */
   idOf(kind: string, { key }: KeyValue): string {
     return Buffer.from(key).toString('utf8', Buffer.byteLength(this.prefix(kind)));
+  }
+
+  /** Lists the keys of one kind. Each page is read at the latest revision, so a slow caller survives compaction. */
+  async *entries(kind: string, options: CallOptions): AsyncGenerator<KeyValue> {
+    const { key, rangeEnd } = prefixRange(this.prefix(kind));
+    const pages = readPages({ key, limit: PAGE_KEYS, revision: 0 }, ({ key: from, limit }) =>
+      this.kv.range(from, rangeEnd, { ...options, limit }),
+    );
+    for await (const { kvs } of pages) yield* kvs;
   }
 
   /** A unique text. Those of one client sort in the order of their creation. */

@@ -6,8 +6,8 @@ import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { prefixEnd, toBytes } from '../../bytes.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../txn.js';
-import { ACTIVE, CLAIM, offerOp, retryOp, SCHEDULED, scheduleOf, stateOf, wallMs } from './layout.js';
-import { type Space, sortable } from './space.js';
+import { ACTIVE, CLAIM, dueBefore, offerOp, retryOp, SCHEDULED, scheduleOf, stateOf } from './layout.js';
+import type { Space } from './space.js';
 
 /** The jobs that one transaction moves: well below the default limit of 128 operations. */
 const MOVES_MAX = 48;
@@ -28,7 +28,7 @@ async function commitAll(space: Space, moves: readonly RequestOpInit[], options:
 /** Makes the earliest due jobs ready. */
 export async function promoteDue(space: Space, options: CallOptions): Promise<void> {
   const prefix = space.prefix(SCHEDULED);
-  const end = prefix + sortable(Math.floor(wallMs(space.environment)) + 1);
+  const end = prefix + dueBefore(space);
   const { kvs } = await space.kv.range(prefix, end, { ...options, limit: MOVES_MAX });
   const move = (kv: KeyValue): RequestOpInit =>
     op.txn({

@@ -1,9 +1,8 @@
 // Tells a waiting worker when to read its queue again.
 
-import { Code, RpcError } from '../../../errors.js';
 import { prefixEnd } from '../../bytes.js';
 import { whenAborted } from '../../connection/timing.js';
-import type { Watcher } from '../../watch/watcher.js';
+import { WatchCompactedError, type Watcher } from '../../watch/watcher.js';
 import { CLAIM, READY, SCHEDULED } from './layout.js';
 import type { Space } from './space.js';
 
@@ -85,7 +84,7 @@ export class Wakeups {
       }
     } catch (error) {
       // After a compaction, the next wait starts new watches.
-      if (!(error instanceof RpcError && error.code === Code.outOfRange)) this.#failure = error;
+      if (!(error instanceof WatchCompactedError)) this.#failure = error;
     }
     if (this.#watchers.includes(watcher)) this.close();
   }

@@ -2,7 +2,8 @@
 
 import { clientErrors, errors } from '../../../errors.js';
 import { cleanupOptions, refuseOptions } from '../../arguments.js';
-import { jsonText } from '../../bytes.js';
+import { jsonText, textOf } from '../../bytes.js';
+import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { backoffMs, pause, whenAborted } from '../../connection/timing.js';
@@ -11,13 +12,14 @@ import type { Leases } from '../../lease/lease.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
+import { firstEvent } from '../../watch/watcher.js';
 
 export interface RegisterOptions {
   /** The instance is removed this long after its last keep-alive. Default: 10. */
   readonly ttlSeconds?: number;
   /** Removes the instance this long after its connection is lost, as after a crash. Requires Hexkeep. */
   readonly graceMs?: number;
-  /** Called when an attempt to register again fails. Another attempt follows. */
+  /** Called when an attempt to register again fails. Another attempt follows. Default: a process warning. */
   readonly onError?: (error: unknown) => void;
 }
 
@@ -121,6 +123,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
   async #maintain(): Promise<void> {
     const { connection } = this.#context;
     const { signal } = this.#closing;
+    const report = reporterOf(`the registration ${JSON.stringify(textOf(this.#key))}`, this.#options.onError);
     for (let failures = 0; !signal.aborted && !connection.closed; ) {
       const wake = new AbortController();
       this.#wake = wake;
@@ -129,7 +132,8 @@ export class Registration<T = unknown> implements AsyncDisposable {
         failures = 0;
       } catch (error) {
         if (signal.aborted) return;
-        this.#options.onError?.(error);
+        // A write may be the first to learn that the session is lost, which is no failure yet.
+        if (failures > 0 || !errors.leaseNotFound.is(error)) report(error);
         const pauseMs = backoffMs(connection.environment, failures++, RETRY_PAUSE_MS_MIN, RETRY_PAUSE_MS_MAX);
         await pause(connection.environment, pauseMs, signal).catch(() => {});
       }
@@ -141,8 +145,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
     if (wake.signal.aborted || this.#session?.alive !== true) return;
     const stopListening = whenAborted(this.#session.signal, () => wake.abort());
     try {
-      const watch = this.#context.watches.key(this.#key, { startRevision: revision + 1, signal: wake.signal });
-      for await (const { events } of watch) if (events.length > 0) return;
+      await firstEvent(this.#context.watches.key(this.#key, { startRevision: revision + 1, signal: wake.signal }));
     } catch (error) {
       if (!wake.signal.aborted) throw error;
     } finally {
@@ -191,8 +194,10 @@ export class Registration<T = unknown> implements AsyncDisposable {
     if (this.#session?.alive === true) return this.#session;
     this.#isRegistered = false;
     const { ttlSeconds = TTL_SECONDS, graceMs } = this.#options;
+    // If a placement rule covers the key, the lease is kept in its regions too.
+    const home = Buffer.concat([this.#context.connection.namespace?.prefix ?? Buffer.of(), this.#key]);
     // A guarded session lasts until the server reports that its lease is gone, so an outage of the store removes no instance.
-    const options = { guarded: true, signal, ...(graceMs === undefined ? {} : { graceMs }) };
+    const options = { guarded: true, home, signal, ...(graceMs === undefined ? {} : { graceMs }) };
     this.#session = await this.#context.leases.session(ttlSeconds, options);
     if (!signal.aborted) return this.#session;
     this.#session.abandon();

@@ -1,25 +1,17 @@
 // The entry point of the service registry (docs/guide/recipes/registry.md). An instance is the leased key `SERVICE/ID`.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { callback, check, checkOptions, type Fields, type Kind, milliseconds } from '../../arguments.js';
+import { callback, check, checkOptions, type Fields, keySegment, milliseconds, prefixName } from '../../arguments.js';
 import { type Bytes, toBytes } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
-import { type CallOptions, type ReadOptions, readOptions } from '../../connection/options.js';
+import { type ReadOptions, readOptions } from '../../connection/options.js';
 import type { Kv } from '../../kv.js';
 import { Leases } from '../../lease/lease.js';
-import type { NearCache } from '../../watch/near-cache.js';
+import type { CacheOptions, NearCache } from '../../watch/near-cache.js';
 import type { Watches } from '../../watch/watch.js';
 import { type Instance, InstanceList, instancesOf } from './instances.js';
 import { type RegisterOptions, Registration, type RegistryContext } from './registration.js';
 
-const serviceName: Kind = {
-  takes: 'a string that is not empty and does not end with a slash',
-  accepts: (value) => typeof value === 'string' && value !== '' && !value.endsWith('/'),
-};
-const instanceId: Kind = {
-  takes: 'a string that is not empty and has no slash',
-  accepts: (value) => typeof value === 'string' && value !== '' && !value.includes('/'),
-};
 const registerOptions: Fields<RegisterOptions> = {
   ttlSeconds: { takes: 'a number of seconds above 0', accepts: (value) => Number.isFinite(value) && Number(value) > 0 },
   graceMs: milliseconds,
@@ -27,11 +19,11 @@ const registerOptions: Fields<RegisterOptions> = {
 };
 
 function prefixOf(service: string): Uint8Array {
-  check('service', service, serviceName);
+  check('service', service, prefixName);
   return toBytes(`${service}/`, 'service');
 }
 
-type OpenCache = (prefix: Bytes, options: CallOptions) => Promise<NearCache>;
+type OpenCache = (prefix: Bytes, options: CacheOptions) => Promise<NearCache>;
 
 /** Registers and finds the instances of services. It works with Hexkeep and with etcd. */
 export class Registry {
@@ -48,7 +40,7 @@ export class Registry {
    * that ID. Rejects with RpcError if the first registration fails. Later ones are retried until they succeed.
    */
   async register<T>(service: string, id: string, info: T, options: RegisterOptions = {}): Promise<Registration<T>> {
-    check('id', id, instanceId);
+    check('id', id, keySegment);
     checkOptions(options, registerOptions);
     return Registration.open(this.#context, Buffer.concat([prefixOf(service), toBytes(id, 'id')]), info, options);
   }
@@ -63,7 +55,7 @@ export class Registry {
   }
 
   /** Loads the instances and keeps them up to date. `timeoutMs` limits the first read, and `signal` closes the list. */
-  async watch<T = unknown>(service: string, options: CallOptions = {}): Promise<InstanceList<T>> {
+  async watch<T = unknown>(service: string, options: CacheOptions = {}): Promise<InstanceList<T>> {
     const prefix = prefixOf(service);
     return new InstanceList<T>(prefix, await this.#openCache(prefix, options));
   }

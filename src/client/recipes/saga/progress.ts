@@ -19,6 +19,8 @@ export interface SagaStatus<Input = unknown> {
 
 export interface Progress<Input> {
   readonly state: SagaState;
+  /** The ID of the saga's job. Another job that names this saga is left over from a record that someone deleted. */
+  readonly job: string;
   readonly input: Input;
   /** The names of the steps when the saga was started, so that a later definition cannot change its course. */
   readonly steps: readonly string[];

@@ -1,14 +1,14 @@
 // Runs one saga while its job is claimed. Each step commits with the saga's record, fenced by the claim.
 
-import { queueErrors } from '../../../errors/queue-errors.js';
-import { jsonText } from '../../bytes.js';
+import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
+import { jsonText, nameOf } from '../../bytes.js';
+import { persistently } from '../../connection/timing.js';
 import { atomically, type StmAttempt } from '../../stm.js';
-import { op } from '../../txn.js';
+import { op, when } from '../../txn.js';
 import type { Job } from '../queue/job.js';
 import { describeError } from '../queue/layout.js';
-import { isClaimLost, retryDelayOf } from '../queue/queue.js';
+import { retryDelayOf } from '../queue/queue.js';
 import { recordOf, type Space } from '../queue/space.js';
-import { persistently } from '../queue/waiting.js';
 import { afterFailure, afterSuccess, isActive, type Progress } from './progress.js';
 
 /** Sorts before the keys that waiting workers watch, so that a saga's progress does not wake them. */
@@ -54,11 +54,26 @@ const abort = (reason: string): never => {
   throw new Aborted(reason);
 };
 
+/** A copy of a step's result. If it is not JSON, the step fails at once, because another attempt would end the same way. */
+function storable(result: unknown): unknown {
+  try {
+    return result === undefined ? undefined : JSON.parse(jsonText('the result of the step', result));
+  } catch (error) {
+    return abort(describeError(error));
+  }
+}
+
+/** Like `encodeURIComponent`, for bytes that need not be text. */
+const percentEncoded = (bytes: Uint8Array): string =>
+  nameOf(bytes).replace(/[^\w.!~*'()-]/g, (byte) => `%${Buffer.from(byte, 'latin1').toString('hex').toUpperCase()}`);
+
 export class Runner<Input> {
   readonly #space: Space;
   readonly #definition: Definition<Input>;
   /** Its value is the saga's ID. */
   readonly #job: Job<string>;
+  /** The create revision of the saga's record. */
+  #createdAt = 0;
 
   constructor(space: Space, definition: Definition<Input>, job: Job<string>) {
     this.#space = space;
@@ -67,13 +82,15 @@ export class Runner<Input> {
   }
 
   /** Advances the saga until it ends, a step fails or `stop` aborts. */
-  async run(stop: AbortSignal | undefined, onError: ((error: unknown, id: string) => void) | undefined): Promise<void> {
+  async run(stop: AbortSignal | undefined, onError: (error: unknown, id: string) => void): Promise<void> {
     const [space, job] = [this.#space, this.#job];
     const { attemptsMax, retryDelayMs } = this.#definition;
     const key = space.key(RECORDS, job.value);
     const stored = await persistently(space.environment, job.signal, (options) => space.kv.get(key, options));
     if (stored === undefined) return;
-    for (let progress = recordOf<Progress<Input>>(stored); isActive(progress); ) {
+    this.#createdAt = stored.createRevision;
+    let progress = recordOf<Progress<Input>>(stored);
+    while (isActive(progress) && progress.job === job.id) {
       if (stop?.aborted === true) return job.release();
       const attempt = job.attempt - progress.spent;
       try {
@@ -82,9 +99,9 @@ export class Runner<Input> {
         // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
         const delayMs = attempt === attemptsMax ? 0 : retryDelayOf(space, attempt, retryDelayMs);
         await job.fail(error, { delayMs }).catch((failure) => {
-          if (!isClaimLost(failure)) throw failure;
+          if (!(failure instanceof ClaimLostError)) throw failure;
         });
-        return onError?.(error, job.value);
+        return onError(error, job.value);
       }
     }
   }
@@ -99,13 +116,17 @@ export class Runner<Input> {
     if (attempt > this.#definition.attemptsMax) return giveUp(job.lastError ?? 'no attempts are left');
     if (step === undefined) throw queueErrors.unknownStep(name);
     const action = progress.state === 'running' ? 'run' : 'compensate';
-    const idempotencyKey = [this.#space.name, job.value, name, action].map(encodeURIComponent).join('/');
+    // Sagas of different namespaces may have the same name and ID.
+    const { connection, name: kind } = this.#space;
+    const namespace = percentEncoded(connection.namespace?.prefix ?? Buffer.of());
+    const idempotencyKey = namespace + [kind, job.value, name, action].map(encodeURIComponent).join('/');
     try {
       return await this.#commit(async (tx) => {
         // The step gets a copy, so that it sees the same data whether or not the saga was resumed.
         const { input, results } = JSON.parse(JSON.stringify(progress)) as Progress<Input>;
         const context = { id: job.value, input, results, attempt, idempotencyKey, signal: job.signal, tx, abort };
-        return afterSuccess(progress, await step[action]?.(context));
+        const result = await step[action]?.(context);
+        return afterSuccess(progress, action === 'run' ? storable(result) : undefined);
       });
     } catch (error) {
       if (error instanceof Aborted) return giveUp(describeError(error));
@@ -118,8 +139,10 @@ export class Runner<Input> {
     const action = async (tx: StmAttempt): Promise<Progress<Input>> => {
       job.signal.throwIfAborted();
       const progress = { ...(await next(tx)), spent: job.attempt - 1 };
-      const put = op.put(space.key(RECORDS, job.value), jsonText('the result of the step', progress));
-      tx.include(() => ({ guard: job.guard(), op: put }));
+      const key = space.key(RECORDS, job.value);
+      const isSameSaga = when.createRevision(key, '=', this.#createdAt);
+      const put = op.put(key, JSON.stringify(progress));
+      tx.include(() => ({ guard: [job.guard(), isSameSaga], op: put }));
       if (!isActive(progress)) job.ackIn(tx);
       return progress;
     };

@@ -5,19 +5,22 @@
 
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
-import { callback, check, checkOptions, type Fields, flag, signal } from '../../arguments.js';
-import { jsonText, prefixEnd } from '../../bytes.js';
+import { callback, check, checkOptions, type Fields, flag, nonEmptyText, signal } from '../../arguments.js';
+import { jsonText } from '../../bytes.js';
+import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
+import { persistently } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { type StmAttempt, stmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
+import { firstEvent } from '../../watch/watcher.js';
 import type { Job } from '../queue/job.js';
 import { ATTEMPTS_MAX_DEFAULT, attemptLimit, createOps, delay } from '../queue/layout.js';
 import { Queue, RETRY_DELAY_MS_DEFAULT } from '../queue/queue.js';
-import { nonEmptyText, recordOf, Space } from '../queue/space.js';
-import { firstEvent, persistently, within } from '../queue/waiting.js';
+import { recordOf, Space } from '../queue/space.js';
+import { within } from '../queue/waiting.js';
 import { isActive, type Progress, type SagaStatus, statusOf } from './progress.js';
 import { type Definition, RECORDS, Runner, type SagaStep } from './runner.js';
 
@@ -31,7 +34,7 @@ export interface SagaOptions {
 export interface SagaWorkOptions {
   /** Stops the worker after its current step. Another worker continues the saga. */
   readonly signal?: AbortSignal;
-  /** Called with the error of each failed attempt, and the saga's ID. */
+  /** Called with the error of each failed attempt, and the saga's ID. Default: a process warning. */
   readonly onError?: (error: unknown, id: string) => void;
 }
 
@@ -41,7 +44,6 @@ const stepFields: Fields<SagaStep> = {
   compensate: callback,
   compensateOnFailure: flag,
 };
-const PAGE_KEYS = 100;
 
 export class Sagas {
   readonly #connection: Connection;
@@ -86,19 +88,20 @@ export class Saga<Input = unknown> {
     return this.#space.key(RECORDS, id);
   }
 
-  /** The job has no limit of its own, because the runner limits the attempts of each step. */
-  async #jobOps(id: string, options: CallOptions): Promise<RequestOpInit[]> {
-    return createOps(this.#space, await this.#space.newId(options), JSON.stringify(id), Number.MAX_SAFE_INTEGER);
+  /** Stores `progress` with a new job. The job has no limit of its own, because the runner limits the attempts of each step. */
+  async #runOps(id: string, progress: Omit<Progress<Input>, 'job'>, options: CallOptions): Promise<RequestOpInit[]> {
+    const job = await this.#space.newId(options);
+    const put = op.put(this.#key(id), JSON.stringify({ ...progress, job }));
+    return [put, ...createOps(this.#space, job, JSON.stringify(id), Number.MAX_SAFE_INTEGER)];
   }
 
   #prepare(id: string, input: Input): (options: CallOptions) => Promise<RequestOpInit> {
     const key = this.#key(id);
-    jsonText('input', input);
+    const copy = input === undefined ? input : (JSON.parse(jsonText('input', input)) as Input);
     const steps = [...this.#definition.steps.keys()];
-    const progress: Progress<Input> = { state: 'running', input, steps, at: 0, results: {}, spent: 0 };
-    const put = op.put(key, JSON.stringify(progress));
+    const progress = { state: 'running', input: copy, steps, at: 0, results: {}, spent: 0 } as const;
     return async (options) =>
-      op.txn({ compare: [when.missing(key)], success: [put, ...(await this.#jobOps(id, options))] });
+      op.txn({ compare: [when.missing(key)], success: await this.#runOps(id, progress, options) });
   }
 
   /** Starts a saga. Resolves to false, and changes nothing, if one with this ID exists; so it is safe to repeat. */
@@ -129,11 +132,12 @@ export class Saga<Input = unknown> {
    */
   async work(session: Session, options: SagaWorkOptions = {}): Promise<void> {
     checkOptions(options, { signal, onError: callback });
-    const { signal: stop, onError } = options;
+    const { signal: stop } = options;
+    const onError = options.onError ?? reporterOf(`a step of the saga ${JSON.stringify(this.#space.name)}`);
     const run = (job: Job<string>): Promise<void> => new Runner(this.#space, this.#definition, job).run(stop, onError);
     await this.#queue.work(session, run, {
       ...(stop !== undefined && { signal: stop }),
-      onError: (error, job) => onError?.(error, job.value),
+      onError: (error, job) => onError(error, job.value),
     });
   }
 
@@ -165,24 +169,15 @@ export class Saga<Input = unknown> {
   async *list(options: CallOptions = {}): AsyncGenerator<SagaStatus<Input>> {
     checkOptions(options, callOptions);
     const space = this.#space;
-    const prefix = space.prefix(RECORDS);
-    for (let from = prefix, more = true; more; ) {
-      const page = await space.kv.range(from, prefixEnd(prefix), { ...options, limit: PAGE_KEYS });
-      more = page.more;
-      for (const kv of page.kvs) {
-        const id = space.idOf(RECORDS, kv);
-        from = `${prefix}${id}\0`;
-        yield statusOf(id, recordOf<Progress<Input>>(kv));
-      }
-    }
+    for await (const kv of space.entries(RECORDS, options))
+      yield statusOf(space.idOf(RECORDS, kv), recordOf<Progress<Input>>(kv));
   }
 
   /** Resumes the compensation of a stuck saga, with new attempts. Resolves to false if the saga is not stuck. */
   retry(id: string, options: CallOptions = {}): Promise<boolean> {
-    return this.#change(id, options, async (progress, key) => {
+    return this.#change(id, options, async (progress) => {
       if (progress.state !== 'stuck') return undefined;
-      const resumed = { ...progress, state: 'compensating', spent: 0, compensationError: undefined };
-      return [op.put(key, JSON.stringify(resumed)), ...(await this.#jobOps(id, options))];
+      return this.#runOps(id, { ...progress, state: 'compensating', spent: 0, compensationError: undefined }, options);
     });
   }
 
