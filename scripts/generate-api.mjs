@@ -19,7 +19,7 @@ const SECTIONS = {
   Transactions: ['Txn when Operator op SumBounds StmAttempt StmOptions StmPart'],
   Regions: ['Placements PlacementOptions PlacementStatus'],
   Watches: [
-    'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError Followed NearCache CacheChange',
+    'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError Followed NearCache CacheChange CacheOptions',
   ],
   'Leases and sessions': ['Leases Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
