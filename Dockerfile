@@ -1,4 +1,5 @@
 # An image with kvd and kvctl. Data is stored in /data. Port 2379 serves clients and port 2380 serves peers.
+# The target "etcd" is a second image, which replaces etcd's in kubeadm's static pod (docs/guide/kubernetes-store.md).
 
 FROM node:20-slim AS build
 WORKDIR /build
@@ -9,7 +10,7 @@ COPY . .
 # chmod lets the runtime user read all files, whatever their permissions in the checkout.
 RUN npm run build && npm prune --omit=dev --ignore-scripts && chmod -R a+rX .
 
-FROM node:20-slim
+FROM node:20-slim AS runtime
 ENV NODE_ENV=production
 WORKDIR /opt/hexkeep
 COPY --from=build /build/node_modules ./node_modules
@@ -22,13 +23,25 @@ COPY --from=build /build/dist/src ./dist/src
 COPY --from=build /build/dist/ui ./dist/ui
 COPY --from=build /build/package.json /build/LICENSE ./
 RUN ln -s /opt/hexkeep/dist/cli/kvd.cjs /usr/local/bin/kvd \
-  && ln -s /opt/hexkeep/dist/cli/kvctl.js /usr/local/bin/kvctl \
-  && mkdir /data && chown node:node /data && chmod 700 /data
-USER node
-VOLUME /data
+  && ln -s /opt/hexkeep/dist/cli/kvctl.js /usr/local/bin/kvctl
 EXPOSE 2379 2380
 # On SIGTERM, kvd transfers its leaderships before it exits.
 STOPSIGNAL SIGTERM
+
+# Runs as root, as etcd's image does, because only root can read kubeadm's keys and /var/lib/etcd.
+FROM runtime AS etcd
+RUN ln -s kvd /usr/local/bin/etcd && ln -s kvctl /usr/local/bin/etcdctl && ln -s kvctl /usr/local/bin/etcdutl
+# Existing backup jobs check their snapshots with etcd's own tools.
+ENV ETCD_SNAPSHOT_FORMAT=etcd
+WORKDIR /
+ENTRYPOINT []
+CMD ["etcd"]
+
+# The last stage is the default target.
+FROM runtime
+RUN mkdir /data && chown node:node /data && chmod 700 /data
+USER node
+VOLUME /data
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
   CMD ["node", "-e", "fetch('http://127.0.0.1:2379/health').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
 ENTRYPOINT ["kvd"]

@@ -1,4 +1,4 @@
-# Three members on one machine. Client endpoints: 127.0.0.1:2379, :22379, :32379.
+# Three members on one machine. Client endpoints: 127.0.0.1:2379, :22379, :32379. Needs Compose 2.23.1 or later.
 #   docker compose up --build --wait
 #   ETCDCTL_API=3 etcdctl --endpoints=127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
 # With Prometheus at 127.0.0.1:9090 and Grafana at 127.0.0.1:3000:
@@ -12,6 +12,7 @@ x-member: &member
   init: true
   restart: unless-stopped
   stop_grace_period: 15s
+  configs: [join-token]
   healthcheck:
     test:
       - CMD
@@ -37,9 +38,9 @@ services:
       - --advertise-client-urls=http://node1:2379
       - --listen-peer-urls=http://0.0.0.0:2380
       - --initial-advertise-peer-urls=http://node1:2380
-      - --initial-cluster=node1=http://node1:2380,node2=http://node2:2380,node3=http://node3:2380
-      - --initial-cluster-token=hexkeep-compose
-      - --initial-cluster-state=new
+      - --join=http://node1:2380,http://node2:2380,http://node3:2380
+      - --join-token-file=/join-token
+      - --bootstrap-expect=3
     ports: ['127.0.0.1:2379:2379']
     volumes: ['node1:/data']
 
@@ -53,9 +54,9 @@ services:
       - --advertise-client-urls=http://node2:2379
       - --listen-peer-urls=http://0.0.0.0:2380
       - --initial-advertise-peer-urls=http://node2:2380
-      - --initial-cluster=node1=http://node1:2380,node2=http://node2:2380,node3=http://node3:2380
-      - --initial-cluster-token=hexkeep-compose
-      - --initial-cluster-state=new
+      - --join=http://node1:2380,http://node2:2380,http://node3:2380
+      - --join-token-file=/join-token
+      - --bootstrap-expect=3
     ports: ['127.0.0.1:22379:2379']
     volumes: ['node2:/data']
 
@@ -69,9 +70,9 @@ services:
       - --advertise-client-urls=http://node3:2379
       - --listen-peer-urls=http://0.0.0.0:2380
       - --initial-advertise-peer-urls=http://node3:2380
-      - --initial-cluster=node1=http://node1:2380,node2=http://node2:2380,node3=http://node3:2380
-      - --initial-cluster-token=hexkeep-compose
-      - --initial-cluster-state=new
+      - --join=http://node1:2380,http://node2:2380,http://node3:2380
+      - --join-token-file=/join-token
+      - --bootstrap-expect=3
     ports: ['127.0.0.1:32379:2379']
     volumes: ['node3:/data']
 
@@ -96,6 +97,11 @@ services:
       - ./deploy/grafana/datasource.yml:/etc/grafana/provisioning/datasources/prometheus.yml:ro
       - ./deploy/grafana/dashboards.yml:/etc/grafana/provisioning/dashboards/hexkeep.yml:ro
       - ./deploy/grafana/hexkeep.json:/etc/grafana/dashboards/hexkeep.json:ro
+
+configs:
+  # Mounted at /join-token. The peer ports are not published, so only containers of this project can present it.
+  join-token:
+    content: ${HEXKEEP_JOIN_TOKEN:-hexkeep-compose-example-token}
 
 volumes:
   node1:

@@ -5,9 +5,11 @@ listen-client-urls: http://10.0.0.1:2379,http://127.0.0.1:2379
 advertise-client-urls: http://10.0.0.1:2379
 listen-peer-urls: http://10.0.0.1:2380
 initial-advertise-peer-urls: http://10.0.0.1:2380
-initial-cluster: node1=http://10.0.0.1:2380,node2=http://10.0.0.2:2380,node3=http://10.0.0.3:2380
-initial-cluster-token: my-cluster
-initial-cluster-state: new
+# The members found the cluster together. Later members, and a member that has lost its data, join it by themselves.
+join: http://10.0.0.1:2380,http://10.0.0.2:2380,http://10.0.0.3:2380
+bootstrap-expect: 3
+# hexkeep.service provides /etc/hexkeep/join-token at this path. Without systemd, name that file itself.
+join-token-file: /run/credentials/hexkeep.service/join-token
 # Keep an hour of history.
 auto-compaction-mode: periodic
 auto-compaction-retention: 1h

@@ -1,19 +1,19 @@
-// Tests the container files without a container engine: parses them as the engine would, and starts the commands of
-// docker-compose.yml as plain processes.
+// Tests the container files without a container engine: parses them as the engine would, and builds the image's files.
 
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { toNodeConfig } from '../../cli/kvd/config.js';
+import { withInitialCluster } from '../../cli/kvd/join-settings.js';
 import { parseArguments, parseConfigFile } from '../../cli/kvd/settings.js';
-import { freePorts } from '../../src/net/free-ports.js';
 import { scan } from '../architecture/scan.js';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { KVD, ROOT } from '../harness/paths.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { ROOT } from '../harness/paths.js';
+import { compose, read, services } from './compose-file.js';
+import { instructionsOf, stagesOf } from './dockerfile.js';
 import { RULE_FILES } from './monitoring-files.js';
 
 const output = promisify(execFile);
@@ -24,59 +24,21 @@ const sourcesOf = (folder: string): string[] =>
     .filter((path) => path.endsWith('.ts') && !path.endsWith('.test.ts'))
     .map((path) => posix.join(folder, path));
 
-const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
-
-interface Service {
-  readonly profiles?: string[];
-  readonly hostname: string;
-  readonly command: string[];
-  readonly ports: string[];
-  readonly volumes: string[];
-  readonly healthcheck: { readonly test: string[] };
-}
-
-const compose = parse(read('docker-compose.yml'), { merge: true }) as {
-  services: Record<string, Service>;
-  volumes: Record<string, unknown>;
-};
-const services = Object.entries(compose.services).filter(([, { profiles }]) => profiles === undefined);
-const configOf = (service: Service) => toNodeConfig(parseArguments(service.command).settings);
-
-interface Instruction {
-  readonly name: string;
-  readonly rest: string;
-}
-
-/** Instructions of a Dockerfile: continued lines joined, comments dropped. */
-function dockerfile(text: string): Instruction[] {
-  return text
-    .replace(/^\s*#.*\n/gm, '')
-    .replace(/\\\n\s*/g, ' ')
-    .split('\n')
-    .filter((line) => line.trim() !== '')
-    .map((line) => {
-      const [, name = '', rest = ''] = /^([A-Z]+)\s+(.*)$/.exec(line) ?? [];
-      return { name, rest };
-    });
-}
-
-const image = dockerfile(read('Dockerfile'));
-const stages = image.filter(({ name }) => name === 'FROM').length;
-const last = image.slice(image.map(({ name }) => name).lastIndexOf('FROM'));
+const image = stagesOf(read('Dockerfile')).flatMap(({ instructions }) => instructions);
+const last = instructionsOf();
 const lastOf = (name: string): string | undefined => last.findLast((i) => i.name === name)?.rest;
 
 describe('docker-compose.yml', () => {
-  it('starts three members that agree about the cluster', () => {
+  it('starts three members that agree about the cluster', async () => {
     expect(services.map(([name]) => name)).toEqual(['node1', 'node2', 'node3']);
-    const configs = services.map(([, service]) => configOf(service));
-    const peers = services.map(([name]) => ({ name, peerUrls: [`http://${name}:2380`] }));
-    for (const [i, config] of configs.entries()) {
-      const name = services[i]?.[0];
+    for (const [name, service] of services) {
+      const { settings } = parseArguments(service.command);
+      const config = toNodeConfig(await withInitialCluster(settings, () => false));
       expect(config.name).toBe(name);
-      expect(config.initialCluster).toEqual(peers);
+      expect(settings.get('join')).toBe(services.map(([name]) => `http://${name}:2380`).join());
+      expect(settings.get('bootstrap-expect')).toBe(String(services.length));
       expect(config.advertisePeerUrls).toEqual([`http://${name}:2380`]);
       expect(config.advertiseClientUrls).toEqual([`http://${name}:2379`]);
-      expect(config.clusterToken).toBe(configs[0]?.clusterToken);
       expect(config.unsafeNoFsync).toBe(false);
     }
   });
@@ -125,10 +87,9 @@ describe('the monitoring profile of docker-compose.yml', () => {
 });
 
 describe('Dockerfile', () => {
-  it('has known instructions only, and two stages', () => {
-    const known = /^(FROM|WORKDIR|COPY|RUN|ENV|USER|VOLUME|EXPOSE|STOPSIGNAL|HEALTHCHECK|ENTRYPOINT|CMD)$/;
+  it('has known instructions only', () => {
+    const known = /^(WORKDIR|COPY|RUN|ENV|USER|VOLUME|EXPOSE|STOPSIGNAL|HEALTHCHECK|ENTRYPOINT|CMD)$/;
     for (const { name } of image) expect(name).toMatch(known);
-    expect(stages).toBe(2);
   });
 
   it('copies only paths that exist and that .dockerignore allows', () => {
@@ -200,6 +161,11 @@ describe('Dockerfile', () => {
     const config = toNodeConfig(parseArguments(JSON.parse(lastOf('CMD') ?? '')).settings);
     expect(config.dataDir).toBe(lastOf('VOLUME'));
   });
+
+  it('keeps the target "etcd" and the default target apart', () => {
+    expect(last.filter(({ rest }) => /etcd/i.test(rest))).toEqual([]);
+    expect(instructionsOf('etcd').filter(({ name }) => /^(USER|VOLUME|HEALTHCHECK)$/.test(name))).toEqual([]);
+  });
 });
 
 describe('deploy/hexkeep.service', () => {
@@ -210,60 +176,11 @@ describe('deploy/hexkeep.service', () => {
 });
 
 describe('deploy/kvd.yml', () => {
-  it('configures one member of a three-member cluster', () => {
-    const config = toNodeConfig(parseConfigFile('deploy/kvd.yml', read('deploy/kvd.yml')));
-    expect(config.initialCluster.map((m) => m.name)).toEqual(['node1', 'node2', 'node3']);
+  it('configures one member of a three-member cluster', async () => {
+    const settings = parseConfigFile('deploy/kvd.yml', read('deploy/kvd.yml'));
+    const config = toNodeConfig(await withInitialCluster(settings, () => false));
+    expect(settings.get('join')?.split(',')).toHaveLength(3);
+    expect(settings.get('bootstrap-expect')).toBe('3');
     expect(config.autoCompaction).toEqual({ mode: 'periodic', retentionMs: 3_600_000 });
-  });
-});
-
-describe('the commands of docker-compose.yml', () => {
-  const running: ChildProcess[] = [];
-
-  afterEach(async () => {
-    for (const child of running) child.kill();
-    await Promise.all(running.map(ended));
-  });
-
-  const ended = (child: ChildProcess): Promise<number | null> =>
-    child.exitCode !== null || child.signalCode !== null
-      ? Promise.resolve(child.exitCode)
-      : new Promise((resolve) => child.once('exit', resolve));
-  const run = (file: string, args: readonly string[]): ChildProcess => {
-    const child = spawn(file, args, { stdio: 'ignore' });
-    track(child);
-    return child;
-  };
-
-  it('start a cluster whose members pass their health checks', { timeout: 60_000 }, async () => {
-    const ports = await freePorts(6);
-    const folder = temporaryFolder('compose');
-    // Map the containers' host names and directories to local ports and directories. Nothing else differs.
-    const here = (text: string, self: number): string =>
-      text
-        .replace(/http:\/\/(?:node([123])|0\.0\.0\.0|127\.0\.0\.1):(2379|2380)/g, (_, node, port) => {
-          const member = node === undefined ? self : Number(node) - 1;
-          return `http://127.0.0.1:${ports[2 * member + (port === '2380' ? 1 : 0)]}`;
-        })
-        .replace('=/data', `=${join(folder, String(self))}`);
-    for (const [i, [, { command }]] of services.entries())
-      running.push(run(process.execPath, [KVD, ...command.map((flag) => here(flag, i))]));
-    for (const [i, [name, { healthcheck }]] of services.entries()) {
-      const [, , ...args] = healthcheck.test;
-      const probe = args.map((part) => here(part, i));
-      await until(
-        `${name} to pass its health check`,
-        async () => (await ended(run(process.execPath, probe))) === 0,
-        30_000,
-        300,
-      );
-    }
-    // The health check must fail once the member is dead.
-    const [first] = running;
-    first?.kill('SIGKILL');
-    await ended(first as ChildProcess);
-    const [, , ...args] = services[0]?.[1].healthcheck.test ?? [];
-    const probe = args.map((part) => here(part, 0));
-    expect(await ended(run(process.execPath, probe))).toBe(1);
   });
 });

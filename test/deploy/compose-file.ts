@@ -1,0 +1,27 @@
+// The Compose file, parsed.
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { ROOT } from '../harness/paths.js';
+
+export const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+
+export interface Service {
+  readonly profiles?: string[];
+  readonly hostname: string;
+  readonly command: string[];
+  readonly configs: string[];
+  readonly ports: string[];
+  readonly volumes: string[];
+  readonly healthcheck: { readonly test: string[] };
+}
+
+export const compose = parse(read('docker-compose.yml'), { merge: true }) as {
+  services: Record<string, Service>;
+  configs: Record<string, { content: string }>;
+  volumes: Record<string, unknown>;
+};
+
+/** The services that start without a profile, which are the members. */
+export const services = Object.entries(compose.services).filter(([, { profiles }]) => profiles === undefined);
