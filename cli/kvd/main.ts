@@ -17,6 +17,7 @@ import { realInspector } from '../../src/runtime/process-inspector.js';
 import { backupOf } from './backup-settings.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { pages } from './dashboard-files.js';
+import { isInstalledAsEtcd, lockOutEtcd, refuseSharedDirectory } from './etcd-guard.js';
 import { fatalLine } from './fatal.js';
 import { textOf } from './file-text.js';
 import { helpText, versionText } from './help.js';
@@ -96,6 +97,8 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
   const rootPassword = rootPasswordOf(settings);
   const standbyOf = standbySourceOf(settings, config);
   if (!hasData(config.dataDir)) await checkResolvedOwnUrls(config);
+  const replacesEtcd = isInstalledAsEtcd(process.argv[1]);
+  if (replacesEtcd) refuseSharedDirectory(config.dataDir);
   const signalled = untilSignal();
   await checkClientTls(config);
   const runtime = await openRuntime(config, {
@@ -131,6 +134,8 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
     tracer,
   };
   node = join === undefined ? await startNode(config, runtime, deps) : runMember(config, runtime, deps, join);
+  // With automatic membership, the identity file may not exist yet, or be deleted later.
+  if (replacesEtcd && join === undefined) lockOutEtcd(config.dataDir);
   // If the node never becomes ready, `stopped` reports why.
   node.ready.then(
     () => notifyReady(env, logger),
