@@ -162,6 +162,9 @@ const EMPTY_BODIES: typeof BODIES = [
   ['an empty object', () => '{}'],
 ];
 
+/** Fields from this number on are Hexkeep's own, so etcd has no behaviour to compare with. */
+const FIRST_OWN_FIELD = 1_000;
+
 function casesOf(): Case[] {
   const cases: Case[] = [];
   const seen = new Set<string>();
@@ -176,7 +179,7 @@ function casesOf(): Case[] {
   const vary = (call: Call, type: MessageType, where: string, place: (body: Body) => Body): void => {
     if (seen.has(type.name)) return;
     seen.add(type.name);
-    for (const field of type.fields) {
+    for (const field of type.fields.filter(({ number }) => number < FIRST_OWN_FIELD)) {
       const before = ofType.get(field.type) ?? 0;
       ofType.set(field.type, before + 1);
       for (const value of valuesFor(field, before)) {
