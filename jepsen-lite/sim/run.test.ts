@@ -7,8 +7,8 @@ import { makePlan, type Plan } from './plan.js';
 import { runPlan } from './run.js';
 import { summarize } from './summary.js';
 
-/** `OPERATION_FAULTS` are tested in operations.test.ts. */
-const GENERAL_KINDS = FAULT_KINDS.filter((kind) => !OPERATION_FAULTS.includes(kind));
+/** `OPERATION_FAULTS` are tested in operations.test.ts. Only the `recipes` profile draws `JOIN_FAULTS`. */
+const GENERAL_KINDS = FAULT_KINDS.filter((kind) => ![...OPERATION_FAULTS, ...JOIN_FAULTS].includes(kind));
 
 const problems = async (plan: Plan) => summarize(await runPlan(plan)).anomalies;
 
