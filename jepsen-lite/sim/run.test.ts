@@ -1,7 +1,14 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { FAULT_KINDS } from '../nemesis/generate.js';
-import { type Fault, type FaultKind, GROWTH_FAULTS, MEMBER_FAULTS, OPERATION_FAULTS } from '../nemesis/types.js';
+import {
+  type Fault,
+  type FaultKind,
+  GROWTH_FAULTS,
+  JOIN_FAULTS,
+  MEMBER_FAULTS,
+  OPERATION_FAULTS,
+} from '../nemesis/types.js';
 import { WORKLOADS } from '../workloads/index.js';
 import { makePlan, type Plan } from './plan.js';
 import { runPlan } from './run.js';
@@ -26,6 +33,12 @@ describe('plans', () => {
     expect(new Set(plans.map((p) => p.nodes))).toEqual(new Set([3, 5]));
     expect(new Set(plans.map((p) => p.partitions))).toEqual(new Set([1, 2, 4, 8]));
     expect(plans.filter((p) => p.snapshotCount < 1_000).length).toBeGreaterThan(50);
+  });
+
+  it('of the recipes profile cover the faults of automatic membership', () => {
+    const plans = Array.from({ length: 30 }, (_, seed) => makePlan(seed, { profile: 'recipes' }));
+    const kinds = new Set(plans.flatMap((p) => p.faults.map((f) => f.kind)));
+    expect(JOIN_FAULTS.filter((kind) => !kinds.has(kind))).toEqual([]);
   });
 
   it('keep everything else when an option replaces a part', () => {
