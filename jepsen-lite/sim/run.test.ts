@@ -14,8 +14,8 @@ import { makePlan, type Plan } from './plan.js';
 import { runPlan } from './run.js';
 import { summarize } from './summary.js';
 
-/** `OPERATION_FAULTS` are tested in operations.test.ts. Only the `recipes` profile draws `JOIN_FAULTS`. */
-const GENERAL_KINDS = FAULT_KINDS.filter((kind) => ![...OPERATION_FAULTS, ...JOIN_FAULTS].includes(kind));
+/** `OPERATION_FAULTS` are tested in operations.test.ts. */
+const GENERAL_KINDS = FAULT_KINDS.filter((kind) => !OPERATION_FAULTS.includes(kind));
 
 const problems = async (plan: Plan) => summarize(await runPlan(plan)).anomalies;
 
@@ -29,7 +29,8 @@ describe('plans', () => {
     const plans = Array.from({ length: 300 }, (_, seed) => makePlan(seed));
     // The extra workload is the one for routing changes.
     expect(new Set(plans.flatMap((p) => p.workloads)).size).toBe(WORKLOADS.length + 1);
-    expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind))).size).toBe(GENERAL_KINDS.length);
+    const drawn = GENERAL_KINDS.filter((kind) => !JOIN_FAULTS.includes(kind));
+    expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind)))).toEqual(new Set(drawn));
     expect(new Set(plans.map((p) => p.nodes))).toEqual(new Set([3, 5]));
     expect(new Set(plans.map((p) => p.partitions))).toEqual(new Set([1, 2, 4, 8]));
     expect(plans.filter((p) => p.snapshotCount < 1_000).length).toBeGreaterThan(50);
