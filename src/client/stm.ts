@@ -237,10 +237,7 @@ function operationOf({ key, value, lease }: Write, currentLease: bigint): Reques
 
 const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;
 /** The revision of the first read has been compacted, or the member that served a later read does not have it. */
-const isRevisionMissing = (error: unknown): boolean =>
-  error instanceof RpcError &&
-  error.code === Code.outOfRange &&
-  [errors.compacted, errors.futureRevision].some((kind) => kind().message === error.message);
+const isRevisionMissing = (error: unknown): boolean => errors.compacted.is(error) || errors.futureRevision.is(error);
 
 /** See `Client.atomically`. */
 export async function atomically<T>(
