@@ -33,13 +33,17 @@ export function watchRegions(cluster: SimCluster, fail: (why: string) => void): 
 export class RegionsScene {
   readonly cluster: SimCluster;
   readonly #writers = new Set<string>();
+  readonly #delaysMs = new Map<string, number>();
 
   /** `regions` has the region of each member, from n1 on. */
   private constructor(regions: readonly string[], config: Partial<NodeConfig>, seed: number) {
     this.cluster = new SimCluster(seed, regions.length, { partitions: 0, grows: true, ...config });
     for (const [i, region] of regions.entries()) this.locate(`n${i + 1}`, region);
-    this.cluster.network.mangle = (from, to, frame) =>
-      this.regionOf(from) === this.regionOf(to) ? undefined : [{ frame, lateMs: ROUND_TRIP_MS / 2 }];
+    this.cluster.network.mangle = (from, to, frame) => {
+      const distanceMs = this.regionOf(from) === this.regionOf(to) ? 0 : ROUND_TRIP_MS / 2;
+      const lateMs = this.#delaysMs.get(`${from} ${to}`) ?? distanceMs;
+      return lateMs === 0 ? undefined : [{ frame, lateMs }];
+    };
   }
 
   static async start(regions: readonly string[], config: Partial<NodeConfig> = {}, seed = 1): Promise<RegionsScene> {
@@ -74,6 +78,11 @@ export class RegionsScene {
     this.cluster.regions.set(`client-${region}`, region);
     const endpoints = members.map((name) => `${name}:2379`);
     return this.cluster.client(`client-${region}`, { endpoints, retryWrites: true, callTimeoutMs: 10_000 });
+  }
+
+  /** Makes messages from one machine to another take `ms`, whatever their regions. */
+  delay(from: string, to: string, ms: number): void {
+    this.#delaysMs.set(`${from} ${to}`, ms);
   }
 
   /** Cuts the network between a region and all others. */

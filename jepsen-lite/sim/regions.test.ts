@@ -1,33 +1,17 @@
 // Placement rules in a cluster whose regions are 80 ms apart (section L of docs/design/rules.md).
 
 import { buffer } from 'node:stream/consumers';
-import { expect, it } from 'vitest';
+import { expect } from 'vitest';
 import { AddResponse, PutRequest } from '../../proto/gen/rpc.js';
 import { type Client, op, textOf } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { CommandKind } from '../../src/mvcc/state-machine-types.js';
+import { EU, FIVE, REPLACE_AFTER_MS, regionsTest as test, VIENNA } from '../../test/harness/regions-test.js';
 import { peerUrlOf } from './cluster.js';
-import { MARK, RegionsScene, ROUND_TRIP_MS } from './regions-scene.js';
-import { withLimits } from './tight-limits.js';
-
-const SLOW = { timeout: 120_000 };
-const REPLACE_AFTER_MS = 3_000;
-const VIENNA = 'cells/vienna/';
-const EU = ['n1', 'n2', 'n3'];
-const FIVE = ['eu', 'eu', 'eu', 'us', 'ap'];
+import { MARK, type RegionsScene, ROUND_TRIP_MS } from './regions-scene.js';
 
 const replicasOf = async (scene: RegionsScene, { placement }: Client) =>
   (await scene.wait(placement.list()))[0]?.replicas ?? [];
-
-function test(name: string, regions: readonly string[], body: (scene: RegionsScene) => Promise<void>): void {
-  it(name, SLOW, () =>
-    withLimits({ partitionsGrownMax: 4, movePageKeys: 4 }, async () => {
-      const scene = await RegionsScene.start(regions, { replaceAfterMs: REPLACE_AFTER_MS });
-      await body(scene);
-      expect(scene.close()).toEqual([]);
-    }),
-  );
-}
 
 test('keys move live, and later values stay in the region', FIVE, async (scene) => {
   const [near, far] = [scene.client('eu'), scene.client('us')];

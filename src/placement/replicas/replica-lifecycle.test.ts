@@ -21,7 +21,10 @@ it('keeps a replica for the grace period each time it becomes unwanted', async (
       throw errors.noLeader();
     },
   } as unknown as MovableGroup;
-  const store = { memberTable: { members: new Map() }, placement: { voters, founders: new Map(), regions: new Map() } };
+  const store = {
+    memberTable: { members: new Map(), regions: new Map() },
+    placement: { voters, founders: new Map(), regions: new Map() },
+  };
   const lifecycle = new ReplicaLifecycle({
     groups: [group],
     system: { store } as unknown as ReplicaLifecycleOptions['system'],

@@ -3,6 +3,7 @@
 // and removes them.
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
+import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
@@ -141,11 +142,16 @@ export class ReplicaLifecycle {
       });
   }
 
-  /** L2: a replica that placement rules restrict receives nothing until the cluster has accepted this member's region. */
+  /**
+   * L2: a replica that a placement rule may restrict receives nothing until the cluster has accepted this member's
+   * region. The member may have missed a rule while it was down, so this holds for every partition that can get one.
+   */
   #awaitsRegion({ id }: MovableGroup): boolean {
     const { system, self, region = '' } = this.#options;
     const { placement, memberTable } = system.store;
-    return placement.regions.has(id) && (memberTable.regions.get(self) ?? '') !== region;
+    if ((memberTable.regions.get(self) ?? '') === region) return false;
+    // Until an upgrade is complete, no member can record its region, and there are no rules.
+    return placement.regions.has(id) || (id !== FIRST_PARTITION && memberTable.incarnation !== 0n);
   }
 
   /** M15: a replica participates only after this member has applied the creation of its group. */
