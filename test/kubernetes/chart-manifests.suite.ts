@@ -1,0 +1,217 @@
+// The Helm chart with helm and a real API server. No pod runs here: see chart-lifecycle.suite.ts.
+
+// Needs: etcd
+
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { Cluster } from '../harness/cluster.js';
+import { ControlPlane } from '../recovery/control-plane.js';
+import { ApiClient } from './api-client.js';
+import { Helm } from './chart/helm.js';
+import { createNamespace, defineOperatorKinds, read, type StatefulSet, statefulSetPath } from './chart/objects.js';
+
+interface ValueSet {
+  readonly name: string;
+  readonly values: object;
+  /** Some of the flags that kvd must get. */
+  readonly flags: readonly string[];
+  /** Objects that must exist afterwards, as kubectl names them. */
+  readonly objects?: readonly string[];
+}
+
+const VALUE_SETS: readonly ValueSet[] = [
+  {
+    name: 'defaults',
+    values: {},
+    flags: ['--join=http://hexkeep-members.defaults.svc.cluster.local:2380', '--zone-file=/etc/hexkeep/zone/name'],
+    objects: ['secret/hexkeep-join', 'pdb/hexkeep', 'networkpolicy/hexkeep', 'clusterrole/hexkeep:defaults:hexkeep'],
+  },
+  {
+    name: 'tls-secrets',
+    values: {
+      tls: {
+        client: { enabled: true, existingSecret: 'client', requireCertificates: true },
+        peer: { enabled: true, existingSecret: 'peer' },
+      },
+    },
+    flags: ['--client-cert-auth', '--peer-client-cert-auth', '--listen-peer-urls=https://0.0.0.0:2380'],
+  },
+  {
+    name: 'cert-manager',
+    values: { tls: { client: { enabled: true }, peer: { enabled: true } } },
+    flags: ['--listen-client-urls=https://0.0.0.0:2379'],
+    objects: ['client', 'peer'].flatMap((port) => [`certificate/hexkeep-${port}-tls`, `issuer/hexkeep-${port}-ca`]),
+  },
+  {
+    name: 'own-issuer',
+    values: {
+      tls: {
+        client: { enabled: true, issuerRef: { kind: 'ClusterIssuer', name: 'ca' }, extraDnsNames: ['*.example.com'] },
+      },
+    },
+    flags: ['--cert-file=/etc/hexkeep/client-tls/tls.crt'],
+    objects: ['certificate/hexkeep-client-tls'],
+  },
+  {
+    name: 'authentication',
+    values: { auth: { enabled: true, existingSecret: 'root' }, encryption: { existingSecret: 'key' } },
+    flags: [
+      '--auth-root-password-file=/etc/hexkeep/root/password',
+      '--encryption-key-file=/etc/hexkeep/encryption/key',
+    ],
+  },
+  {
+    name: 'backup-s3',
+    values: {
+      backup: { enabled: true, s3: { url: 's3://bucket/a', endpoint: 'https://s3.example.com', existingSecret: 's3' } },
+    },
+    flags: ['--backup-target=s3://bucket/a', '--backup-s3-endpoint=https://s3.example.com'],
+  },
+  {
+    name: 'backup-claim',
+    values: { backup: { enabled: true, existingClaim: 'backups', encryptionSecret: 'key' } },
+    flags: ['--backup-target=/backup', '--backup-encryption-key-file=/etc/hexkeep/backup-encryption/key'],
+  },
+  {
+    name: 'monitoring',
+    values: {
+      serviceMonitor: { enabled: true, labels: { release: 'prometheus' } },
+      prometheusRule: { enabled: true, labels: { release: 'prometheus' } },
+    },
+    flags: ['--listen-metrics-urls=http://0.0.0.0:2381'],
+    objects: ['servicemonitor/hexkeep', 'prometheusrule/hexkeep'],
+  },
+  {
+    name: 'zones',
+    values: { replicas: 5, zone: { from: 'podLabel' }, spread: { zones: 'required', nodes: 'required' } },
+    flags: ['--zone=$(POD_ZONE)'],
+  },
+  {
+    name: 'pod-settings',
+    values: {
+      ipv6: true,
+      image: { digest: `sha256:${'0'.repeat(64)}` },
+      imagePullSecrets: [{ name: 'registry' }],
+      persistence: { size: '1Ti', storageClass: 'fast' },
+      zone: { from: 'none' },
+      spread: { zones: 'none', nodes: 'none' },
+      service: { type: 'LoadBalancer', annotations: { a: 'b' } },
+      networkPolicy: { clients: [{ podSelector: { matchLabels: { app: 'web' } } }] },
+      podLabels: { team: 'a' },
+      podAnnotations: { a: 'b' },
+      nodeSelector: { disk: 'ssd' },
+      tolerations: [{ operator: 'Exists' }],
+      extraArgs: ['--zone=a'],
+      extraEnv: [{ name: 'A', value: 'b' }],
+      extraVolumes: [{ name: 'extra', emptyDir: {} }],
+      extraVolumeMounts: [{ name: 'extra', mountPath: '/extra' }],
+    },
+    flags: ['--listen-peer-urls=http://[::]:2380', '--zone=a'],
+  },
+  { name: 'maintenance', values: { maintenance: true }, flags: [] },
+];
+
+const MISTAKES: readonly [values: object, message: string][] = [
+  [{ replica: 3 }, "'replica' not allowed"],
+  [{ tls: { client: { enable: true } } }, "'enable' not allowed"],
+  [{ replicas: 0 }, '/replicas'],
+  [{ image: { tag: 1.1 } }, '/image/tag'],
+  [{ persistence: { size: '10GB' } }, '/persistence/size'],
+  [{ zone: { from: 'nodes' } }, '/zone/from'],
+  [{ backup: { retention: '7d' } }, '/backup/retention'],
+  [{ extraArgs: ['--zone a'] }, '/extraArgs/0'],
+  [{ fullnameOverride: 'a'.repeat(53) }, 'at most 52'],
+  [{ auth: { enabled: true } }, 'needs auth.existingSecret'],
+  [{ auth: { existingSecret: 'root' } }, 'no effect without auth.enabled'],
+  [{ tls: { peer: { existingSecret: 'peer' } } }, 'no effect without tls.peer.enabled'],
+  [{ tls: { client: { enabled: true, existingSecret: 'a', issuerRef: { name: 'b' } } } }, 'conflict with'],
+  [{ backup: { enabled: true } }, 'exactly one of'],
+  [{ backup: { existingClaim: 'backups' } }, 'without backup.enabled'],
+  [{ backup: { enabled: true, s3: { url: 's3://bucket/a' } } }, 'needs credentials'],
+  [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, 'selects the pods'],
+  [{ extraArgs: ['--data-dir=/a'] }, 'must not contain --data-dir'],
+  [{ extraArgs: ['--bootstrap-expect=1'] }, 'must not contain --bootstrap-expect'],
+  [{ extraArgs: ['--force-new-cluster'] }, 'needs replicas=1'],
+];
+
+const folder = temporaryFolder('chart');
+let store: Cluster;
+let kubernetes: ControlPlane;
+let api: ApiClient;
+let helm: Helm;
+
+beforeAll(async () => {
+  store = await Cluster.start({ kind: 'etcd', size: 1 });
+  kubernetes = await ControlPlane.create();
+  await kubernetes.startApiServer(store.endpoints);
+  api = new ApiClient(kubernetes.access);
+  helm = new Helm(folder, kubernetes.access);
+  await defineOperatorKinds(api);
+});
+
+afterAll(async () => {
+  api?.close();
+  await kubernetes?.close();
+  await store?.close();
+  removeFolder(folder);
+});
+
+async function install(namespace: string, values: object): Promise<StatefulSet> {
+  await createNamespace(api, namespace);
+  await helm.upgrade(namespace, values);
+  return read<StatefulSet>(api, statefulSetPath(namespace));
+}
+
+/** The API server checks a pod's security level and volume mounts only when the pod itself is created. */
+function createPod({ metadata, spec: { template, volumeClaimTemplates } }: StatefulSet): Promise<unknown> {
+  const claims = volumeClaimTemplates.map(({ metadata: { name } }) => ({
+    name,
+    persistentVolumeClaim: { claimName: name },
+  }));
+  return api.create(`/api/v1/namespaces/${metadata.namespace}/pods`, {
+    metadata: { ...template.metadata, name: 'hexkeep-0' },
+    spec: { ...template.spec, volumes: [...template.spec.volumes, ...claims] },
+  });
+}
+
+describe('the chart', () => {
+  it.each(VALUE_SETS)('passes lint and is accepted with restricted pods: $name', async (set) => {
+    const { name, values, flags, objects = [] } = set;
+    expect(await helm.lint(values)).toContain('0 chart(s) failed');
+    const statefulSet = await install(name, values);
+    await createPod(statefulSet);
+    expect(statefulSet.spec.template.spec.containers[0].args ?? []).toEqual(expect.arrayContaining([...flags]));
+    await kubernetes.kubectl('get', `--namespace=${name}`, 'service/hexkeep', 'service/hexkeep-members', ...objects);
+  });
+
+  it('is tested in namespaces that refuse other pods', async () => {
+    const statefulSet = await install('root', { podSecurityContext: { runAsNonRoot: false, runAsUser: 0 } });
+    await expect(createPod(statefulSet)).rejects.toThrow('violates PodSecurity');
+  });
+
+  it.each(MISTAKES)('refuses %j', async (values, message) => {
+    await expect(helm.template(values)).rejects.toThrow(message);
+  });
+
+  it("takes the zone from the pod's label from Kubernetes 1.35 on, and then needs no cluster role", async () => {
+    const manifests = await helm.template({}, '--kube-version=1.35.0');
+    expect(manifests).toContain('--zone=$(POD_ZONE)');
+    expect(parseAllDocuments(manifests).map((document) => document.get('kind'))).not.toContain('ClusterRole');
+  });
+
+  it('keeps the join token and the pod template when it is scaled', async () => {
+    const token = async (): Promise<unknown> => (await api.get('/api/v1/namespaces/scaled/secrets/hexkeep-join')).data;
+    const { template } = (await install('scaled', {})).spec;
+    const before = await token();
+    await helm.upgrade('scaled', { replicas: 5 });
+    expect((await read<StatefulSet>(api, statefulSetPath('scaled'))).spec).toMatchObject({ replicas: 5, template });
+    expect(await token()).toEqual(before);
+  });
+
+  it('refuses an upgrade that would change the peer URLs', async () => {
+    await install('moved', {});
+    for (const values of [{ tls: { peer: { enabled: true } } }, { clusterDomain: 'example.com' }])
+      await expect(helm.upgrade('moved', values)).rejects.toThrow('cannot be changed');
+  });
+});
