@@ -99,7 +99,7 @@ export class ControlPlane {
     return server;
   }
 
-  startControllerManager(): Program {
+  startControllerManager(flags: readonly string[] = []): Program {
     return this.#start('kube-controller-manager', [
       `--kubeconfig=${this.#path('kubeconfig')}`,
       `--service-account-private-key-file=${this.#path('accounts.key')}`,
@@ -109,6 +109,7 @@ export class ControlPlane {
       '--leader-elect-renew-deadline=120s',
       '--leader-elect-lease-duration=150s',
       ...CLIENT_RATE,
+      ...flags,
     ]);
   }
 
