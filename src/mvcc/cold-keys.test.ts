@@ -105,3 +105,21 @@ it('a large state uses point reads when many commands are waiting', async () => 
   await replica.store.apply(entries);
   expect(reads()).toBe(20);
 });
+
+it('deleting uncached keys evicts no others from the cache', async () => {
+  const { replica, reads } = await restarted(2 * LARGE);
+  replica.store.current('k0');
+  const success = Array.from({ length: LARGE }, (_, i) => ({ requestDeleteRange: { key: keyOf(1 + i) } }));
+  await replica.run(CommandKind.txn, TxnRequest.encode({ success }));
+  expect(replica.store.current('k1')).toBeNull();
+  expect(replica.store.current('k0')?.kv.value).toEqual(OLD);
+  expect(reads()).toBe(1 + LARGE);
+});
+
+it('a key that transactions only compare is read from the disk once', async () => {
+  const { replica, reads } = await restarted(10);
+  const guarded = TxnRequest.encode({ compare: [{ key, version: 1 }], success: [putOf(2)] });
+  for (let run = 0; run < 3; run++) await replica.run(CommandKind.txn, guarded);
+  // The other read is for the first put.
+  expect(reads()).toBe(2);
+});

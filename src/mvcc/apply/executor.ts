@@ -247,7 +247,7 @@ export class Executor {
       return { kind: 'put', put };
     }
     const revision = stamped > 0 ? stamped : memory.revision + 1;
-    const old = memory.current(name);
+    const old = memory.current(name, true);
     const prev = old?.kv;
     const change = { type: 'put' as const, name, sub: 0, kv: nextVersion(prev, revision, request), old, prev };
     this.#commit({ revision, changes: [change] });

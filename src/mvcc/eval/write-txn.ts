@@ -49,7 +49,8 @@ export type Evaluation<T> = Generator<Scan, T, KeyValue[]>;
 export interface BaseState {
   readonly revision: number;
   readonly compactRevision: number;
-  current(key: string): Current | null;
+  /** `isReplaced` tells the state that the key is being put or deleted, so that it need not cache this version. */
+  current(key: string, isReplaced?: boolean): Current | null;
   /** Whether `key` may be attached to a lease. */
   acceptsLease(id: bigint, key: string): boolean;
 }
@@ -130,10 +131,10 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     return this.changes.length + this.deferred.length > 0 ? this.revision : this.#base.revision;
   }
 
-  get(name: string): KeyValue | undefined {
+  get(name: string, isReplaced = false): KeyValue | undefined {
     const change = this.#changeOf(name);
     if (change !== undefined) return change.type === 'put' ? change.kv : undefined;
-    return this.#isDeferred(name) ? undefined : this.#before(name)?.kv;
+    return this.#isDeferred(name) ? undefined : this.#before(name, isReplaced)?.kv;
   }
 
   #isDeferred(name: string): boolean {
@@ -164,9 +165,9 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     return only?.name === name ? only : undefined;
   }
 
-  #before(name: string): Current | null {
+  #before(name: string, isReplaced: boolean): Current | null {
     if (this.#lastReadName !== name) {
-      this.#lastRead = this.#base.current(name);
+      this.#lastRead = this.#base.current(name, isReplaced);
       this.#lastReadName = name;
     }
     return this.#lastRead;
@@ -231,11 +232,15 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
 
   *delete(r: DeleteRangeRequest): Evaluation<DeleteRangeResponse> {
     const first = this.changes.length;
-    if (this.shouldDefer !== undefined && !isSingle(r.rangeEnd) && !isEmptyRange(r.key, r.rangeEnd)) {
-      const deleted = yield* this.#count(r.key, r.rangeEnd);
-      if (deleted > 0 && this.shouldDefer(first + deleted)) return yield* this.#defer(r, deleted);
+    if (isSingle(r.rangeEnd)) {
+      this.deleteKey(toName(r.key));
+    } else if (!isEmptyRange(r.key, r.rangeEnd)) {
+      if (this.shouldDefer !== undefined) {
+        const deleted = yield* this.#count(r.key, r.rangeEnd);
+        if (deleted > 0 && this.shouldDefer(first + deleted)) return yield* this.#defer(r, deleted);
+      }
+      for (const kv of yield* this.#readToDelete(r.key, r.rangeEnd)) this.deleteKey(toName(kv.key));
     }
-    for (const kv of yield* this.#readToDelete(r.key, r.rangeEnd)) this.deleteKey(toName(kv.key));
     const prevKvs = r.prevKv ? this.changes.slice(first).map(({ old }) => (old as Current).kv) : [];
     return { header: undefined, deleted: this.changes.length - first, prevKvs };
   }
@@ -267,7 +272,7 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
    * on every restart.
    */
   *#readToDelete(key: Uint8Array, end: Uint8Array): Evaluation<KeyValue[]> {
-    if (isSingle(end) || isEmptyRange(key, end) || this.deferred.length > 0) return yield* this.#read(key, end);
+    if (this.deferred.length > 0) return yield* this.#read(key, end);
     if (this.changes.some(({ kv }) => rangeContains(key, end, kv.key))) return yield* this.#read(key, end);
     const consume = (name: string, current: Current): void => {
       this.#lastReadName = name;
@@ -280,7 +285,7 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   /** Throws leaseNotFound, keyNotFound. */
   put(r: PutRequest): PutResponse {
     const name = toName(r.key);
-    const before = this.get(name);
+    const before = this.get(name, true);
     if ((r.ignoreValue || r.ignoreLease) && before === undefined) throw errors.keyNotFound();
     const lease = r.ignoreLease && before !== undefined ? before.lease : r.lease;
     if (lease !== 0n && !this.#base.acceptsLease(lease, name)) throw errors.leaseNotFound();
@@ -324,7 +329,7 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
 
   /** `moved` is true if the key is moving to another partition. */
   deleteKey(name: string, moved = false): void {
-    const before = this.get(name);
+    const before = this.get(name, true);
     if (before === undefined) return;
     this.#add('delete', name, this.#tombstone(own(before.key)), moved ? { moved } : undefined);
   }
@@ -339,7 +344,7 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     kv: KeyValue,
     move?: Pick<KeyChange, 'moved' | 'came' | 'isLoose'>,
   ): void {
-    const before = this.#before(name);
+    const before = this.#before(name, true);
     const earlier = this.#changeOf(name);
     const old = earlier === undefined ? before : earlier.type === 'put' ? earlier : null;
     const change = { type, name, sub: this.#nextSub++, kv, old, prev: before?.kv, ...move };

@@ -71,9 +71,9 @@ export class Memory implements BaseState {
     return this.counters.compactRevision;
   }
 
-  /** Reads a key for a command, which is likely to replace it. */
-  current(name: string): Current | null {
-    return this.versions.current(name, true);
+  /** Reads a key for a command, which is likely to replace it, or certain to if `isReplaced`. */
+  current(name: string, isReplaced = false): Current | null {
+    return isReplaced ? this.versions.replaced(name) : this.versions.current(name, true);
   }
 
   acceptsLease(id: bigint, name: string): boolean {

@@ -112,11 +112,25 @@ export class Versions {
     const found = this.#inMemory(name, isLast);
     if (found !== undefined) return found;
     if (this.#index.lacks(name)) return null;
-    const key = fromName(name);
-    const record = this.#disk.getSync(currentKey(key));
-    const current = record === undefined ? null : decodeCurrent(key, record);
+    const current = this.#onDisk(name);
     this.#cache.set(name, current);
     return current;
+  }
+
+  /**
+   * Like `current`, for a key that is being put or deleted. The version is not cached: it would never be read again, and
+   * would evict versions that will.
+   */
+  replaced(name: string): Current | null {
+    const found = this.#inMemory(name, true);
+    if (found !== undefined) return found;
+    return this.#index.lacks(name) ? null : this.#onDisk(name);
+  }
+
+  #onDisk(name: string): Current | null {
+    const key = fromName(name);
+    const record = this.#disk.getSync(currentKey(key));
+    return record === undefined ? null : decodeCurrent(key, record);
   }
 
   /** Returns the names for which `current` would have to read from disk. */
