@@ -1,6 +1,7 @@
 // Lease checkpoints in whole clusters: restarts keep them, and a forced cluster drops them (rule F8).
 
 import { expect, it } from 'vitest';
+import { writeEarlierFormat } from '../../src/data-directory/downgrade-data.js';
 import { Scene } from './lost-quorum-scene.js';
 import { withLimits } from './tight-limits.js';
 
@@ -28,3 +29,31 @@ it.each([
     expect(cluster.failures).toEqual([]);
   }),
 );
+
+it('a keep-alive at a member that alone ran downgrade-data clears the checkpoints of the others', () =>
+  withLimits(LIMITS, async () => {
+    const scene = await new Scene(1, { partitions: 1 }).fill();
+    const { cluster, client } = scene;
+    const servicesOf = (name: string) => cluster.node(name)!.services;
+    const lead = async (name: string): Promise<void> => {
+      const groups = cluster.names.map((one) => servicesOf(one).router.system);
+      await scene.wait(
+        groups.find(({ leadership }) => leadership.isLeader)!.transferLeadership(servicesOf(name).memberId),
+      );
+      await cluster.world.until('the new leader', 1_000, () => servicesOf(name).router.system.leadership.ready);
+    };
+    await scene.wait(client.lease.grant(100, { id: ID }));
+    await cluster.world.advance(50_000);
+    await scene.wait(cluster.node('n1')!.stop());
+    cluster.crash('n1', false);
+    // From here on no checkpoint is due, so none replaces the one that the downgrade removes.
+    await withLimits({ leaseCheckpointIntervalMs: 90_000 }, async () => {
+      await scene.wait(writeEarlierFormat('/n1', cluster.machine('n1').runtime(), 4));
+      await scene.start('n1', false);
+      await lead('n1');
+      expect(await scene.wait(client.lease.keepAliveOnce(ID))).toBe(100);
+      await lead('n2');
+      expect((await scene.wait(servicesOf('n2').lessor.timeToLive(ID, false))).ttlSeconds).toBeGreaterThanOrEqual(99);
+    });
+    expect(cluster.failures).toEqual([]);
+  }));

@@ -8,6 +8,7 @@ import { TxnRequest } from '../../proto/gen/rpc.js';
 import { User, UserChange, UserTable } from '../../proto/gen/users.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { putDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
+import { encodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { putFirstLimits } from '../mvcc/tables/limit-table.js';
 import { putFirstTable } from '../mvcc/tables/routing-record.js';
@@ -21,6 +22,7 @@ import { writeEarlierFormat } from './downgrade-data.js';
 import { identityFileIn } from './member-identity.js';
 
 const FILE = identityFileIn('/a');
+const CLEARING = encodeCheckpoints([{ id: 7n, incarnation: 1, version: 0, remainingMs: 0 }]);
 const MOVED: RoutingTable = { ...RoutingTable.empty(), version: 3, hasMoved: true };
 
 interface Contents {
@@ -117,6 +119,7 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
       'interrupted',
       [2, 4],
     ],
+    ['a cleared checkpoint', { command: [CommandKind.leaseCheckpoint, CLEARING] }, 'unapplied lease renewal', [2, 4]],
     ['a newer command', { command: [63] }, 'command of kind 63', [2, 4]],
   ])('succeeds only if the target release can read the data: %s', async (_, contents, reason, refusedBy) => {
     const member = await memberWith(contents);

@@ -11,6 +11,7 @@ import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { hasAdd } from '../mvcc/eval/request-checks.js';
 import { decodeCommand } from '../mvcc/format/command.js';
 import { getDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
+import { decodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { getConf } from '../mvcc/format/state-records.js';
 import { splitAllBlocks } from '../mvcc/format/version-blocks.js';
 import { type Command, CommandKind } from '../mvcc/state-machine-types.js';
@@ -113,6 +114,9 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
       return 'its log has an unapplied add, which that release would reject (start the member and stop it cleanly)';
     if (kind === CommandKind.changeUsers && hasBcrypt(UserChange.decode(payload))) return BCRYPT;
     if (commands.includes(kind)) continue;
+    // F8: as leader, this member would send the blanked entry to a lagging one, which would then keep its checkpoint.
+    if (kind === CommandKind.leaseCheckpoint && decodeCheckpoints(payload).some(({ remainingMs }) => remainingMs === 0))
+      return 'its log has an unapplied lease renewal (start the member, let it catch up, and stop it cleanly)';
     if (DISPENSABLE.includes(kind) && isRewritable) continue;
     if (DISPENSABLE.includes(kind))
       return 'its log has an unapplied time sample or lease checkpoint: start the member, let it catch up, and stop it while the cluster is idle';

@@ -122,9 +122,9 @@ async function hashTables(view: StateSnapshot, { index }: StateHashRequest): Pro
   const hash = createHash('sha256').update(`${revision} ${compactRevision}\n`);
   for await (const records of batches(view.iterate(leaseRange))) {
     for (const [key, record] of records) {
-      const { id, ttlSeconds, checkpoint } = decodeLease(leaseOfKey(key), record);
+      // Owners and checkpoints are left out, because `downgrade-data` removes them from one replica at a time.
+      const { id, ttlSeconds } = decodeLease(leaseOfKey(key), record);
       hash.update(`${id} ${ttlSeconds}\n`);
-      if (checkpoint !== undefined) hash.update(`checkpoint ${checkpoint.remainingMs} ${checkpoint.version}\n`);
     }
   }
   hash.update((await view.get(STANDBY_POSITION)) ?? EMPTY);

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import { FakeCluster } from '../../test/fakes/group.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { limits } from '../limits.js';
@@ -61,17 +62,29 @@ class Scene {
   }
 }
 
-it('an hour-long lease expires although the leader changes every 11 minutes, and not early', async () => {
+it('an hour-long lease expires although the leader changes every 11.5 minutes, and not early', async () => {
   const scene = await new Scene().granted();
-  for (let election = 1; election <= 5; election++) {
-    await scene.pass(11);
-    scene.elect(election % 3);
-    expect(await scene.minutesLeft()).toBe(60 - 10 * election);
+  for (const [election, minutes] of [50, 39, 28, 17, 6].entries()) {
+    await scene.pass(11.5);
+    scene.elect((election + 1) % 3);
+    expect(await scene.minutesLeft()).toBe(minutes);
   }
-  await scene.pass(9.9);
+  await scene.pass(5.9);
   expect(scene.record).toBeDefined();
   await scene.pass(0.2);
   expect(scene.record).toBeUndefined();
+});
+
+it('a lease expires although the leader changes every two minutes', async () => {
+  const scene = await new Scene().granted(600);
+  let minutes = 0;
+  for (; scene.record !== undefined && minutes < 60; minutes += 2) {
+    scene.elect((minutes + 1) % 3);
+    await scene.pass(2);
+  }
+  // Each term records its first minute, and the last term counts in full.
+  expect(minutes).toBeGreaterThanOrEqual(18);
+  expect(minutes).toBeLessThanOrEqual(20);
 });
 
 it('acknowledges a keep-alive only after the checkpoint is cleared, and lets other leases pass', async () => {
@@ -111,8 +124,9 @@ it('a deposed leader writes no checkpoint', async () => {
   const [, second, third] = scene.cluster.members;
   scene.cluster.elect(second!, [second!, third!]);
   await scene.wait(scene.lessor.keepAlive(ID));
+  const entries = scene.entries;
   await scene.pass(20);
-  expect(scene.entries).toBe(0);
+  expect(scene.entries).toBe(entries);
 });
 
 it.each([
@@ -162,13 +176,30 @@ it('writes no checkpoint while a member of an earlier release may be running', a
   expect(scene.entries).toBe(0);
 });
 
-it('batches the checkpoints of many leases', async () => {
+it('checkpoints 1,000 leases per second', async () => {
   const scene = new Scene();
   await scene.wait(Promise.all(Array.from({ length: 2_500 }, (_, i) => scene.lessor.grant(BigInt(i + 1), 3_600))));
-  await scene.pass(5.1);
-  expect(scene.entries).toBe(3);
+  await scene.pass(5);
+  for (const entries of [1, 2, 3, 3]) {
+    expect(scene.entries).toBe(entries);
+    await scene.cluster.scheduler.advance(1_000);
+  }
   expect([...scene.cluster.leader.store.leases()].every(({ checkpoint }) => checkpoint !== undefined)).toBe(true);
 });
+
+it('examines a bounded number of leases at a time, and goes on a second later', () =>
+  withLimits({ leasesExaminedMax: 10 }, async () => {
+    const scene = new Scene();
+    const ids = Array.from({ length: 30 }, (_, i) => BigInt(100 + i));
+    await scene.wait(Promise.all(ids.map((id) => scene.lessor.grant(id, 3_600))));
+    await scene.wait(Promise.all(ids.map((id) => scene.lessor.keepAlive(id))));
+    await scene.granted();
+    // The renewed leases need no checkpoint, but are due before the abandoned one.
+    await scene.cluster.scheduler.advance(limits.leaseCheckpointIntervalMs + 2_500);
+    expect(scene.entries).toBe(0);
+    await scene.cluster.scheduler.advance(1_000);
+    expect(scene.entries).toBe(1);
+  }));
 
 it('a downgrade removes checkpoints from the records', async () => {
   const plain = { id: ID, ttlSeconds: 9, incarnation: 4, revoking: false, partitions: [2] };

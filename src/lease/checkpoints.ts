@@ -21,6 +21,8 @@ const RENEWAL_OVERDUE_OF_TTL = 0.6;
 /** The pause between entries as a fraction of the interval: 30 s to collect a batch, or 1 s if more leases are due. */
 const PAUSE_OF_INTERVAL = 1 / 10;
 const BUSY_PAUSE_OF_INTERVAL = 1 / 300;
+/** A lease from an earlier term gets its first checkpoint after a minute, so that it expires although terms are short. */
+const INHERITED_DELAY_OF_INTERVAL = 1 / 5;
 
 export interface CheckpointPolicy {
   /** Whether this member writes checkpoints and continues from them. It clears those of other leaders in any case. */
@@ -40,8 +42,12 @@ export interface CheckpointParts {
 
 interface Tracked extends HeapItem {
   readonly lease: LeaseDeadline;
-  /** `possible`: a checkpoint is stored, or was proposed and may yet apply. `clearing`: so is its removal. */
-  checkpoint: 'none' | 'possible' | 'clearing';
+  /**
+   * `unknown`: this replica has no checkpoint from an earlier term, but another may, because `downgrade-data` removes
+   * them from one replica at a time. `possible`: a checkpoint is stored, or was proposed and may yet apply. `clearing`:
+   * so is its removal.
+   */
+  checkpoint: 'none' | 'unknown' | 'possible' | 'clearing';
   /** A keep-alive has arrived in this term. */
   isRenewed: boolean;
 }
@@ -61,24 +67,27 @@ export class Checkpoints {
     parts.term.onEnd(() => this.#timer?.cancel());
   }
 
-  /** Call after `Deadlines.add`. Shortens the deadline of a lease that has a checkpoint. */
-  add(record: LeaseRecord): void {
+  /**
+   * Call after `Deadlines.add`. Shortens the deadline of a lease that has a checkpoint. `isNew` is false for a lease from
+   * an earlier term.
+   */
+  add(record: LeaseRecord, isNew: boolean): void {
     const { deadlines, policy } = this.#parts;
     this.remove(record.id);
     const isStored = hasCheckpoint(record);
-    const isWanted = policy.isEnabled && record.ttlSeconds * 1_000 > limits.leaseCheckpointIntervalMs;
-    const lease = isStored || isWanted ? deadlines.get(record.id) : undefined;
+    const isLong = record.ttlSeconds * 1_000 > limits.leaseCheckpointIntervalMs;
+    const lease = isStored || isLong ? deadlines.get(record.id) : undefined;
     if (lease === undefined) return;
-    const checkAtMs = this.#nowMs() + limits.leaseCheckpointIntervalMs;
+    const checkAtMs = this.#nowMs() + limits.leaseCheckpointIntervalMs * (isNew ? 1 : INHERITED_DELAY_OF_INTERVAL);
     const tracked: Tracked = {
       lease,
       checkAtMs,
       place: -1,
-      checkpoint: isStored ? 'possible' : 'none',
+      checkpoint: isStored ? 'possible' : isNew ? 'none' : 'unknown',
       isRenewed: false,
     };
     this.#tracked.set(record.id, tracked);
-    if (!isWanted) return;
+    if (!policy.isEnabled || !isLong) return;
     if (isStored)
       deadlines.shorten(lease, Math.max(record.checkpoint?.remainingMs ?? 0, limits.leaseCheckpointGraceMs));
     this.#heap.push(tracked);
@@ -97,6 +106,10 @@ export class Checkpoints {
     const tracked = this.#tracked.get(id);
     if (tracked === undefined) return true;
     tracked.isRenewed = true;
+    if (tracked.checkpoint === 'unknown') {
+      if (!this.#parts.policy.isSupported()) return true;
+      tracked.checkpoint = 'possible';
+    }
     if (tracked.checkpoint === 'possible') {
       tracked.checkpoint = 'clearing';
       this.#toClear.push(tracked);
@@ -130,7 +143,7 @@ export class Checkpoints {
     return this.#parts.clock.monotonicMs();
   }
 
-  /** The timer runs for at most one interval, so a lease that is added meanwhile is never due before it fires. */
+  /** The timer runs for at most one interval, so a lease that is granted meanwhile is never due before it fires. */
   #arm(pauseMs: number): void {
     const { term, runtime } = this.#parts;
     const first = this.#heap.peek();
@@ -145,6 +158,7 @@ export class Checkpoints {
   async #writeDue(): Promise<void> {
     const { group, term, runtime } = this.#parts;
     const changes = this.#takeDue();
+    const isBusy = (this.#heap.peek()?.checkAtMs ?? Number.POSITIVE_INFINITY) <= this.#nowMs();
     this.#isWriting = true;
     try {
       if (changes.length > 0) await this.#log(changes);
@@ -153,7 +167,6 @@ export class Checkpoints {
         runtime.logger.warn({ err: error, group: group.id }, 'lease: checkpoint failed; retrying later');
     }
     this.#isWriting = false;
-    const isBusy = changes.length >= limits.leaseCheckpointsPerEntryMax;
     this.#arm(limits.leaseCheckpointIntervalMs * (isBusy ? BUSY_PAUSE_OF_INTERVAL : PAUSE_OF_INTERVAL));
   }
 
@@ -165,7 +178,7 @@ export class Checkpoints {
     const mayWrite = policy.isSupported() && !group.store.standby.isReadOnly;
     const nowMs = this.#nowMs();
     const changes: CheckpointChange[] = [];
-    while (changes.length < limits.leaseCheckpointsPerEntryMax) {
+    for (let left = limits.leasesExaminedMax; left > 0 && changes.length < limits.leaseCheckpointsPerEntryMax; left--) {
       const tracked = this.#heap.peek();
       if (tracked === undefined || tracked.checkAtMs > nowMs) break;
       const { lease } = tracked;

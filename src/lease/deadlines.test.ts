@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../test/fakes/scheduler.js';
-import { DeadlineHeap, type HeapItem } from './deadlines.js';
+import { limits } from '../limits.js';
+import { DeadlineHeap, Deadlines, type HeapItem } from './deadlines.js';
 
 describe('DeadlineHeap', () => {
   it('agrees with sorting, under pushes, updates and removals', () => {
@@ -36,4 +37,17 @@ describe('DeadlineHeap', () => {
     heap.push(item);
     expect(() => heap.push(item)).toThrow('already');
   });
+});
+
+it('takeDue examines a bounded number of renewed leases at a time', () => {
+  let nowMs = 0;
+  const deadlines = new Deadlines(1, { monotonicMs: () => nowMs, wallMs: () => 0 });
+  for (let id = 1n; id <= limits.leasesExaminedMax; id++) {
+    deadlines.add(id, 10, false);
+    deadlines.renew(deadlines.get(id)!, 5_000);
+  }
+  deadlines.add(0n, 11, false);
+  nowMs = 11_000;
+  expect([deadlines.takeDue(nowMs, 5), deadlines.nextCheckMs]).toEqual([[], nowMs]);
+  expect(deadlines.takeDue(nowMs, 5)).toMatchObject([{ id: 0n }]);
 });

@@ -1,6 +1,7 @@
 // The leader's in-memory lease deadlines for one group. Each leader term starts with a new set.
 
 import { invariant } from '../errors.js';
+import { limits } from '../limits.js';
 import type { Clock } from '../runtime/ports.js';
 
 export interface HeapItem {
@@ -193,11 +194,11 @@ export class Deadlines {
 
   /**
    * Removes and returns up to `max` leases whose deadline has passed. The caller must expire each of them or put it
-   * back.
+   * back. After `leasesExaminedMax` leases it returns early, and `nextCheckMs` is then still in the past.
    */
   takeDue(nowMs: number, max: number): LeaseDeadline[] {
     const due: LeaseDeadline[] = [];
-    while (due.length < max) {
+    for (let left = limits.leasesExaminedMax; left > 0 && due.length < max; left--) {
       const first = this.#heap.peek();
       if (first === undefined || first.checkAtMs > nowMs) break;
       if (first.deadlineMs > nowMs) {

@@ -57,7 +57,7 @@ export class LeaseHome {
       granted: (lease) => {
         this.#count++;
         this.#leading.now?.deadlines.add(lease.id, lease.ttlSeconds, true);
-        this.#leading.now?.checkpoints.add(lease);
+        this.#leading.now?.checkpoints.add(lease, true);
         this.#leading.now?.expiry.wake();
       },
       revoking: (lease) => {
@@ -121,7 +121,7 @@ export class LeaseHome {
     for (const lease of this.#group.store.leases()) {
       deadlines.add(lease.id, lease.ttlSeconds, false);
       if (lease.revoking) deadlines.revoking(lease.id);
-      else checkpoints.add(lease);
+      else checkpoints.add(lease, false);
     }
     const expiry = new Expiry({ group: this.#group, term, deadlines, rate: this.#rate, runtime });
     return { term, deadlines, checkpoints, expiry, revocations: new Revocations(term, this.#options) };
@@ -135,7 +135,7 @@ export class LeaseHome {
       if (lease.revoking) now.revocations.add(lease);
       else {
         now.deadlines.add(lease.id, lease.ttlSeconds, false);
-        now.checkpoints.add(lease);
+        now.checkpoints.add(lease, false);
       }
     }
     now.expiry.wake();

@@ -35,6 +35,8 @@ export interface LessorOptions {
   readonly minTtlSeconds: number;
   /** Whether the remaining time of long leases survives leader changes. Default true. */
   readonly leaseCheckpoints?: boolean | undefined;
+  /** Whether a peer has reported the cluster's incarnation. After `downgrade-data` the member table lacks it for a moment. */
+  readonly hasIncarnation?: () => boolean;
   /** Set only if the cluster has several partitions. */
   readonly transactions?: Pick<Transactions, 'endLeases'> | undefined;
   readonly revisions?: CurrentRevision | undefined;
@@ -99,6 +101,7 @@ class NodeLessor {
     transactions = NO_TRANSACTIONS,
     revisions,
     leaseCheckpoints = true,
+    hasIncarnation = (): boolean => false,
   }: LessorOptions) {
     const { timers } = runtime;
     this.minTtlSeconds = minTtlSeconds;
@@ -114,7 +117,10 @@ class NodeLessor {
     this.inspect = this.#permissions.inspect;
     this.inspectHere = this.#permissions.inspectHere;
     const onExpired = (lateMs: number): void => this.#onExpired?.(lateMs);
-    const checkpoints = { isEnabled: leaseCheckpoints, isSupported: (): boolean => this.#knowsOwners };
+    const checkpoints = {
+      isEnabled: leaseCheckpoints,
+      isSupported: (): boolean => this.#knowsOwners || hasIncarnation(),
+    };
     const homeIn = (group: GroupHandle): Home => ({
       group,
       home: new LeaseHome({ home: group, partition, runtime, transactions, checkpoints, onExpired }),

@@ -7,4 +7,6 @@ export const leaseCheckpointLimits = {
   leaseCheckpointGraceMs: 60_000,
   /** Leases in one checkpoint entry. */
   leaseCheckpointsPerEntryMax: 1_000,
+  /** Leases that one event-loop tick examines for checkpoints, or for expiry. After an election all are due together. */
+  leasesExaminedMax: 10_000,
 } as const;

@@ -68,6 +68,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
       runtime,
       minTtlSeconds: minTtlSeconds(config),
       leaseCheckpoints: config.leaseCheckpoints,
+      hasIncarnation: () => Boolean(host.transport.admission?.lineage.incarnation),
       transactions,
       revisions,
     }),
