@@ -289,6 +289,8 @@ export const limits = {
   remoteCursorsMax: 64,
   /** A long poll for events from a node without a replica gets a response after this time even if there are no events. */
   remoteFollowMs: 2_000,
+  /** Bytes of events that a partition's leader keeps in memory until those nodes have fetched them. */
+  remoteFollowBytesMax: 16 * MiB,
 
   /** Bytes of current values that one group caches in memory. */
   mvccCacheBytesMax: 32 * MiB,

@@ -8,6 +8,7 @@ import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { Timers } from '../../runtime/ports.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { historyOf, wireHistory } from './history-response.js';
+import { RecentEvents } from './recent-events.js';
 import { atLeader } from './replica-view.js';
 
 export interface FollowServerOptions {
@@ -21,23 +22,22 @@ export class FollowServer {
   readonly #options: FollowServerOptions;
   /** For each feed ID with a waiting poll, the function that ends the wait. */
   readonly #waiting = new Map<number, () => void>();
-  /** Cache of the newest events. Invariant: it holds every revision above `#recentFrom`. */
-  #recent: RevisionEvents[] = [];
-  #recentFrom: number;
-  #recentEvents = 0;
-  /** True if no poll has arrived since startup or since the cache last overflowed. */
-  #idle = true;
+  readonly #recent: RecentEvents;
 
   constructor(options: FollowServerOptions) {
     const { group } = options;
     this.#options = options;
-    this.#recentFrom = group.store.revision;
-    group.store.onEvents((batch) => void (batch.isPart || this.#applied(batch)));
+    this.#recent = new RecentEvents(group.store.revision);
+    group.store.onEvents((batch) => {
+      if (batch.isPart) return;
+      this.#recent.add(batch);
+      if (this.#waiting.size > 0) this.#wakeAll();
+    });
     group.store.onMassDeletion(() => {
-      this.#forget();
+      this.#recent.clear(group.store.revision);
       this.#wakeAll();
     });
-    group.store.onReset(() => this.#forget());
+    group.store.onReset(() => this.#recent.clear(group.store.revision));
     group.onLeadership(({ isLeader }) => {
       // End the waiting polls, so that their senders find the next leader.
       if (!isLeader) this.#wakeAll();
@@ -49,7 +49,7 @@ export class FollowServer {
 
   async #follow({ feed, from, want, begin, omitsLarge }: Follow): Promise<FollowedInit> {
     const { group, closedRevision } = this.#options;
-    this.#idle = false;
+    this.#recent.keepFor(feed, begin ? group.store.revision : from);
     this.#waiting.get(feed)?.();
     if (begin) return this.#responseWith(await closedRevision(0), []);
     let closed = group.store.revision;
@@ -58,12 +58,8 @@ export class FollowServer {
       await this.#waitForChange(feed);
       closed = Math.max(from, group.store.revision);
     }
-    if (from >= this.#recentFrom) {
-      return this.#responseWith(
-        closed,
-        this.#recent.filter(({ revision }) => revision > from && revision <= closed),
-      );
-    }
+    const recent = this.#recent.between(from, closed);
+    if (recent !== undefined) return this.#responseWith(closed, recent);
     return this.#response(await historyOf(group, from + 1, closed, limits.watchCatchUpEvents, true, omitsLarge));
   }
 
@@ -91,26 +87,5 @@ export class FollowServer {
 
   #wakeAll(): void {
     for (const end of [...this.#waiting.values()]) end();
-  }
-
-  #applied(batch: RevisionEvents): void {
-    if (this.#idle && this.#waiting.size === 0) {
-      // No node is polling, so nothing is cached.
-      this.#forget();
-      return;
-    }
-    this.#recent.push(batch);
-    this.#recentEvents += batch.events.length;
-    if (this.#recentEvents > limits.watchCatchUpEvents) {
-      this.#forget();
-      this.#idle = true;
-    }
-    this.#wakeAll();
-  }
-
-  #forget(): void {
-    this.#recent = [];
-    this.#recentEvents = 0;
-    this.#recentFrom = this.#options.group.store.revision;
   }
 }

@@ -39,7 +39,8 @@ export function wireHistory(all: readonly RevisionEvents[], covered: number): Hi
   return { revisions, covered };
 }
 
-function bytesOf({ events }: RevisionEvents): number {
+/** Estimates the encoded size of a revision's events. */
+export function bytesOf({ events }: RevisionEvents): number {
   return events.reduce((sum, { kv, prev }) => sum + sizeOf(kv) + (prev === undefined ? 0 : sizeOf(prev)), 0);
 }
 

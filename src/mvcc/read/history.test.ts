@@ -79,3 +79,34 @@ it('a watch that catches up and a snapshot read only a few large values ahead', 
   }
   expect(exported).toBe(100);
 });
+
+it('reads the previous versions of different keys in parallel', async () => {
+  const state = new CountingState();
+  const replica = await Replica.on(state);
+  const KEYS = 100;
+  for (const value of ['old', 'new']) {
+    for (let i = 0; i < KEYS; i++)
+      await replica.run(
+        CommandKind.put,
+        PutRequest.encode({ key: Buffer.from(`k${i}`), value: Buffer.from(value + i) }),
+      );
+  }
+  const { store } = replica;
+  let [open, openMax] = [0, 0];
+  const snapshot = state.snapshot.bind(state);
+  state.snapshot = () => {
+    const view = snapshot();
+    const iterate: typeof view.iterate = (range) => {
+      const { nextMany, close } = view.iterate(range);
+      openMax = Math.max(openMax, ++open);
+      return { nextMany, close: () => close().finally(() => open--) };
+    };
+    return { ...view, iterate };
+  };
+  const history = await store.history(store.revision - KEYS + 1, store.revision, 1_000, true);
+  expect(history.map(({ events }) => `${events[0]?.prev?.value}`)).toEqual(
+    Array.from({ length: KEYS }, (_, i) => `old${i}`),
+  );
+  expect(openMax).toBeGreaterThan(KEYS / 4);
+  expect(openMax).toBeLessThan(KEYS / 2);
+});

@@ -10,6 +10,9 @@ import { type Change, decodeChange, encodeChange, revisionOfChange, subOfChange 
 import { scanChanges } from '../format/version-blocks.js';
 import type { MvccEvent, RevisionEvents } from '../state-machine-types.js';
 
+/** Previous versions that are read together. A busy member finishes only one step of a read in each event-loop tick. */
+const PARALLEL_LOOKUPS = 32;
+
 /** How much an event counts toward `eventsMax`. Large events count as several. */
 const weightOf = ({ kv, prev }: MvccEvent): number => {
   const bytes = kv.key.length + kv.value.length + (prev?.value.length ?? 0);
@@ -40,9 +43,32 @@ class PreviousVersions {
    */
   #changes: Change[] = [];
   #hasDeleted = false;
+  /** The results of `lookUp`, by the change's own key-value. */
+  readonly #found = new Map<KeyValue, KeyValue | undefined>();
 
   constructor(view: StateSnapshot) {
     this.#view = view;
+  }
+
+  /** Reads in parallel what `of` will need for the next changes. `prevFrom` is as in `readHistory`. */
+  async lookUp(
+    next: readonly (readonly [revision: number, change: Change, sub: number])[],
+    prevFrom: number,
+  ): Promise<void> {
+    this.#found.clear();
+    const seen = new Set<string>();
+    const missing = next.filter(([revision, { kv, moved }]) => {
+      const name = toName(kv.key);
+      const isKnown = this.#known.has(name) || seen.has(name);
+      seen.add(name);
+      return !isKnown && !moved && kv.version !== 1 && revision > prevFrom;
+    });
+    const reads = missing.map(async ([revision, { kv }]) => {
+      this.#found.set(kv, await readPrevious(this.#view, kv.key, revision));
+    });
+    // The view must stay open until every read has ended, even if one fails.
+    await Promise.allSettled(reads);
+    await Promise.all(reads);
   }
 
   passed(revision: number, change: Change): void {
@@ -57,7 +83,9 @@ class PreviousVersions {
   }
 
   /** For the change last given to `passed`, returns its key's version before that revision. */
-  async of({ key, version }: KeyValue): Promise<KeyValue | undefined> {
+  async of(kv: KeyValue): Promise<KeyValue | undefined> {
+    if (this.#found.has(kv)) return this.#found.get(kv);
+    const { key, version } = kv;
     // A new key has no previous version. Skip the lookup, which would make LevelDB scan all deleted records around the
     // key.
     if (version === 1 && !this.#hasDeleted) return undefined;
@@ -83,10 +111,14 @@ export async function readHistory(
   const previous = new PreviousVersions(view);
   let [total, totalBefore] = [0, 0];
   for await (const entries of scanChanges(view, from, to, Math.min(limits.rangeBatchKeys, eventsMax + 1))) {
-    for (const [key, value] of entries) {
+    const changes = entries.map(([key, value]) => {
       const revision = revisionOfChange(key);
-      const change = decodeChange(revision, value);
+      return [revision, decodeChange(revision, value), subOfChange(key)] as const;
+    });
+    for (const [i, [revision, change, sub]] of changes.entries()) {
       const { type, kv, moved } = change;
+      if (prevFrom !== undefined && i % PARALLEL_LOOKUPS === 0)
+        await previous.lookUp(changes.slice(i, i + PARALLEL_LOOKUPS), prevFrom);
       if (prevFrom !== undefined) previous.passed(revision, change);
       if (moved) continue;
       let last = out.at(-1);
@@ -99,7 +131,6 @@ export async function readHistory(
       if (omitsLarge && total - totalBefore >= limits.historyRevisionEventsMax) {
         return [...out.slice(0, -1), { revision, events: [], isOmitted: true }];
       }
-      const sub = subOfChange(key);
       const wanted = prevFrom !== undefined && revision - 1 >= prevFrom;
       const prev = wanted ? await previous.of(kv) : undefined;
       const event = { type, sub, kv, prev };
