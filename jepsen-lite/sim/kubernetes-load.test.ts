@@ -21,6 +21,10 @@ it('separates pods, leases and events, and every watch keeps up', { timeout: 180
   const view = () => routers[0]!.routes.view;
   const homes = (): number[] => TYPES.map((type) => view().slots.partitionOf(Buffer.from(`/registry/${type}/`)));
   await world.until('a member without a replica', 60_000, () => routers.some(({ groups }) => !groups[0]!.isHere));
+  for (const name of cluster.names) {
+    const { maintenance } = cluster.client(`status-${name}`, { endpoints: [`${name}:2379`] });
+    expect((await world.wait(maintenance.status(), CALL_MS)).errors).toEqual([]);
+  }
   const client = cluster.client('c', { callTimeoutMs: CALL_MS });
   const { lease } = await world.wait(client.lease.session(3_600), CALL_MS);
   const { revision: start } = await world.wait(client.kv.put('start', ''), CALL_MS);

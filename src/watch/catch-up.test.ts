@@ -1,8 +1,13 @@
 import { afterEach, expect, it } from 'vitest';
+import { KeyValue } from '../../proto/gen/kv.js';
 import { FakeCluster } from '../../test/fakes/group.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
 import { limits } from '../limits.js';
+import type { RevisionEvents } from '../mvcc/state-machine-types.js';
+import type { FeedSource, SourceListener } from './feed-source.js';
+import { GroupFeed } from './group-feed.js';
 import { createWatchHub } from './hub.js';
+import { type Receiver, Watcher } from './watcher.js';
 
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
@@ -20,4 +25,48 @@ it('watches that resume at many revisions read the history at most twice', async
   await cluster.scheduler.settle();
   expect(client.take().filter((line) => line.includes('+a'))).toHaveLength(chunks);
   expect(store.historyReads).toBeLessThanOrEqual(2 * chunks);
+});
+
+it('a watch catches up with a constant writer although other partitions take every second revision', async () => {
+  const cluster = new FakeCluster();
+  const log: RevisionEvents[] = [];
+  let listener: SourceListener | undefined;
+  const write = (): void => {
+    const kv = { ...KeyValue.empty(), key: Buffer.from('a') };
+    const batch: RevisionEvents = {
+      revision: source.revision + 1,
+      events: [{ type: 'put', sub: 0, kv, prev: undefined }],
+    };
+    log.push(batch);
+    source.revision += 2;
+    listener?.events(batch);
+    listener?.advanced(source.revision);
+  };
+  const source = {
+    revision: 0,
+    compactRevision: -1,
+    listen: (one: SourceListener) => {
+      listener = one;
+    },
+    begin: () => {},
+    history: async (from: number, to: number) => {
+      if (log.length < 50) write();
+      return log.filter(({ revision }) => revision >= from && revision <= to);
+    },
+  };
+  const feed = new GroupFeed(source as unknown as FeedSource, cluster.leader.host.runtime);
+  write();
+  const seen: number[] = [];
+  const event: Receiver['event'] = (_, revision) => void seen.push(revision);
+  const receiver = { hasRoom: true, lagging: 0, event, caughtUp: () => {} } as unknown as Receiver;
+  const options = {
+    span: { key: 'a', end: undefined },
+    startRevision: 1,
+    prevKv: false,
+    noPut: false,
+    noDelete: false,
+  };
+  feed.add(new Watcher(0, feed, receiver, options));
+  await cluster.scheduler.settle();
+  expect([feed.lagging, seen]).toEqual([0, [1, 3]]);
 });

@@ -13,6 +13,7 @@
 import { toName } from '../bytes.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
+import { weightOfAll } from '../mvcc/read/history.js';
 import { largeResultBytesMax } from '../mvcc/read/large-result.js';
 import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -157,8 +158,9 @@ export class CatchUp {
     try {
       const batches = from > to ? [] : await source.history(from, to, limits.watchCatchUpEvents, prevKv);
       if (epoch !== this.#epoch) return undefined;
-      // The chunk is complete up to `to` only if it is empty or reaches `to`. Otherwise it may have been cut short.
-      const covered = batches.at(-1)?.revision ?? to;
+      // A partition's last event is often below `to`, because other partitions took the revisions in between.
+      const isCutShort = weightOfAll(batches) >= limits.watchCatchUpEvents;
+      const covered = isCutShort ? (batches.at(-1)?.revision ?? to) : to;
       if (batches.at(-1)?.isOmitted) {
         return { from, covered: covered - 1, batches: batches.slice(0, -1), prevKv, endsAtLarge: true };
       }

@@ -163,14 +163,15 @@ async function* scanHistory(
   }
 }
 
-/** The version of `key` before `revision`, if the key existed then. */
+/** The version of `key` before `revision`, if the key existed then. `index` is where its position is looked up. */
 export async function readPrevious(
   view: StateSnapshot,
   key: Uint8Array,
   revision: number,
+  index: View = view,
 ): Promise<KeyValue | undefined> {
   // A history record can list several versions, and some may be newer than `revision`.
-  const at = (await historyRecordBefore(view, key, revision, 0))?.findLast((past) => past.revision < revision);
+  const at = (await historyRecordBefore(index, key, revision, 0))?.findLast((past) => past.revision < revision);
   if (at === undefined || at.tombstone) return undefined;
   const change = await readChange(view, at.revision, at.sub);
   invariant(change.type === 'put', 'a history record lists a delete as a put');

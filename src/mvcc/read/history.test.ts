@@ -1,13 +1,15 @@
 import { expect, it } from 'vitest';
-import { PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
+import { CompactionRequest, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { CountingState } from '../../../test/fakes/counting-state.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { limits } from '../../limits.js';
+import type { StoreIterator } from '../../runtime/ports.js';
 import { CommandKind } from '../state-machine-types.js';
 import { stateAt } from '../state-transfer.js';
 import { weightOfAll } from './history.js';
 
 const VALUE_BYTES = 100_000;
+const KEYS = 100;
 
 it('history returns only as many large events as fit in a watch buffer, and indicates that there are more', async () => {
   const { watchCatchUpEvents: eventsMax, watchCatchUpEventBytes, watchStreamBufferBytesMax } = limits;
@@ -80,33 +82,46 @@ it('a watch that catches up and a snapshot read only a few large values ahead', 
   expect(exported).toBe(100);
 });
 
-it('reads the previous versions of different keys in parallel', async () => {
+/** A store in which each of `KEYS` keys was put twice. `onLookup` is called for each backward scan of the live state. */
+async function overwritten(onLookup: (iterator: StoreIterator) => StoreIterator) {
   const state = new CountingState();
   const replica = await Replica.on(state);
-  const KEYS = 100;
   for (const value of ['old', 'new']) {
-    for (let i = 0; i < KEYS; i++)
-      await replica.run(
-        CommandKind.put,
-        PutRequest.encode({ key: Buffer.from(`k${i}`), value: Buffer.from(value + i) }),
-      );
+    for (let i = 0; i < KEYS; i++) {
+      const put = { key: Buffer.from(`k${i}`), value: Buffer.from(value + i) };
+      await replica.run(CommandKind.put, PutRequest.encode(put));
+    }
   }
+  const iterate = state.iterate.bind(state);
+  state.iterate = (range) => (range.reverse === true ? onLookup(iterate(range)) : iterate(range));
   const { store } = replica;
-  let [open, openMax] = [0, 0];
-  const snapshot = state.snapshot.bind(state);
-  state.snapshot = () => {
-    const view = snapshot();
-    const iterate: typeof view.iterate = (range) => {
-      const { nextMany, close } = view.iterate(range);
-      openMax = Math.max(openMax, ++open);
-      return { nextMany, close: () => close().finally(() => open--) };
-    };
-    return { ...view, iterate };
+  const expectPrevious = async (): Promise<void> => {
+    const history = await store.history(store.revision - KEYS + 1, store.revision, 1_000, true);
+    expect(history.map(({ events }) => `${events[0]?.prev?.value}`)).toEqual(
+      Array.from({ length: KEYS }, (_, i) => `old${i}`),
+    );
   };
-  const history = await store.history(store.revision - KEYS + 1, store.revision, 1_000, true);
-  expect(history.map(({ events }) => `${events[0]?.prev?.value}`)).toEqual(
-    Array.from({ length: KEYS }, (_, i) => `old${i}`),
-  );
+  return { replica, expectPrevious };
+}
+
+it('looks up previous versions in parallel in the live state, because a view serves one read at a time', async () => {
+  let [open, openMax] = [0, 0];
+  const { expectPrevious } = await overwritten(({ nextMany, close }) => {
+    openMax = Math.max(openMax, ++open);
+    return { nextMany, close: () => close().finally(() => open--) };
+  });
+  await expectPrevious();
   expect(openMax).toBeGreaterThan(KEYS / 4);
   expect(openMax).toBeLessThan(KEYS / 2);
+});
+
+it('does not trust the live state after a compaction during the read', async () => {
+  let compaction: Promise<unknown> | undefined;
+  const { replica, expectPrevious } = await overwritten(({ close }) => {
+    compaction ??= replica.run(CommandKind.compact, CompactionRequest.encode({ revision: replica.store.revision }));
+    // The compaction removes the records that the scan looks for.
+    return { nextMany: async () => compaction?.then(() => []) ?? [], close };
+  });
+  await expectPrevious();
+  expect(compaction).toBeDefined();
 });

@@ -5,13 +5,23 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { StateSnapshot } from '../../storage/storage-types.js';
+import type { View } from '../format/feed.js';
 import { readPrevious, scanAt } from '../format/scan.js';
 import { type Change, decodeChange, encodeChange, revisionOfChange, subOfChange } from '../format/state-records.js';
 import { scanChanges } from '../format/version-blocks.js';
 import type { MvccEvent, RevisionEvents } from '../state-machine-types.js';
 
-/** Previous versions that are read together. A busy member finishes only one step of a read in each event-loop tick. */
+/** Previous versions that are read together. */
 const PARALLEL_LOOKUPS = 32;
+
+/**
+ * The state on disk as it is now. A point-in-time view serves one read in each event-loop tick, which on a busy member is
+ * slower than the writers. The live state serves many, and has the same history until a compaction or a snapshot.
+ */
+export interface LiveState {
+  readonly disk: View;
+  hasSameHistory(): boolean;
+}
 
 /** How much an event counts toward `eventsMax`. Large events count as several. */
 const weightOf = ({ kv, prev }: MvccEvent): number => {
@@ -35,6 +45,7 @@ export function weightOfAll(all: readonly RevisionEvents[]): number {
  */
 class PreviousVersions {
   readonly #view: StateSnapshot;
+  readonly #live: LiveState;
   readonly #known = new Map<string, KeyValue | undefined>();
   #revision = 0;
   /**
@@ -46,7 +57,8 @@ class PreviousVersions {
   /** The results of `lookUp`, by the change's own key-value. */
   readonly #found = new Map<KeyValue, KeyValue | undefined>();
 
-  constructor(view: StateSnapshot) {
+  constructor(view: StateSnapshot, live: LiveState) {
+    this.#live = live;
     this.#view = view;
   }
 
@@ -56,6 +68,7 @@ class PreviousVersions {
     prevFrom: number,
   ): Promise<void> {
     this.#found.clear();
+    if (!this.#live.hasSameHistory()) return;
     const seen = new Set<string>();
     const missing = next.filter(([revision, { kv, moved }]) => {
       const name = toName(kv.key);
@@ -64,11 +77,11 @@ class PreviousVersions {
       return !isKnown && !moved && kv.version !== 1 && revision > prevFrom;
     });
     const reads = missing.map(async ([revision, { kv }]) => {
-      this.#found.set(kv, await readPrevious(this.#view, kv.key, revision));
+      this.#found.set(kv, await readPrevious(this.#view, kv.key, revision, this.#live.disk));
     });
-    // The view must stay open until every read has ended, even if one fails.
+    // `of` repeats a failed or outdated read on the view, and reports any error.
     await Promise.allSettled(reads);
-    await Promise.all(reads);
+    if (!this.#live.hasSameHistory()) this.#found.clear();
   }
 
   passed(revision: number, change: Change): void {
@@ -101,6 +114,7 @@ class PreviousVersions {
  */
 export async function readHistory(
   view: StateSnapshot,
+  live: LiveState,
   from: number,
   to: number,
   eventsMax: number,
@@ -108,7 +122,7 @@ export async function readHistory(
   omitsLarge = false,
 ): Promise<RevisionEvents[]> {
   const out: { revision: number; events: MvccEvent[] }[] = [];
-  const previous = new PreviousVersions(view);
+  const previous = new PreviousVersions(view, live);
   let [total, totalBefore] = [0, 0];
   for await (const entries of scanChanges(view, from, to, Math.min(limits.rangeBatchKeys, eventsMax + 1))) {
     const changes = entries.map(([key, value]) => {

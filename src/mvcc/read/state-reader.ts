@@ -416,11 +416,16 @@ export class MvccReads {
     prevKv: boolean,
     omitsLarge = false,
   ): Promise<RevisionEvents[]> {
+    const { memory, writes } = this;
+    const { counters } = memory;
     const { view, revision, compactRevision } = await this.wholeView();
     try {
       if (from < compactRevision) throw errors.compacted();
       const prevFrom = prevKv ? compactRevision : undefined;
-      return await readHistory(view, from, Math.min(to, revision), eventsMax, prevFrom, omitsLarge);
+      const hasSameHistory = (): boolean =>
+        !writes.isStopped && memory.counters === counters && counters.compactRevision === compactRevision;
+      const live = { disk: memory.disk, hasSameHistory };
+      return await readHistory(view, live, from, Math.min(to, revision), eventsMax, prevFrom, omitsLarge);
     } finally {
       await view.close();
     }

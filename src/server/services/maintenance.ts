@@ -93,7 +93,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       return { header: undefined, alarms: await alarm(request, context) };
     }),
     interceptor.unary(MaintenanceService.status, () => {
-      const { main } = router;
+      // A member without a replica of the first partition does not follow its leader, which also leads the system group.
+      const main = router.main.isHere ? router.main : system;
       const raft = main.status();
       const problems = system.store.alarms.map(alarmText);
       return {
