@@ -3,9 +3,11 @@
 
 // Needs: etcd
 
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { connect } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { Client } from '../../src/client/index.js';
@@ -21,10 +23,14 @@ import { Load } from './chart/load.js';
 import { createNamespace, defineOperatorKinds, read, type StatefulSet, statefulSetPath } from './chart/objects.js';
 import type { PodWorker } from './chart/pod-worker.js';
 
-/** Less than the chart's leaveTimeoutSeconds, so a member that waits until then fails the test. */
-const STEP_MS = Number(process.env['HEXKEEP_CHART_STEP_MS'] ?? 170_000);
+/** This only ends a hang. */
+const STEP_MS = 600_000;
 const POLL_MS = 500;
 const TIMEOUTS = { callTimeoutMs: 45_000, connectTimeoutMs: 45_000 };
+
+interface Backup {
+  readonly histories: { readonly restorable: { readonly to: { readonly revision: number } }[] }[];
+}
 
 const folder = temporaryFolder('chart');
 let store: Cluster;
@@ -66,6 +72,7 @@ afterAll(async () => {
 function waitFor(what: string, probe: () => boolean | Promise<boolean>): Promise<unknown> {
   const checked = (): boolean | Promise<boolean> => {
     kubelet.check();
+    expect(kubelet.log).not.toContain('--leave-timeout has passed');
     return probe();
   };
   return until(what, checked, STEP_MS, POLL_MS);
@@ -123,6 +130,14 @@ async function expectUpgrade(values: { readonly image: { readonly tag: string } 
   expect(before).toMatchObject(await memberIds());
 }
 
+async function restartAll(): Promise<void> {
+  const before = uids();
+  await kubectl('delete', 'pods', '--wait=false', '--selector=app.kubernetes.io/instance=hexkeep');
+  const isNew = (uid: string): boolean => !before.includes(uid);
+  await waitFor('new pods', () => uids().filter(isNew).length === before.length);
+  await rolledOut();
+}
+
 async function uninstall(): Promise<void> {
   await load?.stop();
   client?.close();
@@ -149,6 +164,7 @@ describe('a release with the default values, under load', () => {
     const port = await kubelet.services.expose(`hexkeep.${namespace}`, 'client');
     client = new Client({ endpoints: [`127.0.0.1:${port}`], ...TIMEOUTS });
     load = new Load(client);
+    load.start();
     await expectCluster(1);
   });
 
@@ -175,6 +191,15 @@ describe('a release with the default values, under load', () => {
 
   it('is upgraded one pod at a time', () => expectUpgrade({ image: { tag: 'second' } }));
 
+  it('returns after all pods have stopped at once', async () => {
+    const before = await memberIds();
+    await load.stop();
+    await restartAll();
+    load.start();
+    await expectCluster(3);
+    expect(await memberIds()).toEqual(before);
+  });
+
   it('grows again on the volumes of the removed members', () => expectScaling(5, { image: { tag: 'second' } }));
 
   it('shrinks and is upgraded in one step', () => expectUpgrade({ image: { tag: 'third' } }));
@@ -183,12 +208,13 @@ describe('a release with the default values, under load', () => {
 });
 
 describe('a release with TLS, authentication, encryption and a backup, under load', () => {
+  const certificates = join(folder, 'certificates');
   const password = randomBytes(12).toString('hex');
   const values = {
     tls: { client: { enabled: true }, peer: { enabled: true } },
     auth: { enabled: true, existingSecret: 'root' },
     encryption: { existingSecret: 'key' },
-    backup: { enabled: true, existingClaim: 'backup' },
+    backup: { enabled: true, existingClaim: 'backup', encryptionSecret: 'key' },
     zone: { from: 'podLabel' },
   };
 
@@ -204,25 +230,72 @@ describe('a release with TLS, authentication, encryption and a backup, under loa
       spec: { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } },
     });
     await helm.upgrade(namespace, values);
-    await issueCertificates(api, namespace, join(folder, 'certificates'));
+    await issueCertificates(api, namespace, certificates);
     await rolledOut();
     client = new Client({
       endpoints: [`https://localhost:${await kubelet.services.expose(`hexkeep.${namespace}`, 'client')}`],
-      tls: { ca: readFileSync(join(folder, 'certificates', 'hexkeep-client-ca.crt')) },
+      tls: { ca: readFileSync(join(certificates, 'hexkeep-client-ca.crt')) },
       credentials: { username: 'root', password },
       ...TIMEOUTS,
     });
     load = new Load(client);
+    load.start();
     await expectCluster(3);
   });
 
   it('serves kvctl in a pod only with the password', async () => {
-    const get = ['kvctl', '--dial-timeout=45s', '--command-timeout=45s', 'get', '/load-0/0-0'];
+    const get = ['kvctl', '--dial-timeout=45s', '--command-timeout=45s', 'get', '/load-0/0'];
     await expect(pod(1).exec(...get)).rejects.toThrow('user name is empty');
-    expect(await pod(1).exec(...get, `--user=root:${password}`)).toContain('/load-0/0-0');
+    expect(await pod(1).exec(...get, `--user=root:${password}`)).toContain('/load-0/0');
   });
 
   it('replaces a member after the loss of its volume', () => expectReplacement(1));
 
   it('is upgraded one pod at a time', () => expectUpgrade({ ...values, image: { tag: 'second' } }));
+
+  it('uses renewed certificates on both ports without a restart', async () => {
+    const before = uids();
+    await issueCertificates(api, namespace, certificates);
+    for (const name of ['client', 'peer']) {
+      const port = await kubelet.services.expose(`hexkeep-members.${namespace}`, name);
+      const { fingerprint } = new X509Certificate(readFileSync(join(certificates, `hexkeep-${name}-tls.crt`)));
+      const ca = readFileSync(join(certificates, `hexkeep-${name}-ca.crt`));
+      const served = async (): Promise<string> => {
+        const socket = connect({ host: '127.0.0.1', port, servername: 'hexkeep', ca });
+        await once(socket, 'secureConnect');
+        const certificate = socket.getPeerCertificate();
+        socket.destroy();
+        return certificate.fingerprint;
+      };
+      // Three consecutive connections reach the three pods.
+      const isRenewed = async (): Promise<boolean> =>
+        (await Promise.all(before.map(served))).every((one) => one === fingerprint);
+      await waitFor(`the new ${name} certificate`, isRenewed);
+    }
+    await expectCluster(3);
+    expect(uids()).toEqual(before);
+  });
+
+  it('is restored from its backup as the guide describes', async () => {
+    await load.stop();
+    const { revision } = await client.kv.put('last', 'last');
+    await waitFor('the backup of the last write', async () => {
+      const { histories } = JSON.parse(await pod(0).exec('kvctl', 'backup', 'list', '/backup', '-w', 'json')) as Backup;
+      return histories.some(({ restorable }) => restorable.some(({ to }) => to.revision >= revision));
+    });
+    await helm.upgrade(namespace, { ...values, maintenance: true });
+    await restartAll();
+    for (const worker of pods()) await worker.exec('mv', '/data/store', '/data/old');
+    const url = `https://hexkeep-0.hexkeep-members.${namespace}.svc.cluster.local:2380`;
+    await pod(0).exec(
+      ...['kvctl', 'backup', 'restore', '/backup', '--data-dir=/data/store'],
+      ...['--name=hexkeep-0', `--initial-cluster=hexkeep-0=${url}`, `--initial-advertise-peer-urls=${url}`],
+      '--encryption-key-file=/etc/hexkeep/backup-encryption/key',
+      '--data-encryption-key-file=/etc/hexkeep/encryption/key',
+    );
+    await helm.upgrade(namespace, values);
+    await restartAll();
+    load.start();
+    await expectCluster(3);
+  });
 });

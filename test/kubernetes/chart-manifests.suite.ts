@@ -209,6 +209,10 @@ describe('the chart', () => {
     expect(await token()).toEqual(before);
   });
 
+  it('gives every recreated pod the latest template', async () => {
+    expect((await install('updated', {})).spec).toMatchObject({ updateStrategy: { rollingUpdate: { partition: 0 } } });
+  });
+
   it('refuses an upgrade that would change the peer URLs', async () => {
     await install('moved', {});
     for (const values of [{ tls: { peer: { enabled: true } } }, { clusterDomain: 'example.com' }])

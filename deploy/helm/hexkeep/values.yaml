@@ -39,6 +39,7 @@ extraArgs: []
 leaveTimeoutSeconds: 180
 
 # Starts the pods without kvd, so that kvctl can work on their volumes. The cluster is down meanwhile.
+# Delete all pods after each change of this value, because a rolling update needs a quorum.
 maintenance: false
 
 zone:

@@ -1,7 +1,7 @@
 // Stands in for cert-manager: it issues the Certificates of a namespace with the names and usages that they request.
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ApiClient } from '../api-client.js';
 import { readAll } from './objects.js';
@@ -27,30 +27,37 @@ function extensionsOf({ isCA, dnsNames = [], usages = [] }: CertificateSpec): st
   ];
 }
 
-/** Creates the secret of each Certificate. Its files are also in `folder`, as SECRET.crt and SECRET.key. */
+/**
+ * Creates the secret of each Certificate, whose files are also in `folder` as SECRET.crt and SECRET.key. A further call
+ * renews all but the CAs.
+ */
 export async function issueCertificates(api: ApiClient, namespace: string, folder: string): Promise<void> {
   const group = `/apis/cert-manager.io/v1/namespaces/${namespace}`;
   const specs = (await readAll<{ spec: CertificateSpec }>(api, `${group}/certificates`)).map(({ spec }) => spec);
   const text = (name: string): string => readFileSync(join(folder, name), 'utf8');
-  mkdirSync(folder);
+  mkdirSync(folder, { recursive: true });
   for (const spec of specs.sort((a, b) => Number(b.isCA ?? false) - Number(a.isCA ?? false))) {
     const name = spec.secretName;
+    const isRenewal = existsSync(join(folder, `${name}.crt`));
+    if (isRenewal && spec.isCA === true) continue;
     const issuer = (await api.get(`${group}/issuers/${spec.issuerRef.name}`)).spec as { ca?: { secretName: string } };
     const ca = issuer.ca?.secretName;
     const args = [
-      ...'req -x509 -config /dev/null -nodes -days 2 -newkey ec -pkeyopt ec_paramgen_curve:P-256'.split(' '),
+      ...'req -x509 -config /dev/null -nodes -days 90 -newkey ec -pkeyopt ec_paramgen_curve:P-256'.split(' '),
       ...['-subj', `/CN=${spec.commonName}`, '-out', `${name}.crt`, '-keyout', `${name}.key`],
       ...(ca === undefined ? [] : ['-CA', `${ca}.crt`, '-CAkey', `${ca}.key`]),
       ...extensionsOf(spec).flatMap((extension) => ['-addext', extension]),
     ];
     execFileSync('openssl', args, { cwd: folder, stdio: 'pipe' });
-    await api.create(`/api/v1/namespaces/${namespace}/secrets`, {
+    const secret = {
       metadata: { name },
       stringData: {
         'tls.crt': text(`${name}.crt`),
         'tls.key': text(`${name}.key`),
         'ca.crt': text(`${ca ?? name}.crt`),
       },
-    });
+    };
+    const secrets = `/api/v1/namespaces/${namespace}/secrets`;
+    await (isRenewal ? api.update(`${secrets}/${name}`, secret) : api.create(secrets, secret));
   }
 }

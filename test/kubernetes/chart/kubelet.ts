@@ -55,7 +55,7 @@ export class Kubelet {
     this.#syncing = this.#syncUntilClosed().catch((error: Error) => void this.#failures.push(error.message));
   }
 
-  /** The latest output of all pods. */
+  /** The latest output of all pods, without the reports of slow requests. */
   get log(): string {
     return this.#lines.slice(-LOG_LINES).join('\n');
   }
@@ -121,7 +121,7 @@ export class Kubelet {
       .trimEnd()
       .split('\n')
       .map((line) => `${time} ${pod} ${line}`);
-    this.#lines.push(...lines);
+    this.#lines.push(...lines.filter((line) => !line.includes('"tookMs"')));
     if (LOG_FILE !== undefined) appendFileSync(LOG_FILE, `${lines.join('\n')}\n`);
   }
 }

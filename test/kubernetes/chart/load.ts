@@ -12,13 +12,18 @@ export class Load {
   readonly #client: Client;
   /** The revision of each acknowledged key. */
   readonly #acknowledged = new Map<string, number>();
-  readonly #writers: Promise<void>[];
+  #writers: Promise<void>[] = [];
+  #writes = 0;
   #slowestMs = 0;
   #isStopped = false;
 
   constructor(client: Client) {
     this.#client = client;
-    this.#writers = Array.from({ length: WRITERS }, (_, writer) => this.#write(writer));
+  }
+
+  start(): void {
+    this.#isStopped = false;
+    this.#writers = Array.from({ length: WRITERS }, () => this.#write());
   }
 
   get count(): number {
@@ -47,10 +52,11 @@ export class Load {
     await Promise.all(this.#writers);
   }
 
-  async #write(writer: number): Promise<void> {
-    for (let i = 0; !this.#isStopped; i++) {
+  async #write(): Promise<void> {
+    while (!this.#isStopped) {
+      const i = this.#writes++;
       // Keys with different prefixes go to different partitions after a split.
-      const key = `/load-${i % 64}/${writer}-${i}`;
+      const key = `/load-${i % 64}/${i}`;
       const startMs = performance.now();
       try {
         this.#acknowledged.set(key, (await this.#client.kv.put(key, key)).revision);

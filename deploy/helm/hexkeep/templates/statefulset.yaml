@@ -13,6 +13,8 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    # Without this, a pod that is deleted before its turn can return with the former template.
+    rollingUpdate: { partition: 0 }
   selector:
     matchLabels:
       {{- include "hexkeep.selectorLabels" . | nindent 6 }}
