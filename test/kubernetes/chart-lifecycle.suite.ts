@@ -205,6 +205,11 @@ describe('a release with the default values, under load', () => {
   it('shrinks and is upgraded in one step', () => expectUpgrade({ image: { tag: 'third' } }));
 
   it('shrinks to one member', () => expectScaling(1, { image: { tag: 'third' } }));
+
+  it('is checked by a load that notices a lost write', async () => {
+    await client.kv.delete('/load-0/0');
+    expect(await load.lost()).toEqual(['/load-0/0']);
+  });
 });
 
 describe('a release with TLS, authentication, encryption and a backup, under load', () => {
