@@ -257,6 +257,7 @@ export class Demo {
     let nodeIsAway = false;
     const sceneOf = ({ fleet, observer }: CityRun): Scene => ({
       ...{ fleet, observer, cluster: this.#cluster, nodes: this.#nodes, lines: this.#lines, random: this.#random },
+      observers: this.#cities.map((city) => city.observer),
       leader: () => this.#leadingNode(),
       say: (text) => {
         this.#say(text);

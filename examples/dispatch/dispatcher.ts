@@ -5,6 +5,7 @@
 import {
   Client,
   Code,
+  EventType,
   type Keys,
   type KeyValue,
   type OwnedResource,
@@ -87,7 +88,9 @@ class Dispatcher {
         const done = new Set(assigned.kvs.map(({ key }) => placeOf(key)?.id));
         for (const ride of kvs) if (!done.has(placeOf(ride.key)?.id)) assign(ride);
       }
-      for await (const { events } of watch) for (const { kv } of events) if (kv !== undefined) assign(kv);
+      for await (const { events } of watch) {
+        for (const { type, kv } of events) if (type === EventType.PUT && kv !== undefined) assign(kv);
+      }
       await Promise.all(attempts);
     } finally {
       if (this.#owned.get(id) === cell) this.#owned.delete(id);

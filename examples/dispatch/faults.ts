@@ -26,6 +26,8 @@ export type Fault = (typeof FAULTS)[number];
 export interface Scene {
   readonly fleet: Fleet;
   readonly observer: Observer;
+  /** The observers of all cities, if there are several. A fault of a node can affect any of them. */
+  readonly observers?: readonly Observer[];
   /** Undefined for an external cluster, whose nodes the demo leaves alone. */
   readonly cluster: LocalCluster | undefined;
   /** The names of the members that have become ready. Only they are targets of faults. */
@@ -107,9 +109,13 @@ async function cutOffDispatcher(scene: Scene): Promise<void> {
   scene.observer.backSince(name, backMs);
 }
 
+function beginNodeFault({ observer, observers = [observer] }: Scene, fault: string): void {
+  for (const each of observers) each.nodeFault(fault);
+}
+
 /** Partitions a node from the other nodes and from the dispatchers. */
 async function cutOffNode(name: string, scene: Scene): Promise<void> {
-  scene.observer.nodeFault('node cut off');
+  beginNodeFault(scene, 'node cut off');
   const heal = await scene.lines.cutOff(name);
   scene.say(`cut ${name} off from the network for ${NODE_DOWN_MS / 1_000} s`);
   await pause(NODE_DOWN_MS);
@@ -119,7 +125,7 @@ async function cutOffNode(name: string, scene: Scene): Promise<void> {
 
 async function pauseNode(cluster: LocalCluster, name: string, scene: Scene): Promise<void> {
   const member = cluster.member(name);
-  scene.observer.nodeFault('node paused');
+  beginNodeFault(scene, 'node paused');
   cluster.kill(member, 'SIGSTOP');
   scene.say(`paused ${name} for ${NODE_DOWN_MS / 1_000} s`);
   await pause(NODE_DOWN_MS);
@@ -129,7 +135,7 @@ async function pauseNode(cluster: LocalCluster, name: string, scene: Scene): Pro
 
 async function killNode(cluster: LocalCluster, name: string, led: boolean, scene: Scene): Promise<void> {
   const member = cluster.member(name);
-  scene.observer.nodeFault(led ? 'leading node killed' : 'other node killed');
+  beginNodeFault(scene, led ? 'leading node killed' : 'other node killed');
   cluster.kill(member);
   scene.say(`killed ${name}${led ? ', the cluster leader' : ''}`);
   await pause(NODE_DOWN_MS);

@@ -65,6 +65,10 @@ it.each([
   expect(await colour()).not.toBe(before);
   expect(await page.locator('#cells .down').count()).toBe(0);
   expect(await page.locator('#takeovers li').allTextContents()).toEqual(['anna → carl in 1.9 s (dispatcher paused)']);
+  for (const [i, leader] of ['anna', 'carl', 'anna', 'carl'].entries())
+    lead(FIRST, leader, { reason: 'handover', tookMs: 40 - i });
+  await page.getByText('anna → carl: 2 cells in 39 ms (handover)').waitFor();
+  expect(await page.locator('#takeovers li').count()).toBe(3);
   map.traffic(() => ({
     free: [[1, 2]],
     busy: [

@@ -4,14 +4,16 @@ import type { City, FaultNote, Point, Store, Takeover, Traffic } from './city.js
 
 const SVG = 'http://www.w3.org/2000/svg';
 const LINES_MAX = 60;
-const GOLDEN_ANGLE = 137.5;
 /** Only about eight hues are easy to distinguish, so further dispatchers get lighter colours. */
+const HUES = [145, 285, 28, 215, 350, 62, 185, 318];
 const LIGHTNESS = [42, 55, 66];
 const FLASH_MS = 1_500;
 /** How long the duration of a takeover stays on its cell. */
 const DURATION_SHOWN_MS = 4_000;
 /** The size of the text on a cell and of a caption, as fractions of the cell's and the map's width. */
-const [CELL_TEXT, CAPTION_TEXT] = [0.24, 0.026];
+const [CELL_TEXT, CAPTION_TEXT] = [0.22, 0.022];
+/** Takeovers between the same two dispatchers share a line if they follow each other within this time. */
+const SAME_LINE_MS = 1_000;
 
 const element = (id: string): Element => document.getElementById(id) as Element;
 
@@ -21,11 +23,13 @@ const shapes = new Map<string, SVGPathElement>();
 const leaders = new Map<string, string>();
 /** The most recent leader of each cell. It survives a reconnect, so missed takeovers can be shown. */
 const lastLeaders = new Map<string, string>();
+/** The latest line for each pair of dispatchers and reason. */
+const takeoverLines = new Map<string, { line: HTMLLIElement; cells: number; longestMs: number; atMs: number }>();
 
 function colourOf(dispatcher: string): string {
   const place = dispatchers.indexOf(dispatcher);
   if (place < 0) return 'var(--line)';
-  return `hsl(${(150 + place * GOLDEN_ANGLE) % 360} 50% ${LIGHTNESS[Math.floor(place / 8) % 3]}%)`;
+  return `hsl(${HUES[place % HUES.length]} 50% ${LIGHTNESS[Math.floor(place / HUES.length) % LIGHTNESS.length]}%)`;
 }
 
 /** Creates a list item with a coloured dot and a text. */
@@ -67,6 +71,18 @@ function showDuration(shape: SVGPathElement, ms: number): void {
   setTimeout(() => text.remove(), DURATION_SHOWN_MS);
 }
 
+function logTakeover(from: string, to: string, cause: Takeover['cause']): void {
+  const [key, atMs] = [JSON.stringify([from, to, cause?.reason]), performance.now()];
+  const latest = takeoverLines.get(key);
+  const earlier = latest !== undefined && atMs - latest.atMs < SAME_LINE_MS ? latest : undefined;
+  const [cells, longestMs] = [(earlier?.cells ?? 0) + 1, Math.max(earlier?.longestMs ?? 0, cause?.tookMs ?? 0)];
+  const took = cause?.tookMs === undefined ? '' : ` in ${durationOf(longestMs)} (${cause.reason})`;
+  const line = item(colourOf(to), `${from} → ${to}${cells > 1 ? `: ${cells} cells` : ''}${took}`);
+  if (earlier === undefined) log('takeovers', line);
+  else earlier.line.replaceWith(line);
+  takeoverLines.set(key, { line, cells, longestMs, atMs });
+}
+
 /** Colours a cell, and logs a takeover if it has a new leader. */
 function lead({ cell, leader, cause }: Takeover): void {
   const [shape, before] = [shapes.get(cell), lastLeaders.get(cell)];
@@ -79,10 +95,7 @@ function lead({ cell, leader, cause }: Takeover): void {
   lastLeaders.set(cell, leader);
   if (before === undefined || (before === leader && cause?.tookMs === undefined)) return;
   shape.animate([{ fillOpacity: 0.1 }, { fillOpacity: 1 }], FLASH_MS);
-  const took = cause?.tookMs === undefined ? '' : ` in ${durationOf(cause.tookMs)} (${cause.reason})`;
-  const line = item(colourOf(leader), `${before} → ${leader}${took}`);
-  line.title = `cell ${cell}`;
-  log('takeovers', line);
+  logTakeover(before, leader, cause);
   if (cause?.tookMs !== undefined) showDuration(shape, cause.tookMs);
 }
 
