@@ -40,6 +40,7 @@ import { Revisions } from '../sequencer/sequencer.js';
 import { Health } from '../server/health.js';
 import { type ListenerDeps, type Server, startServer } from '../server/server.js';
 import { minorOf, reportedBy } from '../version.js';
+import { type BasicRuntime, completeRuntime } from './basic-runtime.js';
 import { watchMembership } from './cluster-membership.js';
 import { createServices } from './create-services.js';
 
@@ -93,8 +94,12 @@ export interface Node {
  * Starts a node. Rejects with ConfigError or CorruptionError, without changing any data, if the configuration is
  * invalid, the data directory is locked or corrupt, or a port is in use.
  */
-export async function startNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node> {
+export function startNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node>;
+// This overload stays last, because programs obtain the type of their runtime with `Parameters<typeof startNode>`.
+export function startNode(config: NodeConfig, runtime: BasicRuntime, deps: NodeDeps): Promise<Node>;
+export async function startNode(config: NodeConfig, given: Runtime | BasicRuntime, deps: NodeDeps): Promise<Node> {
   checkRegion(config.region);
+  const runtime = completeRuntime(given, config);
   const { joinHooks } = deps;
   const prepare = (identity: Identity, opened: Runtime): Promise<Identity> => {
     const force = (): Promise<Identity> => forceIfRequested(config, config.forceNewCluster === true, identity, opened);

@@ -1,0 +1,156 @@
+// Supports programs that pass their own runtime to `startNode`, with the disk interface of the first release. The
+// operations that `Disk` has gained since then are built from the ones that such a disk has.
+
+import { ConfigError, CorruptionError } from '../errors.js';
+import type {
+  Disk,
+  DiskLock,
+  DiskLog,
+  Logger,
+  OrderedStore,
+  Runtime,
+  StoreOptions,
+  StoreSnapshot,
+} from '../runtime/ports.js';
+import type { Places } from '../storage/locked-directory.js';
+
+export interface BasicSnapshot extends Pick<StoreSnapshot, 'iterate' | 'close'> {
+  getSync(key: Uint8Array): Uint8Array | undefined;
+}
+
+export interface BasicStore extends Omit<OrderedStore, 'snapshot'> {
+  snapshot(): BasicSnapshot;
+}
+
+export type BasicLog = Omit<DiskLog, 'retire'>;
+
+export interface BasicDisk
+  extends Pick<Disk, 'hasStore' | 'removeStore' | 'exists' | 'writeFile' | 'readFile' | 'remove' | 'usedBytes'> {
+  openStore(path: string, options?: StoreOptions): Promise<BasicStore>;
+  openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<BasicLog>;
+}
+
+/** A runtime whose disk has only the operations of the first release. See docs/guide/server.md for its limits. */
+export interface BasicRuntime extends Omit<Runtime, 'disk'> {
+  readonly disk: BasicDisk;
+}
+
+const isComplete = (runtime: Runtime | BasicRuntime): runtime is Runtime =>
+  (['lock', 'hasLog', 'clear'] as const).every((name) => typeof (runtime.disk as Partial<Disk>)[name] === 'function');
+
+/** Throws ConfigError if a basic disk is combined with a WAL directory, whose other files `clear` would have to keep. */
+export function completeRuntime(runtime: Runtime | BasicRuntime, { walDir }: Places): Runtime {
+  if (isComplete(runtime)) return runtime;
+  if (walDir !== undefined) throw new ConfigError('walDir requires a disk that implements lock, hasLog and clear');
+  return { ...runtime, disk: completeDisk(runtime.disk, runtime.logger) };
+}
+
+// The wrappers forward each call, because the given objects may be instances of classes with private fields.
+function completeDisk(disk: BasicDisk, logger: Logger): Disk {
+  return {
+    lock: (path, stores) => lock(disk, path, stores),
+    openStore: async (path, options) => completeStore(await disk.openStore(path, options)),
+    hasStore: (path) => disk.hasStore(path),
+    removeStore: (path) => disk.removeStore(path),
+    openLog: async (path, replay) => completeLog(await disk.openLog(path, replay), logger),
+    hasLog: (path) => hasLog(disk, path),
+    clear: (path) => clear(disk, path),
+    exists: (path) => disk.exists(path),
+    writeFile: (path, data) => disk.writeFile(path, data),
+    readFile: (path) => disk.readFile(path),
+    remove: (path) => disk.remove(path),
+    usedBytes: (path) => disk.usedBytes(path),
+  };
+}
+
+/** An empty store serves as the lock, because `openStore` refuses a store that is in use. */
+async function lock(disk: BasicDisk, path: string, stores: readonly string[]): Promise<DiskLock> {
+  let held = await openUnlessCorrupt(disk, path);
+  if (held === undefined) {
+    await disk.removeStore(path);
+    held = await disk.openStore(path);
+  }
+  let released: Promise<void> | undefined;
+  const release = (): Promise<void> => (released ??= held.close());
+  try {
+    // Corruption of these stores is reported when they are opened for use.
+    for (const store of stores) if (await disk.hasStore(store)) await (await openUnlessCorrupt(disk, store))?.close();
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  return { release };
+}
+
+async function openUnlessCorrupt(disk: BasicDisk, path: string): Promise<BasicStore | undefined> {
+  try {
+    return await disk.openStore(path);
+  } catch (error) {
+    if (error instanceof CorruptionError) return undefined;
+    throw error;
+  }
+}
+
+/** Opens the log to find out, so the log must not be open. */
+async function hasLog(disk: BasicDisk, path: string): Promise<boolean> {
+  if (!(await disk.exists(path))) return false;
+  let hasBatch = false;
+  const log = await disk.openLog(path, () => {
+    hasBatch = true;
+  });
+  await log.close();
+  return hasBatch;
+}
+
+/** A basic disk can remove a log only together with its folder. */
+async function clear(disk: BasicDisk, path: string): Promise<void> {
+  // A member with a complete disk keeps the encrypted data of a separate volume there.
+  if (await disk.exists(`${path}/encrypted`))
+    throw new ConfigError(`${path}/encrypted requires a disk that implements lock, hasLog and clear`);
+  await disk.removeStore(path);
+  await disk.remove(path);
+}
+
+function completeStore(store: BasicStore): OrderedStore {
+  return {
+    path: store.path,
+    getSync: (key) => store.getSync(key),
+    getMany: (keys) => store.getMany(keys),
+    batch: () => store.batch(),
+    iterate: (range) => store.iterate(range),
+    snapshot: () => completeSnapshot(store.snapshot()),
+    clear: (gte, lt) => store.clear(gte, lt),
+    compactRange: (gte, lt) => store.compactRange(gte, lt),
+    approximateBytes: (gte, lt) => store.approximateBytes(gte, lt),
+    close: () => store.close(),
+  };
+}
+
+function completeSnapshot(snapshot: BasicSnapshot): StoreSnapshot {
+  return {
+    preloaded: (key) => snapshot.getSync(key),
+    get: async (key) => snapshot.getSync(key),
+    iterate: (range) => snapshot.iterate(range),
+    close: () => snapshot.close(),
+  };
+}
+
+function completeLog(log: BasicLog, logger: Logger): DiskLog {
+  return {
+    path: log.path,
+    get next() {
+      return log.next;
+    },
+    get segments() {
+      return log.segments;
+    },
+    append: (data, sync, done) => log.append(data, sync, done),
+    read: (batch) => log.read(batch),
+    release: (batch) => log.release(batch),
+    retire(done) {
+      logger.warn({ path: log.path }, 'this disk cannot remove log files; they may hold data under an earlier key');
+      done(undefined);
+    },
+    close: () => log.close(),
+  };
+}
