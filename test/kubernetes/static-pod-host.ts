@@ -1,21 +1,24 @@
-// Control-plane machines without a container engine. Each has its own network namespace, which reaches only the other
+// A control-plane machine without a container engine. It has its own network namespace, which reaches no other
 // machine, and its own /etc/kubernetes and /var/lib. Bubblewrap runs programs on it, and in the pod's view of the image.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { instructionsOf } from '../deploy/dockerfile.js';
 import { track } from '../harness/cleanup.js';
 import { ROOT } from '../harness/paths.js';
+import { until } from '../harness/wait.js';
 import { Program } from '../recovery/control-plane.js';
 import { programPath } from '../recovery/programs.js';
 
 const PROBES = ['startupProbe', 'livenessProbe', 'readinessProbe'] as const;
 const COMMAND_MS = 240_000;
 const HOST_PATH = '/usr/sbin:/usr/bin';
+/** The state of a listening socket in /proc/net/tcp. */
+const LISTENING = / 0A /;
 
 interface Probe {
   readonly httpGet: { readonly host: string; readonly path: string; readonly port: string | number };
@@ -66,8 +69,10 @@ export async function layOutImage(target: string, folder: string): Promise<strin
 }
 
 /** Starts a process that holds new namespaces. It ends with this process, when its standard input closes. */
-async function holdNamespaces(file: string, args: readonly string[]): Promise<ChildProcess> {
-  const child = spawn(file, [...args, 'sh', '-c', 'echo; exec cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
+async function holdNamespaces(): Promise<ChildProcess> {
+  const child = spawn('unshare', ['--map-root-user', '--net', 'sh', '-c', 'echo; exec cat'], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   track(child);
   await Promise.race([once(child.stdout, 'data'), once(child, 'exit')]);
   if (child.exitCode !== null) throw new Error('this test needs user and network namespaces');
@@ -77,32 +82,27 @@ async function holdNamespaces(file: string, args: readonly string[]): Promise<Ch
 const entering = ({ pid }: ChildProcess): string[] => [`--target=${pid}`, '--user', '--net', '--preserve-credentials'];
 
 export class Host {
-  readonly name: string;
-  readonly address: string;
+  readonly name = 'cp1';
+  readonly address = '10.77.0.1';
   readonly #folder: string;
   readonly #holder: ChildProcess;
   readonly #image: readonly string[];
 
-  /** Creates two machines that are connected to each other. `image` comes from `layOutImage`. */
-  static async pair(folder: string, image: readonly string[]): Promise<[Host, Host]> {
-    const first = await holdNamespaces('unshare', ['--map-root-user', '--net']);
-    const second = await holdNamespaces('nsenter', [...entering(first), 'unshare', '--net']);
-    const hosts: [Host, Host] = [new Host(1, folder, first, image), new Host(2, folder, second, image)];
-    const ip = (holder: ChildProcess, words: string): Promise<string> =>
-      output('nsenter', [...entering(holder), 'ip', ...words.split(' ')]);
-    await ip(first, `link add name eth0 type veth peer name eth0 netns ${second.pid}`);
-    for (const host of hosts) {
-      await ip(host.#holder, `address add ${host.address}/24 dev eth0`);
-      for (const link of ['lo', 'eth0']) await ip(host.#holder, `link set ${link} up`);
-      // kubeadm needs a default route to choose its default address.
-      await ip(host.#holder, 'route add default dev eth0');
-    }
-    return hosts;
+  /** `image` comes from `layOutImage`. */
+  static async create(folder: string, image: readonly string[]): Promise<Host> {
+    const holder = await holdNamespaces();
+    const host = new Host(folder, holder, image);
+    const ip = (words: string): Promise<string> => output('nsenter', [...entering(holder), 'ip', ...words.split(' ')]);
+    // Both ends of the link stay in the namespace.
+    await ip('link add name eth0 type veth peer name eth1');
+    await ip(`address add ${host.address}/24 dev eth0`);
+    for (const link of ['lo', 'eth0', 'eth1']) await ip(`link set ${link} up`);
+    // kubeadm needs a default route to choose its default address.
+    await ip('route add default dev eth0');
+    return host;
   }
 
-  private constructor(number: number, folder: string, holder: ChildProcess, image: readonly string[]) {
-    this.name = `cp${number}`;
-    this.address = `10.77.0.${number}`;
+  private constructor(folder: string, holder: ChildProcess, image: readonly string[]) {
     this.#folder = join(folder, this.name);
     this.#holder = holder;
     this.#image = image;
@@ -149,6 +149,18 @@ export class Host {
       () => true,
       () => false,
     );
+  }
+
+  /** Kills the machine's only server. It exits after bubblewrap does, so this also waits until its ports are free. */
+  async stop(server: Program): Promise<void> {
+    await server.kill();
+    const sockets = (): string =>
+      ['tcp', 'tcp6']
+        .map((name) => `/proc/${this.#holder.pid}/net/${name}`)
+        .filter(existsSync)
+        .map((file) => readFileSync(file, 'utf8'))
+        .join('');
+    await until('the ports to be free', () => !LISTENING.test(sockets()));
   }
 
   close(): void {

@@ -27,38 +27,34 @@ const CLIENT = [
 
 const folder = temporaryFolder('static-pod');
 const programs: Program[] = [];
-let first: Host;
-let second: Host;
+let host: Host;
 let pod: Program;
 let kubernetesVersion: string;
 
-const kubeadm = (host: Host, words: string): Promise<string> => host.run(programPath('kubeadm'), ...words.split(' '));
-const etcdctl = (words: string, host = first): Promise<string> => host.exec('etcdctl', ...CLIENT, ...words.split(' '));
-const etcdutl = (words: string): Promise<string> => first.exec('etcdutl', ...words.split(' '));
+const kubeadm = (words: string): Promise<string> => host.run(programPath('kubeadm'), ...words.split(' '));
+const etcdctl = (words: string): Promise<string> => host.exec('etcdctl', ...CLIENT, ...words.split(' '));
+const etcdutl = (words: string): Promise<string> => host.exec('etcdutl', ...words.split(' '));
 
-function writeConfig(host: Host, ...documents: object[]): void {
+function writeConfig(...documents: object[]): void {
   const texts = documents.map((document) => stringify({ apiVersion: 'kubeadm.k8s.io/v1beta4', ...document }));
   writeFileSync(host.path(CONFIG), texts.join('---\n'));
 }
 
-const nodeOf = ({ name }: Host): object => ({ name, criSocket: 'unix:///run/unused.sock' });
-
 async function writeManifest(imageTag = VERSION): Promise<void> {
   writeConfig(
-    first,
     {
       kind: 'InitConfiguration',
-      localAPIEndpoint: { advertiseAddress: first.address },
-      nodeRegistration: nodeOf(first),
+      localAPIEndpoint: { advertiseAddress: host.address },
+      nodeRegistration: { name: host.name, criSocket: 'unix:///run/unused.sock' },
     },
     {
       kind: 'ClusterConfiguration',
       kubernetesVersion,
-      controlPlaneEndpoint: `${first.address}:6443`,
+      controlPlaneEndpoint: `${host.address}:6443`,
       etcd: { local: { imageRepository: 'registry.example.com/hexkeep', imageTag } },
     },
   );
-  await kubeadm(first, `init phase etcd local --config ${CONFIG}`);
+  await kubeadm(`init phase etcd local --config ${CONFIG}`);
 }
 
 async function untilUp(what: string, program: Program, isUp: () => Promise<boolean>): Promise<Program> {
@@ -71,11 +67,10 @@ async function untilUp(what: string, program: Program, isUp: () => Promise<boole
   return program;
 }
 
-const startPod = (host = first, program = host.startPod()): Promise<Program> =>
-  untilUp(`the pod on ${host.name}`, program, () => host.passesProbes());
+const startPod = (): Promise<Program> => untilUp('the pod', host.startPod(), () => host.passesProbes());
 
 /** Starts etcd itself with the manifest's command. */
-const startEtcd = (): Program => first.start(...first.manifest().spec.containers[0].command);
+const startEtcd = (): Program => host.start(...host.manifest().spec.containers[0].command);
 
 /** Resolves to the log of a program that must exit by itself. */
 async function logAtExit(program: Program): Promise<string> {
@@ -96,41 +91,40 @@ const voter = ({ name, address }: Host): string =>
 
 /** Restores a snapshot in the data directory with the commands of the guide. */
 async function restore(file: string): Promise<void> {
-  const url = `https://${first.address}:2380`;
+  const url = `https://${host.address}:2380`;
   await etcdutl(
-    `snapshot restore ${DATA}/${file} --data-dir ${DATA}/restored --name ${first.name} --initial-cluster ${first.name}=${url} --initial-advertise-peer-urls ${url} --bump-revision 1000000000 --mark-compacted`,
+    `snapshot restore ${DATA}/${file} --data-dir ${DATA}/restored --name ${host.name} --initial-cluster ${host.name}=${url} --initial-advertise-peer-urls ${url} --bump-revision 1000000000 --mark-compacted`,
   );
   useRestored();
 }
 
 function useRestored(): void {
-  rmSync(first.path(`${DATA}/member`), { recursive: true });
-  renameSync(first.path(`${DATA}/restored/member`), first.path(`${DATA}/member`));
-  rmSync(first.path(`${DATA}/restored`), { recursive: true });
+  rmSync(host.path(`${DATA}/member`), { recursive: true });
+  renameSync(host.path(`${DATA}/restored/member`), host.path(`${DATA}/member`));
+  rmSync(host.path(`${DATA}/restored`), { recursive: true });
 }
 
 beforeAll(async () => {
-  [first, second] = await Host.pair(folder, await layOutImage('etcd', join(folder, 'bin')));
-  kubernetesVersion = await kubeadm(first, 'version --output short');
+  host = await Host.create(folder, await layOutImage('etcd', join(folder, 'bin')));
+  kubernetesVersion = await kubeadm('version --output short');
   await writeManifest();
   for (const phase of ['certs all', 'kubeconfig all', 'control-plane apiserver'])
-    await kubeadm(first, `init phase ${phase} --config ${CONFIG}`);
+    await kubeadm(`init phase ${phase} --config ${CONFIG}`);
 });
 
 afterAll(async () => {
   await Promise.all(programs.map((program) => program.kill()));
-  first?.close();
-  second?.close();
+  host?.close();
   removeFolder(folder);
 });
 
 describe("kubeadm's static pod", () => {
   it('starts from the unchanged manifest with keys that only root can read, and passes its probes', async () => {
-    expect(first.manifest().spec.containers[0].image).toBe(`registry.example.com/hexkeep/etcd:${VERSION}`);
-    expect(statSync(first.path(`${PKI}/etcd/server.key`)).mode & 0o777).toBe(0o600);
-    expect(await first.passesProbes()).toBe(false);
+    expect(host.manifest().spec.containers[0].image).toBe(`registry.example.com/hexkeep/etcd:${VERSION}`);
+    expect(statSync(host.path(`${PKI}/etcd/server.key`)).mode & 0o777).toBe(0o600);
+    expect(await host.passesProbes()).toBe(false);
     pod = await startPod();
-    expect(await members()).toEqual([voter(first)]);
+    expect(await members()).toEqual([voter(host)]);
   });
 
   it('serves the commands of administrators', async () => {
@@ -146,14 +140,14 @@ describe("kubeadm's static pod", () => {
   });
 
   it("sends snapshots that etcd's own etcdctl can check", async () => {
-    await first.run('etcdctl', ...CLIENT, 'snapshot', 'save', '/var/job.db');
-    expect(await first.run('etcdctl', 'snapshot', 'status', '/var/job.db', '-w', 'json')).toContain('"revision":2');
+    await host.run('etcdctl', ...CLIENT, 'snapshot', 'save', '/var/job.db');
+    expect(await host.run('etcdctl', 'snapshot', 'status', '/var/job.db', '-w', 'json')).toContain('"revision":2');
   });
 
   it('starts with the flags that kubeadm writes for etcd 3.6', async () => {
-    await pod.kill();
+    await host.stop(pod);
     await writeManifest('3.6.5-0');
-    expect(first.manifest().spec.containers[0].command.join(' ')).toContain('--feature-gates=');
+    expect(host.manifest().spec.containers[0].command.join(' ')).toContain('--feature-gates=');
     pod = await startPod();
     expect(await etcdctl('get /test --print-value-only')).toBe('saved');
     await writeManifest();
@@ -162,51 +156,51 @@ describe("kubeadm's static pod", () => {
   it("restores a snapshot with the command of Kubernetes' documentation, which names no member", async () => {
     await etcdctl('put /test later');
     await etcdutl(`--data-dir ${DATA}/restored snapshot restore ${DATA}/saved.db`);
-    await pod.kill();
+    await host.stop(pod);
     useRestored();
     pod = await startPod();
     expect(await etcdctl('get /test --print-value-only')).toBe('saved');
   });
 
   it("keeps etcd's image from starting empty on Hexkeep's data", async () => {
-    await pod.kill();
+    await host.stop(pod);
     expect(await logAtExit(startEtcd())).toContain(`${DATA}/member/snap`);
     pod = await startPod();
     expect(await etcdctl('get /test --print-value-only')).toBe('saved');
   });
 
   it("goes back to etcd with a snapshot, and refuses etcd's data directory without changing it", async () => {
-    await pod.kill();
-    renameSync(first.path(`${DATA}/member`), first.path('/var/hexkeep-member'));
-    const url = `https://${first.address}:2380`;
-    await first.run(
-      ...`etcdctl snapshot restore ${DATA}/saved.db --data-dir ${DATA}/restored --name ${first.name} --initial-cluster ${first.name}=${url} --initial-advertise-peer-urls ${url}`.split(
+    await host.stop(pod);
+    renameSync(host.path(`${DATA}/member`), host.path('/var/hexkeep-member'));
+    const url = `https://${host.address}:2380`;
+    await host.run(
+      ...`etcdctl snapshot restore ${DATA}/saved.db --data-dir ${DATA}/restored --name ${host.name} --initial-cluster ${host.name}=${url} --initial-advertise-peer-urls ${url}`.split(
         ' ',
       ),
     );
-    mkdirSync(first.path(`${DATA}/member`));
+    mkdirSync(host.path(`${DATA}/member`));
     useRestored();
     const etcd = await untilUp('etcd', startEtcd(), async () => (await etcdctl('get /test')).endsWith('saved'));
     await etcdctl('put /test from-etcd');
-    await first.run('etcdctl', ...CLIENT, 'snapshot', 'save', `${DATA}/etcd.db`);
-    await etcd.kill();
+    await host.run('etcdctl', ...CLIENT, 'snapshot', 'save', `${DATA}/etcd.db`);
+    await host.stop(etcd);
 
-    const files = (): string[] => readdirSync(first.path(DATA), { recursive: true, encoding: 'utf8' }).sort();
+    const files = (): string[] => readdirSync(host.path(DATA), { recursive: true, encoding: 'utf8' }).sort();
     const before = files();
-    expect(await logAtExit(first.startPod())).toContain('belongs to etcd, whose data must be converted');
+    expect(await logAtExit(host.startPod())).toContain('belongs to etcd, whose data must be converted');
     expect(files()).toEqual(before);
   });
 
   it('refuses a directory with the data of both', async () => {
-    rmSync(first.path('/var/hexkeep-member/snap'));
-    cpSync(first.path('/var/hexkeep-member'), first.path(`${DATA}/member`), { recursive: true });
-    expect(await logAtExit(first.startPod())).toContain('holds data of both Hexkeep and etcd');
+    rmSync(host.path('/var/hexkeep-member/snap'));
+    cpSync(host.path('/var/hexkeep-member'), host.path(`${DATA}/member`), { recursive: true });
+    expect(await logAtExit(host.startPod())).toContain('holds data of both Hexkeep and etcd');
   });
 
   it("takes over etcd's data from a snapshot", async () => {
     await restore('etcd.db');
     pod = await startPod();
     expect(await etcdctl('get /test --print-value-only')).toBe('from-etcd');
-    expect(await members()).toEqual([voter(first)]);
+    expect(await members()).toEqual([voter(host)]);
   });
 });
