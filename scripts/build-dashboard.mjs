@@ -21,7 +21,7 @@ const bundle = await rolldown({
   platform: 'browser',
   onLog: (level, log, handle) => handle(log.code === 'UNRESOLVED_IMPORT' ? 'error' : level, log),
 });
-await bundle.write({
+export const dashboard = await bundle.write({
   file: join(folder, 'main.js'),
   format: 'esm',
   minify: true,

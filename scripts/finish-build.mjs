@@ -1,5 +1,6 @@
 // The build steps after tsc: makes the commands executable, builds the dashboard, bundles the server into one
-// file, makes the demo and jepsen-lite self-contained, and adds CommonJS versions of the package's exports.
+// file, makes the demo and jepsen-lite self-contained, adds CommonJS versions of the package's exports, and writes
+// the SBOM.
 import {
   chmodSync,
   copyFileSync,
@@ -14,6 +15,7 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { rolldown } from 'rolldown';
+import { writeSbom } from './release/sbom.mjs';
 
 const { bin, exports } = JSON.parse(readFileSync('package.json', 'utf8'));
 // Node 20 loads ES modules on libuv's thread pool, which fixes the pool's size, so a CommonJS entry point sets the size
@@ -22,7 +24,9 @@ const first = `#!/usr/bin/env node\nprocess.env.UV_THREADPOOL_SIZE ??= '16';\nim
 writeFileSync(join('dist', 'cli', 'kvd.cjs'), first);
 for (const file of [...Object.values(bin), join('dist', 'cli', 'kvd.js')]) if (existsSync(file)) chmodSync(file, 0o755);
 
-await import('./build-dashboard.mjs');
+const { dashboard } = await import('./build-dashboard.mjs');
+/** The results of all bundling steps, which tell the SBOM which packages were copied into dist/. */
+const bundles = [dashboard];
 const demoPage = join('examples', 'dispatch', 'page');
 for (const file of readdirSync(demoPage))
   if (/\.(html|css)$/.test(file)) copyFileSync(join(demoPage, file), join('dist', demoPage, file));
@@ -37,19 +41,20 @@ const bundle = await rolldown({
   // member with tracing reads it; its API is bundled, because prom-client loads that anyway.
   external: ['classic-level', 'snappy', /^@node-rs\//, /^@opentelemetry\/(?!api$)/],
 });
-await bundle.write({
+const serverBundle = await bundle.write({
   file: server,
   format: 'esm',
   codeSplitting: false,
   sourcemap: true,
   sourcemapExcludeSources: true,
 });
+bundles.push(serverBundle);
 await bundle.close();
 
 // Inline h3-js, so that `kvctl dispatch demo` works in an installed package, which does not depend on it.
 const city = join('dist', 'examples', 'dispatch', 'city.js');
 const geometry = await rolldown({ input: city, platform: 'node', external: /^(node:|\.\/)/ });
-await geometry.write({ file: city, format: 'esm' });
+bundles.push(await geometry.write({ file: city, format: 'esm' }));
 await geometry.close();
 copyFileSync(join('node_modules', 'h3-js', 'NOTICE'), join('dist', 'examples', 'dispatch', 'h3-js.NOTICE'));
 
@@ -59,7 +64,7 @@ for (const file of readdirSync(demo).map((name) => join(demo, name))) {
   if (!file.endsWith('.js') || !/from '[./]+jepsen-lite\//.test(readFileSync(file, 'utf8'))) continue;
   const external = (specifier, importer) => importer?.endsWith(file) === true && !specifier.includes('/jepsen-lite/');
   const inlined = await rolldown({ input: file, platform: 'node', external });
-  await inlined.write({ file, format: 'esm' });
+  bundles.push(await inlined.write({ file, format: 'esm' }));
   await inlined.close();
 }
 
@@ -120,3 +125,5 @@ for (const folder of ['src', 'proto']) {
   cpSync(join('dist', folder), join(commonjs, folder), { recursive: true, filter: isDeclaration });
 }
 writeFileSync(join(commonjs, 'package.json'), '{ "type": "commonjs" }\n');
+
+writeSbom(bundles.flatMap(({ output }) => output.flatMap((chunk) => chunk.moduleIds ?? [])));

@@ -147,6 +147,7 @@ describe('the package', () => {
       encoding: 'utf8',
     });
     expect(shipped.filter((path) => NOT_SHIPPED.test(path))).toEqual([]);
+    expect(shipped).toContain('sbom.cdx.json');
     using collector = await Collector.start();
     const kvd = join(project, 'node_modules', '.bin', 'kvd');
     expect([await loadsSdk(kvd, []), await loadsSdk(kvd, collector.flags)]).toEqual([false, true]);

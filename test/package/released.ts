@@ -1,4 +1,4 @@
-// The public names of the released commit 36151dd. Names may be added to the package, but none of these may disappear.
+// The public names of the last release (docs/releasing.md). Names may be added, but none of these may disappear.
 
 import { readFileSync } from 'node:fs';
 

@@ -1,0 +1,30 @@
+// Fails if the declarations of the built package can break a program that was written for the baseline.
+import { readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { BASELINE, entryPoints, readJson } from './baseline.mjs';
+import { Comparison } from './compare-types.mjs';
+import { report } from './report.mjs';
+import { ts } from './typescript.mjs';
+
+const current = entryPoints(resolve('.'));
+const released = new Map(readdirSync(join(BASELINE, 'api')).map((name) => [name, resolve(BASELINE, 'api', name)]));
+const exceptions = new Set(Object.keys(readJson(join(BASELINE, 'exceptions.json'))));
+
+const { options } = ts.convertCompilerOptionsFromJson(readJson('tsconfig.json').compilerOptions, resolve('.'));
+const program = ts.createProgram([...released.values(), ...current.values()], { ...options, skipLibCheck: false });
+const comparison = new Comparison(program, exceptions);
+
+/** @returns {string[]} */
+function problemsOf(name, file) {
+  const built = current.get(name);
+  if (built === undefined) return [`${name}: the entry point was removed`];
+  if (program.getSourceFile(built) === undefined) return [`${name}: ${built} does not exist`];
+  // A type that cannot be resolved is compatible with everything, so the baseline itself must compile.
+  const errors = program.getSemanticDiagnostics(program.getSourceFile(file));
+  if (errors.length > 0) return errors.map((e) => `${name}: ${ts.flattenDiagnosticMessageText(e.messageText, ' ')}`);
+  return comparison.modules(file, built);
+}
+
+const problems = new Set([...released].flatMap(([name, file]) => problemsOf(name, file)));
+for (const name of exceptions) if (!comparison.usedExceptions.has(name)) problems.add(`${name}: unused exception`);
+report([...problems], 'The exported API is not compatible with the last release.');

@@ -1,0 +1,17 @@
+export declare class EmbeddedCluster implements AsyncDisposable {
+    #private;
+    private constructor();
+    static start(options?: EmbeddedOptions): Promise<EmbeddedCluster>;
+    get endpoints(): readonly string[];
+    stop(index: number): Promise<void>;
+    start(index: number): Promise<void>;
+    close(): Promise<void>;
+    [Symbol.asyncDispose](): Promise<void>;
+}
+export declare interface EmbeddedOptions {
+    readonly nodes?: number;
+    readonly partitions?: number;
+    readonly electionMs?: number;
+}
+export declare const startCluster: (options?: EmbeddedOptions) => Promise<EmbeddedCluster>;
+export {};

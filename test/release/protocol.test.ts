@@ -1,0 +1,38 @@
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { ROOT } from '../harness/paths.js';
+import { PASSED, runScript, writeFiles } from './checks.js';
+
+const folder = temporaryFolder('protocol');
+afterAll(() => removeFolder(folder));
+
+describe('the protocol check', () => {
+  it('accepts this checkout', () => {
+    expect(runScript('check-protocol')).toEqual(PASSED);
+  });
+
+  it('rejects removed, renamed, renumbered and retyped parts of the released files', () => {
+    for (const path of ['proto', 'test/release/baseline/proto'])
+      cpSync(join(ROOT, path), join(folder, path), { recursive: true });
+    const edit = (file: string, from: RegExp, to: string): void =>
+      writeFiles(folder, { [file]: readFileSync(join(folder, file), 'utf8').replace(from, to) });
+    edit('proto/kv.proto', /int64 version/, 'string version');
+    edit('proto/kv.proto', /lease = 6/, 'lease = 60');
+    edit('proto/kv.proto', /mod_revision =/, 'modified =');
+    edit('proto/rpc.proto', /rpc Defragment\b.*/, '');
+    rmSync(join(folder, 'proto/v3lock.proto'));
+
+    const { status, problems } = runScript('check-protocol', folder);
+    expect(status).toBe(1);
+    for (const expected of [
+      /"version".* changed type from "int64" to "string"/,
+      /field "6" with name "lease".* was deleted/,
+      /changed name from "mod_revision" to "modified"/,
+      /RPC "Defragment".* was deleted/,
+      /file "v3lock.proto" was deleted/,
+    ])
+      expect(problems).toContainEqual(expect.stringMatching(expected));
+  });
+});
