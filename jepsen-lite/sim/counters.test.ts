@@ -62,6 +62,19 @@ describe('a counter', () => {
   );
 
   it(
+    'keeps the lease of its key with compare-and-set',
+    scene(async ({ a }) => {
+      intercept((request, send) =>
+        request.success?.[0]?.requestAdd === undefined ? send() : Promise.reject(errors.addUnsupported()),
+      );
+      const { id: lease } = await a.lease.grant(60);
+      await a.kv.put('n', '1', { lease });
+      expect(await a.counter.open('n').add()).toBe(2);
+      expect((await a.kv.get('n'))?.lease).toBe(lease);
+    }),
+  );
+
+  it(
     'refuses invalid arguments and foreign values',
     scene(async ({ a }) => {
       expect(() => a.counter.open('')).toThrow('key');

@@ -216,6 +216,17 @@ describe('joining', () => {
     expect(memberCount()).toBe(3);
   });
 
+  it('replaces no member with a node of another name at its peer URL', async () => {
+    await found(3, false);
+    const before = idOf('n3') ?? 0n;
+    set.wipe('n3');
+    set.configs.set('n3', { name: 'stranger' });
+    start('n3');
+    await cluster.world.advance(WAIT_MS);
+    expect(cluster.node('n1')?.services.router.system.store.memberTable.members.has(before)).toBe(true);
+    expect(reasons.get('n3')).toContain('has the same peer URL but another name');
+  });
+
   it('does not wait for a learner that never starts, and removes it later', async () => {
     await found(1);
     await call(cluster.client('operator').cluster.add([peerUrlOf('n9')], { learner: true }));

@@ -48,6 +48,29 @@ it('delivers several pages in commit order after a compaction, whatever the orde
     expect(await take(outbox, session, 600)).toEqual(range(0, 600));
   }));
 
+it('keeps the order within a transaction that a page boundary divides', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const outbox = client.outbox.open<number>('o');
+    const { range: read } = Kv.prototype;
+    const batches = [];
+    for (let at = 500; at >= 0; at -= 100) {
+      // The first message of each transaction reads the revision last, so its key sorts after the others.
+      const spy = vi.spyOn(Kv.prototype, 'range').mockImplementationOnce(async function (this: Kv, ...args) {
+        await sleep(500);
+        await client.kv.put('other', '');
+        return read.apply(this, args);
+      });
+      const operations = Promise.all(range(at, at + 100).map((i) => outbox.addOp(i)));
+      batches.unshift(await operations.finally(() => spy.mockRestore()));
+    }
+    for (const batch of batches)
+      await client.kv
+        .txn()
+        .do(...batch)
+        .commit();
+    expect(await take(outbox, session, 600)).toEqual(range(0, 600));
+  }));
+
 it('continues if the oldest messages are discarded while it reads them', () =>
   inScene(async ({ client, session }) => {
     const outbox = client.outbox.open<number>('o');

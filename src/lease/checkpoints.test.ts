@@ -1,7 +1,8 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import { FakeCluster } from '../../test/fakes/group.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
+import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { checkpointChange, encodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { decodeLease, encodeLease, leaseKey } from '../mvcc/format/state-records.js';
@@ -102,6 +103,17 @@ it('acknowledges a keep-alive only after the checkpoint is cleared, and lets oth
   expect([await scene.wait(scene.lessor.keepAlive(8n)), isAcknowledged]).toEqual([10, false]);
   leader.applyPaused = false;
   expect(await scene.wait(renewal)).toBe(3_600);
+  scene.elect(1);
+  expect(await scene.minutesLeft()).toBe(60);
+});
+
+it('clears the checkpoint again if the first attempt fails, so that the renewal survives an election', async () => {
+  const scene = await new Scene().granted();
+  await scene.pass(31);
+  vi.spyOn(scene.cluster.leader.group, 'propose').mockRejectedValueOnce(errors.timeout());
+  const renewal = scene.lessor.keepAlive(ID);
+  await scene.cluster.scheduler.advance(1_000);
+  expect(await renewal).toBe(3_600);
   scene.elect(1);
   expect(await scene.minutesLeft()).toBe(60);
 });
