@@ -1,5 +1,6 @@
 // What a client would experience at this member: whether it has joined its cluster, and whether the system group and every
-// partition in use have a quorum. /health, /readyz, gRPC health and the metrics all report this.
+// partition in use have a quorum. /health, /readyz, gRPC health and the metrics all report this. Only the metrics include the
+// partitions that placement rules keep in other regions.
 
 import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -7,6 +8,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { corruptionStopsWrites, hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
 import { StandbyPhase } from '../mvcc/tables/standby-table.js';
+import { dependsOnOtherRegion } from '../placement/regions/region-dependence.js';
 import { NO_NODE } from '../raft/raft-types.js';
 import { within } from '../runtime/within.js';
 
@@ -95,14 +97,16 @@ export class Health {
     this.#quarantineListeners.push(listener);
   }
 
-  /** Resolves to the current outage, or to undefined if a linearizable read of any key would succeed. */
+  /** Resolves to the current outage, or to undefined if every group that counts here would serve a linearizable read. */
   async outage(): Promise<Outage | undefined> {
     await this.waitBrieflyForJoin();
-    const { system } = this.#services.router;
+    const { system, inUse } = this.#services.router;
     if (!knowsLeader(system)) return { isLeaderless: true, partitions: [], message: errors.noLeader().message };
     if (!this.#hasJoined) return { isLeaderless: false, partitions: [], message: STARTING };
     if (this.isLoading) return { isLeaderless: false, partitions: [], message: errors.standbyLoading().message };
-    const groups = [...new Set([system, ...this.#services.router.inUse])];
+    // Otherwise one region's outage would take the members of all regions out of service.
+    const counted = inUse.filter(({ id }) => !dependsOnOtherRegion(id, this.#services.memberId, system.store));
+    const groups = [...new Set([system, ...counted])];
     const results = await Promise.all(groups.map((group) => this.#probe(group)));
     const error = results.find((result) => result !== undefined);
     if (error === undefined) return undefined;
