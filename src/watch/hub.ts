@@ -13,7 +13,7 @@ import { type HeldUntil, MergedSource } from './merged-source.js';
 import { type ReroutingHost, WatchRerouting } from './rerouting.js';
 import { GroupSource, PlacedSource } from './source.js';
 import { Stream, type StreamHost, type WatchSink } from './watch-stream.js';
-import { type Receiver, Watcher } from './watcher.js';
+import { type Feed, type Receiver, Watcher } from './watcher.js';
 
 export interface WatchHubOptions {
   readonly router: Router;
@@ -72,14 +72,19 @@ export function createWatchHub(options: WatchHubOptions): WatchHub {
 /** How many times per progress interval the hub checks for idle watches. */
 const PROGRESS_CHECKS = 8;
 
+const isMerged = ({ source }: Feed): boolean => source instanceof MergedSource;
+
 export class Hub implements StreamHost, ReroutingHost {
   readonly #router: Router;
   readonly #runtime: WatchHubOptions['runtime'];
   readonly #known: (() => number) | undefined;
   readonly #feeds = new Map<number, GroupFeed>();
-  /** The feed for watches over several partitions, created for the first such watch. */
-  #mergedFeed: GroupFeed | undefined;
-  #merged: MergedSource | undefined;
+  /**
+   * The feeds for watches over several partitions, by the list of partitions that they leave out. Each is created for
+   * its first watch. One leaves out nothing; a change of the partitions that have placement rules can add another.
+   */
+  readonly #mergedFeeds = new Map<string, GroupFeed>();
+  readonly #mergedSources: MergedSource[] = [];
   readonly #streams = new Set<Stream>();
   readonly #subscriptions = new Set<LocalSubscription>();
   /** Client watches that requested progress notifications. */
@@ -96,12 +101,12 @@ export class Hub implements StreamHost, ReroutingHost {
     for (const group of options.router.groups) this.#feedOf(group);
     this.#rerouting = new WatchRerouting(this, options.runtime.timers);
     options.router.onChange(() => {
-      this.#merged?.follow();
+      for (const source of this.#mergedSources) source.follow();
       this.#rerouting.follow(options.router.routes);
     });
     // A partition without a replica here reports its compaction only with its next response, which may take seconds.
     options.router.system.store.onCompact((revision) => {
-      for (const feed of [...this.#feeds.values(), this.#mergedFeed]) feed?.advancePast(revision);
+      for (const feed of this.#allFeeds) feed.advancePast(revision);
     });
     const checkIntervalMs = Math.max(1, this.#progressIntervalMs / PROGRESS_CHECKS);
     this.#progressTimer = options.runtime.timers.every(checkIntervalMs, () => this.#notifyProgress());
@@ -134,7 +139,8 @@ export class Hub implements StreamHost, ReroutingHost {
   get slowWatchers(): number {
     let count = 0;
     for (const feed of this.#feeds.values()) count += feed.lagging;
-    return count + (this.#mergedFeed?.lagging ?? 0);
+    for (const feed of this.#mergedFeeds.values()) count += feed.lagging;
+    return count;
   }
 
   open(sink: WatchSink): WatchStream {
@@ -166,7 +172,7 @@ export class Hub implements StreamHost, ReroutingHost {
   cancelBelow(partition: number, revision: number): void {
     for (const watcher of [...this.allWatchers()]) {
       const { feed, state, nextRevision } = watcher;
-      if (feed !== this.#feeds.get(partition) && feed !== this.#mergedFeed) continue;
+      if (feed !== this.#feeds.get(partition) && !isMerged(feed)) continue;
       if (state === 'closed' || nextRevision >= revision) continue;
       feed.remove(watcher);
       watcher.receiver.compacted(watcher, revision);
@@ -178,19 +184,21 @@ export class Hub implements StreamHost, ReroutingHost {
     this.#rerouting.close();
     for (const stream of [...this.#streams]) stream.close();
     for (const subscription of [...this.#subscriptions]) subscription.close();
-    for (const feed of this.#feeds.values()) feed.close();
-    this.#mergedFeed?.close();
+    for (const feed of this.#allFeeds) feed.close();
   }
 
   // ---- called by streams and by rerouting ----
 
   /** The event feed of the groups that own the key range or have owned it since `startRevision` (0 means now). */
   feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): GroupFeed {
-    const groups = this.#router.routes.forRange(key, rangeEnd, startRevision);
+    const { routes } = this.#router;
+    const groups = routes.forRange(key, rangeEnd, startRevision);
     const [group] = groups;
     if (group !== undefined && groups.length === 1) return this.#feedOf(group);
-    this.#mergedFeed ??= this.#mergeAll();
-    return this.#mergedFeed;
+    // H8: a range without placed keys must not wait for the partitions of rules, whose regions may be cut off. If a rule
+    // is added for any of its keys, rerouting moves the watch to the complete feed before the first key moves (H4).
+    const { placedOwners } = routes.view;
+    return this.#mergedFeedWithout(groups.some(({ id }) => placedOwners.includes(id)) ? [] : placedOwners);
   }
 
   *allWatchers(): Generator<Watcher> {
@@ -207,7 +215,7 @@ export class Hub implements StreamHost, ReroutingHost {
   }
 
   added(watcher: Watcher): void {
-    if (watcher.feed === this.#mergedFeed) this.#rerouting.added(watcher);
+    if (isMerged(watcher.feed)) this.#rerouting.added(watcher);
   }
 
   /** The newest revision known to be assigned. Without a sequencer it is 0, which every feed has reached. */
@@ -238,6 +246,10 @@ export class Hub implements StreamHost, ReroutingHost {
     return this.#runtime.clock.monotonicMs();
   }
 
+  get #allFeeds(): GroupFeed[] {
+    return [...this.#feeds.values(), ...this.#mergedFeeds.values()];
+  }
+
   #feedOf(group: GroupHandle): GroupFeed {
     let feed = this.#feeds.get(group.id);
     if (feed === undefined) {
@@ -261,14 +273,19 @@ export class Hub implements StreamHost, ReroutingHost {
         });
   }
 
-  #mergeAll(): GroupFeed {
+  #mergedFeedWithout(partitions: readonly number[]): GroupFeed {
+    const existing = this.#mergedFeeds.get(partitions.join());
+    if (existing !== undefined) return existing;
     const known = this.#known;
     invariant(known !== undefined, 'watch: several partitions without a sequencer');
     const router = this.#router;
-    const sources = router.groups.map((group) => this.#sourceOf(group));
+    const sources = router.groups.filter(({ id }) => !partitions.includes(id)).map((group) => this.#sourceOf(group));
     const heldUntil: HeldUntil = (id) => router.routes.view.heldUntil(id as number);
-    this.#merged = new MergedSource(sources, this.#runtime.timers, known, heldUntil);
-    return new GroupFeed(this.#merged, this.#runtime);
+    const source = new MergedSource(sources, this.#runtime.timers, known, heldUntil);
+    const feed = new GroupFeed(source, this.#runtime);
+    this.#mergedSources.push(source);
+    this.#mergedFeeds.set(partitions.join(), feed);
+    return feed;
   }
 
   #notifyProgress(): void {

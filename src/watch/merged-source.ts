@@ -1,4 +1,4 @@
-// Merges the events of all partitions into one sequence of revisions.
+// Merges the events of several partitions into one sequence of revisions.
 //
 // Revision x is released to watchers once every partition has closed it, that is, guaranteed that it has no more writes
 // at or below x (D2 of docs/design/rules.md). Until then its events are buffered here.

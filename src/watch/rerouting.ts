@@ -3,7 +3,8 @@
 // A watch whose keys are in one partition follows that partition. As soon as this node learns of a change that would
 // move any of the keys, the watch switches to the merged feed. That happens before its partition applies the change, so
 // no write to another partition can be below its position. Once its position is past all events under the former rules,
-// it switches to the partition that now holds its keys.
+// it switches to the partition that now holds its keys. In the same way, a watch of several partitions switches between
+// the merged feeds with and without the partitions of placement rules.
 
 import { limits } from '../limits.js';
 import { rangeOf } from '../mvcc/format/key-range.js';

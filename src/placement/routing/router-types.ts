@@ -10,7 +10,7 @@ export interface Routes {
   readonly ownsSince: ReadonlyMap<number, number>;
   readonly view: Pick<
     RoutingView,
-    'rank' | 'slots' | 'next' | 'table' | 'pastUntil' | 'owners' | 'heldUntil' | 'confinedTo'
+    'rank' | 'slots' | 'next' | 'table' | 'pastUntil' | 'owners' | 'placedOwners' | 'heldUntil' | 'confinedTo'
   >;
   /** The group that owns `key`, as far as this node knows. During a key move, reads must query more than this group. */
   forKey(key: Uint8Array): GroupHandle;

@@ -118,6 +118,28 @@ describe('H8: in a cluster that began with one partition', () => {
     expect(partitionsAt({ ...two, holdersKnown: false })).toEqual(ALL);
   });
 
+  it("queries a placement rule's partition only for ranges that overlap its prefixes", () => {
+    const two = split(first, { from: 1, to: 3, all: false, firstSlot: 0, endSlot: 0 }, 10);
+    const [b, d] = [
+      { prefix: bytes('b/'), partition: 2 },
+      { prefix: bytes('d/'), partition: 4 },
+    ];
+    const partitionsIn = (table: RoutingTable): (readonly number[])[] =>
+      ['ab', 'ac', 'cd', 'ce', 'ae'].map(([from = '', to = '']) => viewOf(table).partitionsOf(bytes(from), bytes(to)));
+    const both = [
+      [1, 3],
+      [1, 2, 3],
+      [1, 3],
+      [1, 3, 4],
+      [1, 2, 3, 4],
+    ];
+    expect(partitionsIn({ ...two, placed: [b, d] })).toEqual(both);
+    // While a rule is being added or removed, its keys may be on either side.
+    const pending = { ...two, pending: true, moving: true, nextSlots: two.slots };
+    expect(partitionsIn({ ...pending, placed: [b], nextPlaced: [b, d] })).toEqual(both);
+    expect(partitionsIn({ ...pending, placed: [b, d], nextPlaced: [b] })).toEqual(both);
+  });
+
   it('queries the partition that held a key at a revision, whatever has moved since', () => {
     const random = seeded(3);
     const keys = Array.from({ length: 40 }, (_, i) => bytes(`a/${i % 5}/${i}`)).concat(bytes('b/x'), bytes('c'));

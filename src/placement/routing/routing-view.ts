@@ -41,6 +41,8 @@ export class RoutingView {
   readonly #holdersKnown: boolean;
   /** Partitions that own keys now or under the pending change. */
   readonly owners: readonly number[];
+  /** Those of `owners` that own placed prefixes and no slots. */
+  readonly placedOwners: readonly number[];
 
   constructor(partitions: number, table: RoutingTable) {
     this.table = table;
@@ -55,6 +57,8 @@ export class RoutingView {
     this.#all = Array.from({ length: partitions }, (_, i) => i + 1);
     this.#holdersKnown = table.holdersKnown || (table.leaseHomes > 0 && !table.hasMoved);
     this.owners = this.next === this.slots ? this.slots.owners : union(this.slots.owners, this.next.owners);
+    const slotOwners = union(this.slots.slotOwners, this.next.slotOwners);
+    this.placedOwners = this.owners.filter((partition) => !slotOwners.includes(partition));
   }
 
   /** H8: the partitions that may hold any key now, or held one since `revision`, by number. */
@@ -120,9 +124,20 @@ export class RoutingView {
     const now = this.slots.partitionOfRange(key, rangeEnd);
     const then = this.next === this.slots ? now : this.next.partitionOfRange(key, rangeEnd);
     const past = this.#pastOf(key, rangeEnd, revision);
-    if (now === undefined || then === undefined) return this.#with(this.owners, past);
+    if (now === undefined || then === undefined) return this.#with(this.#ownersOfRange(key, rangeEnd), past);
     const both = then === now ? [now] : now < then ? [now, then] : [then, now];
     return past.length === 0 ? both : this.#with(both, past);
+  }
+
+  /** H8: the owners of slots, and the partitions of the placed prefixes that overlap [key, rangeEnd). */
+  #ownersOfRange(key: Uint8Array, rangeEnd: Uint8Array): readonly number[] {
+    if (this.placedOwners.length === 0) return this.owners;
+    const maps = this.next === this.slots ? [this.slots] : [this.slots, this.next];
+    const placed = maps.flatMap(({ placed }) => placed.filter(({ prefix }) => overlaps(prefix, key, rangeEnd)));
+    return union(
+      ...maps.map(({ slotOwners }) => slotOwners),
+      placed.map(({ partition }) => partition),
+    );
   }
 
   /** The routing changes at or after `revision` that may have moved keys of [key, rangeEnd) (H6). */
