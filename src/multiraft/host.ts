@@ -65,6 +65,8 @@ export class MultiRaft implements GroupHost<Group> {
   #isProcessing = false;
   #timer: Timer | undefined;
   #ticks = 0;
+  /** When a routing change was last seen to be pending. */
+  #routingPendingMs = Number.NEGATIVE_INFINITY;
   #tickedAtMs = 0;
   /** Raft ticks per timer firing. */
   #stride = 1;
@@ -143,6 +145,13 @@ export class MultiRaft implements GroupHost<Group> {
 
   get isSinglePartition(): boolean {
     return this.#groups.get(SYSTEM_GROUP)?.store.routing.numbersItself === true;
+  }
+
+  /** A second split begins at one of the next load samples. */
+  get isChangingRouting(): boolean {
+    return (
+      this.runtime.clock.monotonicMs() - this.#routingPendingMs < limits.growthSamplesToSplit * limits.growthSampleMs
+    );
   }
 
   /** Whether this node hosts more than one group. */
@@ -333,6 +342,8 @@ export class MultiRaft implements GroupHost<Group> {
       const beats = interval && this.hostsMany;
       if (beats) for (const group of awake) group.beat();
       for (const group of awake) group.tick();
+      if (beats && this.#groups.get(SYSTEM_GROUP)?.store.routing.table.pending)
+        this.#routingPendingMs = this.runtime.clock.monotonicMs();
       if (beats) this.#balancer.beat();
       if (beats) this.#broadcast.beat();
       // An idle node does not tick again before the next heartbeat, so it cannot defer sending this one.

@@ -19,6 +19,7 @@ import { PeerMethod } from '../multiraft/group-handle.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { parseRule } from '../placement/routing/routing-rules.js';
+import { sleep } from '../runtime/sleep.js';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const even = new SlotMap(PARTITIONS);
@@ -40,6 +41,22 @@ const ownerOf = (key: string): number =>
   new SlotMap(PARTITIONS, [], cluster.system.store.routing.table.slots).partitionOf(bytes(key));
 
 describe('a split', () => {
+  it.each([
+    ['starts with small pages', 0, 40, 60],
+    ['soon uses full pages if small ones are slow too', 30, 9, 15],
+  ])('%s', async (_, latencyMs, pagesMin, pagesMax) => {
+    for (const key of await start(600)) await cluster.put(1, key, 'v'.repeat(2_000));
+    const { timers } = cluster.scheduler.host().runtime;
+    const take = cluster.take.bind(cluster);
+    cluster.take = (count) => sleep(timers, latencyMs).then(() => take(count));
+    const pages = vi.spyOn(cluster.transactions, 'movePage');
+    cluster.edit({ slots: { from: 1, to: 3 } });
+    await cluster.scheduler.advance(LONG_MS);
+    expect(cluster.system.store.routing.table).toMatchObject({ version: 1, pending: false });
+    expect(pages.mock.calls.length).toBeGreaterThanOrEqual(pagesMin);
+    expect(pages.mock.calls.length).toBeLessThanOrEqual(pagesMax);
+  });
+
   it('moves half of the slots to another partition, with their keys unchanged', async () => {
     const keys = await start(1_200);
     const before = keys.map((key) => cluster.partition(1).store.current(key)?.kv);

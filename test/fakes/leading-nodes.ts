@@ -47,6 +47,7 @@ export class Nodes {
   isSlow = false;
   readonly #elected: (() => void)[] = [];
   isSinglePartition = false;
+  isChangingRouting = false;
 
   constructor(count: number, seed = 1) {
     const random = seeded(seed);
@@ -71,6 +72,9 @@ export class Nodes {
       },
       get isSinglePartition() {
         return nodes.isSinglePartition;
+      },
+      get isChangingRouting() {
+        return nodes.isChangingRouting;
       },
       get busy() {
         return nodes.busy?.(self);

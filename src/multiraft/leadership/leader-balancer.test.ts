@@ -304,6 +304,19 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).not.toEqual([]);
   });
 
+  it('S9: keep the system group until a routing change is over', async () => {
+    const nodes = new Nodes(4);
+    Object.assign(nodes, { busy: () => 0.1, isChangingRouting: true });
+    nodes.add(2n, [2n, 3n, 4n]);
+    for (let n = 0; n < 3; n++) nodes.add(2n, [1n, 2n, 3n]);
+    awake(nodes);
+    await nodes.beats(HEALTHY_BEATS + 100);
+    expect(led(nodes, 2n)).toContain(0);
+    nodes.isChangingRouting = false;
+    await nodes.beats(100);
+    expect(led(nodes, 4n)).toEqual([0]);
+  });
+
   it('S8: keep the system group if its other voters are all followers of the partitions', async () => {
     const nodes = new Nodes(4);
     nodes.busy = () => 0.1;

@@ -1,4 +1,4 @@
-// Leader balancing (rules S1 to S8 of docs/design/rules.md). Each node transfers its own leaderships, one at a time and
+// Leader balancing (rules S1 to S9 of docs/design/rules.md). Each node transfers its own leaderships, one at a time and
 // with pauses. Time is measured only in ticks. Nodes do not coordinate: they read each other's leader counts and load
 // from node heartbeats.
 
@@ -23,6 +23,8 @@ export interface LeaderBalancerHost {
   readonly leaving: boolean;
   /** True while the first partition holds all keys and assigns its own revisions. */
   readonly isSinglePartition: boolean;
+  /** S9: true during a routing change, and until the next one of the same decision would have begun. */
+  readonly isChangingRouting: boolean;
   /** This node's recent utilization, from 0 to 1; undefined if balancing must ignore load. */
   readonly busy: number | undefined;
   readonly beatsPerElection: number;
@@ -197,6 +199,7 @@ export class LeaderBalancer {
       if (led === undefined) continue;
       const status = group.status();
       if (status.transferee !== NO_NODE) return [];
+      if (group.id === SYSTEM_GROUP && this.#host.isChangingRouting) continue;
       const steady = this.#beats - led.sinceBeat >= STEADY_ELECTIONS * this.#host.beatsPerElection;
       if (steady && group.leadership.ready && !isJoint(status.conf)) movable.push({ group, status, led });
     }
