@@ -27,7 +27,7 @@ const API_SERVERS = 3;
 const EVENT_TTL_SECONDS = 3_600;
 /** Kubernetes attaches this many events to one lease. */
 const EVENTS_PER_LEASE = 1_000;
-const COMPACTION_SECONDS = 30;
+export const COMPACTION_SECONDS = 30;
 const FAILED_PAUSE_MS = 100;
 const WATCH_LAG_MS_MAX = 15_000;
 

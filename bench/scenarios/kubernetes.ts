@@ -1,7 +1,7 @@
 // Kubernetes-shaped load on six members with default settings. Lets Hexkeep divide the resource types by itself, and then
 // measures it beside etcd. `npm run bench:kubernetes`
 
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
 import { formatRules } from '../../src/placement/routing/routing-rules.js';
 import { Cluster } from '../../test/harness/cluster.js';
@@ -9,7 +9,7 @@ import { sleep } from '../../test/harness/wait.js';
 import { CpuShares } from '../clusters/cgroup.js';
 import { note } from '../clusters/limited-cluster.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
-import { RESOURCE_TYPES, ResourceLoad } from '../load/resources.js';
+import { COMPACTION_SECONDS, RESOURCE_TYPES, ResourceLoad } from '../load/resources.js';
 import { measureCpu } from '../measure/cpu.js';
 import { OTHER_CORES_MAX } from '../measure/measure.js';
 import { positive } from '../options.js';
@@ -18,19 +18,27 @@ const MEMBERS = 6;
 const START_MS = 60_000;
 const CALL_MS = 20_000;
 const ROUND_SECONDS = 5;
-/** Unmeasured load before a measurement. It ends before Hexkeep's first split, which needs two decisions of 15 s. */
-const WARM_UP_SECONDS = 10;
+/** Load before the members are limited to their share. */
+const WARM_UP_SECONDS = 5;
+/** The first compaction that removes history starts after two periods. */
+const STEADY_SECONDS = 2 * COMPACTION_SECONDS;
+
+const SERVERS = {
+  default: HEXKEEP,
+  unsplit: { ...HEXKEEP, name: `${HEXKEEP.name} --auto-split=false`, flags: ['--auto-split=false'] },
+  etcd: ETCD,
+} as const;
 
 const options = new Command('bench:kubernetes')
   .description('Updates of pods and leases and new events on six members, each with the same share of one core.')
   .option('--share <percent>', 'share of one core for each member', positive, 25)
   .option('--callers <n>', 'requests in flight', positive, 60)
   .option('--pods <n>', 'number of pods', positive, 2_000)
-  .option('--seconds <n>', 'duration of a measurement', positive, 15)
-  .option('--grow <seconds>', 'longest time to wait for the resource types to separate', positive, 90)
-  .option('--no-peer', 'leave out etcd')
+  .option('--periods <n>', `duration of a measurement, in compaction periods of ${COMPACTION_SECONDS} s`, positive, 2)
+  .option('--grow <seconds>', 'longest time to wait for the resource types to separate', positive, 240)
+  .addOption(new Option('--only <server>', 'measure one server').choices(Object.keys(SERVERS)))
   .parse()
-  .opts<{ share: number; callers: number; pods: number; seconds: number; grow: number; peer: boolean }>();
+  .opts<{ share: number; callers: number; pods: number; periods: number; grow: number; only?: string }>();
 
 const rows = [
   '| server | partitions of pods, leases, events | writes/s | p50 ms | p99 ms | watch lag, events | failed |',
@@ -44,12 +52,19 @@ async function homesOf(cluster: Cluster): Promise<number[]> {
   return (await Promise.all(locate)).map(({ partition }) => partition);
 }
 
-async function routingOf(cluster: Cluster): Promise<{ readonly text: string; readonly isMoving: boolean }> {
+interface Routing {
+  readonly text: string;
+  readonly isMoving: boolean;
+  readonly isSeparated: boolean;
+}
+
+async function routingOf(cluster: Cluster): Promise<Routing> {
   const caller = cluster.caller(await cluster.leader());
   const { rules } = await caller.unary(RoutingService.list, {}, CALL_MS);
   const { keyMove } = await caller.unary(PartitionsService.list, {}, CALL_MS);
-  const text = `rules: ${formatRules(rules)}; partitions: ${(await homesOf(cluster)).join(', ')}`;
-  return { text, isMoving: keyMove !== undefined };
+  const [homes, isMoving] = [await homesOf(cluster), keyMove !== undefined];
+  const text = `rules: ${formatRules(rules)}; partitions: ${homes.join(', ')}${isMoving ? '; keys are moving' : ''}`;
+  return { text, isMoving, isSeparated: !isMoving && new Set(homes).size === homes.length };
 }
 
 /** Runs `work`, and adds the requests that complete meanwhile to the table. */
@@ -72,15 +87,15 @@ async function measure(name: string, cluster: Cluster, load: ResourceLoad, work:
   note(`${rows.at(-1)} ${failures[0] ?? ''}`);
 }
 
-/** Keeps up the load until every resource type has its own partition, or for `--grow` seconds. */
-async function grow(cluster: Cluster, load: ResourceLoad): Promise<void> {
+/** Keeps up the load until `isDone`, or until it has run for `--grow` seconds. */
+async function grow(cluster: Cluster, load: ResourceLoad, isDone: (routing: Routing) => boolean): Promise<void> {
   let last = '';
-  while (load.seconds < WARM_UP_SECONDS + options.seconds + options.grow) {
+  while (load.seconds < options.grow) {
     await sleep(ROUND_SECONDS * 1_000);
-    const { text, isMoving } = await routingOf(cluster);
-    if (text !== last) note(`after ${Math.round(load.seconds)} s of load: ${text}`);
-    last = text;
-    if (!isMoving && new Set(await homesOf(cluster)).size === RESOURCE_TYPES.length) return;
+    const routing = await routingOf(cluster);
+    if (routing.text !== last) note(`after ${Math.round(load.seconds)} s of load: ${routing.text}`);
+    last = routing.text;
+    if (isDone(routing)) return;
   }
 }
 
@@ -96,16 +111,21 @@ async function run(server: Server): Promise<void> {
     load = started;
     await sleep(WARM_UP_SECONDS * 1_000);
     for (const pid of cluster.pids) shares.limit(pid);
-    const steady = (): Promise<void> => sleep(options.seconds * 1_000);
-    if (server.kind === 'hexkeep') {
-      await measure(`${server.name}, at the start`, cluster, started, steady);
-      await measure(`${server.name}, while it splits`, cluster, started, () => grow(cluster, started));
+    // Whole periods, so that every measurement includes the same number of compactions.
+    const steady = (): Promise<void> => sleep(options.periods * COMPACTION_SECONDS * 1_000);
+    if (server === SERVERS.default) {
+      await grow(cluster, started, ({ isMoving }) => isMoving);
+      const separate = (): Promise<void> => grow(cluster, started, ({ isSeparated }) => isSeparated);
+      await measure(`${server.name}, while keys move`, cluster, started, separate);
       await measure(`${server.name}, afterwards`, cluster, started, steady);
       if (new Set(await homesOf(cluster)).size < RESOURCE_TYPES.length) {
         note('some resource types still share a partition');
         process.exitCode = 1;
       }
-    } else await measure(server.name, cluster, started, steady);
+    } else {
+      await sleep(Math.max(0, STEADY_SECONDS - started.seconds) * 1_000);
+      await measure(server.name, cluster, started, steady);
+    }
     await started.finish();
   } catch (error) {
     throw new Error(`${server.name}: ${(error as Error).message}\n${cluster.logs(500)}`, { cause: error });
@@ -122,5 +142,5 @@ try {
   note(`bench:kubernetes needs control groups, as root on Linux: ${(error as Error).message}`);
   process.exit(2);
 }
-for (const server of options.peer ? [HEXKEEP, ETCD] : [HEXKEEP]) await run(server);
+for (const [name, server] of Object.entries(SERVERS)) if ((options.only ?? name) === name) await run(server);
 process.stdout.write(`${rows.join('\n')}\n`);
