@@ -239,25 +239,61 @@ describe.each(STORES)('Kubernetes on $size members of $kind', ({ kind, size }) =
     await store.startAll();
   });
 
-  it.runIf(kind === 'hexkeep')('loses no write and no event while the partition is split', async () => {
-    const kvctl = (...args: string[]): Promise<unknown> => {
-      const command = [join(ROOT, 'dist', 'cli', 'kvctl.js'), `--endpoints=${store.endpoints.join()}`, ...args];
-      return promisify(execFile)(process.execPath, command, { env: cleanEnvironment() });
-    };
-    await scaleDuring('split', PODS, async () => {
-      // This spreads the objects of one type, so that each list and watch spans both partitions.
-      await kvctl('routing', 'add', '/registry/ +3');
-      await kvctl('partition', 'split', '1');
+  function kvctl(...args: string[]): Promise<unknown> {
+    const command = [join(ROOT, 'dist', 'cli', 'kvctl.js'), `--endpoints=${store.endpoints.join()}`, ...args];
+    return promisify(execFile)(process.execPath, command, { env: cleanEnvironment() });
+  }
+
+  /** The partition of each key under `/registry/`. */
+  async function partitionsOf(keys: readonly string[]): Promise<number[]> {
+    const caller = store.caller(await store.leader());
+    const locate = (key: string) =>
+      caller.unary(PartitionsService.locate, { key: Buffer.from(`/registry/${key}`) }, 10_000);
+    return (await Promise.all(keys.map(locate))).map(({ partition }) => partition);
+  }
+
+  /** Waits until the API server has compacted the history up to `version` of the secrets. */
+  async function compactionOf(version: string): Promise<void> {
+    const isGone = async (): Promise<boolean> =>
+      (await statusOf(api.list(`${UNCACHED}?resourceVersion=${version}&resourceVersionMatch=Exact`))) === 410;
+    await until('a compaction', isGone, CONTROLLERS_MS, POLL_MS);
+  }
+
+  it.runIf(kind === 'hexkeep')(
+    'loses no write and no event in splits by resource type, or in the next compaction',
+    async () => {
+      const types = ['pods/', 'leases/', 'events/'];
+      await scaleDuring('split', PODS, async () => {
+        // This is the rule that a busy cluster derives.
+        await kvctl('routing', 'add', '/registry/ +1');
+        for (;;) {
+          const shared = (await partitionsOf(types)).find((partition, i, all) => all.indexOf(partition) < i);
+          if (shared === undefined) break;
+          await kvctl('partition', 'split', `${shared}`);
+        }
+        await compactionOf((await api.list(UNCACHED)).metadata.resourceVersion);
+      });
+      const { partitions } = await store.caller(await store.leader()).unary(PartitionsService.list, {}, 10_000);
+      const keys = (await partitionsOf(types)).map(
+        (home) => partitions.find(({ number }) => number === home)?.keys ?? 0,
+      );
+      for (const [i, least] of [PODS, 1, PODS].entries()) expect(keys[i], types[i]).toBeGreaterThanOrEqual(least);
+      await expectFreshLists('after-split');
+    },
+  );
+
+  it.runIf(kind === 'hexkeep')('loses no write and no event while the objects of one type are spread', async () => {
+    await scaleDuring('spread', Math.round(PODS * 0.9), async () => {
+      // Each list and watch of these types then spans all partitions.
+      for (const type of ['pods', 'configmaps', 'secrets']) await kvctl('routing', 'add', `/registry/${type}/ +2`);
     });
-    const { partitions } = await store.caller(await store.leader()).unary(PartitionsService.list, {}, 10_000);
-    expect(partitions.filter(({ keys }) => keys > PODS / 4)).toHaveLength(2);
-    await expectFreshLists('after-split');
+    const pods = namesOf((await api.list(`${NAMESPACE}/pods`)).items).map((name) => `pods/default/${name}`);
+    expect(new Set(await partitionsOf(pods)).size).toBeGreaterThan(1);
+    await expectFreshLists('after-spread');
   });
 
   it('compacts, and then refuses to list or watch from an old version', async () => {
-    const listEarly = (): Promise<number> =>
-      statusOf(api.list(`${UNCACHED}?resourceVersion=${earlyVersion}&resourceVersionMatch=Exact`));
-    await until('a compaction', async () => (await listEarly()) === 410, CONTROLLERS_MS, POLL_MS);
+    await compactionOf(earlyVersion);
     const watch = await api.watch(UNCACHED, `resourceVersion=${earlyVersion}`);
     await until('the watch to end', () => !watch.isOpen);
     expect(watch.events).toMatchObject([{ type: 'ERROR', object: { code: 410 } }]);
