@@ -39,8 +39,10 @@ export class FollowServer {
     });
     group.store.onReset(() => this.#recent.clear(group.store.revision));
     group.onLeadership(({ isLeader }) => {
+      if (isLeader) return;
+      this.#recent.release(group.store.revision);
       // End the waiting polls, so that their senders find the next leader.
-      if (!isLeader) this.#wakeAll();
+      this.#wakeAll();
     });
     group.setLeaderHandler(PeerMethod.follow, async (body) =>
       Followed.encode(await atLeader(group, () => this.#follow(Follow.decode(body)))),

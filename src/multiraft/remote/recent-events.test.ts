@@ -61,3 +61,12 @@ it('has no events from before it was cleared', () => {
   add(recent, 8, 8);
   expect([after(recent, 2), after(recent, 7)]).toEqual([undefined, [8]]);
 });
+
+it('keeps nothing for the feeds that it has released', () => {
+  const recent = new RecentEvents(0);
+  recent.keepFor(1, 0);
+  add(recent, 1, 2);
+  recent.release(2);
+  add(recent, 3, 4);
+  expect([after(recent, 0), after(recent, 3), after(recent, 4)]).toEqual([undefined, undefined, []]);
+});

@@ -38,7 +38,16 @@ export class RecentEvents {
 
   /** The events in (from, to]; undefined if some of them are no longer here. */
   between(from: number, to: number): RevisionEvents[] | undefined {
-    return from < this.#from ? undefined : this.#batches.filter(({ revision }) => revision > from && revision <= to);
+    if (from < this.#from) return undefined;
+    // Search from the end, so that the events that are kept for a slower feed cost nothing.
+    const first = this.#batches.findLastIndex(({ revision }) => revision <= from) + 1;
+    return this.#batches.slice(first).filter(({ revision }) => revision <= to);
+  }
+
+  /** Forgets all feeds, and drops their events. The next event will be above `revision`. */
+  release(revision: number): void {
+    this.#positions.clear();
+    this.clear(revision);
   }
 
   /** Drops all events. The next one will be above `revision`. */
