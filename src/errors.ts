@@ -17,7 +17,7 @@ export class RemovedError extends Error {
 
   constructor(member: string, dataDir: string) {
     super(
-      `${REMOVED}: member ${member} cannot rejoin with this ID. To add this node to the cluster again, remove ${dataDir}, run "kvctl member add NAME --peer-urls=URL", and start it with --initial-cluster-state existing`,
+      `${REMOVED}: member ${member} cannot rejoin with this ID. To add this node to the cluster again, remove ${dataDir}, run "kvctl member add NAME --peer-urls=URL", and start it with --initial-cluster-state existing. A node with --join only needs the directory removed and a restart`,
     );
   }
 }

@@ -15,6 +15,7 @@ const RESPONSE_BYTES_MAX = 10_000;
 const TLS_ALERT = 0x15;
 
 const NO_SERVER = 'not an etcd or Hexkeep server; check the port';
+const NO_CLUSTER = 'the server is running but belongs to no cluster yet: its log says what it is waiting for';
 
 const CONNECTION: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused: nothing listens there',
@@ -29,6 +30,7 @@ const CONNECTION: Readonly<Record<string, string>> = {
 const TLS_REQUIRED = 'the server requires TLS: write https:// before the address';
 const FLAGS = { ca: '--cacert', own: '--cert and --key' };
 const FORBIDDEN = 403;
+const NOT_FOUND = 404;
 
 interface HttpResult {
   readonly status: number | undefined;
@@ -94,9 +96,13 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
     const version = await get('/version');
     if (/to an HTTPS server/.test(version.body)) return TLS_REQUIRED;
     if (version.status === FORBIDDEN) return version.body.trim();
-    if (!version.body.includes('"etcdserver"')) return NO_SERVER;
+    const hasVersion = version.body.includes('"etcdserver"');
+    if (!hasVersion && version.status !== NOT_FOUND) return NO_SERVER;
     const { body } = await get('/health');
-    if (!/"health":\s*"false"/.test(body)) return undefined;
+    const isUnhealthy = /"health":\s*"false"/.test(body);
+    // A node that waits to found or join a cluster serves only the probes.
+    if (!hasVersion) return isUnhealthy ? NO_CLUSTER : NO_SERVER;
+    if (!isUnhealthy) return undefined;
     const reason = /"reason":\s*"([^"]+)"/.exec(body)?.[1];
     return `the server is running but unhealthy${reason === undefined ? '' : ` (${reason})`}: check that a quorum of members is running`;
   } catch (error) {

@@ -3,6 +3,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { diagnoseEndpoint } from '../../cli/kvctl/reach.js';
 import { Client } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { TestAuthority } from '../fakes/certificates.js';
@@ -52,6 +53,7 @@ it('founds a cluster, replaces an emptied member, and scales down to one', { tim
   first.start();
   await until('the liveness probe', async () => (await statusOf(first, '/livez')) === 200);
   expect([await statusOf(first, '/readyz'), await statusOf(first, '/health')]).toEqual([503, 503]);
+  expect(await diagnoseEndpoint(first.endpoint, undefined)).toContain('belongs to no cluster yet');
   second.start();
   third.start();
   await Promise.all(members.map((member) => member.ready()));

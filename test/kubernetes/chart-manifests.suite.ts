@@ -117,6 +117,7 @@ const MISTAKES: readonly [values: object, message: string][] = [
   [{ tls: { client: { enable: true } } }, "'enable' not allowed"],
   [{ replicas: 0 }, '/replicas'],
   [{ image: { tag: 1.1 } }, '/image/tag'],
+  [{ image: { repository: 'registry.example.com:5000/hexkeep:0.1.0' } }, '/image/repository'],
   [{ persistence: { size: '10GB' } }, '/persistence/size'],
   [{ zone: { from: 'nodes' } }, '/zone/from'],
   [{ backup: { retention: '7d' } }, '/backup/retention'],
