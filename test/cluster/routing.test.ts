@@ -88,6 +88,7 @@ describe('routing rules', () => {
     const client = new Client({ endpoints: cluster.endpoints });
     const seen: string[] = [];
     const watching = client.watch.prefix('zone/');
+    await watching.ready;
     const watched = (async () => {
       for await (const { events } of watching) {
         for (const { kv } of events) seen.push(`${Buffer.from(kv?.key ?? [])}@${kv?.modRevision}`);
