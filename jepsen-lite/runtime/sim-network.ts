@@ -54,10 +54,12 @@ export class SimNetwork implements LinkNetwork {
         new ConfigError(`cannot listen on ${address} for peers (in use): free the port or choose another`),
       );
     }
-    this.#listeners.set(address, { machine, accept });
+    const listener = { machine, accept };
+    this.#listeners.set(address, listener);
     return Promise.resolve({
       close: () => {
-        this.#listeners.delete(address);
+        // After a crash the address may belong to the next process.
+        if (this.#listeners.get(address) === listener) this.#listeners.delete(address);
         return Promise.resolve();
       },
     });
