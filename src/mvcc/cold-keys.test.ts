@@ -106,6 +106,27 @@ it('a large state uses point reads when many commands are waiting', async () => 
   expect(reads()).toBe(20);
 });
 
+it.each([
+  { keys: 7, pointReads: 0 },
+  { keys: 8, pointReads: 8 },
+])('a transaction that compares and puts $keys uncached keys makes $pointReads point reads', async (row) => {
+  const { replica, reads } = await restarted(LARGE);
+  const success = Array.from({ length: row.keys }, (_, i) => putOf(i));
+  const compare = success.map(({ requestPut }) => ({ key: requestPut.key, version: 1 }));
+  const { response } = await replica.run(CommandKind.txn, TxnRequest.encode({ compare, success }));
+  expect(response).toMatchObject({ txn: { succeeded: true } });
+  expect(reads()).toBe(row.pointReads);
+});
+
+it('a key that is cached, unflushed or known to be missing is not prefetched', async () => {
+  const { replica } = await restarted(LARGE);
+  replica.store.current('k2');
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
+  const iterate = vi.spyOn(replica.state, 'iterate');
+  await replica.run(CommandKind.txn, TxnRequest.encode({ success: [putOf(1), putOf(2), putOf(LARGE + 1)] }));
+  expect(iterate).not.toHaveBeenCalled();
+});
+
 it('deleting uncached keys evicts no others from the cache', async () => {
   const { replica, reads } = await restarted(2 * LARGE);
   replica.store.current('k0');

@@ -81,6 +81,7 @@ export interface StoreSnapshot {
  */
 export interface OrderedStore {
   readonly path: string;
+  /** The caller may reuse the memory of `key` afterwards. */
   getSync(key: Uint8Array): Uint8Array | undefined;
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   batch(): StoreBatch;

@@ -57,6 +57,11 @@ export class KeySpace {
     return this.#writeKey(Buffer.allocUnsafe(PREFIX_BYTES + name.length), name);
   }
 
+  /** Like `key`, in reused memory that is valid until the next call of any key space. */
+  temporaryKey(name: Uint8Array): Buffer {
+    return this.#writeKey(KEYS.take(PREFIX_BYTES + name.length), name);
+  }
+
   #writeKey(out: Buffer, name: Uint8Array): Buffer {
     for (let at = 0; at < PREFIX_BYTES; at++) out[at] = this.prefix[at] as number;
     out.set(name, PREFIX_BYTES);
@@ -67,11 +72,11 @@ export class KeySpace {
     const stored = VALUES.take(CHECKSUM_BYTES + value.length);
     stored.writeUInt32LE(checksum(value, checksum(name, this.#sum)), 0);
     stored.set(value, CHECKSUM_BYTES);
-    batch.put(this.#writeKey(KEYS.take(PREFIX_BYTES + name.length), name), stored);
+    batch.put(this.temporaryKey(name), stored);
   }
 
   del(batch: StoreBatch, name: Uint8Array): void {
-    batch.del(this.#writeKey(KEYS.take(PREFIX_BYTES + name.length), name));
+    batch.del(this.temporaryKey(name));
   }
 
   /** Returns the value of a stored record, or undefined if its checksum is not valid for this name. */

@@ -358,7 +358,7 @@ function readRecord(
   name: Uint8Array,
 ): Uint8Array | undefined {
   try {
-    const stored = view.getSync(space.key(name));
+    const stored = view.getSync(space.temporaryKey(name));
     return stored && space.unseal(source.path, name, stored);
   } catch (error) {
     return source.readFailed(error);

@@ -40,11 +40,6 @@ const NONE: Response = { kind: 'none' };
 /** Minimum number of uncached keys that are prefetched in one scan. Fewer are read one at a time. */
 const SCAN_KEYS_MIN = 8;
 
-/** The distinct names of the single keys among `spans`. Ranges are skipped. */
-const namesOf = (spans: readonly Pick<Span, 'key' | 'rangeEnd'>[]): string[] => [
-  ...new Set(spans.filter(({ rangeEnd }) => isSingle(rangeEnd)).map(({ key }) => toName(key))),
-];
-
 /**
  * Thrown by a command that must wait for a disk read. The command has had no effect yet, and is executed again after
  * the read. This is not an Error: in a large state most puts throw one, and capturing a stack trace would take as long
@@ -239,7 +234,7 @@ export class Executor {
     const memory = this.#memory;
     const request = memory.registry.routing.admitPut(PutRequest.decode(payload));
     const name = toName(request.key);
-    if (this.#shouldPrefetch) this.#prefetchUncached([name]);
+    if (this.#shouldPrefetch && memory.versions.isUnread(name)) this.#suspendForRead([[name]]);
     if (request.lease !== 0n || request.ignoreValue || request.ignoreLease) {
       const txn = new WriteTxn(memory, stamped);
       const put = txn.put(request);
@@ -267,9 +262,16 @@ export class Executor {
     );
   }
 
-  #prefetchUncached(names: readonly string[]): void {
-    const cold = this.#memory.versions.unread(names);
-    if (cold.length > 0 && cold.length < SCAN_KEYS_MIN) this.#suspendForRead(cold.map((name) => [name]));
+  /** Prefetches the uncached single keys among `spans`, unless they are so many that an iterator for each is too slow. */
+  #prefetchUncached(spans: readonly Pick<Span, 'key' | 'rangeEnd'>[]): void {
+    const cold: string[] = [];
+    for (const { key, rangeEnd } of spans) {
+      if (!isSingle(rangeEnd)) continue;
+      const name = toName(key);
+      if (cold.includes(name) || !this.#memory.versions.isUnread(name)) continue;
+      if (cold.push(name) === SCAN_KEYS_MIN) return;
+    }
+    if (cold.length > 0) this.#suspendForRead(cold.map((name) => [name]));
   }
 
   /**
@@ -285,7 +287,7 @@ export class Executor {
 
   *#delete(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
     const request = this.#memory.registry.routing.admitDelete(DeleteRangeRequest.decode(payload));
-    if (this.#shouldPrefetch) this.#prefetchUncached(namesOf([request]));
+    if (this.#shouldPrefetch) this.#prefetchUncached([request]);
     txn.shouldDefer = this.#commits.shouldDefer;
     return { kind: 'deleteRange', deleteRange: yield* txn.delete(request) };
   }
@@ -293,7 +295,7 @@ export class Executor {
   *#txn(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
     const request = this.#memory.registry.routing.admitTxn(TxnRequest.decode(payload));
     if (hasPut(request)) this.#checkAlarms();
-    if (this.#shouldPrefetch) this.#prefetchUncached(namesOf(spansOf(request)));
+    if (this.#shouldPrefetch) this.#prefetchUncached(spansOf(request));
     txn.shouldDefer = (changes) => this.#commits.shouldDefer(changes) && !hasOverlappingWrites(request);
     return { kind: 'txn', txn: yield* evaluateTxn(txn, request) };
   }
@@ -415,7 +417,8 @@ export class Executor {
   #prefetchMovedOut(changes: readonly TxnChange[]): void {
     if (this.#prefetchedIndex === this.#index) return;
     const { versions } = this.#memory;
-    const names = versions.unread(changes.filter(({ went }) => went).map(({ key }) => toName(key)));
+    const moved = changes.filter(({ went }) => went).map(({ key }) => toName(key));
+    const names = moved.filter((name) => versions.isUnread(name));
     if (names.length >= SCAN_KEYS_MIN) this.#suspendForRead([names]);
   }
 

@@ -97,6 +97,11 @@ export class CurrentCache {
     return current;
   }
 
+  /** Whether `get` would find the key. Cheaper than `get`, which copies and decodes the version. */
+  has(name: string): boolean {
+    return this.#find(name, hashOf(name)) >= 0;
+  }
+
   /** Stores a copy of `current`. */
   set(name: string, current: Current | null): void {
     const hash = hashOf(name);

@@ -5,6 +5,7 @@ import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { Scratch } from '../../storage/scratch.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import type { KeyChange } from '../eval/write-txn.js';
 import { batches } from '../format/feed.js';
@@ -14,7 +15,7 @@ import {
   type Counters,
   type Current,
   changeBytes,
-  currentKey,
+  currentKeyIn,
   currentRange,
   decodeCurrent,
   keyOfCurrent,
@@ -36,6 +37,7 @@ export interface Attachments {
 const READ_AT_ONCE_MAX = { keys: 64, bytes: 256 * 1024 };
 
 const TO_LAST = Buffer.of(0);
+const KEYS = new Scratch();
 
 /** The end of a range as a name; undefined if the range is unbounded. */
 const endOf = (end: Uint8Array): string | undefined => (isToLast(end) ? undefined : toName(end));
@@ -128,14 +130,14 @@ export class Versions {
   }
 
   #onDisk(name: string): Current | null {
-    const key = fromName(name);
-    const record = this.#disk.getSync(currentKey(key));
-    return record === undefined ? null : decodeCurrent(key, record);
+    const record = this.#disk.getSync(currentKeyIn(KEYS, name));
+    return record === undefined ? null : decodeCurrent(fromName(name), record);
   }
 
-  /** Returns the names for which `current` would have to read from disk. */
-  unread(names: readonly string[]): string[] {
-    return names.filter((name) => this.#inMemory(name) === undefined && !this.#index.lacks(name));
+  /** Whether `current` would have to read the key from disk. */
+  isUnread(name: string): boolean {
+    const isInMemory = this.#unwritten.has(name) || this.#beingWritten?.has(name) === true || this.#cache.has(name);
+    return !isInMemory && !this.#index.lacks(name);
   }
 
   /**
@@ -259,7 +261,8 @@ export class Versions {
     // A list reads each of its pages once, so it should not displace cached keys. Point reads for an uncached page would
     // only be repeated by the scan.
     const isLongPage = wanted < count && wanted > READ_AT_ONCE_MAX.keys;
-    if (isLongPage && this.unread(this.#index.names(toName(key), endOf(end), 1)).length > 0) return undefined;
+    if (isLongPage && this.#index.names(toName(key), endOf(end), 1).some((name) => this.isUnread(name)))
+      return undefined;
     for (const name of this.#index.names(toName(key), endOf(end), wanted)) {
       const found = this.#inMemory(name, isLongPage);
       // Each read fills the cache, so a range that is requested often ends up in memory.
