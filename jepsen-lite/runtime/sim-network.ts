@@ -21,6 +21,8 @@ export class SimNetwork implements LinkNetwork {
   readonly #machines = new Map<string, Machine>();
   readonly #listeners = new Map<string, { readonly machine: Machine; readonly accept: (link: Link) => void }>();
   readonly #links = new Set<SimLink>();
+  /** Links that have not reached a listener yet. */
+  readonly #dialling = new Set<SimLink>();
   /** The blocked directions, as `from>to`. */
   readonly #cuts = new Set<string>();
   readonly #slow = new Map<string, number>();
@@ -67,6 +69,7 @@ export class SimNetwork implements LinkNetwork {
 
   #dial(machine: Machine, address: string): Link {
     const near = new SimLink(this, machine, true);
+    this.#dialling.add(near);
     this.world.after(this.delay(machine.name, ''), () => {
       const listener = this.#listeners.get(address);
       if (listener === undefined) return near.end('connection refused');
@@ -78,6 +81,7 @@ export class SimNetwork implements LinkNetwork {
       if (near.closed) return;
       const far = new SimLink(this, there, false);
       near.join(far);
+      this.#dialling.delete(near);
       this.#links.add(near);
       this.#links.add(far);
       // The listening process must accept the connection, which it cannot do while frozen.
@@ -167,10 +171,11 @@ export class SimNetwork implements LinkNetwork {
     for (const [address, listener] of this.#listeners) {
       if (listener.machine === machine) this.#listeners.delete(address);
     }
-    for (const link of [...this.#links]) if (link.machine === machine) link.die();
+    for (const link of [...this.#links, ...this.#dialling]) if (link.machine === machine) link.die();
   }
 
   forget(link: SimLink): void {
     this.#links.delete(link);
+    this.#dialling.delete(link);
   }
 }
