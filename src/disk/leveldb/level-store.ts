@@ -22,6 +22,7 @@ import { LevelFiles } from './background-io.js';
 import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './defragment.js';
 import { FrozenView } from './frozen-view.js';
 import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
+import { lookUp } from './lookup.js';
 import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
 import { LevelScrub } from './scrub.js';
 import { StoreWrites } from './write-order.js';
@@ -159,23 +160,13 @@ class LevelStore implements OrderedStore {
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    const lookup = this.#lookUp(keys).finally(() => this.#lookups.delete(lookup));
+    const lookup = lookUp(this.#db, keys.map(asBuffer))
+      .catch((error: unknown) => {
+        throw explainRead(this.path, error);
+      })
+      .finally(() => this.#lookups.delete(lookup));
     this.#lookups.add(lookup);
     return lookup;
-  }
-
-  /** Uses one iterator for each key: the binding's `getMany` keeps a snapshot open while it waits for a thread. */
-  async #lookUp(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    try {
-      const iterators = withSnapshot(this.#db, (snapshot) =>
-        keys.map(asBuffer).map((key) => this.#db.iterator({ gte: key, lte: key, fillCache: true, snapshot })),
-      );
-      return await Promise.all(
-        iterators.map(async (iterator) => (await iterator.nextv(1).finally(() => iterator.close()))[0]?.[1]),
-      );
-    } catch (error) {
-      throw explainRead(this.path, error);
-    }
   }
 
   batch(): StoreBatch {
