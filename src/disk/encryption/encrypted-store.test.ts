@@ -1,28 +1,128 @@
-import { expect, it, vi } from 'vitest';
+// Counts the work that operations of an encrypted store need.
+
+import { afterEach, expect, it, vi } from 'vitest';
 import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
+import type { KeyRange } from '../../runtime/ports.js';
 import { EncryptedStore } from './encrypted-store.js';
 import { Table } from './memtable.js';
+import { PAGE } from './page-cache.js';
 import { Sealer } from './sealer.js';
 
-it('clears a range with a constant number of steps per key', async () => {
+const LIMIT_MS = 600_000;
+const KEYS = 20_000;
+const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`;
+const keysOf = (count: number, step = 1): string[] => Array.from({ length: count }, (_, i) => keyOf(i * step));
+
+afterEach(() => {
+  vi.restoreAllMocks();
+});
+
+async function opened({ pageBytes = 8_192, cacheBytes = 1e6 } = {}) {
   const world = new SimWorld(1);
   const key = { id: 1, secret: Buffer.alloc(32, 7) };
   const sealer = new Sealer({ current: key, find: () => key }, world.randomOf('test'), 'store', '/store');
-  const sizes = { pageBytes: 8_192, tableBytes: 1e7, cacheBytes: 1e6 };
   const inner = await new SimDisk(world).openStore('/store');
-  const store = await world.wait(EncryptedStore.open(inner, sealer, sizes), 60_000);
-  const keys = 10_000;
-  const batch = store.batch();
-  for (const name of ['a', 'c', ...Array.from({ length: keys }, (_, i) => `b${i}`)])
-    batch.put(Buffer.from(name), Buffer.of(1));
-  await world.wait(batch.write({ sync: false }), 60_000);
+  const wait = <T>(promise: Promise<T>): Promise<T> => world.wait(promise, LIMIT_MS);
+  const store = await wait(EncryptedStore.open(inner, sealer, { pageBytes, tableBytes: 1e8, cacheBytes }));
+  const put = (names: readonly string[], value: Buffer): Promise<void> => {
+    const batch = store.batch();
+    for (const name of names) batch.put(Buffer.from(name), value);
+    return wait(batch.write({ sync: false }));
+  };
+  /** Merges the writes into the tree. Returns the number of pages that each step has written. */
+  const merge = async (): Promise<number[]> => {
+    const steps: number[] = [];
+    const [seal, batch] = [sealer.seal.bind(sealer), inner.batch.bind(inner)];
+    const spies = [
+      vi.spyOn(inner, 'batch').mockImplementation(() => {
+        steps.push(0);
+        return batch();
+      }),
+      vi.spyOn(sealer, 'seal').mockImplementation((place, parts) => {
+        if (place[0] === PAGE) steps.push((steps.pop() as number) + 1);
+        return seal(place, parts);
+      }),
+    ];
+    await wait(store.compactRange());
+    for (const spy of spies) spy.mockRestore();
+    return steps.filter((pages) => pages > 0);
+  };
+  const scan = async (range: KeyRange = {}): Promise<[Uint8Array, Uint8Array][]> => {
+    const iterator = store.iterate(range);
+    const all: [Uint8Array, Uint8Array][] = [];
+    for (let more = true; more; ) more = all.length < all.push(...(await wait(iterator.nextMany(1_000))));
+    await iterator.close();
+    return all;
+  };
+  /** The number of pages that `work` decrypts. */
+  const decrypted = async (work: () => unknown): Promise<number> => {
+    const open = vi.spyOn(sealer, 'open');
+    await work();
+    const { length } = open.mock.calls;
+    open.mockRestore();
+    return length;
+  };
+  return { store, wait, put, merge, scan, decrypted };
+}
 
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+it('clears a range with a constant number of steps per key', async () => {
+  const { store, wait, put, scan } = await opened();
+  await put(['a', 'z', ...keysOf(10_000)], Buffer.of(1));
   const steps = vi.spyOn(Table.prototype, 'find');
-  await world.wait(store.clear(Buffer.from('b'), Buffer.from('c')), 60_000);
-  const { length } = steps.mock.calls;
-  steps.mockRestore();
-  expect(length).toBeLessThan(1.1 * keys);
-  const left = await world.wait(store.iterate({}).nextMany(10), 60_000);
-  expect(left.map(([name]) => String(name))).toEqual(['a', 'c']);
+  await wait(store.clear(Buffer.from('k'), Buffer.from('l')));
+  expect(steps.mock.calls.length).toBeLessThan(11_000);
+  expect((await scan()).map(([name]) => String(name))).toEqual(['a', 'z']);
+});
+
+it('a merge of adjacent keys writes few more pages than the tree then has', async () => {
+  const { put, merge, scan } = await opened();
+  await put(keysOf(KEYS), Buffer.alloc(85));
+  // Each entry takes 100 bytes. In steps of 50 keys, the merge would write the root 400 times.
+  const leaves = (KEYS * 100) / 8_192;
+  expect(sum(await merge())).toBeLessThan(1.25 * leaves);
+  expect((await scan()).map(([name]) => String(name))).toEqual(keysOf(KEYS));
+});
+
+it('a step of a merge is limited by bytes', async () => {
+  const { put, merge } = await opened();
+  await put(keysOf(1_000), Buffer.alloc(2_000));
+  expect(Math.max(...(await merge()))).toBeLessThan(40);
+});
+
+it.each([
+  { tree: 'two levels', pageBytes: 8_192, every: 100, pagesMax: 51 },
+  { tree: 'four levels', pageBytes: 512, every: 5, pagesMax: 60 },
+  { tree: 'four levels, with changes far apart', pageBytes: 512, every: 100, pagesMax: 110 },
+])('a step of a merge rewrites at most 50 leaves in a tree of $tree', async ({ pageBytes, every, pagesMax }) => {
+  const { put, merge, scan } = await opened({ pageBytes });
+  await put(keysOf(KEYS), Buffer.alloc(85, 0));
+  await merge();
+  await put(keysOf(KEYS / every, every), Buffer.alloc(85, 1));
+  const steps = await merge();
+  expect(Math.max(...steps)).toBeLessThanOrEqual(pagesMax);
+  expect(steps).toHaveLength(KEYS / every / 50);
+  const changed = (await scan()).filter(([, value]) => value[0] === 1);
+  expect(changed.map(([name]) => String(name))).toEqual(keysOf(KEYS / every, every));
+});
+
+it('a long scan does not evict the pages that are in use', async () => {
+  const { store, put, merge, scan, decrypted } = await opened({ cacheBytes: 400_000 });
+  await put(keysOf(KEYS), Buffer.alloc(85));
+  await merge();
+  const readSome = (): unknown => keysOf(10, 1_000).map((name) => store.getSync(Buffer.from(name)));
+  expect(await decrypted(readSome)).toBe(10);
+  expect(await decrypted(() => scan({ gte: Buffer.from(keyOf(10_000)) }))).toBeGreaterThan(80);
+  expect(await decrypted(readSome)).toBe(0);
+});
+
+it('a short scan is cached even if the cache is full', async () => {
+  const { put, merge, scan, decrypted } = await opened({ cacheBytes: 400_000 });
+  await put(keysOf(KEYS), Buffer.alloc(85));
+  await merge();
+  const short = () => scan({ lt: Buffer.from(keyOf(200)) });
+  expect(await decrypted(short)).toBeGreaterThan(0);
+  expect(await decrypted(short)).toBe(0);
 });

@@ -377,7 +377,7 @@ export class EncryptedStore implements OrderedStore {
     this.#view = { ...this.#view, tables: [new Table(), full] };
     this.#tableBytes = 0;
     try {
-      const merged = await merge(root, EMPTY, [...full.all()], {
+      const merged = await merge(root, EMPTY, full.all(), {
         pages: this.#pages,
         store: this.#store,
         sealer: this.#sealer,

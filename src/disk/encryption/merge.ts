@@ -7,8 +7,10 @@ import { keyOf, PAGE, type Pages } from './page-cache.js';
 import type { Sealer } from './sealer.js';
 import { encode, Inner, type Node, type Ref, rewrite, share } from './tree.js';
 
-/** Changes merged in one step. Each may touch a different leaf. */
-const STEP_CHANGES = 50;
+/**
+ * Limits of one step. Every step also rewrites the path to the root, so one that touches few leaves takes many changes.
+ */
+const STEP = { leaves: 50, changes: 1_000, bytes: 256 * 1024 };
 
 export interface Merging {
   readonly pages: Pages;
@@ -29,24 +31,41 @@ export interface Merged {
   readonly values: readonly number[];
 }
 
-/** Loads the nodes that the changes touch, and returns them by page number. */
-export async function loadFor(pages: Pages, root: Ref, changes: readonly Change[]): Promise<Map<number, Node>> {
-  const found = new Map<number, Node>();
-  let level: (readonly [Ref, readonly [number, number]])[] = [[root, [0, changes.length]]];
-  while (level.length > 0) {
+interface Loaded {
+  /** By page number. */
+  readonly nodes: ReadonlyMap<number, Node>;
+  /** The nodes are those of this many changes, counted from the first. */
+  readonly count: number;
+}
+
+type Part = readonly [Ref, readonly [from: number, to: number]];
+
+/** Loads the nodes that the changes touch, but no more than the first `widthMax` of each level. */
+export async function loadFor(
+  pages: Pages,
+  root: Ref,
+  changes: readonly Change[],
+  widthMax = Number.POSITIVE_INFINITY,
+): Promise<Loaded> {
+  const nodes = new Map<number, Node>();
+  let count = changes.length;
+  for (let level: Part[] = [[root, [0, count]]]; level.length > 0; ) {
     await pages.load(
       level.map(([ref]) => ref),
-      found,
+      nodes,
     );
-    const below: typeof level = [];
+    const below: Part[] = [];
     for (const [ref, range] of level) {
-      const node = found.get(ref.page) ?? pages.node(ref);
-      if (node instanceof Leaf) continue;
-      share(node, changes, range, (i, part) => below.push([(node.children[i] as { ref: Ref }).ref, part]));
+      const node = nodes.get(ref.page) ?? pages.node(ref);
+      if (node instanceof Leaf || below.length === widthMax) continue;
+      for (const [i, part] of share(node, changes, range)) {
+        count = part[1];
+        if (below.push([(node.children[i] as { ref: Ref }).ref, part]) === widthMax) break;
+      }
     }
     level = below;
   }
-  return found;
+  return { nodes, count };
 }
 
 /** Yields the nodes that have no page yet, children before parents. */
@@ -72,20 +91,52 @@ async function writePages(root: Ref, { store, sealer, pages, takePage }: Merging
   }
 }
 
+const bytesOf = ({ key, value }: Change): number => key.length + (value?.length ?? 0);
+
+/** The changes that are not merged yet. */
+class PendingChanges {
+  readonly #rest: Iterator<Change>;
+  readonly #next: Change[] = [];
+  #bytes = 0;
+
+  constructor(changes: Iterator<Change>) {
+    this.#rest = changes;
+  }
+
+  /** The most changes that the next step may take. */
+  peek(): readonly Change[] {
+    while (this.#next.length < STEP.changes && this.#bytes < STEP.bytes) {
+      const next = this.#rest.next();
+      if (next.done === true) break;
+      // Copy the change into a plain object, because the getters of a memtable entry allocate a new buffer for each
+      // comparison.
+      const { key, value, isApart } = next.value;
+      const change = { key, value, isApart };
+      this.#next.push(change);
+      this.#bytes += bytesOf(change);
+    }
+    return this.#next;
+  }
+
+  take(count: number): Change[] {
+    const taken = this.#next.splice(0, count);
+    for (const change of taken) this.#bytes -= bytesOf(change);
+    return taken;
+  }
+}
+
 /**
  * `empty` is the root of an empty tree. `changes` must be sorted and have unique keys. Resolves when all new pages are
  * written.
  */
-export async function merge(tree: Ref, empty: Ref, changes: readonly Change[], merging: Merging): Promise<Merged> {
+export async function merge(tree: Ref, empty: Ref, changes: Iterator<Change>, merging: Merging): Promise<Merged> {
   const gone = { pages: [] as number[], values: [] as number[] };
   let root: Ref | undefined = tree;
-  for (let at = 0; at < changes.length && !merging.isOver(); at += STEP_CHANGES) {
-    // Copy the changes into plain objects, because the getters of memtable entries allocate a new buffer for each
-    // comparison.
-    const some = changes.slice(at, at + STEP_CHANGES).map(({ key, value, isApart }) => ({ key, value, isApart }));
+  const pending = new PendingChanges(changes);
+  for (let next = pending.peek(); next.length > 0 && !merging.isOver(); next = pending.peek()) {
     const from: Ref = root ?? empty;
-    const nodes = await loadFor(merging.pages, from, some);
-    root = rewrite(from, some, {
+    const { nodes, count } = await loadFor(merging.pages, from, next, STEP.leaves);
+    root = rewrite(from, pending.take(count), {
       pageBytes: merging.pageBytes,
       node: (ref) => ref.node ?? nodes.get(ref.page) ?? merging.pages.node(ref),
       drop: (ref) => {

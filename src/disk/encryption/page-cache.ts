@@ -2,7 +2,7 @@
 
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import type { OrderedStore } from '../../runtime/ports.js';
-import { referredBy } from './leaf.js';
+import { Leaf, referredBy } from './leaf.js';
 import type { Sealer } from './sealer.js';
 import { decode, memoryOf, type Node, type Ref } from './tree.js';
 
@@ -25,6 +25,8 @@ export const numberIn = (key: Uint8Array): number => {
 };
 
 const READ_AT_ONCE = 64;
+/** The fraction of a full cache that is evicted at once. */
+const EVICTED_SHARE = 1 / 128;
 
 interface Cached {
   readonly node: Node;
@@ -57,18 +59,17 @@ export class Pages {
     if (this.#cache.has(page)) return;
     this.#cache.set(page, { node, isUsed: false });
     this.#bytes += memoryOf(node);
-    while (this.#bytes > this.#bytesMax) this.#evict();
+    if (this.#bytes > this.#bytesMax) this.#evict();
   }
 
+  /** Evicts many pages at once, because each iteration first skips the entries that earlier ones have deleted. */
   #evict(): void {
     for (const [page, cached] of this.#cache) {
+      if (this.#bytes <= this.#bytesMax * (1 - EVICTED_SHARE)) return;
       this.#cache.delete(page);
-      if (!cached.isUsed) {
-        this.#bytes -= memoryOf(cached.node);
-        return;
-      }
+      if (cached.isUsed) this.#cache.set(page, cached);
+      else this.#bytes -= memoryOf(cached.node);
       cached.isUsed = false;
-      this.#cache.set(page, cached);
     }
   }
 
@@ -89,8 +90,11 @@ export class Pages {
     return this.known(ref) ?? this.#decode(ref.page, this.#store.getSync(keyOf(PAGE, ref.page)));
   }
 
-  /** Reads several pages asynchronously, and adds them to `found` by page number. */
-  async load(refs: readonly Ref[], found: Map<number, Node>): Promise<void> {
+  /**
+   * Reads several pages asynchronously, and adds them to `found` by page number. The leaves of a long scan (`isScan`) are
+   * cached only if there is room, so that one scan does not evict the pages that are in regular use.
+   */
+  async load(refs: readonly Ref[], found: Map<number, Node>, isScan = false): Promise<void> {
     const missing = refs.filter((ref) => ref.node === undefined && !found.has(ref.page)).map((ref) => ref.page);
     const unknown = missing.filter((page) => {
       const node = this.#cached(page);
@@ -101,13 +105,14 @@ export class Pages {
     for (let at = 0; at < unknown.length; at += READ_AT_ONCE) {
       const some = unknown.slice(at, at + READ_AT_ONCE);
       const read = await this.#store.getMany(some.map((page) => keyOf(PAGE, page)));
-      for (const [i, page] of some.entries()) found.set(page, this.#decode(page, read[i]));
+      for (const [i, page] of some.entries()) found.set(page, this.#decode(page, read[i], isScan));
     }
   }
 
-  #decode(page: number, sealed: Uint8Array | undefined): Node {
+  #decode(page: number, sealed: Uint8Array | undefined, isScan = false): Node {
     const node = decode(this.#open(PAGE, page, sealed, `page ${page}`));
-    this.keep(page, node);
+    const isSkipped = isScan && node instanceof Leaf && this.#bytes + memoryOf(node) > this.#bytesMax;
+    if (!isSkipped) this.keep(page, node);
     return node;
   }
 

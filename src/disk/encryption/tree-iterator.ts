@@ -8,6 +8,8 @@ import type { Inner, Node, Ref } from './tree.js';
 /** Bytes after which nextMany returns early. */
 const READ_BYTES = 128 * 1024;
 const AHEAD_MAX = 32;
+/** The read-ahead doubles with each leaf. From this size on, the iteration counts as a long scan. */
+const SCAN_AHEAD_MIN = 8;
 
 interface Step {
   readonly node: Inner;
@@ -150,6 +152,7 @@ export class TreeIterator {
     await this.#pages.load(
       wanted.map((child) => child.ref),
       this.#ahead,
+      this.#aheadCount >= SCAN_AHEAD_MIN,
     );
     // During the load a node may have been written to its page and dropped from memory, but never the reverse.
     return this.#ahead.get(ref.page) ?? this.#pages.node(ref);

@@ -117,20 +117,17 @@ function firstFrom(changes: readonly Change[], key: Buffer, from: number): numbe
   return low;
 }
 
-/**
- * Distributes changes [from, to) over the children: calls `visit` for each affected child with its range of changes.
- */
-export function share(
+/** Distributes changes [from, to) over the children: yields each affected child with its range of changes. */
+export function* share(
   node: Inner,
   changes: readonly Change[],
   [from, to]: readonly [number, number],
-  visit: (child: number, range: readonly [number, number]) => void,
-): void {
+): Generator<readonly [child: number, range: readonly [number, number]]> {
   for (let at = from; at < to; ) {
     const child = node.search((changes[at] as Change).key);
     const next = node.children[child + 1];
     const end = next === undefined ? to : Math.min(to, firstFrom(changes, next.key, at));
-    visit(child, [at, end]);
+    yield [child, [at, end]];
     at = end;
   }
 }
@@ -179,7 +176,7 @@ class Rewriter {
   #rewriteChildren(node: Inner, range: readonly [number, number]): Child[] {
     const out: Child[] = [];
     let next = 0;
-    share(node, this.#changes, range, (i, part) => {
+    for (const [i, part] of share(node, this.#changes, range)) {
       while (next < i) out.push(node.children[next++] as Child);
       const child = node.children[next++] as Child;
       const made = this.rewrite(child, part);
@@ -188,7 +185,7 @@ class Rewriter {
       const joined = made.length === 1 && first !== undefined && before && this.#join(before, first, child.ref);
       if (joined) out[out.length - 1] = joined;
       else out.push(...made);
-    });
+    }
     while (next < node.children.length) out.push(node.children[next++] as Child);
     return out;
   }
