@@ -7,8 +7,10 @@ import { SlowState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
+import type { Timers } from '../runtime/ports.js';
 import { encodeCommand } from './format/command.js';
 import { KeyIndex } from './state/key-index.js';
+import { openMvcc } from './state-machine.js';
 import { CommandKind } from './state-machine-types.js';
 
 (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = 64 * 1024;
@@ -125,6 +127,41 @@ it('a key that is cached, unflushed or known to be missing is not prefetched', a
   const iterate = vi.spyOn(replica.state, 'iterate');
   await replica.run(CommandKind.txn, TxnRequest.encode({ success: [putOf(1), putOf(2), putOf(LARGE + 1)] }));
   expect(iterate).not.toHaveBeenCalled();
+});
+
+it('a key is not prefetched while its flush is delayed or in flight', async () => {
+  const { state } = (await restarted(LARGE)).replica;
+  const never = { cancel: () => {} };
+  const timers: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
+  const fill = vi.spyOn(KeyIndex.prototype, 'fill');
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 0, timers });
+  const put = (i: number): Promise<void> => {
+    const index = store.appliedIndex + 1;
+    const data = encodeCommand(CommandKind.put, 2n, index, PutRequest.encode({ key: keyOf(i), value }));
+    return store.apply([{ index, term: 1, type: EntryType.normal, data }]);
+  };
+  // With a complete key index, a put of a new key reads nothing, so the key is not cached until it is flushed.
+  expect(await fill.mock.results[0]?.value).toBe(true);
+  fill.mockRestore();
+  await put(LARGE);
+  await put(LARGE + 1);
+  const iterate = vi.spyOn(state, 'iterate');
+  await put(LARGE);
+  expect(iterate).not.toHaveBeenCalled();
+
+  const commit = state.commit.bind(state);
+  const held: (() => void)[] = [];
+  vi.spyOn(state, 'commit').mockImplementationOnce(async (...write) => {
+    await new Promise<void>((go) => held.push(go));
+    await commit(...write);
+  });
+  const frozen = store.frozen();
+  await put(LARGE + 1);
+  expect(held).toHaveLength(1);
+  expect(iterate).not.toHaveBeenCalled();
+  expect(store.current(`k${LARGE + 1}`)?.kv.version).toBe(2);
+  held[0]?.();
+  await (await frozen).close();
 });
 
 it('deleting uncached keys evicts no others from the cache', async () => {

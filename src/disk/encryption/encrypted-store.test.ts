@@ -126,3 +126,14 @@ it('a short scan is cached even if the cache is full', async () => {
   expect(await decrypted(short)).toBeGreaterThan(0);
   expect(await decrypted(short)).toBe(0);
 });
+
+it('a short scan evicts other pages if point reads have left no room in the cache', async () => {
+  const { store, put, merge, scan, decrypted } = await opened({ cacheBytes: 400_000 });
+  await put(keysOf(KEYS), Buffer.alloc(85));
+  await merge();
+  // A merge can leave room in the cache. These reads touch five times as many leaves as fit into it.
+  for (const name of keysOf(KEYS / 50, 50)) store.getSync(Buffer.from(name));
+  const short = () => scan({ lt: Buffer.from(keyOf(200)) });
+  expect(await decrypted(short)).toBeGreaterThan(1);
+  expect(await decrypted(short)).toBe(0);
+});

@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { CorruptionError } from '../../errors.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { removeFolder, temporaryFolder } from '../os/temporary-folder.js';
 import { openLevel } from './level-store.js';
@@ -64,4 +65,16 @@ it('returns the values at the time of the call', async () => {
   const values = read(['p1', 'p2']);
   await write(['p2']);
   expect(await values).toEqual(['p1', undefined]);
+});
+
+it('reports a damaged table as a CorruptionError that names the file, and closes its iterators', async () => {
+  await write(['p1', 'p3']);
+  const file = `${folder}/000005.ldb`;
+  const damage = Object.assign(new Error(`Corruption: ${file}: bad block type`), { code: 'LEVEL_CORRUPTION' });
+  vi.spyOn(binding, 'iterator_nextv').mockRejectedValue(damage);
+  const closed = vi.spyOn(binding, 'iterator_close');
+  const error = await read(['p1', 'p3']).catch((thrown: unknown) => thrown);
+  expect(error).toBeInstanceOf(CorruptionError);
+  expect(error).toMatchObject({ file });
+  expect(closed).toHaveBeenCalledTimes(2);
 });
