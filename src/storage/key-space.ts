@@ -57,7 +57,7 @@ export class KeySpace {
     return this.#writeKey(Buffer.allocUnsafe(PREFIX_BYTES + name.length), name);
   }
 
-  /** Like `key`, in reused memory that is valid until the next call of any key space. */
+  /** Like `key`, in reused memory that is valid until the next `temporaryKey`, `put` or `del` of any `KeySpace`. */
   temporaryKey(name: Uint8Array): Buffer {
     return this.#writeKey(KEYS.take(PREFIX_BYTES + name.length), name);
   }

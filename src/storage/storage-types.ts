@@ -80,6 +80,7 @@ export interface GroupState {
   readonly appliedTerm: number;
   /** Memory that the group's cache of current values may borrow. All groups of the member share it. */
   readonly spareCache?: SpareMemory;
+  /** The caller may reuse the memory of `key` afterwards. */
   getSync(key: Uint8Array): Uint8Array | undefined;
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   iterate(range: KeyRange): StoreIterator;

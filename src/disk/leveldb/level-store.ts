@@ -160,8 +160,9 @@ class LevelStore implements OrderedStore {
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    const lookup = lookUp(this.#db, keys.map(asBuffer))
+    const lookup = lookUp(this.#db, keys)
       .catch((error: unknown) => {
+        this.#refuseIfClosing();
         throw explainRead(this.path, error);
       })
       .finally(() => this.#lookups.delete(lookup));

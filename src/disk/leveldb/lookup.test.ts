@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { CorruptionError } from '../../errors.js';
+import { CorruptionError, errors } from '../../errors.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { removeFolder, temporaryFolder } from '../os/temporary-folder.js';
 import { openLevel } from './level-store.js';
@@ -58,6 +58,29 @@ it('reads consecutive values that do not fit into one batch, and nothing after t
   const batches = vi.spyOn(binding, 'iterator_nextv');
   expect(await read(keys)).toEqual(keys);
   expect(batches.mock.calls.map(([, count]) => count)).toEqual([5, 3, 1]);
+});
+
+it('seeks past the longer keys between two consecutive ones', async () => {
+  await write(['p1', 'p2', ...Array.from({ length: 100 }, (_, i) => `p1/${i}`)]);
+  const batches = vi.spyOn(binding, 'iterator_nextv');
+  expect(await read(['p1', 'p2'])).toEqual(['p1', 'p2']);
+  expect(batches).toHaveBeenCalledTimes(2);
+});
+
+it('lets the caller reuse its keys at once', async () => {
+  await write(['p1']);
+  const key = b('p1');
+  const values = store.getMany([key]);
+  key.fill(0);
+  expect(await values).toEqual([b('p1')]);
+});
+
+it('reports a stopped server if the store closes between two batches', async () => {
+  const keys = ['p1', 'p2', 'p3'];
+  await write(keys, READ_AHEAD_BYTES);
+  const rejected = expect(read(keys)).rejects.toThrow(errors.stopped().message);
+  await store.close();
+  await rejected;
 });
 
 it('returns the values at the time of the call', async () => {

@@ -6,11 +6,9 @@ import { toName } from '../../bytes.js';
 import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
 
 /** Consecutive keys, which share an iterator: opening one costs several times as much as reading a record. */
-interface Run {
-  readonly first: Buffer;
-  last: Buffer;
-  count: number;
-}
+type Run = [Buffer, ...Buffer[]];
+
+const lastOf = (run: Run): Buffer => run.at(-1) as Buffer;
 
 /** Whether `next` equals `key` with its last byte increased by one, as the keys of consecutive numbered records do. */
 function follows(key: Buffer, next: Buffer): boolean {
@@ -22,37 +20,33 @@ function runsOf(keys: readonly Buffer[]): Run[] {
   const runs: Run[] = [];
   for (const key of [...keys].sort(Buffer.compare)) {
     const run = runs.at(-1);
-    if (run !== undefined && follows(run.last, key)) {
-      run.last = key;
-      run.count++;
-    } else runs.push({ first: key, last: key, count: 1 });
+    if (run !== undefined && follows(lastOf(run), key)) run.push(key);
+    else runs.push([key]);
   }
   return runs;
 }
 
-async function read(
-  iterator: ReturnType<typeof open>,
-  { last, count }: Run,
-  found: Map<string, Buffer>,
-): Promise<void> {
-  // Stop at the last key. Reading on would skip over all deleted records that follow it.
-  for (let left = count; ; ) {
-    const entries = await iterator.nextv(Math.max(1, left));
+const open = (db: Db, run: Run, snapshot: AbstractSnapshot) =>
+  db.iterator({ gte: run[0], lte: lastOf(run), fillCache: true, highWaterMarkBytes: READ_AHEAD_BYTES, snapshot });
+
+async function read(iterator: ReturnType<typeof open>, run: Run, found: Map<string, Buffer>): Promise<void> {
+  // Ask for no more records than are wanted. Reading on would skip over all deleted records that follow them.
+  for (let wanted: Buffer[] = run; wanted.length > 0; ) {
+    const entries = await iterator.nextv(wanted.length);
+    const last = entries.at(-1)?.[0];
+    if (last === undefined) return;
     for (const [key, value] of entries) found.set(toName(key), value);
-    if (entries.at(-1)?.[0].equals(last) !== false) return;
-    left -= entries.length;
+    wanted = wanted.filter((key) => key.compare(last) > 0);
+    // Any number of longer keys can lie between two keys of a run.
+    if (wanted[0] !== undefined && last.length > wanted[0].length) iterator.seek(wanted[0]);
   }
 }
 
-const open = (db: Db, { first, last }: Run, snapshot: AbstractSnapshot) =>
-  db.iterator({ gte: first, lte: last, fillCache: true, highWaterMarkBytes: READ_AHEAD_BYTES, snapshot });
-
 /** Resolves to the values that the keys had at the time of the call, in the order of `keys`. */
-export async function lookUp(db: Db, keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
+export async function lookUp(db: Db, keys: readonly Uint8Array[]): Promise<(Buffer | undefined)[]> {
+  const copies = keys.map((key) => Buffer.from(key));
   const found = new Map<string, Buffer>();
-  const opened = withSnapshot(db, (snapshot) =>
-    runsOf(keys).map((run) => ({ run, iterator: open(db, run, snapshot) })),
-  );
-  await Promise.all(opened.map(({ run, iterator }) => read(iterator, run, found).finally(() => iterator.close())));
-  return keys.map((key) => found.get(toName(key)));
+  const opened = withSnapshot(db, (snapshot) => runsOf(copies).map((run) => [run, open(db, run, snapshot)] as const));
+  await Promise.all(opened.map(([run, iterator]) => read(iterator, run, found).finally(() => iterator.close())));
+  return copies.map((key) => found.get(toName(key)));
 }

@@ -37,7 +37,10 @@ import { isRefusedByStandby, runStandbyCommand } from './standby-commands.js';
 type Response = ApplyResult['response'];
 
 const NONE: Response = { kind: 'none' };
-/** Minimum number of uncached keys that are prefetched in one scan. Fewer are read one at a time. */
+/**
+ * Fewer uncached keys than this are prefetched one at a time. More are prefetched in one scan if they are being moved,
+ * and otherwise not at all.
+ */
 const SCAN_KEYS_MIN = 8;
 
 /**
