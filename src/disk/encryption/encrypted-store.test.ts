@@ -118,11 +118,11 @@ it('a long scan does not evict the pages that are in use', async () => {
   expect(await decrypted(readSome)).toBe(0);
 });
 
-it('a short scan is cached even if the cache is full', async () => {
-  const { put, merge, scan, decrypted } = await opened({ cacheBytes: 400_000 });
+it('a scan of less than an eighth of a full cache is cached', async () => {
+  const { put, merge, scan, decrypted } = await opened({ cacheBytes: 1_500_000 });
   await put(keysOf(KEYS), Buffer.alloc(85));
   await merge();
-  const short = () => scan({ lt: Buffer.from(keyOf(200)) });
+  const short = () => scan({ lt: Buffer.from(keyOf(1_000)) });
   expect(await decrypted(short)).toBeGreaterThan(0);
   expect(await decrypted(short)).toBe(0);
 });

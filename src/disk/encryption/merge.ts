@@ -10,7 +10,7 @@ import { encode, Inner, type Node, type Ref, rewrite, share } from './tree.js';
 /**
  * Limits of one step. Every step also rewrites the path to the root, so one that touches few leaves takes many changes.
  */
-const STEP = { leaves: 50, changes: 1_000, bytes: 256 * 1024 };
+const STEP_MAX = { leaves: 50, changes: 1_000, bytes: 256 * 1024 };
 
 export interface Merging {
   readonly pages: Pages;
@@ -34,7 +34,7 @@ export interface Merged {
 interface Loaded {
   /** By page number. */
   readonly nodes: ReadonlyMap<number, Node>;
-  /** The nodes are those of this many changes, counted from the first. */
+  /** The number of leading changes whose nodes are loaded. */
   readonly count: number;
 }
 
@@ -103,9 +103,9 @@ class PendingChanges {
     this.#rest = changes;
   }
 
-  /** The most changes that the next step may take. */
+  /** The changes from which the next step may take. The array is valid until `take`. */
   peek(): readonly Change[] {
-    while (this.#next.length < STEP.changes && this.#bytes < STEP.bytes) {
+    while (this.#next.length < STEP_MAX.changes && this.#bytes < STEP_MAX.bytes) {
       const next = this.#rest.next();
       if (next.done === true) break;
       // Copy the change into a plain object, because the getters of a memtable entry allocate a new buffer for each
@@ -135,7 +135,7 @@ export async function merge(tree: Ref, empty: Ref, changes: Iterator<Change>, me
   const pending = new PendingChanges(changes);
   for (let next = pending.peek(); next.length > 0 && !merging.isOver(); next = pending.peek()) {
     const from: Ref = root ?? empty;
-    const { nodes, count } = await loadFor(merging.pages, from, next, STEP.leaves);
+    const { nodes, count } = await loadFor(merging.pages, from, next, STEP_MAX.leaves);
     root = rewrite(from, pending.take(count), {
       pageBytes: merging.pageBytes,
       node: (ref) => ref.node ?? nodes.get(ref.page) ?? merging.pages.node(ref),

@@ -41,10 +41,14 @@ it('stays within its size if every page is in use', async () => {
   expect(cached(1_000).length).toBeGreaterThan(250);
 });
 
-it('caches the leaves of a scan while there is room, and returns all of them', async () => {
-  const { world, pages, cached } = await cacheOf(4, 10);
+it.each([
+  { cache: 'an empty cache', used: 0, expected: numbers(1, 63) },
+  { cache: 'a full cache', used: 64, expected: numbers(1, 8) },
+])('a scan gets all of its leaves, and adds only the first to $cache', async ({ used, expected }) => {
+  const { world, pages, cached } = await cacheOf(64, 100);
+  for (const page of numbers(1, used)) pages.keep(1_000 + page, LEAF);
   const found = new Map<number, Leaf>();
-  await world.wait(pages.load(numbers(1, 10).map(refTo), found, true), 60_000);
-  expect([...found.keys()]).toEqual(numbers(1, 10));
-  expect(cached(10)).toEqual([1, 2, 3, 4]);
+  await world.wait(pages.load(numbers(1, 100).map(refTo), found, { cachedBytes: 0 }), 60_000);
+  expect([...found.keys()]).toEqual(numbers(1, 100));
+  expect(cached(100)).toEqual(expected);
 });

@@ -27,6 +27,14 @@ export const numberIn = (key: Uint8Array): number => {
 const READ_AT_ONCE = 64;
 /** The fraction of a full cache that is evicted at once. */
 const EVICTED_SHARE = 1 / 128;
+/** The fraction of the cache for which one scan may evict other pages. */
+const SCAN_SHARE = 1 / 8;
+
+/** The state of one iteration over a tree. */
+export interface Scan {
+  /** Memory of the leaves that it has added to the cache. */
+  cachedBytes: number;
+}
 
 interface Cached {
   readonly node: Node;
@@ -62,15 +70,19 @@ export class Pages {
     if (this.#bytes > this.#bytesMax) this.#evict();
   }
 
-  /** Evicts many pages at once, because each iteration first skips the entries that earlier ones have deleted. */
+  /** Evicts many pages at once, because every new iterator over a `Map` must first skip its deleted entries. */
   #evict(): void {
     for (const [page, cached] of this.#cache) {
-      if (this.#bytes <= this.#bytesMax * (1 - EVICTED_SHARE)) return;
+      if (this.#bytes <= this.#bytesAfterEviction) return;
       this.#cache.delete(page);
       if (cached.isUsed) this.#cache.set(page, cached);
       else this.#bytes -= memoryOf(cached.node);
       cached.isUsed = false;
     }
+  }
+
+  get #bytesAfterEviction(): number {
+    return this.#bytesMax * (1 - EVICTED_SHARE);
   }
 
   forget(page: number): void {
@@ -90,11 +102,8 @@ export class Pages {
     return this.known(ref) ?? this.#decode(ref.page, this.#store.getSync(keyOf(PAGE, ref.page)));
   }
 
-  /**
-   * Reads several pages asynchronously, and adds them to `found` by page number. The leaves of a long scan (`isScan`) are
-   * cached only if there is room, so that one scan does not evict the pages that are in regular use.
-   */
-  async load(refs: readonly Ref[], found: Map<number, Node>, isScan = false): Promise<void> {
+  /** Reads several pages asynchronously, and adds them to `found` by page number. */
+  async load(refs: readonly Ref[], found: Map<number, Node>, scan?: Scan): Promise<void> {
     const missing = refs.filter((ref) => ref.node === undefined && !found.has(ref.page)).map((ref) => ref.page);
     const unknown = missing.filter((page) => {
       const node = this.#cached(page);
@@ -105,14 +114,19 @@ export class Pages {
     for (let at = 0; at < unknown.length; at += READ_AT_ONCE) {
       const some = unknown.slice(at, at + READ_AT_ONCE);
       const read = await this.#store.getMany(some.map((page) => keyOf(PAGE, page)));
-      for (const [i, page] of some.entries()) found.set(page, this.#decode(page, read[i], isScan));
+      for (const [i, page] of some.entries()) found.set(page, this.#decode(page, read[i], scan));
     }
   }
 
-  #decode(page: number, sealed: Uint8Array | undefined, isScan = false): Node {
+  #decode(page: number, sealed: Uint8Array | undefined, scan?: Scan): Node {
     const node = decode(this.#open(PAGE, page, sealed, `page ${page}`));
-    const isSkipped = isScan && node instanceof Leaf && this.#bytes + memoryOf(node) > this.#bytesMax;
-    if (!isSkipped) this.keep(page, node);
+    if (scan !== undefined && node instanceof Leaf) {
+      // A snapshot or a hash reads all leaves once, and must not evict those that are in regular use.
+      const hasRoom = this.#bytes + memoryOf(node) <= this.#bytesAfterEviction;
+      if (!hasRoom && scan.cachedBytes >= this.#bytesMax * SCAN_SHARE) return node;
+      scan.cachedBytes += memoryOf(node);
+    }
+    this.keep(page, node);
     return node;
   }
 

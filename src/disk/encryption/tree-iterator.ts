@@ -2,14 +2,12 @@
 
 import type { KeyRange } from '../../runtime/ports.js';
 import { Leaf } from './leaf.js';
-import type { Pages } from './page-cache.js';
+import type { Pages, Scan } from './page-cache.js';
 import type { Inner, Node, Ref } from './tree.js';
 
 /** Bytes after which nextMany returns early. */
 const READ_BYTES = 128 * 1024;
 const AHEAD_MAX = 32;
-/** The read-ahead doubles with each leaf. From this size on, the iteration counts as a long scan. */
-const SCAN_AHEAD_MIN = 8;
 
 interface Step {
   readonly node: Inner;
@@ -27,6 +25,7 @@ export class TreeIterator {
   /** Nodes that were read ahead, by page number. */
   #ahead = new Map<number, Node>();
   #aheadCount = 1;
+  readonly #scan: Scan = { cachedBytes: 0 };
   /** The root, until the first read has positioned the iterator; then undefined. */
   #root: Ref | undefined;
   #leaf: Leaf | undefined;
@@ -152,7 +151,7 @@ export class TreeIterator {
     await this.#pages.load(
       wanted.map((child) => child.ref),
       this.#ahead,
-      this.#aheadCount >= SCAN_AHEAD_MIN,
+      this.#scan,
     );
     // During the load a node may have been written to its page and dropped from memory, but never the reverse.
     return this.#ahead.get(ref.page) ?? this.#pages.node(ref);
