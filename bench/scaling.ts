@@ -27,7 +27,7 @@ const options = new Command('bench:scaling')
   .option('--operations <names>', 'only these operations, separated by commas, and no heap test', operationsNamed)
   .option('--heap-only', 'run only the heap test', false)
   .option('--members <n>', 'members of each cluster', whole, 1)
-  .option('--encrypted', 'use encryption at rest', false)
+  .option('--encrypted', 'use encryption at rest; these results have a page of their own', false)
   .option('--timeout <seconds>', 'time after which an operation counts as failed', positive, 180)
   .option('--out <folder>', "write the results and the page into this folder; 'docs' publishes them")
   .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
@@ -61,9 +61,10 @@ async function measure(): Promise<Scaling> {
   return { run: describeRun(), keys, members, isEncrypted: encrypted, operations, heap };
 }
 
-const results = options.render ? saved<Scaling>(options.out, 'scaling') : await measure();
+const name = options.encrypted ? 'encrypted-scaling' : 'scaling';
+const results = options.render ? saved<Scaling>(options.out, name) : await measure();
 const sections = scalingSections(results);
 process.stdout.write(`${Object.values(sections).join('\n\n')}\n`);
-if (options.out !== undefined) publish(options.out, 'scaling', results, sections);
+if (options.out !== undefined) publish(options.out, name, results, sections);
 const isMet = results.operations.every((operation) => growthOf(operation).isMet);
 process.exitCode = isMet && !hasFailure(results.heap.operations) ? 0 : 1;

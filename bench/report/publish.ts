@@ -6,9 +6,14 @@ import { ROOT } from '../../test/harness/paths.js';
 import { note } from '../note.js';
 import { type Sections, withSections } from './sections.js';
 
-const PAGE = 'benchmarks.md';
+/** The page that shows each set of results. */
+const PAGES = {
+  comparison: 'benchmarks.md',
+  scaling: 'benchmarks.md',
+  'encrypted-scaling': join('benchmarks', 'encrypted.md'),
+};
 
-type Name = 'comparison' | 'scaling';
+type Name = keyof typeof PAGES;
 
 const resultsFile = (folder: string, name: Name): string => join(folder, 'benchmarks', `${name}.json`);
 
@@ -24,8 +29,8 @@ const rounded = (_key: string, value: unknown): unknown =>
 /** The results are written first, so that `--render` can repeat the rest if it fails. */
 export function publish(folder: string, name: Name, results: object, sections: Sections): void {
   write(resultsFile(folder, name), `${JSON.stringify(results, rounded, 2)}\n`);
-  const page = join(folder, PAGE);
-  write(page, withSections(readFileSync(existsSync(page) ? page : join(ROOT, 'docs', PAGE), 'utf8'), sections));
+  const page = join(folder, PAGES[name]);
+  write(page, withSections(readFileSync(existsSync(page) ? page : join(ROOT, 'docs', PAGES[name]), 'utf8'), sections));
 }
 
 export const publishChart = (folder: string, svg: string): void => write(join(folder, 'images', 'benchmark.svg'), svg);

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
@@ -119,6 +119,16 @@ describe('the page', () => {
     const again = saved<Comparison>(folder, 'comparison');
     publish(folder, 'comparison', again, comparisonSections(again));
     expect(page()).toBe(first);
+  });
+
+  it('does not get the results with encryption, which have their own page', () => {
+    const folder = temporaryFolder('report');
+    onTestFinished(() => removeFolder(folder));
+    const encrypted = { ...scaling, isEncrypted: true };
+    publish(folder, 'encrypted-scaling', encrypted, scalingSections(encrypted));
+    expect(readFileSync(join(folder, 'benchmarks', 'encrypted.md'), 'utf8')).toContain('| 9.00× |');
+    expect(saved<Scaling>(folder, 'encrypted-scaling')).toEqual(encrypted);
+    expect(readdirSync(folder)).toEqual(['benchmarks']);
   });
 
   it('must have the markers of a section', () => {
