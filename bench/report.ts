@@ -1,14 +1,14 @@
 // `npm run bench:report`: compares Hexkeep with etcd in one run, and writes the results, the tables and the chart.
 
 import { execFileSync } from 'node:child_process';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { ETCD, HEXKEEP } from './clusters/servers.js';
 import { operationNames, operationsNamed, scenarios } from './operations/all-operations.js';
 import { hasFailure, measureOperations } from './operations/measure-operations.js';
 import { keyCount, positive, whole } from './options.js';
 import { chart } from './report/chart.js';
 import { measureRows } from './report/measure-rows.js';
-import { publish, publishChart, saved } from './report/publish.js';
+import { outputFolder, publish, publishChart, saved } from './report/publish.js';
 import { type Comparison, describeRun } from './report/results.js';
 import { comparisonSections } from './report/sections.js';
 import { rowsNamed } from './rows/all-rows.js';
@@ -18,7 +18,11 @@ const VALUE_BYTES = 2_000;
 
 const command = new Command('bench:report')
   .description('Compares three members of Hexkeep and of etcd, and checks the targets.')
-  .option('--out <folder>', "write the results, the page and the chart into this folder; 'docs' publishes them")
+  .addOption(
+    new Option('--out <folder>', "replace the results and the page in this folder; 'docs' publishes them")
+      .argParser(outputFolder)
+      .conflicts(['rows', 'operations']),
+  )
   .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
   .option('--keys <n>', 'number of keys', keyCount, 100_000)
   .option('--seconds <n>', 'length of a measurement', positive, 6)
@@ -27,7 +31,10 @@ const command = new Command('bench:report')
   .option('--timeout <seconds>', 'time after which a row or an operation counts as failed', positive, 90)
   .option('--rows <names>', 'only these rows, separated by commas', rowsNamed)
   .option('--operations <names>', 'only these operations, separated by commas', operationsNamed)
-  .addHelpText('after', '\nExample:\n  npm run bench:report -- --out docs');
+  .addHelpText(
+    'after',
+    '\nThe exit code is 1 if a measurement fails.\n\nExample:\n  npm run bench:report -- --out docs',
+  );
 const options = command.parse().opts<{
   out?: string;
   render: boolean;

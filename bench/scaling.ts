@@ -1,13 +1,13 @@
 // `npm run bench:scaling`: prints how the cost of each operation grows with ten times the keys, and deletes many keys
 // within a small heap.
 
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { ENCRYPTED, HEXKEEP } from './clusters/servers.js';
 import { VALUE_BYTES } from './load/data.js';
 import { operationNames, operationsNamed, scenarios, smallHeapScenario } from './operations/all-operations.js';
 import { hasFailure, measureOperations } from './operations/measure-operations.js';
 import { positive, whole } from './options.js';
-import { publish, saved } from './report/publish.js';
+import { outputFolder, publish, saved } from './report/publish.js';
 import { describeRun, type Scaling } from './report/results.js';
 import { scalingSections } from './report/sections.js';
 import { growthOf, SCALING_FACTOR } from './report/targets.js';
@@ -25,13 +25,27 @@ const options = new Command('bench:scaling')
   .description('Compares the cost of each operation at two sizes, and deletes many keys within a 256 MiB heap.')
   .option('--keys <n>', 'the smaller size; the larger has 10 times the keys, the heap test 20 times', whole, 100_000)
   .option('--operations <names>', 'only these operations, separated by commas, and no heap test', operationsNamed)
-  .option('--heap-only', 'run only the heap test', false)
+  .addOption(new Option('--heap-only', 'run only the heap test').default(false).conflicts('operations'))
   .option('--members <n>', 'members of each cluster', whole, 1)
   .option('--encrypted', 'use encryption at rest; these results have a page of their own', false)
   .option('--timeout <seconds>', 'time after which an operation counts as failed', positive, 180)
-  .option('--out <folder>', "write the results and the page into this folder; 'docs' publishes them")
+  .addOption(
+    new Option('--out <folder>', "replace the results and the page in this folder; 'docs' publishes them")
+      .argParser(outputFolder)
+      .conflicts(['operations', 'heapOnly']),
+  )
   .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
-  .addHelpText('after', '\nExample:\n  npm run bench:scaling -- --operations list,compact --encrypted')
+  .addHelpText(
+    'after',
+    `
+Operations, in the order of the table:
+  ${operationNames.join('\n  ')}
+
+The exit code is 1 if a measurement fails or misses the target.
+
+Example:
+  npm run bench:scaling -- --keys 10000 --operations list,compact --encrypted`,
+  )
   .parse()
   .opts<{
     keys: number;
@@ -55,7 +69,7 @@ async function measure(): Promise<Scaling> {
   const wanted = options.heapOnly ? [] : (options.operations ?? operationNames);
   const operations = await measureOperations(scenarios, wanted, sizes);
   const limits = { keys: keys * HEAP_FACTOR, heapMiB: HEAP_MIB };
-  const steps = options.operations === undefined || options.heapOnly ? smallHeapScenario.map(({ name }) => name) : [];
+  const steps = options.operations === undefined ? smallHeapScenario.map(({ name }) => name) : [];
   const column = { name: server.name, server, setup: { ...setup, ...limits } };
   const heap = { ...limits, operations: await measureOperations([smallHeapScenario], steps, [column]) };
   return { run: describeRun(), keys, members, isEncrypted: encrypted, operations, heap };

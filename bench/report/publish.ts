@@ -2,6 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { InvalidArgumentError } from 'commander';
 import { ROOT } from '../../test/harness/paths.js';
 import { note } from '../note.js';
 import { type Sections, withSections } from './sections.js';
@@ -16,6 +17,16 @@ const PAGES = {
 type Name = keyof typeof PAGES;
 
 const resultsFile = (folder: string, name: Name): string => join(folder, 'benchmarks', `${name}.json`);
+
+/** Parses `--out`. It creates the folder at once, so that a wrong path is noticed before a long measurement. */
+export function outputFolder(path: string): string {
+  try {
+    mkdirSync(path, { recursive: true });
+    return path;
+  } catch (error) {
+    throw new InvalidArgumentError(`cannot create the folder: ${(error as Error).message}`);
+  }
+}
 
 function write(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });

@@ -34,7 +34,7 @@ export function scalingSections({ run, keys, members, isEncrypted, operations, h
   const sections: Record<string, string> = {};
   if (operations.length > 0)
     sections['scaling'] = [
-      `Measured ${machine(run)}, on ${cluster} with values of 256 B. Cells show ${count(keys)} / ${count(keys * SCALING_FACTOR)} keys.\n` +
+      `Measured ${machine(run)}, on ${cluster}. Values have 256 B. Cells show ${count(keys)} / ${count(keys * SCALING_FACTOR)} keys.\n` +
         `The target is at most ${GROWTH_MAX} times the CPU time.`,
       scalingTable(operations),
     ].join('\n\n');
