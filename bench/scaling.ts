@@ -16,16 +16,17 @@ const HEAP_MIB = 256;
 /** The deletion in a small heap has this many times the keys of the smaller size: two million by default. */
 const HEAP_FACTOR = 20;
 /**
- * Runs at the smaller size. An operation of that size causes one LevelDB compaction or none, depending on the randomly
- * sized write buffer, so a single run can be a third above or below the mean. The larger size has dozens.
+ * A single run can be a third above or below the mean. At the smaller size, an operation causes one LevelDB compaction or
+ * none, depending on the randomly sized write buffer. The speed of a shared machine also changes from minute to minute.
  */
-const SMALL_RUNS = 3;
+const RUNS = 3;
 
 const options = new Command('bench:scaling')
   .description('Compares the cost of each operation at two sizes, and deletes many keys within a 256 MiB heap.')
   .option('--keys <n>', 'the smaller size; the larger has 10 times the keys, the heap test 20 times', whole, 100_000)
   .option('--operations <names>', 'only these operations, separated by commas, and no heap test', operationsNamed)
   .addOption(new Option('--heap-only', 'run only the heap test').default(false).conflicts('operations'))
+  .option('--runs <n>', 'runs at each size, of which the table has the mean', whole, RUNS)
   .option('--members <n>', 'members of each cluster', whole, 1)
   .option('--encrypted', 'use encryption at rest; these results have a page of their own', false)
   .option('--timeout <seconds>', 'time after which an operation counts as failed', positive, 180)
@@ -51,6 +52,7 @@ Example:
     keys: number;
     operations?: readonly string[];
     heapOnly: boolean;
+    runs: number;
     members: number;
     encrypted: boolean;
     timeout: number;
@@ -63,11 +65,11 @@ async function measure(): Promise<Scaling> {
   const server = encrypted ? ENCRYPTED : HEXKEEP;
   const setup = { members, timeout, valueBytes: VALUE_BYTES };
   const sizes = [
-    { name: 'small', server, setup: { ...setup, keys }, runs: SMALL_RUNS },
+    { name: 'small', server, setup: { ...setup, keys } },
     { name: 'large', server, setup: { ...setup, keys: keys * SCALING_FACTOR } },
   ];
   const wanted = options.heapOnly ? [] : (options.operations ?? operationNames);
-  const operations = await measureOperations(scenarios, wanted, sizes);
+  const operations = await measureOperations(scenarios, wanted, sizes, options.runs);
   const limits = { keys: keys * HEAP_FACTOR, heapMiB: HEAP_MIB };
   const steps = options.operations === undefined ? smallHeapScenario.map(({ name }) => name) : [];
   const column = { name: server.name, server, setup: { ...setup, ...limits } };

@@ -75,32 +75,36 @@ export interface Column {
   readonly name: string;
   readonly server: Server;
   readonly setup: Setup;
-  /** How often each scenario runs, on a new cluster each time. The column has the mean. Default 1. */
-  readonly runs?: number;
 }
 
-/** Runs each scenario for one column after the other, so that the figures of a row are measured close in time. */
+/**
+ * Runs each scenario `runs` times, on a new cluster each time, and returns the means. The columns take turns, so that a
+ * change in the machine's speed affects them alike.
+ */
 export async function measureOperations(
   scenarios: readonly Scenario[],
   wanted: readonly string[],
   columns: readonly Column[],
+  runs = 1,
 ): Promise<OperationResult[]> {
   const results = new Map<string, OperationResult>();
+  const measured = new Map<string, (Cost | Failure)[]>();
+  const report = (column: Column, { name, title }: Operation, outcome: Cost | Failure): void => {
+    const cell = `${name} ${column.name}`;
+    const all = [...(measured.get(cell) ?? []), outcome];
+    measured.set(cell, all);
+    results.set(name, { name, title, outcomes: { ...results.get(name)?.outcomes, [column.name]: meanCost(all) } });
+    const text = isFailure(outcome)
+      ? `FAILED: ${outcome.error}`
+      : `${outcome.cpuSeconds.toFixed(2)} s CPU, ${outcome.wallSeconds.toFixed(2)} s`;
+    note(`${cell}: ${text}`);
+  };
   for (const scenario of scenarios)
-    for (const column of columns) {
-      const measured = new Map<string, (Cost | Failure)[]>();
-      const report = ({ name, title }: Operation, outcome: Cost | Failure): void => {
-        const all = [...(measured.get(name) ?? []), outcome];
-        measured.set(name, all);
-        results.set(name, { name, title, outcomes: { ...results.get(name)?.outcomes, [column.name]: meanCost(all) } });
-        const text = isFailure(outcome)
-          ? `FAILED: ${outcome.error}`
-          : `${outcome.cpuSeconds.toFixed(2)} s CPU, ${outcome.wallSeconds.toFixed(2)} s`;
-        note(`${name} ${column.name}: ${text}`);
-      };
-      for (let run = 0; run < (column.runs ?? 1); run++)
-        await runScenario(scenario, wanted, () => startRunner(column.server, column.setup), report);
-    }
+    for (let run = 0; run < runs; run++)
+      for (const column of columns) {
+        const start = (): Promise<Runner> => startRunner(column.server, column.setup);
+        await runScenario(scenario, wanted, start, (operation, outcome) => report(column, operation, outcome));
+      }
   return [...results.values()];
 }
 
