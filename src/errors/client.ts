@@ -15,7 +15,7 @@ const REFUSED = new Set([
 
 /** What the transport knows about a failed request besides its code and message. */
 export interface StatusDetails {
-  /** True if the request never reached the server. */
+  /** True if the request never reached the server, or if the server's HTTP/2 layer refused it. */
   readonly notSent?: boolean;
   /** The retry delay that the server sent as data. */
   readonly retryAfterMs?: number | undefined;

@@ -1,10 +1,18 @@
+import { once } from 'node:events';
+import http2, { type ClientHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { Code, type RpcError } from '../../errors.js';
+import type { Channel } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 
+const settings = { connectTimeoutMs: 1_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 10_000 };
 const servers: Server[] = [];
+const channels: Channel[] = [];
 afterEach(() => {
   vi.unstubAllEnvs();
+  vi.restoreAllMocks();
+  for (const channel of channels.splice(0)) channel.close();
   for (const server of servers.splice(0)) server.close();
 });
 
@@ -24,10 +32,72 @@ async function countingServer(): Promise<{ port: number; connections: number }> 
 it.each(['127.0.0.1', 'localhost'])('bypasses the proxy for %s', async (host) => {
   const [proxy, server] = [await countingServer(), await countingServer()];
   for (const name of ['http_proxy', 'https_proxy', 'grpc_proxy']) vi.stubEnv(name, `http://127.0.0.1:${proxy.port}`);
-  const settings = { connectTimeoutMs: 1_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 10_000 };
   const channel = grpcEnvironment.channel(`${host}:${server.port}`, settings, () => {});
   channel.connect();
   await vi.waitFor(() => expect(server.connections).toBeGreaterThan(0), 5_000);
   channel.close();
   expect(proxy.connections).toBe(0);
+});
+
+/** Returns a channel to an HTTP/2 server that passes each request to `onStream`. */
+async function channelTo(onStream: (stream: ServerHttp2Stream) => void): Promise<Channel> {
+  const server = http2
+    .createServer()
+    .on('stream', (stream: ServerHttp2Stream) => onStream(stream.on('error', () => {})));
+  servers.push(server);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const channel = grpcEnvironment.channel(`127.0.0.1:${(server.address() as AddressInfo).port}`, settings, () => {});
+  channels.push(channel);
+  return channel;
+}
+
+type Call = (channel: Channel) => Promise<RpcError | undefined>;
+
+const unary: Call = (channel) =>
+  new Promise((resolve) => channel.unary('/a.B/C', new Uint8Array(), performance.now() + 5_000, resolve));
+const stream: Call = (channel) =>
+  new Promise((onEnd) => channel.stream('/a.B/C', false, { onMessage: () => {}, onEnd }).send(new Uint8Array()));
+
+describe.each(Object.entries({ unary, stream }))('a failed %s call', (_, call) => {
+  const { NGHTTP2_REFUSED_STREAM, NGHTTP2_INTERNAL_ERROR, NGHTTP2_ENHANCE_YOUR_CALM } = http2.constants;
+
+  it.each([
+    [NGHTTP2_REFUSED_STREAM, Code.unavailable, true],
+    [NGHTTP2_INTERNAL_ERROR, Code.internal, false],
+    [NGHTTP2_ENHANCE_YOUR_CALM, Code.resourceExhausted, false],
+  ])('after RST_STREAM with code %i has status %i and retryable %s', async (reset, code, retryable) => {
+    const channel = await channelTo((request) => request.close(reset));
+    expect(await call(channel)).toMatchObject({ code, retryable });
+  });
+
+  it('is retryable only if the GOAWAY frame excludes it', async () => {
+    const received: ServerHttp2Stream[] = [];
+    const channel = await channelTo((request) => void received.push(request));
+    const [first, second] = [call(channel), call(channel)];
+    await vi.waitFor(() => expect(received).toHaveLength(2), 5_000);
+    const { session, id } = received[0] as ServerHttp2Stream;
+    session?.goaway(http2.constants.NGHTTP2_NO_ERROR, id);
+    expect(await second).toMatchObject({ code: Code.unavailable, retryable: true });
+    session?.destroy();
+    expect(await first).toMatchObject({ retryable: false });
+  });
+
+  it.each([
+    ['closed', (session: ClientHttp2Session): void => session.close()],
+    ['destroyed', (session: ClientHttp2Session): void => session.destroy()],
+  ])('is retryable if its connection was %s just before', async (_, end) => {
+    const { connect } = http2;
+    vi.spyOn(http2, 'connect').mockImplementation((...args: Parameters<typeof connect>) => {
+      const session = connect(...args);
+      const request = session.request.bind(session);
+      session.request = (headers) => {
+        end(session);
+        return request(headers);
+      };
+      return session;
+    });
+    const onStream = vi.fn();
+    expect(await call(await channelTo(onStream))).toMatchObject({ code: Code.unavailable, retryable: true });
+    expect(onStream).not.toHaveBeenCalled();
+  });
 });

@@ -31,6 +31,15 @@ const TIMEOUT_MS_MAX = 99_999_999 * 3_600_000;
 /** Matches the grpc-js errors for a connection that could not be established, so the request was never sent. */
 const NOT_SENT = /^No connection established|^Name resolution failed|^Failed to connect|^Channel closed before call/;
 
+/**
+ * The grpc-js error for REFUSED_STREAM, and for a stream that a GOAWAY frame excludes. The server has not processed such
+ * a request (RFC 9113, section 8.7). This happens to the requests that are in transit when a server shuts down.
+ */
+const STREAM_REFUSED = 'Stream refused by server';
+
+/** Matches the errors for a connection that ended just before the request would have been sent. Their code is INTERNAL. */
+const NOT_STARTED = /^Failed to start HTTP\/2 stream with error .*(?:GOAWAY|has been destroyed|not READY)/;
+
 /** Extracts the underlying cause from such an error. */
 const LAST_ERROR = /^No connection established\. Last error: (.*?)(?:\. Resolution note:.*)?$/s;
 const PROBE_TIMEOUT_MS = 100;
@@ -52,8 +61,10 @@ const asBuffer = (bytes: Buffer): Buffer => bytes;
 /** The result is `retryable` if the request is known to have had no effect. */
 function toRpcError(error: grpc.ServiceError): RpcError {
   const text = error.details || error.message;
-  const notSent = error.code === Code.unavailable && NOT_SENT.test(text);
-  return clientErrors.fromStatus(error.code, text, { notSent, retryAfterMs: pushbackMs(error), cause: error });
+  const isNotStarted = error.code === Code.internal && NOT_STARTED.test(text);
+  const notSent = isNotStarted || (error.code === Code.unavailable && (NOT_SENT.test(text) || text === STREAM_REFUSED));
+  const code = isNotStarted ? Code.unavailable : error.code;
+  return clientErrors.fromStatus(code, text, { notSent, retryAfterMs: pushbackMs(error), cause: error });
 }
 
 /**
