@@ -3,7 +3,7 @@
 
 import type { NodeConfig } from '../config.js';
 import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
-import { freePorts } from '../net/free-ports.js';
+import { freePorts, releasePorts } from '../net/free-ports.js';
 import { createFront } from '../net/listener/listener.js';
 import { type Node, startNode } from './node.js';
 import { createNodeConfig } from './node-config.js';
@@ -60,11 +60,14 @@ function check({ regions, ...options }: EmbeddedOptions): void {
 export class EmbeddedCluster implements AsyncDisposable {
   readonly #slots: readonly NodeSlot[];
   readonly #folder: string;
+  /** The reserved ports. The first `close` releases them. */
+  readonly #ports: number[];
   #isClosed = false;
 
-  private constructor(slots: readonly NodeSlot[], folder: string) {
+  private constructor(slots: readonly NodeSlot[], folder: string, ports: number[]) {
     this.#slots = slots;
     this.#folder = folder;
+    this.#ports = ports;
   }
 
   /** Resolves when all nodes are serving. Rejects with the error of the first node that fails to start. */
@@ -73,7 +76,7 @@ export class EmbeddedCluster implements AsyncDisposable {
     const { nodes = options.regions?.length ?? 3 } = options;
     const folder = await temporaryFolder('hexkeep-');
     const ports = await freePorts(2 * nodes);
-    const cluster = new EmbeddedCluster(slotsOf(nodes, ports, folder, options), folder);
+    const cluster = new EmbeddedCluster(slotsOf(nodes, ports, folder, options), folder, ports);
     try {
       await Promise.all(cluster.#slots.map((_, index) => cluster.start(index)));
       return cluster;
@@ -127,6 +130,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all(this.#slots.map((_, index) => this.stop(index)));
+    releasePorts(this.#ports.splice(0));
     await removeFolder(this.#folder);
   }
 

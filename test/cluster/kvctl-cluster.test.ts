@@ -1,12 +1,12 @@
 // kvctl cluster: starts, kills and restarts real processes from the command line.
 
 import { spawn } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { freePorts } from '../../src/net/free-ports.js';
+import { freePorts, reservePort } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { ROOT } from '../harness/paths.js';
 
@@ -32,6 +32,12 @@ function kvctl(...args: string[]): Promise<Result> {
 
 const endpointsOf = (out: string): string[] => /^export KVCTL_ENDPOINTS=(.*)$/m.exec(out)?.[1]?.split(',') ?? [];
 
+/** The reservations of kvctl end with its process, so the test takes them over before it restarts members. */
+async function reserveMemberPorts(): Promise<void> {
+  const record = readFileSync(join(folder, '.hexkeep', 'cluster.json'), 'utf8');
+  for (const [, port] of record.matchAll(/127\.0\.0\.1:(\d+)/g)) await reservePort(Number(port));
+}
+
 /** member → state, from the table of `cluster status`. */
 async function states(): Promise<Record<string, string>> {
   const { out } = await kvctl('cluster', 'status');
@@ -50,6 +56,7 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
   it('starts and prints its endpoints', async () => {
     const { code, out, err } = await kvctl('cluster', 'up');
     expect({ code, err }).toEqual({ code: 0, err: '' });
+    await reserveMemberPorts();
     endpoints = endpointsOf(out);
     expect(endpoints).toHaveLength(3);
     expect(out).toContain(`\nexport ETCDCTL_ENDPOINTS=${endpoints.join(',')}\n`);
@@ -100,6 +107,7 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
   it('adds a member while running, and restarts it with the others', async () => {
     const { code, out, err } = await kvctl('cluster', 'add');
     expect({ code, err }).toEqual({ code: 0, err: '' });
+    await reserveMemberPorts();
     expect(endpointsOf(out)).toEqual([...endpoints, expect.stringMatching(/^http:/)]);
     using only = new Client({ endpoints: endpointsOf(out).slice(3) });
     expect(await only.cluster.members()).toHaveLength(4);

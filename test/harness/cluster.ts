@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { MaintenanceService, type StatusResponse } from '../../proto/gen/rpc.js';
-import { freePorts } from '../../src/net/free-ports.js';
+import { freePorts, releasePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from './cleanup.js';
 import { type Kind, Member } from './member.js';
 import { Caller } from './rpc.js';
@@ -34,8 +34,11 @@ export class Cluster {
   readonly metadata: Record<string, string> = {};
   readonly #ca: string | undefined;
   readonly #callers = new Map<Member, Caller>();
+  /** The reserved ports. The first `close` releases them. */
+  readonly #ports: number[];
 
-  private constructor(kind: Kind, folder: string, members: readonly Member[], ca: string | undefined) {
+  private constructor(kind: Kind, folder: string, members: readonly Member[], ca: string | undefined, ports: number[]) {
+    this.#ports = ports;
     this.#ca = ca;
     this.kind = kind;
     this.folder = folder;
@@ -79,7 +82,7 @@ export class Cluster {
         }),
     );
     if (options.kvd !== undefined) for (const member of members) member.kvd = options.kvd;
-    return new Cluster(options.kind, folder, members, options.ca);
+    return new Cluster(options.kind, folder, members, options.ca, ports);
   }
 
   /** Starts the stopped members and waits until they serve. */
@@ -137,6 +140,7 @@ export class Cluster {
     for (const caller of this.#callers.values()) caller.close();
     this.#callers.clear();
     await Promise.all(this.members.map((m) => m.kill()));
+    releasePorts(this.#ports.splice(0));
     removeFolder(this.folder);
   }
 
