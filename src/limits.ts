@@ -316,6 +316,8 @@ export const limits = {
   watchBlockedStreamBufferBytesMax: 256 * KiB,
   /** Queued watch responses without events on one stream; beyond this, the stream is closed. */
   watchStreamControlsMax: 20_000,
+  /** A watch response with more events than this is encoded in slices of this many, one per event-loop tick. */
+  watchSliceEvents: 5_000,
   /** Events read from history per batch, for one group of lagging watches. */
   watchCatchUpEvents: 1_000,
   /**

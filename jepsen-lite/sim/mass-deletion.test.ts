@@ -18,6 +18,7 @@ async function scene(size: number, partitions: number) {
     massDeletionSliceKeys: 3,
     historyRevisionEventsMax: 8,
     rangeBatchKeys: 6,
+    watchSliceEvents: 7,
   });
   const cluster = new SimCluster(1, size, { partitions, replicationFactor: 3 });
   await cluster.startAll();

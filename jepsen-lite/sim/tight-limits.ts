@@ -61,6 +61,7 @@ const DELETION_RANGES: typeof RANGES = {
   massDeletionKeys: [0, 1],
   massDeletionSliceKeys: [1, 2],
   historyRevisionEventsMax: [1, 3],
+  watchSliceEvents: [1, 2],
 };
 const DELETION_RUNS = 0.3;
 /** For the `lease-checkpoints` workload. Its leases last seconds, so only tiny intervals give them checkpoints. */

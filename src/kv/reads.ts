@@ -13,6 +13,7 @@ import { checkRange, checkTxn } from '../mvcc/eval/request-checks.js';
 import { areClosedRevisionsUsable, groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import type { CallContext } from '../rpc/handlers.js';
+import { nextTick } from '../runtime/sleep.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
 import type { NodeServices } from './node-services.js';
@@ -206,7 +207,7 @@ export class Reads {
     const { router, runtime } = this.#services;
     const { routes } = router;
     const replica = ReplicaView.of(group);
-    await new Promise<void>((resolve) => runtime.timers.defer(resolve));
+    await nextTick(runtime.timers);
     // A linearizable read has already done its ReadIndex round. If its replica still exists, it skips a second one,
     // which would move it to the end of the queue.
     const isConfirmed = ageMsMaxOf(request.serializable, context) === LINEARIZABLE && replica?.isGone === false;

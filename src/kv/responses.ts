@@ -10,6 +10,7 @@ import type { TakeKeys } from '../mvcc/state-machine-types.js';
 import { type CallContext, LongMessage } from '../rpc/handlers.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
 import type { Timers } from '../runtime/ports.js';
+import { nextTick } from '../runtime/sleep.js';
 import { FIELD_HEAD_BYTES_MAX, kvBytes, writeKv, writeVarint } from './encode-kv.js';
 import { encodeLongTxn, isLong } from './encode-txn.js';
 import type { NodeServices } from './node-services.js';
@@ -204,7 +205,7 @@ export class RangeEncoder {
 
   async #rest(kvs: readonly KeyValue[], from: number): Promise<void> {
     for (let at = from; at < kvs.length || this.#granted !== undefined; ) {
-      await (this.#granted ?? new Promise<void>((resolve) => this.#shared.timers.defer(resolve)));
+      await (this.#granted ?? nextTick(this.#shared.timers));
       this.#granted = undefined;
       this.#leftBytes = SLICE_BYTES;
       at = this.#slice(kvs, at);

@@ -9,6 +9,7 @@ import { type Inspection, isUnrestrictedOwner } from '../lease/lease-permissions
 import { limits } from '../limits.js';
 import type { LeaseOwner } from '../mvcc/state-machine-types.js';
 import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../rpc/handlers.js';
+import { nextTick } from '../runtime/sleep.js';
 import type { Caller } from './caller.js';
 import type { LeaseUse, MethodInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
@@ -248,7 +249,7 @@ export class Access implements OpenCalls {
     for (const call of refused) call.refuse();
     await Promise.all(refused.map((call) => call.end));
     // Responses to these calls are flushed at the end of this event-loop tick, so wait for that.
-    if (refused.length > 0) await new Promise<void>((resolve) => this.#timers.defer(resolve));
+    if (refused.length > 0) await nextTick(this.#timers);
     if (this.#auth.enabled && this.#anonymousCalls > 0)
       await new Promise<void>((resolve) => this.#anonymousWaiters.push(resolve));
   }

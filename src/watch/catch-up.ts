@@ -17,6 +17,7 @@ import { weightOfAll } from '../mvcc/read/history.js';
 import { largeResultBytesMax } from '../mvcc/read/large-result.js';
 import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
+import { nextTick } from '../runtime/sleep.js';
 import { collectRevision } from './large-revision.js';
 import type { Feed, Receiver, Watcher, WatcherIndex } from './watcher.js';
 
@@ -221,7 +222,7 @@ export class CatchUp {
     const isWaiting = (watcher: Watcher): boolean => this.#queue.has(watcher) && watcher.nextRevision === revision;
     const watchers = [...this.#queue].filter((watcher) => isWaiting(watcher) && watcher.receiver.hasRoom);
     if (watchers.length === 0) return;
-    const { memory, logger } = this.#runtime;
+    const { memory, logger, timers } = this.#runtime;
     const bytesMax = largeResultBytesMax(memory);
     const prevKv = watchers.some((watcher) => watcher.prevKv);
     const collected = await collectRevision(this.#feed.source.pages(revision, prevKv), watchers, bytesMax);
@@ -230,7 +231,13 @@ export class CatchUp {
       const cancelled = watchers.length - collected.size;
       logger.warn({ revision, cancelled }, 'watch: a revision has too many events for this member to send');
     }
+    let delivered = 0;
     for (const watcher of watchers) {
+      if (delivered > limits.watchSliceEvents) {
+        delivered = 0;
+        await nextTick(timers);
+        if (this.#closed) return;
+      }
       if (!isWaiting(watcher)) continue;
       const events = collected.get(watcher);
       if (events === undefined) {
@@ -240,6 +247,7 @@ export class CatchUp {
         continue;
       }
       for (const event of events) if (watcher.state === 'lagging') watcher.deliver(revision, event);
+      delivered += events.length;
       if (!isWaiting(watcher)) continue;
       watcher.advance(revision + 1);
       this.#requeue(watcher);

@@ -8,6 +8,7 @@ import { limits } from '../../limits.js';
 import { isWithin, type KeySpan } from '../../mvcc/format/key-range.js';
 import type { CallRecord } from '../../rpc/call-record.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { nextTick } from '../../runtime/sleep.js';
 import type { MethodInfo } from '../../server/method-info.js';
 import type { RequestObserver } from '../../server/request-observer.js';
 import type { StreamClient, StreamObserver, WatchClient } from '../../server/usage-reports.js';
@@ -162,7 +163,7 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
         const { span } = activity;
         // As in a permission check, an empty key stands for the first key.
         if (span === undefined || isWithin(readable, span.start || '\0', span.end)) table.add(activity, weight);
-        if (++count % limits.trafficSliceSamples === 0) await new Promise<void>((resolve) => timers.defer(resolve));
+        if (++count % limits.trafficSliceSamples === 0) await nextTick(timers);
       }
       const windowMs = Math.ceil(Math.min(request.windowMs, nowMs - this.#beganMs));
       return { ...table.lists(limits.trafficMemberRows), windowMs };
