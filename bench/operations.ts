@@ -1,8 +1,11 @@
 // `npm run bench:operations`: prints what one-shot operations, such as a range deletion, cost Hexkeep and etcd.
 
 import { Command } from 'commander';
+import { limits } from '../src/limits.js';
 import { servers } from './clusters/servers.js';
-import { operationNames, operationsNamed, scenarios } from './operations/all-operations.js';
+import { OPERATIONS_PER_TXN } from './load/fill.js';
+import { note } from './note.js';
+import { largeValues, operationNames, operationsNamed, scenarios } from './operations/all-operations.js';
 import { hasFailure, measureOperations, type Setup } from './operations/measure-operations.js';
 import { type BenchOptions, peer, positive, serverIn, whole } from './options.js';
 import { costTable } from './report/tables.js';
@@ -21,11 +24,20 @@ const options = new Command('bench:operations')
   .parse()
   .opts<Setup & Pick<BenchOptions, 'encrypted' | 'against' | 'peer'> & { operations?: readonly string[] }>();
 
+const names = options.operations ?? operationNames;
+const requestBytes = names.includes('catch-up-large')
+  ? largeValues(options).valueBytes
+  : OPERATIONS_PER_TXN * options.valueBytes;
+if (requestBytes >= limits.requestBytesMax) {
+  note(`error: --value-bytes gives requests of ${requestBytes} bytes; the servers accept ${limits.requestBytesMax}`);
+  process.exit(2);
+}
+
 const columns = servers({ ...options, peerOnly: false, partitions: [] }).map((server) => ({
   name: server.name,
   server,
   setup: options,
 }));
-const results = await measureOperations(scenarios, options.operations ?? operationNames, columns);
+const results = await measureOperations(scenarios, names, columns);
 process.stdout.write(`${costTable(results)}\n`);
 process.exitCode = hasFailure(results) ? 1 : 0;

@@ -1,14 +1,14 @@
 // `npm run bench:report`: compares Hexkeep with etcd in one run, and writes the results, the tables and the chart.
 
 import { execFileSync } from 'node:child_process';
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { ETCD, HEXKEEP } from './clusters/servers.js';
 import { operationNames, operationsNamed, scenarios } from './operations/all-operations.js';
 import { hasFailure, measureOperations } from './operations/measure-operations.js';
 import { keyCount, positive, whole } from './options.js';
 import { chart } from './report/chart.js';
 import { measureRows } from './report/measure-rows.js';
-import { outputFolder, publish, publishChart, saved } from './report/publish.js';
+import { outOption, publish, publishChart, saved } from './report/publish.js';
 import { type Comparison, describeRun } from './report/results.js';
 import { comparisonSections } from './report/sections.js';
 import { rowsNamed } from './rows/all-rows.js';
@@ -18,11 +18,7 @@ const VALUE_BYTES = 2_000;
 
 const command = new Command('bench:report')
   .description('Compares three members of Hexkeep and of etcd, and checks the targets.')
-  .addOption(
-    new Option('--out <folder>', "replace the results and the page in this folder; 'docs' publishes them")
-      .argParser(outputFolder)
-      .conflicts(['rows', 'operations']),
-  )
+  .addOption(outOption(['rows', 'operations']))
   .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
   .option('--keys <n>', 'number of keys', keyCount, 100_000)
   .option('--seconds <n>', 'length of a measurement', positive, 6)

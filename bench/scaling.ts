@@ -7,7 +7,7 @@ import { VALUE_BYTES } from './load/data.js';
 import { operationNames, operationsNamed, scenarios, smallHeapScenario } from './operations/all-operations.js';
 import { hasFailure, measureOperations } from './operations/measure-operations.js';
 import { positive, whole } from './options.js';
-import { outputFolder, publish, saved } from './report/publish.js';
+import { outOption, publish, saved } from './report/publish.js';
 import { describeRun, type Scaling } from './report/results.js';
 import { scalingSections } from './report/sections.js';
 import { growthOf, SCALING_FACTOR } from './report/targets.js';
@@ -30,11 +30,7 @@ const options = new Command('bench:scaling')
   .option('--members <n>', 'members of each cluster', whole, 1)
   .option('--encrypted', 'use encryption at rest; these results have a page of their own', false)
   .option('--timeout <seconds>', 'time after which an operation counts as failed', positive, 180)
-  .addOption(
-    new Option('--out <folder>', "replace the results and the page in this folder; 'docs' publishes them")
-      .argParser(outputFolder)
-      .conflicts(['operations', 'heapOnly']),
-  )
+  .addOption(outOption(['operations', 'heapOnly']))
   .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
   .addHelpText(
     'after',

@@ -4,7 +4,7 @@ import { KVService, type RequestOpInit } from '../../proto/gen/rpc.js';
 import type { Connection } from './connection.js';
 import { type Keys, randomValue } from './data.js';
 
-const OPERATIONS_PER_TXN = 100;
+export const OPERATIONS_PER_TXN = 100;
 const TXNS_IN_FLIGHT = 8;
 
 /** Runs `work` for 0 to `count - 1`, with `width` calls in flight. */

@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { InvalidArgumentError } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import { ROOT } from '../../test/harness/paths.js';
 import { note } from '../note.js';
 import { type Sections, withSections } from './sections.js';
@@ -18,8 +18,8 @@ type Name = keyof typeof PAGES;
 
 const resultsFile = (folder: string, name: Name): string => join(folder, 'benchmarks', `${name}.json`);
 
-/** Parses `--out`. It creates the folder at once, so that a wrong path is noticed before a long measurement. */
-export function outputFolder(path: string): string {
+/** Creates the folder at once, so that a wrong path is noticed before a long measurement. */
+function outputFolder(path: string): string {
   try {
     mkdirSync(path, { recursive: true });
     return path;
@@ -27,6 +27,12 @@ export function outputFolder(path: string): string {
     throw new InvalidArgumentError(`cannot create the folder: ${(error as Error).message}`);
   }
 }
+
+/** `--out`. It excludes the `partial` options, with which only some of the results are measured. */
+export const outOption = (partial: string[]): Option =>
+  new Option('--out <folder>', "replace the results and the page in this folder; 'docs' publishes them")
+    .argParser(outputFolder)
+    .conflicts(partial);
 
 function write(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
