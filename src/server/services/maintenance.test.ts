@@ -1,5 +1,10 @@
 import { crc32 } from 'node:zlib';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { MaintenanceService } from '../../../proto/gen/rpc.js';
+import { FakeCaller } from '../../../test/fakes/call.js';
+import { FakeNode } from '../../../test/fakes/node.js';
+import { createApi } from '../api.js';
+import { createMethods } from '../methods.js';
 import { hashOfAll } from './maintenance.js';
 
 const of = (hashes: Record<number, number>): number =>
@@ -14,4 +19,24 @@ it('the combined hash does not depend on which empty partitions a member include
 it('the combined hash depends on which partition holds the data', () => {
   expect(of({ 1: 7, 2: 9 })).toBe(crc32(Buffer.from([7, 0, 0, 0, 9, 0, 0, 0])));
   expect(of({ 1: 7 })).not.toBe(of({ 2: 7 }));
+});
+
+it.each([
+  ['finished defragmentation', () => Promise.resolve()],
+  ['defragmentation failed', () => Promise.reject(new Error('no space left on device'))],
+])('logs "%s" although the caller has given up', async (message, outcome) => {
+  const node = await FakeNode.create();
+  const lines: unknown[] = [];
+  const log = (_: unknown, line: unknown): void => void lines.push(line);
+  const { runtime } = node.services;
+  const logger = Object.assign(Object.create(runtime.logger), { info: log, warn: log });
+  const call = new FakeCaller(createMethods(createApi({ ...node.services, runtime: { ...runtime, logger } })));
+  let finish = (): void => {};
+  vi.spyOn(node.store, 'defragment').mockReturnValue(new Promise<void>((resolve) => (finish = resolve)).then(outcome));
+  const request = call.cancellable(MaintenanceService.defragment.path, {});
+  request.cancel();
+  await expect(request.result).rejects.toThrow('canceled');
+  expect(lines).toEqual(['starting defragmentation']);
+  finish();
+  await vi.waitFor(() => expect(lines).toEqual(['starting defragmentation', message]));
 });

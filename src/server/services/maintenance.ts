@@ -80,11 +80,20 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
 
   // A request that times out leaves its work running, so retries share one run and do not pile up.
   const defragment = coalesced(async (): Promise<void> => {
+    const { clock, logger } = services.runtime;
+    const startedMs = clock.monotonicMs();
+    logger.info({}, 'starting defragmentation');
     // Defragment all groups concurrently: an encrypted store is compacted as a whole, and concurrent calls share one
     // compaction.
     const groups = [...new Set([system, ...router.inUse])];
     const outcomes = await Promise.allSettled(groups.map((group) => group.store.defragment()));
-    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+    const durationMs = Math.round(clock.monotonicMs() - startedMs);
+    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
+    if (failure !== undefined) {
+      logger.warn({ err: failure.reason, durationMs }, 'defragmentation failed');
+      throw failure.reason;
+    }
+    logger.info({ durationMs }, 'finished defragmentation');
   });
 
   return [
