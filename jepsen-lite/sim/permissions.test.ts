@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Client, op } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { PeerMethod } from '../../src/multiraft/group-handle.js';
-import { isFenced } from '../../src/mvcc/apply/authorization.js';
+import { isFenced } from '../../src/mvcc/format/command-table.js';
 import { KeySet } from '../../src/mvcc/state/key-set.js';
 import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { SimCluster } from './cluster.js';

@@ -10,6 +10,7 @@ import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { hasAdd } from '../mvcc/eval/request-checks.js';
 import { decodeCommand } from '../mvcc/format/command.js';
+import { downgradeOf } from '../mvcc/format/command-table.js';
 import { getDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
 import { decodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { getConf } from '../mvcc/format/state-records.js';
@@ -35,21 +36,13 @@ const READ_BYTES = 1024 * 1024;
 /** The newest format that this file knows how to convert. */
 const NEWEST_FORMAT = 5;
 
-const span = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, i) => first + i);
+/** The data formats of earlier releases that a directory can be converted to. */
+const EARLIER_FORMATS = [2, 4];
 
-const FIRST_COMMANDS = [...span(1, 15), ...span(20, 27), ...span(40, 44)];
-
-/**
- * The data formats of earlier releases, with the command kinds that each can apply. The kinds are literal numbers
- * because they describe released code: a command kind that is added later is rejected without a change here.
- */
-const COMMANDS_BY_FORMAT: ReadonlyMap<number, readonly number[]> = new Map([
-  [2, FIRST_COMMANDS],
-  [4, [...FIRST_COMMANDS, 30, 31]],
-]);
-
-/** Commands that only maintain records that a downgrade removes. */
-const DISPENSABLE: readonly number[] = [CommandKind.recordTime, CommandKind.leaseCheckpoint];
+function canApply(format: number, kind: number): boolean {
+  const oldest = downgradeOf(kind);
+  return typeof oldest === 'number' && oldest <= format;
+}
 
 const MOVED = 'keys have moved between its partitions, by a split, a merge or a routing rule';
 const USERS = 'it has users or roles, which that release would not enforce';
@@ -67,7 +60,7 @@ function isAdd(kind: number, payload: Uint8Array): boolean {
   return isAdd(write.kind, write.request);
 }
 
-function obstacleInState(state: GroupState, commands: readonly number[]): string | undefined {
+function obstacleInState(state: GroupState, format: number): string | undefined {
   if (storedTable(state).hasMoved) return MOVED;
   if (getDeferredDeletions(state).length > 0)
     return 'a deletion of many keys was interrupted (start the member and stop it cleanly)';
@@ -77,9 +70,9 @@ function obstacleInState(state: GroupState, commands: readonly number[]): string
   const [users, limits] = [new UserTable(), new LimitTable()];
   users.load(state);
   limits.load(state);
-  if (!commands.includes(CommandKind.changeUsers) && users.users.size + users.roles.size > 0) return USERS;
+  if (!canApply(format, CommandKind.changeUsers) && users.users.size + users.roles.size > 0) return USERS;
   if ([...users.users.values()].some(hasBcrypt)) return BCRYPT;
-  if (!commands.includes(CommandKind.changeLimits) && limits.limits.length > 0) return LIMITS;
+  if (!canApply(format, CommandKind.changeLimits) && limits.limits.length > 0) return LIMITS;
   return undefined;
 }
 
@@ -103,7 +96,7 @@ function unappliedEntries(log: LogReader, appliedIndex: number): readonly Entry[
  * Returns why the log prevents the conversion, if it does. The stored state lags the log, so the earlier release would
  * replay the entries after `appliedIndex`.
  */
-function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly number[]): string | undefined {
+function obstacleInLog(log: LogReader, appliedIndex: number, format: number): string | undefined {
   const isRewritable = unappliedEntries(log, appliedIndex) !== undefined;
   for (const { kind, payload, fence = 0 } of commandsIn(log, appliedIndex + 1)) {
     if (fence > 0)
@@ -113,12 +106,12 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
     if (isAdd(kind, payload))
       return 'its log has an unapplied add, which that release would reject (start the member and stop it cleanly)';
     if (kind === CommandKind.changeUsers && hasBcrypt(UserChange.decode(payload))) return BCRYPT;
-    if (commands.includes(kind)) continue;
+    if (canApply(format, kind)) continue;
     // F8: as leader, this member would send the blanked entry to a lagging one, which would then keep its checkpoint.
     if (kind === CommandKind.leaseCheckpoint && decodeCheckpoints(payload).some(({ remainingMs }) => remainingMs === 0))
       return 'its log has an unapplied lease renewal (start the member, let it catch up, and stop it cleanly)';
-    if (DISPENSABLE.includes(kind) && isRewritable) continue;
-    if (DISPENSABLE.includes(kind))
+    if (downgradeOf(kind) === 'blank' && isRewritable) continue;
+    if (downgradeOf(kind) === 'blank')
       return 'its log has an unapplied time sample or lease checkpoint: start the member, let it catch up, and stop it while the cluster is idle';
     if (kind === CommandKind.changeUsers) return USERS;
     if (kind === CommandKind.changeLimits) return LIMITS;
@@ -130,7 +123,7 @@ function obstacleInLog(log: LogReader, appliedIndex: number, commands: readonly 
 /** Replaces unapplied time samples and lease checkpoints with empty entries. Any member that stops under load may have one. */
 async function blankDispensable(log: GroupLog, appliedIndex: number): Promise<void> {
   const isDispensable = ({ type, data }: Entry): boolean =>
-    type === EntryType.normal && data.length > 0 && DISPENSABLE.includes(decodeCommand(data).kind);
+    type === EntryType.normal && data.length > 0 && downgradeOf(decodeCommand(data).kind) === 'blank';
   const unapplied = unappliedEntries(log, appliedIndex) ?? [];
   if (!unapplied.some(isDispensable)) return;
   const entries = unapplied.map((entry) => (isDispensable(entry) ? { ...entry, data: EMPTY } : entry));
@@ -141,12 +134,12 @@ async function blankDispensable(log: GroupLog, appliedIndex: number): Promise<vo
  * Drops the applied entries if the earlier release cannot apply one of them, such as a time sample. As the leader, it
  * would send that entry to a member that lags, which would stop. Now it sends a snapshot.
  */
-async function dropNewerEntries(log: GroupLog, state: GroupState, commands: readonly number[]): Promise<void> {
+async function dropNewerEntries(log: GroupLog, state: GroupState, format: number): Promise<void> {
   const { appliedIndex: index, generation } = state;
   const term = log.term(index);
   if (term === undefined) return;
   for (const { kind, payload, fence = 0 } of commandsIn(log, 1)) {
-    if (fence === 0 && commands.includes(kind) && !isAdd(kind, payload)) continue;
+    if (fence === 0 && canApply(format, kind) && !isAdd(kind, payload)) continue;
     await state.sync();
     log.truncatePrefix({ index, term, confState: getConf(state), id: 0, generation });
     // This changes nothing, but resolves when the truncation is durable.
@@ -178,9 +171,8 @@ export async function writeEarlierFormat(
   runtime: Runtime,
   format: number = FORMAT_WITH_LEVEL_LOG,
 ): Promise<void> {
-  const commands = COMMANDS_BY_FORMAT.get(format);
-  if (commands === undefined) {
-    throw new ConfigError(`--data-format: ${format} is not ${[...COMMANDS_BY_FORMAT.keys()].join(' or ')}`);
+  if (!EARLIER_FORMATS.includes(format)) {
+    throw new ConfigError(`--data-format: ${format} is not ${EARLIER_FORMATS.join(' or ')}`);
   }
   if (!(await runtime.disk.exists(identityFileIn(dataDir)))) {
     throw new ConfigError(`${dataDir} is not the data directory of a member`);
@@ -201,7 +193,7 @@ export async function writeEarlierFormat(
       throw refusal(dataDir, format, 'its cluster was created with --partitions auto, which is the default');
     }
     if (stored.format <= format) return;
-    await convert(directory, runtime, format, commands);
+    await convert(directory, runtime, format);
     await writeFormat(dataDir, runtime, format);
   } finally {
     await directory.release();
@@ -224,19 +216,14 @@ async function readFormat(dataDir: string, { disk }: Runtime): Promise<{ format:
   return { format, grows: grows === true };
 }
 
-async function convert(
-  { dataDir, log: logFolder }: LockedDirectory,
-  runtime: Runtime,
-  format: number,
-  commands: readonly number[],
-): Promise<void> {
+async function convert({ dataDir, log: logFolder }: LockedDirectory, runtime: Runtime, format: number): Promise<void> {
   const { log, state } = await openStores(`${dataDir}/member`, runtime);
   try {
     const groups = await Promise.all(log.groups.map((group) => state.openGroup(group)));
     const logs = await log.openAll();
     for (const [i, group] of groups.entries()) {
       const obstacle =
-        obstacleInState(group, commands) ?? obstacleInLog(logs[i] as LogReader, group.appliedIndex, commands);
+        obstacleInState(group, format) ?? obstacleInLog(logs[i] as LogReader, group.appliedIndex, format);
       if (obstacle !== undefined) throw refusal(dataDir, format, obstacle);
     }
     for (const [i, group] of groups.entries()) {
@@ -245,7 +232,7 @@ async function convert(
       await new Promise<void>((resolve, reject) => {
         log.onFailure(reject);
         blankDispensable(groupLog, group.appliedIndex)
-          .then(() => dropNewerEntries(groupLog, group, commands))
+          .then(() => dropNewerEntries(groupLog, group, format))
           .then(resolve, reject);
       });
       await forgetNewerRecords(group);

@@ -8,7 +8,7 @@ import type { ConfState, NodeId } from '../raft/raft-types.js';
 
 /**
  * The command in a log entry of type `normal`. The entry's data is [kind u8][origin member u64 LE][request number f64
- * LE][payload]; see format/command.ts. An empty entry is a no-op.
+ * LE][payload]; see format/command.ts. An empty entry is a no-op. Each kind has a row in format/command-table.ts.
  */
 export const CommandKind = {
   /** The payloads of these four are the client's PutRequest, DeleteRangeRequest, TxnRequest and CompactionRequest. */

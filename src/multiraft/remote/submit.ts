@@ -13,6 +13,7 @@ import {
 import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { decodeError, errors, type RpcError, statusOfError } from '../../errors.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
+import { quotaOf } from '../../mvcc/format/command-table.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 
@@ -67,24 +68,15 @@ export function outcomesOf(body: Uint8Array, count: number): readonly (ApplyResu
   );
 }
 
-const GROWING: readonly number[] = [
-  CommandKind.put,
-  CommandKind.leaseGrant,
-  CommandKind.leaseGrantExact,
-  CommandKind.leaseGrantOwned,
-];
-
 /**
  * Whether a command can grow the store. Deletions must work on a full member, including idempotent ones and those in
  * transactions.
  */
 function grows(kind: number, payload: Uint8Array): boolean {
+  if (quotaOf(kind) !== 'payload') return quotaOf(kind) === 'grows';
   if (kind === CommandKind.txn) return hasPut(TxnRequest.decode(payload));
-  if (kind === CommandKind.once) {
-    const write = OnceWrite.decode(payload);
-    return grows(write.kind, write.request);
-  }
-  return GROWING.includes(kind);
+  const write = OnceWrite.decode(payload);
+  return grows(write.kind, write.request);
 }
 
 function toWire({ index, term, revision, error, response }: ApplyResult): SubmittedInit {

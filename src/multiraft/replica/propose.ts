@@ -13,7 +13,8 @@
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { Code, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { decodeCommand, encodeCommand, isBulk, isBulkKind, stamp, takesRevision } from '../../mvcc/format/command.js';
+import { decodeCommand, encodeCommand, isBulk, stamp, takesRevision } from '../../mvcc/format/command.js';
+import { isBulkKind } from '../../mvcc/format/command-table.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { PassingMap } from '../../passing-map.js';

@@ -5,28 +5,10 @@ import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { type Interval, NO_END } from '../format/key-range.js';
-import { CommandKind, type LeaseLife } from '../state-machine-types.js';
+import type { LeaseLife } from '../state-machine-types.js';
 import { ROOT, type UserTableView } from '../tables/user-table.js';
 
-const kindSet = (kinds: readonly CommandKind[]): Uint8Array => {
-  const set = new Uint8Array(256);
-  for (const kind of kinds) set[kind] = 1;
-  return set;
-};
-
 // ---- U5: administrative commands name their caller ----
-
-const ADMINISTRATIVE = kindSet([
-  CommandKind.changeUsers,
-  CommandKind.changeLimits,
-  CommandKind.changeMember,
-  CommandKind.place,
-  CommandKind.route,
-  CommandKind.alarm,
-  CommandKind.compact,
-]);
-
-export const isAdministrative = (kind: CommandKind): boolean => ADMINISTRATIVE[kind] === 1;
 
 /**
  * Appends the caller to `message`, which must have been encoded by this server: a client's own bytes could contain a
@@ -56,23 +38,6 @@ export function checkAdministrator({ enabled, users }: UserTableView, caller: Ca
   if (user?.since !== caller.since) throw errors.invalidAuthToken();
   if (!user.roles.includes(ROOT)) throw errors.permissionDenied();
 }
-
-// ---- U6: other client commands carry a fence, the auth revision that they were authorized under ----
-
-const FENCED = kindSet([
-  CommandKind.put,
-  CommandKind.deleteRange,
-  CommandKind.txn,
-  CommandKind.once,
-  CommandKind.leaseGrant,
-  CommandKind.leaseGrantExact,
-  CommandKind.leaseGrantOwned,
-  CommandKind.leaseRevoke,
-  CommandKind.leaseRevokeChecked,
-  CommandKind.leaseCloseStub,
-]);
-
-export const isFenced = (kind: CommandKind): boolean => FENCED[kind] === 1;
 
 // ---- U7: a lease revocation carries the key ranges that its caller may write ----
 

@@ -20,7 +20,8 @@ import type { Logger } from '../../runtime/ports.js';
 import { evaluateTxn, finish } from '../eval/evaluate.js';
 import { hasOverlappingWrites, hasPut, type Span, spansOf } from '../eval/request-checks.js';
 import { type Evaluation, type Scan, WriteTxn } from '../eval/write-txn.js';
-import { decodeGrant, type Grant, isNumbered } from '../format/command.js';
+import { decodeGrant, type Grant } from '../format/command.js';
+import { isAdministrative, isFenced, isNumbered } from '../format/command-table.js';
 import { isSingle } from '../format/key-range.js';
 import { cachedBytes } from '../state/cache.js';
 import type { Memory } from '../state/memory.js';
@@ -28,7 +29,6 @@ import { type ApplyResult, type Command, CommandKind, nextVersion, type Outcome 
 import { once } from '../tables/idempotency-table.js';
 import { checkStamp } from '../tables/routing-stamp.js';
 import { nameIn } from '../tables/txn-table.js';
-import { isAdministrative, isFenced } from './authorization.js';
 import { type Changes, type CommitHost, Commits } from './commits.js';
 import { corruptionStopsWrites } from './corrupt-alarm.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';

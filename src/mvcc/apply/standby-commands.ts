@@ -8,7 +8,7 @@ import type { SnapshotChange, SnapshotLease } from '../../../proto/gen/snapshot.
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
-import { isNumbered } from '../format/command.js';
+import { standbyRefuses } from '../format/command-table.js';
 import { ENDED_LEASE, ttlSecondsOf } from '../format/snapshot-lease.js';
 import { addToChecksum, decodePiece, decodeSource, decodeStep, revisionOfEvent } from '../format/standby-commands.js';
 import type { Memory } from '../state/memory.js';
@@ -25,23 +25,11 @@ export interface StandbyState {
   compact(revision: number): void;
 }
 
-const ALSO_REFUSED: ReadonlySet<CommandKind> = new Set([
-  CommandKind.compact,
-  CommandKind.leaseGrant,
-  CommandKind.leaseGrantExact,
-  CommandKind.leaseGrantOwned,
-  CommandKind.leaseRevoking,
-  CommandKind.leaseDrop,
-  CommandKind.changeUsers,
-  CommandKind.changeLimits,
-  CommandKind.txnPrepare,
-]);
-
 /** Whether a command could make a standby differ from its source. */
 export function isRefusedByStandby({ kind, payload }: Command, routing: RoutingTable): boolean {
   // Rules move no keys while there is one partition. A split first hands the revisions over to the sequencer.
   if (kind === CommandKind.route) return RoutingTable.decode(payload).numbering !== routing.numbering;
-  return isNumbered(kind) || ALSO_REFUSED.has(kind);
+  return standbyRefuses(kind);
 }
 
 /** Applies a standby command. If it is rejected, throws RpcError and changes nothing. */

@@ -8,6 +8,7 @@ import { asBuffer } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { type Command, CommandKind, type LeaseLife, type LeaseOwner } from '../state-machine-types.js';
+import { isBulkKind, isOrdered } from './command-table.js';
 
 const COMMAND_HEAD_BYTES = 17;
 const STAMPED = 0x80;
@@ -30,45 +31,13 @@ export function encodeCommand(
   return out;
 }
 
-const WRITES: ReadonlySet<number> = new Set([
-  CommandKind.put,
-  CommandKind.deleteRange,
-  CommandKind.txn,
-  CommandKind.once,
-  CommandKind.leaseRevoke,
-  CommandKind.leaseRevokeChecked,
-  // This command checks permissions on a lease's keys. It is ordered with the writes so that it waits for a prepared
-  // transaction, which may attach another key (U7).
-  CommandKind.leaseCloseStub,
-  CommandKind.leaseExpire,
-  CommandKind.leaseExpireIncarnations,
-  CommandKind.leaseForget,
-  CommandKind.leaseCut,
-  // H3: a routing change is ordered with the writes, and a prepared partition queues it with them.
-  CommandKind.route,
-]);
-
-/**
- * Whether a command is ordered with the writes and must carry a revision when the sequencer assigns revisions. Routing
- * changes are exempt.
- */
-export const isNumbered = (kind: CommandKind): boolean => WRITES.has(kind) && kind !== CommandKind.route;
-
 /** Whether an encoded command is ordered with the writes, and so takes a revision. */
-export const takesRevision = (data: Uint8Array): boolean => WRITES.has((data[0] as number) & ~FENCED);
-
-const BULK: ReadonlySet<number> = new Set([
-  CommandKind.put,
-  CommandKind.deleteRange,
-  CommandKind.txn,
-  CommandKind.once,
-]);
+export const takesRevision = (data: Uint8Array): boolean => isOrdered((data[0] as number) & ~FENCED);
 
 /**
  * Whether an encoded command is a client's key write. Lease and cluster management commands have priority over these.
  */
 export const isBulk = (data: Uint8Array): boolean => isBulkKind((data[0] as number) & ~FENCED);
-export const isBulkKind = (kind: number): boolean => BULK.has(kind);
 
 /** Returns a copy of an encoded command with `revision` added to its header. */
 export function stamp(data: Uint8Array, revision: number): Buffer {
