@@ -8,11 +8,10 @@ import { ts } from './typescript.mjs';
 
 const current = entryPoints(resolve('.'));
 const released = new Map(readdirSync(join(BASELINE, 'api')).map((name) => [name, resolve(BASELINE, 'api', name)]));
-const exceptions = new Set(Object.keys(readJson(join(BASELINE, 'exceptions.json'))));
 
 const { options } = ts.convertCompilerOptionsFromJson(readJson('tsconfig.json').compilerOptions, resolve('.'));
 const program = ts.createProgram([...released.values(), ...current.values()], { ...options, skipLibCheck: false });
-const comparison = new Comparison(program, exceptions);
+const comparison = new Comparison(program);
 
 /** @returns {string[]} */
 function problemsOf(name, file) {
@@ -26,5 +25,4 @@ function problemsOf(name, file) {
 }
 
 const problems = new Set([...released].flatMap(([name, file]) => problemsOf(name, file)));
-for (const name of exceptions) if (!comparison.usedExceptions.has(name)) problems.add(`${name}: unused exception`);
 report([...problems], 'The exported API is not compatible with the last release.');

@@ -2,6 +2,7 @@
 //
 // The compiler's assignability is not enough: it treats two versions of a class with private members as unrelated,
 // compares the parameters of methods in both directions, and does not notice that an optional property was removed.
+import { isInternal } from './internals.mjs';
 import { ts } from './typescript.mjs';
 
 const { SymbolFlags, TypeFlags, ModifierFlags, SignatureKind } = ts;
@@ -21,6 +22,7 @@ const has = (item, flags) => (item.flags & flags) !== 0;
 const hasModifier = ({ valueDeclaration }, flags) =>
   valueDeclaration !== undefined && (ts.getCombinedModifierFlags(valueDeclaration) & flags) !== 0;
 const isPrivate = (symbol) => symbol.name.startsWith('#') || hasModifier(symbol, ModifierFlags.Private);
+const isTagged = (symbol) => symbol?.declarations?.some(isInternal) === true;
 const isOptional = (symbol) => has(symbol, SymbolFlags.Optional);
 const isReadonly = (symbol) =>
   hasModifier(symbol, ModifierFlags.Readonly) ||
@@ -43,16 +45,8 @@ export class Comparison {
   /** Findings by released type, current type and creator. An entry is empty while its comparison is in progress. */
   #results = new Map();
 
-  #exceptions;
-  /** The exceptions that the comparison has applied. */
-  usedExceptions = new Set();
-
-  /**
-   * @param program A compiler program that contains both versions.
-   * @param {ReadonlySet<string>} exceptions Types (`Type`) and properties (`Type.member`) whose types are not compared.
-   */
-  constructor(program, exceptions) {
-    this.#exceptions = exceptions;
+  /** @param program A compiler program that contains both versions. */
+  constructor(program) {
     this.#program = program;
     this.#checker = program.getTypeChecker();
   }
@@ -95,7 +89,9 @@ export class Comparison {
 
   /** @param {Creator} creator */
   #types(old, now, creator, path) {
-    if (old === now || this.#isException(path) || this.#isException(this.#nameOf(old))) return [];
+    // The baseline declares an internal type as `any`.
+    if (old === now || has(old, TypeFlags.Any)) return [];
+    if (isTagged(now.aliasSymbol ?? now.symbol)) return [`${this.#nameOf(now) ?? path}: became internal`];
     const results = this.#resultsOf(old, now);
     if (!isObject(old) || !isObject(now)) return this.#values(old, now, creator, path);
     if (this.#isBuiltIn(old) || this.#isBuiltIn(now)) return this.#builtIns(old, now, creator, path);
@@ -106,11 +102,6 @@ export class Comparison {
       results[actual] = [...new Set(this.#objects(old, now, actual, this.#nameOf(old) ?? path))];
     }
     return results[actual];
-  }
-
-  #isException(name) {
-    if (this.#exceptions.has(name)) this.usedExceptions.add(name);
-    return this.#exceptions.has(name);
   }
 
   #resultsOf(old, now) {
@@ -206,6 +197,7 @@ export class Comparison {
       const at = `${path}.${name}`;
       if (now === undefined) found.push(`${at}: was removed`);
       else if (old === now) continue;
+      else if (isTagged(now)) found.push(`${at}: became internal`);
       else if (creator === 'package' && isOptional(now) && !isOptional(old)) found.push(`${at}: became optional`);
       else if (creator === 'package' && isReadonly(now) && !isReadonly(old)) found.push(`${at}: became read-only`);
       else if (hasModifier(now, ModifierFlags.Protected) && !hasModifier(old, ModifierFlags.Protected))

@@ -54,16 +54,20 @@ const REMOVED_GRACE_MS = 1_000;
 export interface NodeDeps extends ListenerDeps, RequestObservation {
   /** Whether to export `process_*` metrics. Disable it if several nodes share a process. Default true. */
   readonly processMetrics?: boolean;
-  /** Enables the metrics of disk space and certificate expiry, and the probes of peers. Simulated members have none. */
+  /**
+   * Enables the metrics of disk space and certificate expiry, and the probes of peers. Simulated members have none.
+   * @internal
+   */
   readonly machine?: Machine;
-  /** Enables CPU profiles, and the periodic samples of the Diagnostics service. */
+  /** Enables CPU profiles, and the periodic samples of the Diagnostics service. @internal */
   readonly inspector?: ProcessInspector;
-  /** Makes the member take part in a continuous backup. */
+  /** Makes the member take part in a continuous backup. @internal */
   readonly backup?: MemberBackupSettings | undefined;
-  /** Makes a new cluster a standby of this source. It has no effect after promotion. */
+  /** Makes a new cluster a standby of this source. It has no effect after promotion. @internal */
   readonly standbyOf?: StandbySource | undefined;
   /** Enables authentication before the member serves clients. A missing user root is created with this password. */
   readonly rootPassword?: string | undefined;
+  /** @internal */
   readonly joinHooks?: JoinHooks;
 }
 
@@ -79,6 +83,7 @@ export interface JoinHooks {
 }
 
 export interface Node {
+  /** @internal */
   readonly services: NodeServices;
   /** Resolves when the node has joined its cluster and serves clients; rejects if it stops before that. */
   readonly ready: Promise<void>;

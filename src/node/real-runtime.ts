@@ -26,6 +26,7 @@ export interface RealRuntimeOptions {
   /**
    * The TLS identity with which members authenticate each other. Without it, anyone who can reach a peer port can
    * change all data.
+   * @internal
    */
   readonly peerTls?: TlsIdentity | undefined;
   /** Disables all syncs. Acknowledged writes are lost if the machine crashes. */

@@ -232,6 +232,7 @@ export interface CallObserver {
   memory?(budget: Pick<MemoryBudget, 'bytes' | 'bytesMax' | 'refused' | 'delayed'>): void;
 }
 
+/** @internal */
 export interface RpcListenerOptions {
   /**
    * Each address is `host:port`, `https://host:port` for TLS, `unix://path` or `unixs://path`. Port 0 picks a free
@@ -260,6 +261,7 @@ export interface RpcListenerOptions {
   readonly grpcAfter?: Promise<void> | undefined;
 }
 
+/** @internal */
 export interface RpcListener {
   /** The bound addresses, in the order of the `listen` option. */
   readonly addresses: readonly string[];

@@ -28,10 +28,11 @@ export interface ListenerDeps {
    * audit log.
    */
   readonly auditFile?: RecordFile | undefined;
-  /** Serves the Usage service. The node provides it. */
+  /** Serves the Usage service. The node provides it. @internal */
   readonly usage?: UsageReports;
-  /** Serves the Diagnostics service. The node provides it. */
+  /** Serves the Diagnostics service. The node provides it. @internal */
   readonly diagnostics?: DiagnosticsSource;
+  /** @internal */
   readonly requestObservers?: readonly RequestObserver[];
 }
 

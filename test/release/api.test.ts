@@ -25,6 +25,7 @@ const BREAKING: readonly Change[] = [
   ['function on(f: (a: 1) => void): void', 'function on(f: (a: 1 | 2) => void): void', 'on(f)(a): can now be 2'],
   ['class Narrow { m(a: 1 | 2): void }', 'class Narrow { m(a: 1): void }', 'Narrow.m(a): no longer accepts 2'],
   ['class Hidden { m(): void }', 'class Hidden { private m }', 'Hidden.m: was removed'],
+  ['class Tagged { m(): void }', 'class Tagged {\n/** @internal */ m(): void }', 'Tagged.m: became internal'],
   ['class Static { static m(): void }', 'class Static {}', 'Static.m: was removed'],
   ['class Closed {}', 'class Closed { private constructor() }', 'new Closed: can no longer be called'],
   ['class Fixed { a: 1 }', 'class Fixed { readonly a: 1 }', 'Fixed.a: became read-only'],
@@ -69,7 +70,6 @@ function check(changes: readonly Change[], files: Record<string, string | object
     'tsconfig.json': { compilerOptions: { strict: true, target: 'es2023', lib: ['es2023'], types: [] } },
     'index.d.mts': moduleOf(1),
     'test/release/baseline/api/p.d.mts': moduleOf(0),
-    'test/release/baseline/exceptions.json': {},
     ...files,
   });
   return runScript('check-api', project);
@@ -87,16 +87,6 @@ describe('the API check', () => {
 
   it('accepts compatible changes', () => {
     expect(check(COMPATIBLE)).toEqual(PASSED);
-  });
-
-  it('skips only the type of an excepted property, and rejects an unused exception', () => {
-    const change: Change = ['interface A { a: 1; b: 1; c: 1 }', 'interface A { a: 2; b: 2 }'];
-    const exceptions = { 'A.a': 'reason', 'A.c': 'reason' };
-    expect(check([change], { 'test/release/baseline/exceptions.json': exceptions }).problems).toEqual([
-      'A.b: changed from 1 to 2',
-      'A.c: was removed',
-      'A.c: unused exception',
-    ]);
   });
 
   it('rejects a removed entry point, and a baseline that does not compile', () => {

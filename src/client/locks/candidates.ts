@@ -90,6 +90,7 @@ type PlacesBySession = WeakMap<Session, Map<string, Place>>;
 /** All namespaces of a client share one table, because they can reach the same lock under different names. */
 const placesByClient = new WeakMap<Connection, PlacesBySession>();
 
+/** @internal */
 export class Candidates {
   readonly #connection: Connection;
   readonly #watches: Watches;

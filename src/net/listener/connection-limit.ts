@@ -25,6 +25,7 @@ export function connectionsFor(openFiles: number): number {
   return Math.floor(openFiles * (1 - TABLES_SHARE)) - RESERVED;
 }
 
+/** @internal */
 export class Connections implements ConnectionCounts {
   readonly max: number;
   open = 0;

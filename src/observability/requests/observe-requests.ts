@@ -10,7 +10,7 @@ import { SlowRequestLog, type SlowThresholds } from './slow-request-log.js';
 export interface RequestObservation {
   /** Default: etcd's, 300 ms for a request and 100 ms for applying it. */
   readonly slowThresholds?: SlowThresholds | undefined;
-  /** Enables tracing. The caller must close it after the node has stopped. */
+  /** Enables tracing. The caller must close it after the node has stopped. @internal */
   readonly tracer?: Tracer | undefined;
 }
 

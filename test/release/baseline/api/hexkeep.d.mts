@@ -1,4 +1,35 @@
 import { default as protobuf_2 } from "protobufjs/minimal.js";
+declare class Adder {
+    #private;
+    readonly connection: Connection;
+    readonly kv: Kv;
+    constructor(connection: Connection);
+    add(addition: Addition, options: WriteOptions): Promise<number | undefined>;
+}
+declare interface Addition {
+    readonly key: Uint8Array;
+    readonly delta: number;
+    readonly min: number;
+    readonly max: number;
+    readonly lease?: bigint;
+}
+export declare interface AddOptions extends WriteOptions, SumBounds {
+}
+declare interface AddRequestInit {
+    key?: Uint8Array | undefined;
+    delta?: bigint | undefined;
+    sumMin?: bigint | undefined;
+    sumMax?: bigint | undefined;
+}
+declare interface AddResponse {
+    header: ResponseHeader | undefined;
+    sum: bigint;
+}
+declare const AddResponse: Codec<AddResponse, AddResponseInit>;
+declare interface AddResponseInit {
+    header?: ResponseHeaderInit | undefined;
+    sum?: bigint | undefined;
+}
 declare class Administration {
     #private;
     constructor(connection: Connection);
@@ -41,6 +72,9 @@ export declare interface CacheChange {
     readonly key: Uint8Array;
     readonly kv: KeyValue | undefined;
 }
+export declare interface CacheOptions extends CallOptions {
+    readonly onError?: (error: unknown) => void;
+}
 export declare type CallKind = "read" | "write" | "once";
 export declare type CallMetadata = Readonly<Record<string, string>>;
 export declare interface CallOptions {
@@ -54,15 +88,7 @@ declare interface Candidate {
     readonly key: Uint8Array;
     readonly token: number;
 }
-declare class Candidates {
-    #private;
-    constructor(connection: Connection, watches: Watches);
-    get environment(): ClientEnvironment;
-    enter(wish: Wish, signal: AbortSignal, onQueued?: () => void): Promise<Entry>;
-    tryEnter(wish: Wish, signal: AbortSignal): Promise<Entry | undefined>;
-    first(name: Uint8Array, signal?: AbortSignal): Promise<Found>;
-    withdraw({ place, token }: Entry): Promise<void>;
-}
+declare type Candidates = any;
 export declare interface Channel {
     connect(): boolean;
     readonly isUnreachable: boolean;
@@ -88,13 +114,34 @@ export declare interface ChannelStreamHandlers {
     readonly onMessage: (message: Uint8Array) => void;
     readonly onEnd: (error: RpcError | undefined) => void;
 }
+declare class Claim {
+    #private;
+    readonly session: Session;
+    readonly job: Claimed;
+    outcome: "acknowledged" | "returned" | undefined;
+    constructor(space: Space, session: Session, job: Claimed);
+    guard(): CompareInit;
+    ackOp(): RequestOpInit;
+    ack(options: CallOptions): Promise<void>;
+    fail(error: unknown, delayMs: number, options: CallOptions): Promise<void>;
+    bury(error: unknown, options: CallOptions): Promise<void>;
+    release(options: CallOptions): Promise<void>;
+}
+declare interface Claimed {
+    readonly id: string;
+    readonly state: JobState;
+    readonly token: number;
+    readonly data: Uint8Array | undefined;
+}
 export declare class Client extends Keys {
     #private;
     readonly lease: Leases;
     readonly maintenance: Maintenance;
     readonly cluster: Cluster;
+    readonly placement: Placements;
     readonly users: Users;
     readonly roles: Roles;
+    readonly time: Times;
     constructor(options: ConnectionOptions);
     call<Req, ReqInit, Res, ResInit>(method: MethodDescriptor<Req, ReqInit, Res, ResInit>, request: ReqInit, kind: CallKind, options?: CallOptions): Promise<Res>;
     close(): void;
@@ -102,10 +149,27 @@ export declare class Client extends Keys {
 }
 export declare interface ClientEnvironment {
     nowMs(): number;
+    wallMs?(): number;
     random(): number;
     after(delayMs: number, fn: () => void): ClientTimer;
     defer(fn: () => void): void;
     channel(address: string, settings: ChannelSettings, onChange: () => void): Channel;
+}
+export declare interface ClientSpan {
+    spanContext(): {
+        readonly traceId: string;
+        readonly spanId: string;
+        readonly traceFlags: number;
+        readonly traceState?: {
+            serialize(): string;
+        } | undefined;
+    };
+    setAttribute(key: string, value: number): unknown;
+    setStatus(status: {
+        code: number;
+        message?: string;
+    }): unknown;
+    end(): void;
 }
 declare interface ClientStream<ReqInit> {
     send(request: ReqInit): void;
@@ -114,9 +178,16 @@ declare interface ClientStream<ReqInit> {
     resume(): void;
     close(): void;
     distrust(): void;
+    readonly isFar?: () => boolean;
 }
 export declare interface ClientTimer {
     cancel(): void;
+}
+export declare interface ClientTracer {
+    startSpan(name: string, options: {
+        kind: number;
+        attributes: Record<string, string>;
+    }): ClientSpan;
 }
 export declare class Cluster {
     #private;
@@ -185,6 +256,10 @@ declare type CompareTarget = (typeof CompareTarget)[keyof typeof CompareTarget];
 declare interface Connection {
     readonly environment: ClientEnvironment;
     readonly closed: boolean;
+    readonly namespace?: {
+        readonly root: Connection;
+        readonly prefix: Uint8Array;
+    };
     unary<Req, ReqInit, Res, ResInit>(method: MethodDescriptor<Req, ReqInit, Res, ResInit>, request: ReqInit, kind: CallKind, options?: UnaryOptions, onUncertain?: () => void): Promise<Res>;
     stream<Req, ReqInit, Res, ResInit>(method: MethodDescriptor<Req, ReqInit, Res, ResInit>, handlers: StreamHandlers<Res>, signal?: AbortSignal): Promise<ClientStream<ReqInit>>;
 }
@@ -199,12 +274,47 @@ export declare interface ConnectionOptions {
     readonly retryWrites?: boolean;
     readonly pipelining?: boolean;
     readonly routing?: boolean;
+    readonly nearest?: boolean;
     readonly onAttempt?: (attempt: Attempt) => ((error: RpcError | undefined) => void) | undefined;
+    readonly tracer?: ClientTracer;
     readonly environment?: ClientEnvironment;
+}
+export declare class Counter {
+    #private;
+    constructor(adder: Adder, key: Uint8Array);
+    add(delta?: number, options?: CounterAddOptions): Promise<number>;
+    get(options?: ReadOptions): Promise<number>;
+}
+export declare interface CounterAddOptions extends WriteOptions {
+    readonly min?: number;
+    readonly max?: number;
+}
+export declare class Counters {
+    #private;
+    constructor(connection: Connection);
+    open(key: Bytes): Counter;
+    sequence(key: Bytes, options?: SequenceOptions): Sequence;
+    rateLimiter(key: Bytes, options: RateLimiterOptions): RateLimiter;
+    mergeable(name: Bytes, options?: MergeableCounterOptions): MergeableCounter;
+    close(): void;
 }
 export declare interface Credentials {
     readonly username: string;
     readonly password: string;
+}
+export declare interface DeadLetter<T = unknown> {
+    readonly id: string;
+    readonly value: T | undefined;
+    readonly attempts: number;
+    readonly error: string | undefined;
+}
+declare interface Definition<Input> {
+    readonly steps: ReadonlyMap<string, SagaStep<Input>>;
+    readonly attemptsMax: number;
+    readonly retryDelayMs: number;
+}
+declare interface DeleteOpOptions {
+    readonly prevKv?: boolean;
 }
 export declare interface DeleteOptions extends WriteOptions {
     readonly prevKv?: boolean;
@@ -238,16 +348,16 @@ export declare class Elections {
     #private;
     constructor(connection: Connection, candidates: Candidates, watches: Watches);
     campaign(name: Bytes, value: Bytes, session: Session, options?: WaitOptions): Promise<Leadership>;
-    leader(name: Bytes): Promise<KeyValue | undefined>;
-    observe(name: Bytes, options?: {
-        readonly signal?: AbortSignal;
-    }): AsyncGenerator<KeyValue>;
-    observations(name: Bytes, options?: {
-        readonly signal?: AbortSignal;
-    }): AsyncGenerator<{
+    leader(name: Bytes, options?: CallOptions): Promise<KeyValue | undefined>;
+    observe(name: Bytes, options?: Pick<WaitOptions, "signal" | "onBlocked">): AsyncGenerator<KeyValue>;
+    observations(name: Bytes, options?: Pick<WaitOptions, "signal" | "onBlocked">): AsyncGenerator<{
         readonly kv: KeyValue;
         readonly header: ResponseHeader | undefined;
     }>;
+}
+export declare interface EnqueueOptions extends CallOptions {
+    readonly delayMs?: number;
+    readonly attemptsMax?: number;
 }
 declare interface Entry extends Candidate {
     readonly isOld: boolean;
@@ -270,6 +380,10 @@ export declare const EventType: {
     readonly DELETE: 1;
 };
 export declare type EventType = (typeof EventType)[keyof typeof EventType];
+export declare interface FailOptions extends CallOptions {
+    readonly delayMs?: number;
+    readonly retry?: boolean;
+}
 export declare class Fence {
     #private;
     constructor(largest?: Iterable<readonly [
@@ -294,12 +408,9 @@ export declare interface Followed {
     readonly revision: number;
     readonly watch: Watcher;
 }
-declare interface Found {
-    readonly kv: KeyValue | undefined;
-    readonly revision: number;
-    readonly header: ResponseHeader | undefined;
-}
 export declare const FROM_KEY: Uint8Array;
+declare function getOp(key: Bytes, options?: RangeSelection): RequestOpInit;
+declare function getOp(key: Bytes): RequestOpInit;
 export declare interface GetOptions extends ReadOptions {
     readonly revision?: number;
     readonly serializable?: boolean;
@@ -311,6 +422,31 @@ declare interface Granted {
     readonly graceMs?: number | undefined;
     readonly isAdopted?: boolean;
     readonly isGuarded?: boolean | undefined;
+}
+declare interface GrantOptions extends CallOptions {
+    readonly home?: Bytes;
+}
+declare interface GroupAccess {
+    readonly connection: Connection;
+    readonly kv: Kv;
+    readonly watches: Watches;
+    readonly layout: Layout;
+}
+declare type GroupKey = {
+    readonly kind: "worker";
+    readonly worker: string;
+} | {
+    readonly kind: "resource";
+    readonly resource: string;
+} | {
+    readonly kind: "assignment";
+    readonly worker: string;
+    readonly resource: string;
+};
+declare interface Handling {
+    readonly name: string;
+    readonly run: (resource: OwnedResource) => unknown;
+    readonly handoverTimeoutMs: number;
 }
 declare interface HashKVResponse {
     header: ResponseHeader | undefined;
@@ -334,11 +470,55 @@ export declare abstract class Held {
     get held(): boolean;
     guard(): CompareInit;
     protected get lease(): bigint;
-    protected giveUp(): Promise<void>;
+    protected giveUp(options?: CallOptions): Promise<void>;
 }
 export declare class HeldLock extends Held {
-    release(): Promise<void>;
+    release(options?: CallOptions): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
+}
+export declare interface Instance<T = unknown> {
+    readonly id: string;
+    readonly info: T;
+    readonly revision: number;
+}
+export declare class InstanceList<T = unknown> implements Disposable {
+    #private;
+    constructor(prefix: Uint8Array, cache: NearCache);
+    get instances(): readonly Instance<T>[];
+    get revision(): number;
+    caughtUp(revision: number, options?: CallOptions): Promise<void>;
+    onChange(fn: (instances: readonly Instance<T>[]) => void): () => void;
+    close(): void;
+    [Symbol.dispose](): void;
+}
+export declare class Job<T = unknown> {
+    #private;
+    readonly id: string;
+    readonly value: T;
+    readonly attempt: number;
+    readonly lastError: string | undefined;
+    readonly token: number;
+    readonly signal: AbortSignal;
+    constructor(claim: Claim, value: T);
+    guard(): CompareInit;
+    ack(options?: CallOptions): Promise<void>;
+    ackOp(): RequestOpInit;
+    ackIn(attempt: StmAttempt): void;
+    fail(error: unknown, options?: FailOptions): Promise<void>;
+    release(options?: CallOptions): Promise<void>;
+}
+declare interface JobState {
+    readonly attempts: number;
+    readonly attemptsMax: number;
+    readonly error?: string | undefined;
+}
+export declare interface JoinOptions {
+    readonly name: string;
+    readonly session: () => Promise<Session>;
+    readonly weight?: number;
+    readonly zone?: string;
+    readonly handoverTimeoutMs?: number;
+    readonly onError?: (error: unknown) => void;
 }
 export declare function jsonOf<T = unknown>(bytes: Uint8Array): T;
 declare class KeepAlives {
@@ -367,13 +547,19 @@ export declare class Keys {
     readonly lock: Locks;
     readonly semaphore: Semaphores;
     readonly election: Elections;
+    readonly counter: Counters;
+    readonly registry: Registry;
+    readonly queue: Queues;
+    readonly outbox: Outboxes;
+    readonly saga: Sagas;
+    readonly ownership: Ownership;
     constructor(connection: Connection);
     namespace(prefix: Bytes): Keys;
     atomically<T>(action: (attempt: StmAttempt) => Promise<T> | T, options?: StmOptions): Promise<T>;
     snapshotThenWatch(prefix: Bytes, options?: {
         readonly signal?: AbortSignal;
     }): Promise<Followed>;
-    cache(prefix: Bytes): Promise<NearCache>;
+    cache(prefix: Bytes, options?: CacheOptions): Promise<NearCache>;
     close(): void;
 }
 export declare type KeysOfPermission = {
@@ -419,6 +605,10 @@ export declare class Kv {
         revision: number;
         prevKv: KeyValue | undefined;
     }>;
+    add(key: Bytes, delta: number | bigint, options?: AddOptions): Promise<{
+        revision: number;
+        sum: bigint;
+    }>;
     delete(key: Bytes, options?: DeleteOptions): Promise<{
         revision: number;
         deleted: number;
@@ -439,11 +629,24 @@ export declare class Kv {
         readonly physical?: boolean;
     }): Promise<void>;
 }
+declare class Layout {
+    #private;
+    readonly group: string;
+    readonly workers: string;
+    readonly resources: string;
+    readonly plan: string;
+    constructor(name: string);
+    worker(worker: string): string;
+    resource(resource: string): string;
+    assignment(worker: string, resource?: string): string;
+    owner(resource: string): string;
+    parse(key: Uint8Array): GroupKey | undefined;
+}
 export declare class Leadership extends Held {
     #private;
     constructor(connection: Connection, candidates: Candidates, entry: Entry, session: Session);
-    proclaim(value: Bytes): Promise<void>;
-    resign(): Promise<void>;
+    proclaim(value: Bytes, options?: CallOptions): Promise<void>;
+    resign(options?: CallOptions): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
 }
 declare interface LeaseKeepAliveResponse {
@@ -462,6 +665,7 @@ export declare class Leases {
     constructor(connection: Connection);
     grant(ttlSeconds: number, options?: CallOptions & {
         readonly id?: bigint;
+        readonly home?: Bytes;
     }): Promise<{
         id: bigint;
         ttlSeconds: number;
@@ -517,6 +721,21 @@ declare interface MemberInit {
     clientURLs?: readonly string[] | undefined;
     isLearner?: boolean | undefined;
 }
+export declare class MergeableCounter implements AsyncDisposable {
+    #private;
+    constructor(connection: Connection, prefix: Uint8Array, options: MergeableCounterOptions, onClosed: () => void);
+    get value(): number;
+    add(delta: number): void;
+    flush(): Promise<number>;
+    close(): Promise<void>;
+    abandon(): void;
+    [Symbol.asyncDispose](): Promise<void>;
+}
+export declare interface MergeableCounterOptions {
+    readonly syncMs?: number;
+    readonly foldAfterMs?: number;
+    readonly onError?: (error: unknown) => void;
+}
 declare interface MethodDescriptor<Req, ReqInit, Res, ResInit> {
     readonly path: string;
     readonly request: Codec<Req, ReqInit>;
@@ -527,28 +746,98 @@ declare interface MethodDescriptor<Req, ReqInit, Res, ResInit> {
 export declare class NearCache implements Disposable {
     #private;
     private constructor();
-    static open(connection: Connection, kv: Kv, watches: Watches, prefix: Bytes): Promise<NearCache>;
+    static open(connection: Connection, kv: Kv, watches: Watches, prefix: Bytes, options?: CacheOptions): Promise<NearCache>;
     get signal(): AbortSignal;
     get revision(): number;
     get size(): number;
     get(key: Bytes): KeyValue | undefined;
     values(): IterableIterator<KeyValue>;
-    caughtUp(revision: number): Promise<void>;
+    caughtUp(revision: number, options?: CallOptions): Promise<void>;
     onChange(fn: (changes: readonly CacheChange[]) => void): () => void;
     close(): void;
     [Symbol.dispose](): void;
 }
 export declare const op: {
-    get: (key: Bytes) => RequestOpInit;
-    range: (key: Bytes, rangeEnd: Bytes) => RequestOpInit;
-    put: (key: Bytes, value: Bytes, options?: {
-        readonly lease?: bigint;
-        readonly prevKv?: boolean;
-    }) => RequestOpInit;
-    delete: (key: Bytes, rangeEnd?: Bytes) => RequestOpInit;
+    get: typeof getOp;
+    range: (key: Bytes, rangeEnd: Bytes, options?: RangeSelection) => RequestOpInit;
+    prefix: (prefix: Bytes, options?: RangeSelection) => RequestOpInit;
+    put: (key: Bytes, value: Bytes, options?: PutOpOptions) => RequestOpInit;
+    add: (key: Bytes, delta: number | bigint, options?: SumBounds) => RequestOpInit;
+    delete: (key: Bytes, rangeEnd?: Bytes | DeleteOpOptions, options?: DeleteOpOptions) => RequestOpInit;
+    deletePrefix: (prefix: Bytes, options?: DeleteOpOptions) => RequestOpInit;
     txn: (request: TxnRequestInit) => RequestOpInit;
 };
+declare type OpenCache = (prefix: Bytes, options: CacheOptions) => Promise<NearCache>;
 export declare type Operator = "=" | "!=" | "<" | ">";
+export declare class Outbox<T = unknown> {
+    #private;
+    constructor(space: Space, locks: Locks);
+    addOp(value: T, options?: CallOptions): Promise<RequestOpInit>;
+    addIn(attempt: StmAttempt, value: T): void;
+    add(value: T, options?: CallOptions): Promise<void>;
+    count(options?: CallOptions): Promise<number>;
+    discard(id: string, options?: CallOptions): Promise<boolean>;
+    consume(session: Session, handler: (message: OutboxMessage<T>) => unknown, options?: {
+        readonly signal?: AbortSignal;
+    }): Promise<void>;
+}
+export declare class Outboxes {
+    #private;
+    constructor(connection: Connection, watch: Watches, locks: Locks);
+    open<T = unknown>(name: string): Outbox<T>;
+}
+export declare interface OutboxMessage<T = unknown> {
+    readonly id: string;
+    readonly value: T;
+    readonly revision: number;
+    readonly token: number;
+    readonly signal: AbortSignal;
+    guards(): CompareInit[];
+    ackOp(): RequestOpInit;
+    ackIn(attempt: StmAttempt): void;
+}
+export declare class OwnedResource {
+    #private;
+    readonly id: string;
+    readonly key: Uint8Array;
+    readonly token: number;
+    readonly signal: AbortSignal;
+    constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session);
+    get held(): boolean;
+    guard(): CompareInit;
+}
+export declare class Ownership {
+    #private;
+    constructor(connection: Connection, kv: Kv, watches: Watches);
+    group(name: string): OwnershipGroup;
+    close(): void;
+}
+export declare class OwnershipGroup {
+    #private;
+    constructor(access: GroupAccess, closed: AbortSignal);
+    add(resources: readonly (string | ResourceSpec)[], options?: CallOptions): Promise<void>;
+    remove(ids: readonly string[], options?: CallOptions): Promise<void>;
+    join(options: JoinOptions, run: (resource: OwnedResource) => unknown): Promise<OwnershipWorker>;
+    ownerOf(id: string, options?: CallOptions): Promise<{
+        name: string;
+        token: number;
+    } | undefined>;
+    resources(options?: CallOptions): Promise<Required<ResourceSpec>[]>;
+    workers(options?: CallOptions): Promise<{
+        name: string;
+        weight: number;
+        zone: string;
+        lease: bigint;
+    }[]>;
+}
+export declare class OwnershipWorker {
+    #private;
+    private constructor();
+    static start(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal): Promise<OwnershipWorker>;
+    get owned(): string[];
+    leave(): Promise<void>;
+    [Symbol.asyncDispose](): Promise<void>;
+}
 export declare interface Permission {
     permType: Type;
     key: Uint8Array;
@@ -568,11 +857,40 @@ declare interface Place extends Wish {
     leaving: boolean;
     left: boolean;
 }
+export declare interface PlacementOptions extends CallOptions {
+    readonly regions: readonly string[];
+    readonly leaderRegion?: string;
+}
+export declare class Placements {
+    #private;
+    constructor(connection: Connection);
+    set(prefixes: Bytes | readonly Bytes[], options: PlacementOptions): Promise<void>;
+    remove(prefix: Bytes, options?: CallOptions): Promise<void>;
+    list(options?: CallOptions): Promise<PlacementStatus[]>;
+}
+export declare interface PlacementStatus {
+    readonly prefix: Uint8Array;
+    readonly regions: readonly string[];
+    readonly leaderRegion: string;
+    readonly partition: number;
+    readonly state: "moving keys" | "moving replicas" | "in effect" | "removing" | "unreachable";
+    readonly replicas: readonly {
+        readonly name: string;
+        readonly region: string;
+        readonly leads: boolean;
+    }[];
+}
 export declare function prefixEnd(text: Bytes): Uint8Array;
 export declare function prefixRange(prefix: Bytes): {
     key: Uint8Array;
     rangeEnd: Uint8Array;
 };
+declare interface PutOpOptions {
+    readonly lease?: bigint;
+    readonly keepLease?: boolean;
+    readonly keepValue?: boolean;
+    readonly prevKv?: boolean;
+}
 export declare interface PutOptions extends WriteOptions {
     readonly ttlSeconds?: number;
     readonly lease?: bigint;
@@ -596,6 +914,31 @@ declare const PutResponse: Codec<PutResponse, PutResponseInit>;
 declare interface PutResponseInit {
     header?: ResponseHeaderInit | undefined;
     prevKv?: KeyValueInit | undefined;
+}
+export declare class Queue<T = unknown> {
+    #private;
+    constructor(space: Space);
+    enqueue(value: T, options?: EnqueueOptions): Promise<string>;
+    enqueueOp(value: T, options?: EnqueueOptions): Promise<RequestOpInit>;
+    enqueueIn(attempt: StmAttempt, value: T, options?: Omit<EnqueueOptions, keyof CallOptions>): void;
+    claim(session: Session, options?: CallOptions): Promise<Job<T>>;
+    tryClaim(session: Session, options?: CallOptions): Promise<Job<T> | undefined>;
+    work(session: Session, handler: (job: Job<T>) => unknown, options?: WorkOptions<T>): Promise<void>;
+    counts(options?: CallOptions): Promise<QueueCounts>;
+    deadLetters(options?: CallOptions): AsyncGenerator<DeadLetter<T>>;
+    requeue(id: string, options?: CallOptions): Promise<boolean>;
+    discard(id: string, options?: CallOptions): Promise<boolean>;
+}
+export declare interface QueueCounts {
+    readonly ready: number;
+    readonly delayed: number;
+    readonly active: number;
+    readonly dead: number;
+}
+export declare class Queues {
+    #private;
+    constructor(connection: Connection, watch: Watches);
+    open<T = unknown>(name: string): Queue<T>;
 }
 export declare interface RangeOptions extends GetOptions {
     readonly limit?: number;
@@ -635,10 +978,53 @@ declare interface RangeResponseInit {
     more?: boolean | undefined;
     count?: number | undefined;
 }
+declare type RangeSelection = Omit<RangeOptions, keyof ReadOptions>;
+export declare class RateLimiter {
+    #private;
+    constructor(adder: Adder, key: Uint8Array, { limit, windowSeconds }: RateLimiterOptions);
+    tryAcquire(permits?: number, options?: CallOptions): Promise<boolean>;
+    acquire(permits?: number, options?: CallOptions): Promise<void>;
+}
+export declare interface RateLimiterOptions {
+    readonly limit: number;
+    readonly windowSeconds: number;
+}
 declare const Reader: typeof protobuf_2.Reader;
 declare type Reader = protobuf_2.Reader;
 export declare interface ReadOptions extends CallOptions {
     readonly maxStalenessMs?: number;
+}
+export declare interface RegisterOptions {
+    readonly ttlSeconds?: number;
+    readonly graceMs?: number;
+    readonly onError?: (error: unknown) => void;
+}
+export declare class Registration<T = unknown> implements AsyncDisposable {
+    #private;
+    private constructor();
+    static open<T>(context: RegistryContext, key: Uint8Array, info: T, options: RegisterOptions): Promise<Registration<T>>;
+    get registered(): boolean;
+    update(info: T): Promise<boolean>;
+    close(options?: CallOptions): Promise<void>;
+    abandon(): void;
+    [Symbol.asyncDispose](): Promise<void>;
+}
+export declare class Registry {
+    #private;
+    constructor(connection: Connection, kv: Kv, watches: Watches, openCache: OpenCache);
+    register<T>(service: string, id: string, info: T, options?: RegisterOptions): Promise<Registration<T>>;
+    list<T = unknown>(service: string, options?: ReadOptions): Promise<Instance<T>[]>;
+    watch<T = unknown>(service: string, options?: CacheOptions): Promise<InstanceList<T>>;
+    close(): void;
+}
+declare interface RegistryContext {
+    readonly connection: Connection;
+    readonly kv: Kv;
+    readonly watches: Watches;
+    readonly leases: Leases;
+    readonly open: Set<{
+        abandon(): void;
+    }>;
 }
 declare interface RenewalHandlers {
     readonly onAnswer: (lease: bigint, ttlSeconds: number) => void;
@@ -648,6 +1034,7 @@ declare type RenewalLine = (connection: Connection, handlers: RenewalHandlers, s
 declare interface RenewalStream {
     renew(lease: Pick<KeptLease, "lease" | "graceMs">): void;
     distrust(): void;
+    isFar?(): boolean;
     leave(): void;
 }
 declare interface RequestOpInit {
@@ -655,6 +1042,12 @@ declare interface RequestOpInit {
     requestPut?: PutRequestInit | undefined;
     requestDeleteRange?: DeleteRangeRequestInit | undefined;
     requestTxn?: TxnRequestInit | undefined;
+    requestAdd?: AddRequestInit | undefined;
+}
+export declare interface ResourceSpec {
+    readonly id: string;
+    readonly weight?: number;
+    readonly zone?: string;
 }
 declare interface ResponseHeader {
     clusterId: bigint;
@@ -674,6 +1067,7 @@ declare interface ResponseOp {
     responsePut: PutResponse | undefined;
     responseDeleteRange: DeleteRangeResponse | undefined;
     responseTxn: TxnResponse | undefined;
+    responseAdd: AddResponse | undefined;
 }
 declare const ResponseOp: Codec<ResponseOp, ResponseOpInit>;
 declare interface ResponseOpInit {
@@ -681,6 +1075,7 @@ declare interface ResponseOpInit {
     responsePut?: PutResponseInit | undefined;
     responseDeleteRange?: DeleteRangeResponseInit | undefined;
     responseTxn?: TxnResponseInit | undefined;
+    responseAdd?: AddResponseInit | undefined;
 }
 export declare class Roles extends Administration {
     add(name: string, options?: CallOptions): Promise<void>;
@@ -697,28 +1092,88 @@ export declare class RpcError extends Error {
     constructor(code: Code, message: string, retryable?: boolean, options?: ErrorOptions);
     get retryAfterMs(): number | undefined;
 }
+export declare class Saga<Input = unknown> {
+    #private;
+    constructor(space: Space, definition: Definition<Input>);
+    start(id: string, input: Input, options?: CallOptions): Promise<boolean>;
+    startOp(id: string, input: Input, options?: CallOptions): Promise<RequestOpInit>;
+    startIn(attempt: StmAttempt, id: string, input: Input): void;
+    work(session: Session, options?: SagaWorkOptions): Promise<void>;
+    status(id: string, options?: CallOptions): Promise<SagaStatus<Input> | undefined>;
+    wait(id: string, options?: CallOptions): Promise<SagaStatus<Input>>;
+    list(options?: CallOptions): AsyncGenerator<SagaStatus<Input>>;
+    retry(id: string, options?: CallOptions): Promise<boolean>;
+    forget(id: string, options?: CallOptions): Promise<boolean>;
+}
+export declare interface SagaContext<Input = unknown> {
+    readonly id: string;
+    readonly input: Input;
+    readonly results: Readonly<Record<string, unknown>>;
+    readonly attempt: number;
+    readonly idempotencyKey: string;
+    readonly signal: AbortSignal;
+    readonly tx: StmAttempt;
+    abort(reason: string): never;
+}
+export declare interface SagaOptions {
+    readonly attemptsMax?: number;
+    readonly retryDelayMs?: number;
+}
+export declare class Sagas {
+    #private;
+    constructor(connection: Connection, watch: Watches);
+    define<Input = unknown>(name: string, steps: readonly SagaStep<Input>[], options?: SagaOptions): Saga<Input>;
+}
+export declare type SagaState = "running" | "compensating" | "completed" | "compensated" | "stuck";
+export declare interface SagaStatus<Input = unknown> {
+    readonly id: string;
+    readonly state: SagaState;
+    readonly step: string | undefined;
+    readonly input: Input;
+    readonly results: Readonly<Record<string, unknown>>;
+    readonly error: string | undefined;
+    readonly compensationError: string | undefined;
+}
+export declare interface SagaStep<Input = unknown> {
+    readonly name: string;
+    readonly run: (step: SagaContext<Input>) => unknown;
+    readonly compensate?: (step: SagaContext<Input>) => unknown;
+    readonly compensateOnFailure?: boolean;
+}
+export declare interface SagaWorkOptions {
+    readonly signal?: AbortSignal;
+    readonly onError?: (error: unknown, id: string) => void;
+}
 export declare class Semaphores {
     #private;
     constructor(candidates: Candidates);
     acquire(name: Bytes, count: number, session: Session, options?: WaitOptions): Promise<HeldLock>;
     tryAcquire(name: Bytes, count: number, session: Session, options?: WaitOptions): Promise<HeldLock | undefined>;
 }
+export declare class Sequence {
+    #private;
+    constructor(counter: Counter, blockSize: number);
+    next(): Promise<number>;
+}
+export declare interface SequenceOptions {
+    readonly blockSize?: number;
+}
 export declare class Session {
     #private;
     readonly lease: bigint;
     readonly graceMs: number | undefined;
-    constructor(connection: Connection, keepAlives: KeepAlives, granted: Granted, sentAtMs: number, onOver: (session: Session) => void);
+    constructor(connection: Connection, keepAlives: KeepAlives, granted: Granted, sentAtMs: number, onEnded: (session: Session) => void);
     get ttlSeconds(): number;
     get signal(): AbortSignal;
     get alive(): boolean;
     renewed(sentAtMs: number, ttlSeconds: number): void;
     disconnected(): void;
     gone(): void;
-    close(): Promise<void>;
+    close(options?: CallOptions): Promise<void>;
     abandon(): void;
     [Symbol.asyncDispose](): Promise<void>;
 }
-declare interface SessionOptions extends CallOptions {
+declare interface SessionOptions extends GrantOptions {
     readonly lease?: bigint;
     readonly graceMs?: number;
     readonly guarded?: boolean;
@@ -737,6 +1192,20 @@ declare const SortTarget: {
     readonly VALUE: 4;
 };
 declare type SortTarget = (typeof SortTarget)[keyof typeof SortTarget];
+declare class Space {
+    readonly name: string;
+    readonly connection: Connection;
+    readonly environment: ClientEnvironment;
+    readonly kv: Kv;
+    readonly watch: Watches;
+    constructor(connection: Connection, watch: Watches, name: string);
+    prefix(kind: string): string;
+    key(kind: string, id: string): Uint8Array;
+    idOf(kind: string, { key }: KeyValue): string;
+    entries(kind: string, options: CallOptions): AsyncGenerator<KeyValue>;
+    unique(): string;
+    newId(options: CallOptions): Promise<string>;
+}
 declare interface StatusResponse {
     header: ResponseHeader | undefined;
     version: string;
@@ -770,26 +1239,57 @@ declare interface StatusResponseInit {
 }
 export declare class StmAttempt {
     #private;
-    constructor(kv: Kv, options: CallOptions);
+    constructor(kv: Kv, options: CallOptions, guards?: readonly CompareInit[]);
+    get(key: Bytes, options?: CallOptions): Promise<Uint8Array | undefined>;
     get(key: Bytes): Promise<Uint8Array | undefined>;
-    put(key: Bytes, value: Bytes): void;
+    put(key: Bytes, value: Bytes, options?: {
+        readonly lease?: bigint;
+        readonly keepLease?: boolean;
+    }): void;
     delete(key: Bytes): void;
+    include(part: (options: CallOptions) => StmPart | Promise<StmPart>): void;
     commit(): Promise<boolean>;
 }
 export declare interface StmOptions extends CallOptions {
     readonly attemptsMax?: number;
+    readonly guard?: CompareInit | readonly CompareInit[];
+}
+export declare interface StmPart {
+    readonly op: RequestOpInit;
+    readonly guard?: CompareInit | readonly CompareInit[];
+    readonly onCommit?: () => void;
 }
 declare interface StreamHandlers<Res> {
     readonly onMessage: (message: Res) => void;
     readonly onEnd: (error: RpcError | undefined) => void;
 }
+export declare interface SumBounds {
+    readonly min?: number | bigint;
+    readonly max?: number | bigint;
+}
 export declare function textOf(bytes: Uint8Array): string;
+export declare class Times {
+    #private;
+    constructor(connection: Connection);
+    revisionAt(timeMs: number, options?: CallOptions): Promise<{
+        revision: number;
+        uncertaintyMs: number;
+    } | undefined>;
+    of(revision: number, options?: CallOptions): Promise<{
+        earliestMs: number;
+        latestMs: number;
+    } | undefined>;
+}
 export declare interface TlsOptions {
     readonly ca?: string | Uint8Array;
     readonly cert?: string | Uint8Array;
     readonly key?: string | Uint8Array;
     readonly serverName?: string;
     readonly insecureSkipVerify?: boolean;
+}
+declare interface Traits {
+    readonly weight: number;
+    readonly zone: string;
 }
 export declare class Txn {
     #private;
@@ -846,6 +1346,7 @@ export declare interface WaitOptions {
     readonly timeoutMs?: number;
     readonly signal?: AbortSignal;
     readonly onQueued?: () => void;
+    readonly onBlocked?: (kv: KeyValue, explanation: string) => void;
 }
 export declare interface WatchBatch {
     readonly revision: number;
@@ -945,6 +1446,15 @@ declare interface Wish {
     readonly value: Uint8Array;
     readonly session: Session;
     readonly admission: Admission;
+}
+declare interface WorkerSettings extends Handling, Traits {
+    readonly session: () => Promise<Session>;
+    readonly onError: ((error: unknown) => void) | undefined;
+}
+export declare interface WorkOptions<T = unknown> {
+    readonly signal?: AbortSignal;
+    readonly retryDelayMs?: number;
+    readonly onError?: (error: unknown, job: Job<T>) => void;
 }
 export declare interface WriteOptions extends CallOptions {
     readonly idempotencyKey?: string;

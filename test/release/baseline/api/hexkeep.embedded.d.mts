@@ -11,7 +11,9 @@ export declare class EmbeddedCluster implements AsyncDisposable {
 export declare interface EmbeddedOptions {
     readonly nodes?: number;
     readonly partitions?: number;
+    readonly replicationFactor?: number;
     readonly electionMs?: number;
+    readonly regions?: readonly string[];
 }
 export declare const startCluster: (options?: EmbeddedOptions) => Promise<EmbeddedCluster>;
 export {};

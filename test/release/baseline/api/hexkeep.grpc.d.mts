@@ -1,5 +1,48 @@
 import * as grpc from "@grpc/grpc-js";
 import { default as protobuf_2 } from "protobufjs/minimal.js";
+declare const Absence: {
+    readonly DISCONNECTED: 0;
+    readonly NO_RESPONSE: 1;
+    readonly OLDER_VERSION: 2;
+    readonly NOT_STARTED: 3;
+    readonly FAILED: 4;
+};
+declare type Absence = (typeof Absence)[keyof typeof Absence];
+declare interface AbsentMember {
+    memberId: bigint;
+    name: string;
+    reason: Absence;
+    error: string;
+}
+declare const AbsentMember: Codec<AbsentMember, AbsentMemberInit>;
+declare interface AbsentMemberInit {
+    memberId?: bigint | undefined;
+    name?: string | undefined;
+    reason?: Absence | undefined;
+    error?: string | undefined;
+}
+declare interface AddRequest {
+    key: Uint8Array;
+    delta: bigint;
+    sumMin: bigint | undefined;
+    sumMax: bigint | undefined;
+}
+declare const AddRequest: Codec<AddRequest, AddRequestInit>;
+declare interface AddRequestInit {
+    key?: Uint8Array | undefined;
+    delta?: bigint | undefined;
+    sumMin?: bigint | undefined;
+    sumMax?: bigint | undefined;
+}
+declare interface AddResponse {
+    header: ResponseHeader | undefined;
+    sum: bigint;
+}
+declare const AddResponse: Codec<AddResponse, AddResponseInit>;
+declare interface AddResponseInit {
+    header?: ResponseHeaderInit | undefined;
+    sum?: bigint | undefined;
+}
 declare const AlarmAction: {
     readonly GET: 0;
     readonly ACTIVATE: 1;
@@ -14,6 +57,15 @@ declare const AlarmMember: Codec<AlarmMember, AlarmMemberInit>;
 declare interface AlarmMemberInit {
     memberID?: bigint | undefined;
     alarm?: AlarmType | undefined;
+}
+declare interface AlarmReport {
+    memberId: bigint;
+    alarm: string;
+}
+declare const AlarmReport: Codec<AlarmReport, AlarmReportInit>;
+declare interface AlarmReportInit {
+    memberId?: bigint | undefined;
+    alarm?: string | undefined;
 }
 declare interface AlarmRequest {
     action: AlarmAction;
@@ -432,9 +484,45 @@ declare const AuthUserRevokeRoleResponse: Codec<AuthUserRevokeRoleResponse, Auth
 declare interface AuthUserRevokeRoleResponseInit {
     header?: ResponseHeaderInit | undefined;
 }
+declare interface BackupReport {
+    isActive: boolean;
+    lagMs: number;
+    lastFullMs: number;
+    failures: number;
+    fullIntervalMs: number;
+}
+declare const BackupReport: Codec<BackupReport, BackupReportInit>;
+declare interface BackupReportInit {
+    isActive?: boolean | undefined;
+    lagMs?: number | undefined;
+    lastFullMs?: number | undefined;
+    failures?: number | undefined;
+    fullIntervalMs?: number | undefined;
+}
 export declare interface BidiMethod<Req, Res> {
     (options?: Partial<grpc.CallOptions>): grpc.ClientDuplexStream<Req, Res>;
     (metadata: grpc.Metadata, options?: Partial<grpc.CallOptions>): grpc.ClientDuplexStream<Req, Res>;
+}
+declare const CallerKind: {
+    readonly ADDRESS: 0;
+    readonly USER: 1;
+    readonly CERTIFICATE: 2;
+};
+declare type CallerKind = (typeof CallerKind)[keyof typeof CallerKind];
+declare interface CallerTraffic {
+    name: string;
+    kind: CallerKind;
+    counts: TrafficCounts | undefined;
+    address: string;
+    prefix: Uint8Array;
+}
+declare const CallerTraffic: Codec<CallerTraffic, CallerTrafficInit>;
+declare interface CallerTrafficInit {
+    name?: string | undefined;
+    kind?: CallerKind | undefined;
+    counts?: TrafficCountsInit | undefined;
+    address?: string | undefined;
+    prefix?: Uint8Array | undefined;
 }
 declare interface CampaignRequest {
     name: Uint8Array;
@@ -455,6 +543,71 @@ declare const CampaignResponse: Codec<CampaignResponse, CampaignResponseInit>;
 declare interface CampaignResponseInit {
     header?: ResponseHeaderInit | undefined;
     leader?: LeaderKeyInit | undefined;
+}
+declare interface CertificateReport {
+    use: string;
+    expiresMs: number;
+    file: string;
+}
+declare const CertificateReport: Codec<CertificateReport, CertificateReportInit>;
+declare interface CertificateReportInit {
+    use?: string | undefined;
+    expiresMs?: number | undefined;
+    file?: string | undefined;
+}
+export declare const Changes: ServiceClientConstructor<{
+    readonly status: {
+        readonly path: "/hexkeep.changes.v1.Changes/Status";
+        readonly request: Codec<ChangesRequest, ChangesRequestInit>;
+        readonly response: Codec<ChangesStatus, ChangesStatusInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly base: {
+        readonly path: "/hexkeep.changes.v1.Changes/Base";
+        readonly request: Codec<ChangesRequest, ChangesRequestInit>;
+        readonly response: Codec<ChangesFragment, ChangesFragmentInit>;
+        readonly requestStream: false;
+        readonly responseStream: true;
+    };
+    readonly follow: {
+        readonly path: "/hexkeep.changes.v1.Changes/Follow";
+        readonly request: Codec<ChangesRequest, ChangesRequestInit>;
+        readonly response: Codec<ChangesFragment, ChangesFragmentInit>;
+        readonly requestStream: false;
+        readonly responseStream: true;
+    };
+}>;
+declare interface ChangesFragment {
+    data: Uint8Array;
+    last: boolean;
+}
+declare const ChangesFragment: Codec<ChangesFragment, ChangesFragmentInit>;
+declare interface ChangesFragmentInit {
+    data?: Uint8Array | undefined;
+    last?: boolean | undefined;
+}
+declare interface ChangesRequest {
+    clusterId: bigint;
+    incarnationId: bigint;
+    after: number;
+}
+declare const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit>;
+declare interface ChangesRequestInit {
+    clusterId?: bigint | undefined;
+    incarnationId?: bigint | undefined;
+    after?: number | undefined;
+}
+declare interface ChangesStatus {
+    clusterId: bigint;
+    incarnationId: bigint;
+    revision: number;
+}
+declare const ChangesStatus: Codec<ChangesStatus, ChangesStatusInit>;
+declare interface ChangesStatusInit {
+    clusterId?: bigint | undefined;
+    incarnationId?: bigint | undefined;
+    revision?: number | undefined;
 }
 export declare const Cluster: ServiceClientConstructor<{
     readonly memberAdd: {
@@ -493,6 +646,23 @@ export declare const Cluster: ServiceClientConstructor<{
         readonly responseStream: false;
     };
 }>;
+declare interface ClusterEvent {
+    timeMs: number;
+    kind: EventKind;
+    severity: Severity;
+    text: string;
+    memberId: bigint;
+    seenBy: string[];
+}
+declare const ClusterEvent: Codec<ClusterEvent, ClusterEventInit>;
+declare interface ClusterEventInit {
+    timeMs?: number | undefined;
+    kind?: EventKind | undefined;
+    severity?: Severity | undefined;
+    text?: string | undefined;
+    memberId?: bigint | undefined;
+    seenBy?: readonly string[] | undefined;
+}
 declare interface Codec<T, I = T> extends AnyCodec {
     empty(): T;
     encode(m: I): Uint8Array;
@@ -596,11 +766,106 @@ declare interface DescribeRequestInit {
 declare interface DescribeResponse {
     version: string;
     capabilities: string[];
+    region: string;
 }
 declare const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit>;
 declare interface DescribeResponseInit {
     version?: string | undefined;
     capabilities?: readonly string[] | undefined;
+    region?: string | undefined;
+}
+export declare const Diagnostics: ServiceClientConstructor<{
+    readonly doctor: {
+        readonly path: "/hexkeep.diagnostics.v1.Diagnostics/Doctor";
+        readonly request: Codec<DoctorRequest, DoctorRequestInit>;
+        readonly response: Codec<DoctorResponse, DoctorResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly report: {
+        readonly path: "/hexkeep.diagnostics.v1.Diagnostics/Report";
+        readonly request: Codec<ReportRequest, ReportRequestInit>;
+        readonly response: Codec<ReportResponse, ReportResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly overview: {
+        readonly path: "/hexkeep.diagnostics.v1.Diagnostics/Overview";
+        readonly request: Codec<OverviewRequest, OverviewRequestInit>;
+        readonly response: Codec<OverviewResponse, OverviewResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly samples: {
+        readonly path: "/hexkeep.diagnostics.v1.Diagnostics/Samples";
+        readonly request: Codec<SamplesRequest, SamplesRequestInit>;
+        readonly response: Codec<SamplesResponse, SamplesResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly events: {
+        readonly path: "/hexkeep.diagnostics.v1.Diagnostics/Events";
+        readonly request: Codec<EventsRequest, EventsRequestInit>;
+        readonly response: Codec<EventsResponse, EventsResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly slowRequests: {
+        readonly path: "/hexkeep.diagnostics.v1.Diagnostics/SlowRequests";
+        readonly request: Codec<SlowRequestsRequest, SlowRequestsRequestInit>;
+        readonly response: Codec<SlowRequestsResponse, SlowRequestsResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly logs: {
+        readonly path: "/hexkeep.diagnostics.v1.Diagnostics/Logs";
+        readonly request: Codec<LogsRequest, LogsRequestInit>;
+        readonly response: Codec<LogsResponse, LogsResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly profile: {
+        readonly path: "/hexkeep.diagnostics.v1.Diagnostics/Profile";
+        readonly request: Codec<ProfileRequest, ProfileRequestInit>;
+        readonly response: Codec<ProfileResponse, ProfileResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+}>;
+declare interface DiskReport {
+    directory: string;
+    availableBytes: number;
+    sizeBytes: number;
+}
+declare const DiskReport: Codec<DiskReport, DiskReportInit>;
+declare interface DiskReportInit {
+    directory?: string | undefined;
+    availableBytes?: number | undefined;
+    sizeBytes?: number | undefined;
+}
+declare interface DoctorRequest {
+}
+declare const DoctorRequest: Codec<DoctorRequest, DoctorRequestInit>;
+declare interface DoctorRequestInit {
+}
+declare interface DoctorResponse {
+    findings: Finding[];
+    checks: string[];
+    members: number;
+    membersResponding: number;
+    failuresTolerated: number;
+    timeMs: number;
+    lacksUsage: boolean;
+}
+declare const DoctorResponse: Codec<DoctorResponse, DoctorResponseInit>;
+declare interface DoctorResponseInit {
+    findings?: readonly FindingInit[] | undefined;
+    checks?: readonly string[] | undefined;
+    members?: number | undefined;
+    membersResponding?: number | undefined;
+    failuresTolerated?: number | undefined;
+    timeMs?: number | undefined;
+    lacksUsage?: boolean | undefined;
 }
 declare const DowngradeAction: {
     readonly VALIDATE: 0;
@@ -683,6 +948,31 @@ declare interface EventInit {
     kv?: KeyValueInit | undefined;
     prevKv?: KeyValueInit | undefined;
 }
+declare const EventKind: {
+    readonly ELECTION: 0;
+    readonly MEMBERSHIP: 1;
+    readonly CONNECTION: 2;
+    readonly KEY_MOVE: 3;
+    readonly ALARM: 4;
+    readonly COMPACTION: 5;
+};
+declare type EventKind = (typeof EventKind)[keyof typeof EventKind];
+declare interface EventsRequest {
+    sinceMs: number;
+}
+declare const EventsRequest: Codec<EventsRequest, EventsRequestInit>;
+declare interface EventsRequestInit {
+    sinceMs?: number | undefined;
+}
+declare interface EventsResponse {
+    events: ClusterEvent[];
+    absent: AbsentMember[];
+}
+declare const EventsResponse: Codec<EventsResponse, EventsResponseInit>;
+declare interface EventsResponseInit {
+    events?: readonly ClusterEventInit[] | undefined;
+    absent?: readonly AbsentMemberInit[] | undefined;
+}
 declare const EventType: {
     readonly PUT: 0;
     readonly DELETE: 1;
@@ -694,6 +984,46 @@ declare const FilterType: {
     readonly NODELETE: 1;
 };
 declare type FilterType = (typeof FilterType)[keyof typeof FilterType];
+declare interface Finding {
+    check: string;
+    severity: Severity;
+    summary: string;
+    cause: string;
+    action: string;
+    members: string[];
+    memberIds: bigint[];
+}
+declare const Finding: Codec<Finding, FindingInit>;
+declare interface FindingInit {
+    check?: string | undefined;
+    severity?: Severity | undefined;
+    summary?: string | undefined;
+    cause?: string | undefined;
+    action?: string | undefined;
+    members?: readonly string[] | undefined;
+    memberIds?: readonly bigint[] | undefined;
+}
+declare interface GroupReport {
+    group: number;
+    leaderMemberId: bigint;
+    term: number;
+    commitIndex: number;
+    appliedIndex: number;
+    voters: bigint[];
+    votersOutgoing: bigint[];
+    isHere: boolean;
+}
+declare const GroupReport: Codec<GroupReport, GroupReportInit>;
+declare interface GroupReportInit {
+    group?: number | undefined;
+    leaderMemberId?: bigint | undefined;
+    term?: number | undefined;
+    commitIndex?: number | undefined;
+    appliedIndex?: number | undefined;
+    voters?: readonly bigint[] | undefined;
+    votersOutgoing?: readonly bigint[] | undefined;
+    isHere?: boolean | undefined;
+}
 export { grpc };
 declare interface HashKVRequest {
     revision: number;
@@ -772,6 +1102,19 @@ declare interface KeyMoveInit {
     all?: boolean | undefined;
     keysMoved?: number | undefined;
 }
+declare interface KeyTraffic {
+    key: Uint8Array;
+    isPrefix: boolean;
+    counts: TrafficCounts | undefined;
+    caller: string;
+}
+declare const KeyTraffic: Codec<KeyTraffic, KeyTrafficInit>;
+declare interface KeyTrafficInit {
+    key?: Uint8Array | undefined;
+    isPrefix?: boolean | undefined;
+    counts?: TrafficCountsInit | undefined;
+    caller?: string | undefined;
+}
 declare interface KeyValue {
     key: Uint8Array;
     createRevision: number;
@@ -796,6 +1139,13 @@ export declare const KV: ServiceClientConstructor<{
         readonly response: Codec<RangeResponse, RangeResponseInit>;
         readonly requestStream: false;
         readonly responseStream: false;
+    };
+    readonly rangeStream: {
+        readonly path: "/etcdserverpb.KV/RangeStream";
+        readonly request: Codec<RangeRequest, RangeRequestInit>;
+        readonly response: Codec<RangeStreamResponse, RangeStreamResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: true;
     };
     readonly put: {
         readonly path: "/etcdserverpb.KV/Put";
@@ -826,6 +1176,22 @@ export declare const KV: ServiceClientConstructor<{
         readonly responseStream: false;
     };
 }>;
+declare interface LastDeletionRequest {
+    key: Uint8Array;
+    revision: number;
+}
+declare const LastDeletionRequest: Codec<LastDeletionRequest, LastDeletionRequestInit>;
+declare interface LastDeletionRequestInit {
+    key?: Uint8Array | undefined;
+    revision?: number | undefined;
+}
+declare interface LastDeletionResponse {
+    revision: number;
+}
+declare const LastDeletionResponse: Codec<LastDeletionResponse, LastDeletionResponseInit>;
+declare interface LastDeletionResponseInit {
+    revision?: number | undefined;
+}
 declare interface LeaderKey {
     name: Uint8Array;
     key: Uint8Array;
@@ -1004,6 +1370,7 @@ declare interface Limit {
     bytes: number;
     leasesMax: number;
     watches: number;
+    historyBytes: number;
 }
 declare const Limit: Codec<Limit, LimitInit>;
 declare interface LimitDeleteRequest {
@@ -1036,11 +1403,13 @@ declare interface LimitGetRequestInit {
 declare interface LimitGetResponse {
     header: ResponseHeader | undefined;
     limit: Limit | undefined;
+    usage: LimitUsage | undefined;
 }
 declare const LimitGetResponse: Codec<LimitGetResponse, LimitGetResponseInit>;
 declare interface LimitGetResponseInit {
     header?: ResponseHeaderInit | undefined;
     limit?: LimitInit | undefined;
+    usage?: LimitUsageInit | undefined;
 }
 declare interface LimitInit {
     name?: string | undefined;
@@ -1055,6 +1424,7 @@ declare interface LimitInit {
     bytes?: number | undefined;
     leasesMax?: number | undefined;
     watches?: number | undefined;
+    historyBytes?: number | undefined;
 }
 declare interface LimitListRequest {
 }
@@ -1064,11 +1434,13 @@ declare interface LimitListRequestInit {
 declare interface LimitListResponse {
     header: ResponseHeader | undefined;
     limits: Limit[];
+    usage: LimitUsage[];
 }
 declare const LimitListResponse: Codec<LimitListResponse, LimitListResponseInit>;
 declare interface LimitListResponseInit {
     header?: ResponseHeaderInit | undefined;
     limits?: readonly LimitInit[] | undefined;
+    usage?: readonly LimitUsageInit[] | undefined;
 }
 export declare const Limits: ServiceClientConstructor<{
     readonly set: {
@@ -1113,6 +1485,27 @@ declare interface LimitSetResponse {
 declare const LimitSetResponse: Codec<LimitSetResponse, LimitSetResponseInit>;
 declare interface LimitSetResponseInit {
     header?: ResponseHeaderInit | undefined;
+}
+declare interface LimitUsage {
+    name: string;
+    keys: number;
+    bytes: number;
+    leaseCount: number;
+    watches: number;
+    historyBytes: number;
+    refused: number;
+    incomplete: boolean;
+}
+declare const LimitUsage: Codec<LimitUsage, LimitUsageInit>;
+declare interface LimitUsageInit {
+    name?: string | undefined;
+    keys?: number | undefined;
+    bytes?: number | undefined;
+    leaseCount?: number | undefined;
+    watches?: number | undefined;
+    historyBytes?: number | undefined;
+    refused?: number | undefined;
+    incomplete?: boolean | undefined;
 }
 declare interface LocateRequest {
     key: Uint8Array;
@@ -1242,6 +1635,22 @@ export declare const Locks: ServiceClientConstructor<{
         readonly responseStream: false;
     };
 }>;
+declare interface LogsRequest {
+    memberId: bigint;
+}
+declare const LogsRequest: Codec<LogsRequest, LogsRequestInit>;
+declare interface LogsRequestInit {
+    memberId?: bigint | undefined;
+}
+declare interface LogsResponse {
+    lines: string[];
+    metrics: string;
+}
+declare const LogsResponse: Codec<LogsResponse, LogsResponseInit>;
+declare interface LogsResponseInit {
+    lines?: readonly string[] | undefined;
+    metrics?: string | undefined;
+}
 export declare const Maintenance: ServiceClientConstructor<{
     readonly alarm: {
         readonly path: "/etcdserverpb.Maintenance/Alarm";
@@ -1383,6 +1792,62 @@ declare interface MemberRemoveResponseInit {
     header?: ResponseHeaderInit | undefined;
     members?: readonly MemberInit[] | undefined;
 }
+declare interface MemberReport {
+    memberId: bigint;
+    name: string;
+    version: string;
+    timeMs: number;
+    uptimeMs: number;
+    isLearner: boolean;
+    settings: Setting[];
+    recent: Sample | undefined;
+    peers: PeerReport[];
+    groups: GroupReport[];
+    store: StoreReport | undefined;
+    alarms: AlarmReport[];
+    slowWatchers: SlowWatcher[];
+    backup: BackupReport | undefined;
+    certificates: CertificateReport[];
+    slowRequests: SlowRequest[];
+    readers: RangeReader[];
+    elections: number;
+    disks: DiskReport[];
+    syncPendingMs: number;
+}
+declare const MemberReport: Codec<MemberReport, MemberReportInit>;
+declare interface MemberReportInit {
+    memberId?: bigint | undefined;
+    name?: string | undefined;
+    version?: string | undefined;
+    timeMs?: number | undefined;
+    uptimeMs?: number | undefined;
+    isLearner?: boolean | undefined;
+    settings?: readonly SettingInit[] | undefined;
+    recent?: SampleInit | undefined;
+    peers?: readonly PeerReportInit[] | undefined;
+    groups?: readonly GroupReportInit[] | undefined;
+    store?: StoreReportInit | undefined;
+    alarms?: readonly AlarmReportInit[] | undefined;
+    slowWatchers?: readonly SlowWatcherInit[] | undefined;
+    backup?: BackupReportInit | undefined;
+    certificates?: readonly CertificateReportInit[] | undefined;
+    slowRequests?: readonly SlowRequestInit[] | undefined;
+    readers?: readonly RangeReaderInit[] | undefined;
+    elections?: number | undefined;
+    disks?: readonly DiskReportInit[] | undefined;
+    syncPendingMs?: number | undefined;
+}
+declare interface MemberSamples {
+    memberId: bigint;
+    name: string;
+    samples: Sample[];
+}
+declare const MemberSamples: Codec<MemberSamples, MemberSamplesInit>;
+declare interface MemberSamplesInit {
+    memberId?: bigint | undefined;
+    name?: string | undefined;
+    samples?: readonly SampleInit[] | undefined;
+}
 declare interface MemberUpdateRequest {
     ID: bigint;
     peerURLs: string[];
@@ -1423,6 +1888,34 @@ declare const MoveLeaderResponse: Codec<MoveLeaderResponse, MoveLeaderResponseIn
 declare interface MoveLeaderResponseInit {
     header?: ResponseHeaderInit | undefined;
 }
+declare interface OverviewRequest {
+}
+declare const OverviewRequest: Codec<OverviewRequest, OverviewRequestInit>;
+declare interface OverviewRequestInit {
+}
+declare interface OverviewResponse {
+    memberId: bigint;
+    version: string;
+    peers: PeerReport[];
+    failuresTolerated: number;
+    quotaBytes: number;
+    isAuthEnabled: boolean;
+    user: string;
+    isRoot: boolean;
+    timeMs: number;
+}
+declare const OverviewResponse: Codec<OverviewResponse, OverviewResponseInit>;
+declare interface OverviewResponseInit {
+    memberId?: bigint | undefined;
+    version?: string | undefined;
+    peers?: readonly PeerReportInit[] | undefined;
+    failuresTolerated?: number | undefined;
+    quotaBytes?: number | undefined;
+    isAuthEnabled?: boolean | undefined;
+    user?: string | undefined;
+    isRoot?: boolean | undefined;
+    timeMs?: number | undefined;
+}
 declare interface Partition {
     number: number;
     leaderMemberId: bigint;
@@ -1434,14 +1927,17 @@ declare interface Partition {
     voters: bigint[];
     learners: bigint[];
     slots: number;
+    regions: string[];
 }
 declare const Partition: Codec<Partition, PartitionInit>;
 declare interface PartitionBalanceRequest {
     replicationFactor: number;
+    followMembers: boolean;
 }
 declare const PartitionBalanceRequest: Codec<PartitionBalanceRequest, PartitionBalanceRequestInit>;
 declare interface PartitionBalanceRequestInit {
     replicationFactor?: number | undefined;
+    followMembers?: boolean | undefined;
 }
 declare interface PartitionBalanceResponse {
     header: ResponseHeader | undefined;
@@ -1465,6 +1961,7 @@ declare interface PartitionInit {
     voters?: readonly bigint[] | undefined;
     learners?: readonly bigint[] | undefined;
     slots?: number | undefined;
+    regions?: readonly string[] | undefined;
 }
 declare interface PartitionListRequest {
 }
@@ -1521,6 +2018,34 @@ declare const PartitionMoveResponse: Codec<PartitionMoveResponse, PartitionMoveR
 declare interface PartitionMoveResponseInit {
     header?: ResponseHeaderInit | undefined;
     wanted?: readonly bigint[] | undefined;
+}
+declare interface PartitionRecoverRequest {
+    lost: string[];
+    confirm: string;
+}
+declare const PartitionRecoverRequest: Codec<PartitionRecoverRequest, PartitionRecoverRequestInit>;
+declare interface PartitionRecoverRequestInit {
+    lost?: readonly string[] | undefined;
+    confirm?: string | undefined;
+}
+declare interface PartitionRecoverResponse {
+    header: ResponseHeader | undefined;
+    phase: RecoveryPhase;
+    plan: string;
+    lost: RecoveryMember[];
+    partitions: RecoveredPartition[];
+    revision: number;
+    waitingFor: string;
+}
+declare const PartitionRecoverResponse: Codec<PartitionRecoverResponse, PartitionRecoverResponseInit>;
+declare interface PartitionRecoverResponseInit {
+    header?: ResponseHeaderInit | undefined;
+    phase?: RecoveryPhase | undefined;
+    plan?: string | undefined;
+    lost?: readonly RecoveryMemberInit[] | undefined;
+    partitions?: readonly RecoveredPartitionInit[] | undefined;
+    revision?: number | undefined;
+    waitingFor?: string | undefined;
 }
 declare interface PartitionRingRequest {
 }
@@ -1599,6 +2124,13 @@ export declare const Partitions: ServiceClientConstructor<{
         readonly requestStream: false;
         readonly responseStream: false;
     };
+    readonly recover: {
+        readonly path: "/hexkeep.v1.Partitions/Recover";
+        readonly request: Codec<PartitionRecoverRequest, PartitionRecoverRequestInit>;
+        readonly response: Codec<PartitionRecoverResponse, PartitionRecoverResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
 }>;
 declare interface PartitionShowRequest {
     partition: number;
@@ -1642,6 +2174,19 @@ declare interface PartitionSplitResponseInit {
     header?: ResponseHeaderInit | undefined;
     pending?: boolean | undefined;
 }
+declare interface PeerReport {
+    memberId: bigint;
+    isConnected: boolean;
+    roundTripMicros: number;
+    downMs: number;
+}
+declare const PeerReport: Codec<PeerReport, PeerReportInit>;
+declare interface PeerReportInit {
+    memberId?: bigint | undefined;
+    isConnected?: boolean | undefined;
+    roundTripMicros?: number | undefined;
+    downMs?: number | undefined;
+}
 declare interface Permission {
     permType: Type;
     key: Uint8Array;
@@ -1667,6 +2212,7 @@ declare interface PipelinedAnswer {
     response: Uint8Array;
     code: number;
     error: string;
+    retryAfterMs: number;
 }
 declare const PipelinedAnswer: Codec<PipelinedAnswer, PipelinedAnswerInit>;
 declare interface PipelinedAnswerInit {
@@ -1674,6 +2220,7 @@ declare interface PipelinedAnswerInit {
     response?: Uint8Array | undefined;
     code?: number | undefined;
     error?: string | undefined;
+    retryAfterMs?: number | undefined;
 }
 declare interface PipelinedCall {
     number: number;
@@ -1715,6 +2262,124 @@ declare const PipelineResponse: Codec<PipelineResponse, PipelineResponseInit>;
 declare interface PipelineResponseInit {
     answers?: readonly PipelinedAnswerInit[] | undefined;
 }
+declare interface PlacedPrefix {
+    prefix: Uint8Array;
+    partition: number;
+}
+declare const PlacedPrefix: Codec<PlacedPrefix, PlacedPrefixInit>;
+declare interface PlacedPrefixInit {
+    prefix?: Uint8Array | undefined;
+    partition?: number | undefined;
+}
+export declare const Placement: ServiceClientConstructor<{
+    readonly list: {
+        readonly path: "/hexkeep.v1.Placement/List";
+        readonly request: Codec<PlacementListRequest, PlacementListRequestInit>;
+        readonly response: Codec<PlacementListResponse, PlacementListResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly set: {
+        readonly path: "/hexkeep.v1.Placement/Set";
+        readonly request: Codec<PlacementSetRequest, PlacementSetRequestInit>;
+        readonly response: Codec<PlacementSetResponse, PlacementSetResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly remove: {
+        readonly path: "/hexkeep.v1.Placement/Remove";
+        readonly request: Codec<PlacementRemoveRequest, PlacementRemoveRequestInit>;
+        readonly response: Codec<PlacementRemoveResponse, PlacementRemoveResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+}>;
+declare interface PlacementListRequest {
+}
+declare const PlacementListRequest: Codec<PlacementListRequest, PlacementListRequestInit>;
+declare interface PlacementListRequestInit {
+}
+declare interface PlacementListResponse {
+    header: ResponseHeader | undefined;
+    rules: PlacementRule[];
+    keysMoved: number;
+}
+declare const PlacementListResponse: Codec<PlacementListResponse, PlacementListResponseInit>;
+declare interface PlacementListResponseInit {
+    header?: ResponseHeaderInit | undefined;
+    rules?: readonly PlacementRuleInit[] | undefined;
+    keysMoved?: number | undefined;
+}
+declare interface PlacementRemoveRequest {
+    prefix: Uint8Array;
+}
+declare const PlacementRemoveRequest: Codec<PlacementRemoveRequest, PlacementRemoveRequestInit>;
+declare interface PlacementRemoveRequestInit {
+    prefix?: Uint8Array | undefined;
+}
+declare interface PlacementRemoveResponse {
+    header: ResponseHeader | undefined;
+}
+declare const PlacementRemoveResponse: Codec<PlacementRemoveResponse, PlacementRemoveResponseInit>;
+declare interface PlacementRemoveResponseInit {
+    header?: ResponseHeaderInit | undefined;
+}
+declare interface PlacementReplica {
+    memberId: bigint;
+    name: string;
+    region: string;
+    leads: boolean;
+}
+declare const PlacementReplica: Codec<PlacementReplica, PlacementReplicaInit>;
+declare interface PlacementReplicaInit {
+    memberId?: bigint | undefined;
+    name?: string | undefined;
+    region?: string | undefined;
+    leads?: boolean | undefined;
+}
+declare interface PlacementRule {
+    prefix: Uint8Array;
+    regions: string[];
+    leaderRegion: string;
+    partition: number;
+    state: PlacementState;
+    replicas: PlacementReplica[];
+}
+declare const PlacementRule: Codec<PlacementRule, PlacementRuleInit>;
+declare interface PlacementRuleInit {
+    prefix?: Uint8Array | undefined;
+    regions?: readonly string[] | undefined;
+    leaderRegion?: string | undefined;
+    partition?: number | undefined;
+    state?: PlacementState | undefined;
+    replicas?: readonly PlacementReplicaInit[] | undefined;
+}
+declare interface PlacementSetRequest {
+    prefixes: Uint8Array[];
+    regions: string[];
+    leaderRegion: string;
+}
+declare const PlacementSetRequest: Codec<PlacementSetRequest, PlacementSetRequestInit>;
+declare interface PlacementSetRequestInit {
+    prefixes?: readonly Uint8Array[] | undefined;
+    regions?: readonly string[] | undefined;
+    leaderRegion?: string | undefined;
+}
+declare interface PlacementSetResponse {
+    header: ResponseHeader | undefined;
+}
+declare const PlacementSetResponse: Codec<PlacementSetResponse, PlacementSetResponseInit>;
+declare interface PlacementSetResponseInit {
+    header?: ResponseHeaderInit | undefined;
+}
+declare const PlacementState: {
+    readonly MOVING_KEYS: 0;
+    readonly MOVING_REPLICAS: 1;
+    readonly IN_EFFECT: 2;
+    readonly REMOVING: 3;
+    readonly UNREACHABLE: 4;
+};
+declare type PlacementState = (typeof PlacementState)[keyof typeof PlacementState];
 declare interface ProclaimRequest {
     leader: LeaderKey | undefined;
     value: Uint8Array;
@@ -1730,6 +2395,22 @@ declare interface ProclaimResponse {
 declare const ProclaimResponse: Codec<ProclaimResponse, ProclaimResponseInit>;
 declare interface ProclaimResponseInit {
     header?: ResponseHeaderInit | undefined;
+}
+declare interface ProfileRequest {
+    durationMs: number;
+}
+declare const ProfileRequest: Codec<ProfileRequest, ProfileRequestInit>;
+declare interface ProfileRequestInit {
+    durationMs?: number | undefined;
+}
+declare interface ProfileResponse {
+    profile: Uint8Array;
+    name: string;
+}
+declare const ProfileResponse: Codec<ProfileResponse, ProfileResponseInit>;
+declare interface ProfileResponseInit {
+    profile?: Uint8Array | undefined;
+    name?: string | undefined;
 }
 declare interface PutRequest {
     key: Uint8Array;
@@ -1756,6 +2437,25 @@ declare const PutResponse: Codec<PutResponse, PutResponseInit>;
 declare interface PutResponseInit {
     header?: ResponseHeaderInit | undefined;
     prevKv?: KeyValueInit | undefined;
+}
+declare interface RangeReader {
+    user: string;
+    key: Uint8Array;
+    rangeEnd: Uint8Array;
+    ranges: number;
+    bytes: number;
+    largestBytes: number;
+    address: string;
+}
+declare const RangeReader: Codec<RangeReader, RangeReaderInit>;
+declare interface RangeReaderInit {
+    user?: string | undefined;
+    key?: Uint8Array | undefined;
+    rangeEnd?: Uint8Array | undefined;
+    ranges?: number | undefined;
+    bytes?: number | undefined;
+    largestBytes?: number | undefined;
+    address?: string | undefined;
 }
 declare interface RangeRequest {
     key: Uint8Array;
@@ -1801,8 +2501,44 @@ declare interface RangeResponseInit {
     more?: boolean | undefined;
     count?: number | undefined;
 }
+declare interface RangeStreamResponse {
+    rangeResponse: RangeResponse | undefined;
+}
+declare const RangeStreamResponse: Codec<RangeStreamResponse, RangeStreamResponseInit>;
+declare interface RangeStreamResponseInit {
+    rangeResponse?: RangeResponseInit | undefined;
+}
 declare const Reader: typeof protobuf_2.Reader;
 declare type Reader = protobuf_2.Reader;
+declare interface RecoveredPartition {
+    partition: number;
+    voters: bigint[];
+    replicas: SurvivingReplica[];
+    slots: number[];
+}
+declare const RecoveredPartition: Codec<RecoveredPartition, RecoveredPartitionInit>;
+declare interface RecoveredPartitionInit {
+    partition?: number | undefined;
+    voters?: readonly bigint[] | undefined;
+    replicas?: readonly SurvivingReplicaInit[] | undefined;
+    slots?: readonly number[] | undefined;
+}
+declare interface RecoveryMember {
+    memberId: bigint;
+    name: string;
+}
+declare const RecoveryMember: Codec<RecoveryMember, RecoveryMemberInit>;
+declare interface RecoveryMemberInit {
+    memberId?: bigint | undefined;
+    name?: string | undefined;
+}
+declare const RecoveryPhase: {
+    readonly PLANNED: 0;
+    readonly FENCED: 1;
+    readonly CHOSEN: 2;
+    readonly RECOVERED: 3;
+};
+declare type RecoveryPhase = (typeof RecoveryPhase)[keyof typeof RecoveryPhase];
 declare interface Replica {
     memberId: bigint;
     name: string;
@@ -1811,6 +2547,7 @@ declare interface Replica {
     wanted: boolean;
     matchIndex: number;
     active: boolean;
+    region: string;
 }
 declare const Replica: Codec<Replica, ReplicaInit>;
 declare interface ReplicaInit {
@@ -1821,12 +2558,28 @@ declare interface ReplicaInit {
     wanted?: boolean | undefined;
     matchIndex?: number | undefined;
     active?: boolean | undefined;
+    region?: string | undefined;
+}
+declare interface ReportRequest {
+}
+declare const ReportRequest: Codec<ReportRequest, ReportRequestInit>;
+declare interface ReportRequestInit {
+}
+declare interface ReportResponse {
+    reports: MemberReport[];
+    absent: AbsentMember[];
+}
+declare const ReportResponse: Codec<ReportResponse, ReportResponseInit>;
+declare interface ReportResponseInit {
+    reports?: readonly MemberReportInit[] | undefined;
+    absent?: readonly AbsentMemberInit[] | undefined;
 }
 declare interface RequestOp {
     requestRange: RangeRequest | undefined;
     requestPut: PutRequest | undefined;
     requestDeleteRange: DeleteRangeRequest | undefined;
     requestTxn: TxnRequest | undefined;
+    requestAdd: AddRequest | undefined;
 }
 declare const RequestOp: Codec<RequestOp, RequestOpInit>;
 declare interface RequestOpInit {
@@ -1834,6 +2587,7 @@ declare interface RequestOpInit {
     requestPut?: PutRequestInit | undefined;
     requestDeleteRange?: DeleteRangeRequestInit | undefined;
     requestTxn?: TxnRequestInit | undefined;
+    requestAdd?: AddRequestInit | undefined;
 }
 declare interface ResignRequest {
     leader: LeaderKey | undefined;
@@ -1867,6 +2621,7 @@ declare interface ResponseOp {
     responsePut: PutResponse | undefined;
     responseDeleteRange: DeleteRangeResponse | undefined;
     responseTxn: TxnResponse | undefined;
+    responseAdd: AddResponse | undefined;
 }
 declare const ResponseOp: Codec<ResponseOp, ResponseOpInit>;
 declare interface ResponseOpInit {
@@ -1874,6 +2629,29 @@ declare interface ResponseOpInit {
     responsePut?: PutResponseInit | undefined;
     responseDeleteRange?: DeleteRangeResponseInit | undefined;
     responseTxn?: TxnResponseInit | undefined;
+    responseAdd?: AddResponseInit | undefined;
+}
+declare interface RevisionAtRequest {
+    timeMs: number;
+}
+declare const RevisionAtRequest: Codec<RevisionAtRequest, RevisionAtRequestInit>;
+declare interface RevisionAtRequestInit {
+    timeMs?: number | undefined;
+}
+declare interface RevisionAtResponse {
+    header: ResponseHeader | undefined;
+    revision: number;
+    uncertaintyMs: number;
+    oldestTimeMs: number;
+    nowMs: number;
+}
+declare const RevisionAtResponse: Codec<RevisionAtResponse, RevisionAtResponseInit>;
+declare interface RevisionAtResponseInit {
+    header?: ResponseHeaderInit | undefined;
+    revision?: number | undefined;
+    uncertaintyMs?: number | undefined;
+    oldestTimeMs?: number | undefined;
+    nowMs?: number | undefined;
 }
 declare interface RingMember {
     memberId: bigint;
@@ -1882,6 +2660,7 @@ declare interface RingMember {
     replicas: number;
     leads: number;
     down: boolean;
+    region: string;
 }
 declare const RingMember: Codec<RingMember, RingMemberInit>;
 declare interface RingMemberInit {
@@ -1891,6 +2670,7 @@ declare interface RingMemberInit {
     replicas?: number | undefined;
     leads?: number | undefined;
     down?: boolean | undefined;
+    region?: string | undefined;
 }
 declare interface RingPartition {
     number: number;
@@ -1921,7 +2701,9 @@ declare interface RoutesResponse {
     rules: RoutingRule[];
     rulesVersion: number;
     leads: number[];
+    replicas: number[];
     slots: SlotRun[];
+    placed: PlacedPrefix[];
 }
 declare const RoutesResponse: Codec<RoutesResponse, RoutesResponseInit>;
 declare interface RoutesResponseInit {
@@ -1929,7 +2711,9 @@ declare interface RoutesResponseInit {
     rules?: readonly RoutingRuleInit[] | undefined;
     rulesVersion?: number | undefined;
     leads?: readonly number[] | undefined;
+    replicas?: readonly number[] | undefined;
     slots?: readonly SlotRunInit[] | undefined;
+    placed?: readonly PlacedPrefixInit[] | undefined;
 }
 export declare const Routing: ServiceClientConstructor<{
     readonly list: {
@@ -2052,6 +2836,79 @@ declare interface RoutingRuleInit {
     prefix?: Uint8Array | undefined;
     segments?: number | undefined;
 }
+declare interface Sample {
+    timeMs: number;
+    durationMs: number;
+    reads: number;
+    writes: number;
+    failures: number;
+    readP50Micros: number;
+    readP99Micros: number;
+    writeP50Micros: number;
+    writeP99Micros: number;
+    syncs: number;
+    syncP50Micros: number;
+    syncP99Micros: number;
+    loopDelayP99Micros: number;
+    loopDelayP50Micros: number;
+    busyPercent: number;
+    memoryBytes: number;
+    sizeBytes: number;
+    inUseBytes: number;
+    keys: number;
+    revision: number;
+    watchers: number;
+    slowWatchers: number;
+    leases: number;
+    quotaBytes: number;
+    peerRoundTripMicros: number;
+}
+declare const Sample: Codec<Sample, SampleInit>;
+declare interface SampleInit {
+    timeMs?: number | undefined;
+    durationMs?: number | undefined;
+    reads?: number | undefined;
+    writes?: number | undefined;
+    failures?: number | undefined;
+    readP50Micros?: number | undefined;
+    readP99Micros?: number | undefined;
+    writeP50Micros?: number | undefined;
+    writeP99Micros?: number | undefined;
+    syncs?: number | undefined;
+    syncP50Micros?: number | undefined;
+    syncP99Micros?: number | undefined;
+    loopDelayP99Micros?: number | undefined;
+    loopDelayP50Micros?: number | undefined;
+    busyPercent?: number | undefined;
+    memoryBytes?: number | undefined;
+    sizeBytes?: number | undefined;
+    inUseBytes?: number | undefined;
+    keys?: number | undefined;
+    revision?: number | undefined;
+    watchers?: number | undefined;
+    slowWatchers?: number | undefined;
+    leases?: number | undefined;
+    quotaBytes?: number | undefined;
+    peerRoundTripMicros?: number | undefined;
+}
+declare interface SamplesRequest {
+    sinceMs: number;
+}
+declare const SamplesRequest: Codec<SamplesRequest, SamplesRequestInit>;
+declare interface SamplesRequestInit {
+    sinceMs?: number | undefined;
+}
+declare interface SamplesResponse {
+    members: MemberSamples[];
+    absent: AbsentMember[];
+    intervalMs: number;
+}
+declare const SamplesResponse: Codec<SamplesResponse, SamplesResponseInit>;
+declare interface SamplesResponseInit {
+    members?: readonly MemberSamplesInit[] | undefined;
+    absent?: readonly AbsentMemberInit[] | undefined;
+    intervalMs?: number | undefined;
+}
 export declare const Server: ServiceClientConstructor<{
     readonly describe: {
         readonly path: "/hexkeep.v1.Server/Describe";
@@ -2140,6 +2997,21 @@ export declare const Sessions: ServiceClientConstructor<{
         readonly responseStream: true;
     };
 }>;
+declare interface Setting {
+    name: string;
+    value: string;
+}
+declare const Setting: Codec<Setting, SettingInit>;
+declare interface SettingInit {
+    name?: string | undefined;
+    value?: string | undefined;
+}
+declare const Severity: {
+    readonly NOTE: 0;
+    readonly WARNING: 1;
+    readonly CRITICAL: 2;
+};
+declare type Severity = (typeof Severity)[keyof typeof Severity];
 declare interface SlotRun {
     first: number;
     partition: number;
@@ -2148,6 +3020,68 @@ declare const SlotRun: Codec<SlotRun, SlotRunInit>;
 declare interface SlotRunInit {
     first?: number | undefined;
     partition?: number | undefined;
+}
+declare interface SlowRequest {
+    timeMs: number;
+    member: string;
+    method: string;
+    user: string;
+    address: string;
+    key: Uint8Array;
+    rangeEnd: Uint8Array;
+    requestBytes: number;
+    responseBytes: number;
+    durationMicros: number;
+    stages: Stage[];
+    error: string;
+}
+declare const SlowRequest: Codec<SlowRequest, SlowRequestInit>;
+declare interface SlowRequestInit {
+    timeMs?: number | undefined;
+    member?: string | undefined;
+    method?: string | undefined;
+    user?: string | undefined;
+    address?: string | undefined;
+    key?: Uint8Array | undefined;
+    rangeEnd?: Uint8Array | undefined;
+    requestBytes?: number | undefined;
+    responseBytes?: number | undefined;
+    durationMicros?: number | undefined;
+    stages?: readonly StageInit[] | undefined;
+    error?: string | undefined;
+}
+declare interface SlowRequestsRequest {
+}
+declare const SlowRequestsRequest: Codec<SlowRequestsRequest, SlowRequestsRequestInit>;
+declare interface SlowRequestsRequestInit {
+}
+declare interface SlowRequestsResponse {
+    requests: SlowRequest[];
+    absent: AbsentMember[];
+}
+declare const SlowRequestsResponse: Codec<SlowRequestsResponse, SlowRequestsResponseInit>;
+declare interface SlowRequestsResponseInit {
+    requests?: readonly SlowRequestInit[] | undefined;
+    absent?: readonly AbsentMemberInit[] | undefined;
+}
+declare interface SlowWatcher {
+    user: string;
+    address: string;
+    key: Uint8Array;
+    rangeEnd: Uint8Array;
+    revisionsBehind: number;
+    isBlocked: boolean;
+    slowMs: number;
+}
+declare const SlowWatcher: Codec<SlowWatcher, SlowWatcherInit>;
+declare interface SlowWatcherInit {
+    user?: string | undefined;
+    address?: string | undefined;
+    key?: Uint8Array | undefined;
+    rangeEnd?: Uint8Array | undefined;
+    revisionsBehind?: number | undefined;
+    isBlocked?: boolean | undefined;
+    slowMs?: number | undefined;
 }
 declare interface SnapshotRequest {
 }
@@ -2181,6 +3115,81 @@ declare const SortTarget: {
     readonly VALUE: 4;
 };
 declare type SortTarget = (typeof SortTarget)[keyof typeof SortTarget];
+declare interface Stage {
+    name: string;
+    durationMicros: number;
+}
+declare const Stage: Codec<Stage, StageInit>;
+declare interface StageInit {
+    name?: string | undefined;
+    durationMicros?: number | undefined;
+}
+export declare const Standby: ServiceClientConstructor<{
+    readonly status: {
+        readonly path: "/hexkeep.standby.v1.Standby/Status";
+        readonly request: Codec<StandbyStatusRequest, StandbyStatusRequestInit>;
+        readonly response: Codec<StandbyStatus, StandbyStatusInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly promote: {
+        readonly path: "/hexkeep.standby.v1.Standby/Promote";
+        readonly request: Codec<StandbyPromoteRequest, StandbyPromoteRequestInit>;
+        readonly response: Codec<StandbyPromoteResponse, StandbyPromoteResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+}>;
+declare interface StandbyPromoteRequest {
+    force: boolean;
+    bumpRevision: number;
+    markCompacted: boolean;
+    quietMs: number;
+    timeoutMs: number;
+}
+declare const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteRequestInit>;
+declare interface StandbyPromoteRequestInit {
+    force?: boolean | undefined;
+    bumpRevision?: number | undefined;
+    markCompacted?: boolean | undefined;
+    quietMs?: number | undefined;
+    timeoutMs?: number | undefined;
+}
+declare interface StandbyPromoteResponse {
+    alreadyPromoted: boolean;
+    revision: number;
+    warning: string;
+}
+declare const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromoteResponseInit>;
+declare interface StandbyPromoteResponseInit {
+    alreadyPromoted?: boolean | undefined;
+    revision?: number | undefined;
+    warning?: string | undefined;
+}
+declare interface StandbyStatus {
+    state: string;
+    clusterId: bigint;
+    sourceUrls: string[];
+    revision: number;
+    sourceRevision: number;
+    lagMs: number;
+    problem: string;
+}
+declare const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit>;
+declare interface StandbyStatusInit {
+    state?: string | undefined;
+    clusterId?: bigint | undefined;
+    sourceUrls?: readonly string[] | undefined;
+    revision?: number | undefined;
+    sourceRevision?: number | undefined;
+    lagMs?: number | undefined;
+    problem?: string | undefined;
+}
+declare interface StandbyStatusRequest {
+}
+declare const StandbyStatusRequest: Codec<StandbyStatusRequest, StandbyStatusRequestInit>;
+declare interface StandbyStatusRequestInit {
+}
 declare interface StatusRequest {
 }
 declare const StatusRequest: Codec<StatusRequest, StatusRequestInit>;
@@ -2216,6 +3225,245 @@ declare interface StatusResponseInit {
     storageVersion?: string | undefined;
     dbSizeQuota?: number | undefined;
     downgradeInfo?: DowngradeInfoInit | undefined;
+}
+declare const StoredOrder: {
+    readonly TOTAL_BYTES: 0;
+    readonly KEYS: 1;
+    readonly LIVE_BYTES: 2;
+    readonly HISTORY_BYTES: 3;
+};
+declare type StoredOrder = (typeof StoredOrder)[keyof typeof StoredOrder];
+declare interface StoredPrefix {
+    prefix: Uint8Array;
+    size: StoredSize | undefined;
+    errorBytes: number;
+    isKey: boolean;
+    children: StoredPrefix[];
+    other: StoredSize | undefined;
+}
+declare const StoredPrefix: Codec<StoredPrefix, StoredPrefixInit>;
+declare interface StoredPrefixInit {
+    prefix?: Uint8Array | undefined;
+    size?: StoredSizeInit | undefined;
+    errorBytes?: number | undefined;
+    isKey?: boolean | undefined;
+    children?: readonly StoredPrefixInit[] | undefined;
+    other?: StoredSizeInit | undefined;
+}
+declare interface StoredRequest {
+    prefix: Uint8Array;
+    depth: number;
+    limit: number;
+    order: StoredOrder;
+    separator: Uint8Array;
+    refresh: boolean;
+    waitMs: number;
+}
+declare const StoredRequest: Codec<StoredRequest, StoredRequestInit>;
+declare interface StoredRequestInit {
+    prefix?: Uint8Array | undefined;
+    depth?: number | undefined;
+    limit?: number | undefined;
+    order?: StoredOrder | undefined;
+    separator?: Uint8Array | undefined;
+    refresh?: boolean | undefined;
+    waitMs?: number | undefined;
+}
+declare interface StoredResponse {
+    header: ResponseHeader | undefined;
+    root: StoredPrefix | undefined;
+    groups: StoredPrefix[];
+    ageMs: number;
+    missingPartitions: number[];
+    pending: boolean;
+    progressPercent: number;
+}
+declare const StoredResponse: Codec<StoredResponse, StoredResponseInit>;
+declare interface StoredResponseInit {
+    header?: ResponseHeaderInit | undefined;
+    root?: StoredPrefixInit | undefined;
+    groups?: readonly StoredPrefixInit[] | undefined;
+    ageMs?: number | undefined;
+    missingPartitions?: readonly number[] | undefined;
+    pending?: boolean | undefined;
+    progressPercent?: number | undefined;
+}
+declare interface StoredSize {
+    keys: number;
+    liveBytes: number;
+    historyBytes: number;
+    totalBytes: number;
+}
+declare const StoredSize: Codec<StoredSize, StoredSizeInit>;
+declare interface StoredSizeInit {
+    keys?: number | undefined;
+    liveBytes?: number | undefined;
+    historyBytes?: number | undefined;
+    totalBytes?: number | undefined;
+}
+declare interface StoreReport {
+    sizeBytes: number;
+    inUseBytes: number;
+    quotaBytes: number;
+    keys: number;
+    revision: number;
+    compactRevision: number;
+    hasAutoCompaction: boolean;
+    growthBytes: number;
+    growthMs: number;
+}
+declare const StoreReport: Codec<StoreReport, StoreReportInit>;
+declare interface StoreReportInit {
+    sizeBytes?: number | undefined;
+    inUseBytes?: number | undefined;
+    quotaBytes?: number | undefined;
+    keys?: number | undefined;
+    revision?: number | undefined;
+    compactRevision?: number | undefined;
+    hasAutoCompaction?: boolean | undefined;
+    growthBytes?: number | undefined;
+    growthMs?: number | undefined;
+}
+declare interface SurvivingReplica {
+    memberId: bigint;
+    name: string;
+    lastTerm: number;
+    lastIndex: number;
+    revision: number;
+}
+declare const SurvivingReplica: Codec<SurvivingReplica, SurvivingReplicaInit>;
+declare interface SurvivingReplicaInit {
+    memberId?: bigint | undefined;
+    name?: string | undefined;
+    lastTerm?: number | undefined;
+    lastIndex?: number | undefined;
+    revision?: number | undefined;
+}
+export declare const Time: ServiceClientConstructor<{
+    readonly revisionAt: {
+        readonly path: "/hexkeep.time.v1.Time/RevisionAt";
+        readonly request: Codec<RevisionAtRequest, RevisionAtRequestInit>;
+        readonly response: Codec<RevisionAtResponse, RevisionAtResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly timeOf: {
+        readonly path: "/hexkeep.time.v1.Time/TimeOf";
+        readonly request: Codec<TimeOfRequest, TimeOfRequestInit>;
+        readonly response: Codec<TimeOfResponse, TimeOfResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly lastDeletion: {
+        readonly path: "/hexkeep.time.v1.Time/LastDeletion";
+        readonly request: Codec<LastDeletionRequest, LastDeletionRequestInit>;
+        readonly response: Codec<LastDeletionResponse, LastDeletionResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+}>;
+declare interface TimeOfRequest {
+    revision: number;
+}
+declare const TimeOfRequest: Codec<TimeOfRequest, TimeOfRequestInit>;
+declare interface TimeOfRequestInit {
+    revision?: number | undefined;
+}
+declare interface TimeOfResponse {
+    header: ResponseHeader | undefined;
+    sample: TimeSample | undefined;
+}
+declare const TimeOfResponse: Codec<TimeOfResponse, TimeOfResponseInit>;
+declare interface TimeOfResponseInit {
+    header?: ResponseHeaderInit | undefined;
+    sample?: TimeSampleInit | undefined;
+}
+declare interface TimeSample {
+    revision: number;
+    earliestMs: number;
+    latestMs: number;
+}
+declare const TimeSample: Codec<TimeSample, TimeSampleInit>;
+declare interface TimeSampleInit {
+    revision?: number | undefined;
+    earliestMs?: number | undefined;
+    latestMs?: number | undefined;
+}
+export declare function tlsCredentials(tls: TlsOptions & {
+    readonly serverName: string;
+}): grpc.ChannelCredentials;
+export declare interface TlsOptions {
+    readonly ca?: string | Uint8Array;
+    readonly cert?: string | Uint8Array;
+    readonly key?: string | Uint8Array;
+    readonly serverName?: string;
+    readonly insecureSkipVerify?: boolean;
+}
+declare interface TrafficCounts {
+    reads: number;
+    writes: number;
+    sentBytes: number;
+    writtenBytes: number;
+    watches: number;
+    load: number;
+    loadError: number;
+    requestsError: number;
+}
+declare const TrafficCounts: Codec<TrafficCounts, TrafficCountsInit>;
+declare interface TrafficCountsInit {
+    reads?: number | undefined;
+    writes?: number | undefined;
+    sentBytes?: number | undefined;
+    writtenBytes?: number | undefined;
+    watches?: number | undefined;
+    load?: number | undefined;
+    loadError?: number | undefined;
+    requestsError?: number | undefined;
+}
+declare const TrafficOrder: {
+    readonly LOAD: 0;
+    readonly READS: 1;
+    readonly WRITES: 2;
+    readonly SENT_BYTES: 3;
+    readonly WRITTEN_BYTES: 4;
+    readonly WATCHES: 5;
+};
+declare type TrafficOrder = (typeof TrafficOrder)[keyof typeof TrafficOrder];
+declare interface TrafficRequest {
+    prefix: Uint8Array;
+    depth: number;
+    limit: number;
+    order: TrafficOrder;
+    separator: Uint8Array;
+    windowMs: number;
+}
+declare const TrafficRequest: Codec<TrafficRequest, TrafficRequestInit>;
+declare interface TrafficRequestInit {
+    prefix?: Uint8Array | undefined;
+    depth?: number | undefined;
+    limit?: number | undefined;
+    order?: TrafficOrder | undefined;
+    separator?: Uint8Array | undefined;
+    windowMs?: number | undefined;
+}
+declare interface TrafficResponse {
+    header: ResponseHeader | undefined;
+    windowMs: number;
+    total: TrafficCounts | undefined;
+    callers: CallerTraffic[];
+    prefixes: KeyTraffic[];
+    hotKeys: KeyTraffic[];
+    missingMembers: string[];
+}
+declare const TrafficResponse: Codec<TrafficResponse, TrafficResponseInit>;
+declare interface TrafficResponseInit {
+    header?: ResponseHeaderInit | undefined;
+    windowMs?: number | undefined;
+    total?: TrafficCountsInit | undefined;
+    callers?: readonly CallerTrafficInit[] | undefined;
+    prefixes?: readonly KeyTrafficInit[] | undefined;
+    hotKeys?: readonly KeyTrafficInit[] | undefined;
+    missingMembers?: readonly string[] | undefined;
 }
 declare interface TxnRequest {
     compare: Compare[];
@@ -2264,6 +3512,22 @@ declare const UnlockResponse: Codec<UnlockResponse, UnlockResponseInit>;
 declare interface UnlockResponseInit {
     header?: ResponseHeaderInit | undefined;
 }
+export declare const Usage: ServiceClientConstructor<{
+    readonly stored: {
+        readonly path: "/hexkeep.usage.v1.Usage/Stored";
+        readonly request: Codec<StoredRequest, StoredRequestInit>;
+        readonly response: Codec<StoredResponse, StoredResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly traffic: {
+        readonly path: "/hexkeep.usage.v1.Usage/Traffic";
+        readonly request: Codec<TrafficRequest, TrafficRequestInit>;
+        readonly response: Codec<TrafficResponse, TrafficResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+}>;
 declare interface UserAddOptions {
     noPassword: boolean;
 }
