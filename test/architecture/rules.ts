@@ -34,6 +34,7 @@ export const COMMON = [
   'errors',
   'limits',
   'bytes',
+  'maps',
   'passing-map',
   'version',
   'config',

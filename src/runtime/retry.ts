@@ -1,0 +1,52 @@
+// The server's retry loop. It adds no jitter, so that it draws no random numbers in a simulation.
+
+import { errors, RpcError } from '../errors.js';
+import type { Runtime } from './ports.js';
+import { sleep } from './sleep.js';
+
+/** The result of an attempt that has not failed, but must be repeated after a pause. */
+export const AGAIN = Symbol('again');
+
+/** An attempt may change the pause that follows it, for example to reset the backoff after it has made progress. */
+export type Attempt<T> = (pause: { ms: number }) => Promise<T | typeof AGAIN>;
+
+export interface RetryPolicy {
+  readonly pauseMs: number;
+  /** If set, the pause doubles after each attempt, up to this limit. */
+  readonly pauseMsMax?: number;
+  /** On the monotonic clock. An attempt that ends later is the last: its error is thrown, or else timeout. */
+  readonly deadlineMs?: number;
+  /** Which errors are retried. Default: all. */
+  readonly retries?: (error: unknown) => boolean;
+  /** Called with each error that is retried, before the pause. */
+  readonly onRetry?: (error: unknown) => void;
+}
+
+/** Ends the retries without a result or an error. `signal` also ends the current pause. */
+type Stop = { readonly until?: () => boolean; readonly signal?: AbortSignal };
+type Time = Pick<Runtime, 'clock' | 'timers'>;
+
+/** Whether a request failed for a reason other than a bug or the stop of this node. */
+export const isRequestFailure = (error: unknown): boolean => error instanceof RpcError && !errors.stopped.is(error);
+
+/** Runs `attempt` at once, and then after pauses until it has a result. Resolves to undefined if it is stopped. */
+export function retry<T>(time: Time, policy: RetryPolicy, attempt: Attempt<T>): Promise<T>;
+export function retry<T>(time: Time, policy: RetryPolicy, attempt: Attempt<T>, stop: Stop): Promise<T | undefined>;
+export async function retry<T>(time: Time, policy: RetryPolicy, attempt: Attempt<T>, { until, signal }: Stop = {}) {
+  const { pauseMs, pauseMsMax = pauseMs, deadlineMs } = policy;
+  const isStopped = (): boolean => signal?.aborted === true || until?.() === true;
+  const isLate = (): boolean => deadlineMs !== undefined && time.clock.monotonicMs() >= deadlineMs;
+  for (const pause = { ms: pauseMs }; !isStopped(); pause.ms = Math.min(2 * pause.ms, pauseMsMax)) {
+    try {
+      const result = await attempt(pause);
+      if (result !== AGAIN) return result;
+      if (isLate()) throw errors.timeout();
+    } catch (error) {
+      if (policy.retries?.(error) === false || isLate()) throw error;
+      if (isStopped()) break;
+      policy.onRetry?.(error);
+    }
+    await sleep(time.timers, pause.ms, signal);
+  }
+  return undefined;
+}
