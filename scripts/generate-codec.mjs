@@ -295,13 +295,14 @@ function emitEnum(e) {
   return out.join('\n');
 }
 
+const propertyOf = (method) => method.name[0].toLowerCase() + method.name.slice(1);
+
 function emitService(pkg, s) {
   const out = [`/** Methods of ${pkg}.${s.name}. */`, `export const ${s.name}Service = {`];
   for (const m of s.methodsArray) {
     const req = resolve(pkg, s.name, m.requestType).short;
     const res = resolve(pkg, s.name, m.responseType).short;
-    const prop = m.name[0].toLowerCase() + m.name.slice(1);
-    out.push(`  ${prop}: {`);
+    out.push(`  ${propertyOf(m)}: {`);
     out.push(`    path: '/${pkg}.${s.name}/${m.name}',`);
     out.push(`    request: ${req},`);
     out.push(`    response: ${res},`);
@@ -355,6 +356,19 @@ for (const p of parsed) {
   ].join('\n');
   outputs.push([join(root, 'gen', `${p.file}.ts`), `${head}\n${body}`]);
 }
+
+// The RPCs of the client port. src/server/method-table.ts must have a row for each.
+const served = parsed.filter((p) => p.file !== 'peer' && p.services.length > 0);
+const rpcs = [
+  '// Generated from proto/*.proto by scripts/generate-codec.mjs. Do not edit.',
+  ...served.map((p) => `import { ${p.services.map((s) => `${s.name}Service`).join(', ')} } from './${p.file}.js';`),
+  '\n/** Every RPC of the client port. */\nexport const RPCS = {',
+  ...served
+    .flatMap((p) => p.services)
+    .flatMap((s) => s.methodsArray.map((m) => `  '${s.name}.${propertyOf(m)}': ${s.name}Service.${propertyOf(m)},`)),
+  '} as const;\n',
+];
+outputs.push([join(root, 'gen', 'rpcs.ts'), rpcs.join('\n')]);
 
 const check = process.argv.includes('--check');
 for (const [path, text] of outputs) {

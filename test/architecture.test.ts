@@ -3,6 +3,7 @@ import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { importCycles } from './architecture/cycles.js';
+import { checkRpcPaths } from './architecture/rpc-paths.js';
 import { check, checkErrors, forbidden, LAYERS } from './architecture/rules.js';
 import { scan } from './architecture/scan.js';
 
@@ -42,6 +43,11 @@ describe('the sources', () => {
   it('take every RpcError from the error tables', () => {
     const programs = files.filter((path) => /^(src|cli)\//.test(path) && !isTest(path));
     expect(programs.flatMap((path) => checkErrors(path, read(path)))).toEqual([]);
+  });
+
+  it('tell RPCs apart only in the method table', () => {
+    const server = sources.filter((path) => path.startsWith('src/'));
+    expect(server.flatMap((path) => checkRpcPaths(path, read(path)))).toEqual([]);
   });
 
   it('have no import cycles', () => {
@@ -145,6 +151,32 @@ describe('the rules', () => {
   it('report the line of a violation', () => {
     expect(check('src/raft/a.ts', '/*\n\n*/\nconst x = `\n`;\nMath.random();')[0]).toMatch(/^src\/raft\/a\.ts:6: /);
     expect(check('src/raft/a.ts', "\n\nimport 'node:fs';")[0]).toMatch(/^src\/raft\/a\.ts:3: /);
+  });
+});
+
+describe('the rule on RPC paths', () => {
+  it.each([
+    ['src/server/a.ts', "const isPut = path === '/etcdserverpb.KV/Put';", 'spells out'],
+    ['src/server/a.ts', "const isPut = path.endsWith('KV/Put');", 'spells out'],
+    ['src/server/a.ts', 'const path = `/etcdserverpb.$' + '{name}`;', 'spells out'],
+    ['src/observability/a.ts', 'const SLOW = /^\\/hexkeep\\.(diagnostics|usage)\\./;', 'spells out'],
+    ['src/client/a.ts', "call('/grpc.health.v1.Health/Check');", 'spells out'],
+    ['src/server/a.ts', "import { KVService as kv } from '../../proto/gen/rpc.js';", 'imports RPC descriptors'],
+    ['src/server/a.ts', "import { RPCS } from '../../proto/gen/rpcs.js';", 'imports RPC descriptors'],
+    ['src/server/a.ts', "const isPut = method.path.endsWith('Put');", 'selects by RPC'],
+    ['src/server/a.ts', 'if (STATUS.test(method.path)) skip();', 'selects by RPC'],
+    ['src/server/services/a.ts', 'const WRITES = [KVService.put.path];', 'selects by RPC'],
+    ['src/server/services/a.ts', 'const isPut = descriptor === KVService.put;', 'selects by RPC'],
+  ])('reports in %s: %s', (path, text, expected) => {
+    expect(checkRpcPaths(path, `\n${text}`)).toEqual([expect.stringContaining(`${path}:2: ${expected}`)]);
+  });
+
+  it.each([
+    ['src/server/a.ts', '// Such as /etcdserverpb.KV/Put.\nlogger.warn({ method: method.path });'],
+    ['src/server/services/a.ts', "import { KVService } from '../../../proto/gen/rpc.js'; unary(KVService.put, put);"],
+    ['src/client/a.ts', "import { KVService } from '../../proto/gen/rpc.js'; call(KVService.put.path);"],
+  ])('accepts in %s: %s', (path, text) => {
+    expect(checkRpcPaths(path, text)).toEqual([]);
   });
 });
 

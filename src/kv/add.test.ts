@@ -12,7 +12,7 @@ import { encodeGrant } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { encodeIncarnation } from '../mvcc/tables/member-table.js';
 import { createApi } from '../server/api.js';
-import { effectsOf } from '../server/audit/effects.js';
+import { effectsOfTxn } from '../server/audit/effects.js';
 import { additionsOf } from '../server/limits/additions.js';
 import { methodInfo } from '../server/method-info.js';
 import { createMethods } from '../server/methods.js';
@@ -123,7 +123,7 @@ it('needs read and write permission, counts against quotas, and is audited as a 
     { access: 'read', key },
   ]);
   expect(hasPut(txn)).toBe(true);
-  expect(additionsOf(TXN, txn, key, () => undefined)).toMatchObject({ keys: 1, bytes: 21 });
+  expect(additionsOf(txn, key, () => undefined)).toMatchObject({ keys: 1, bytes: 21 });
   const response = TxnResponse.encode({ succeeded: true, responses: [{ responseAdd: { sum: 1n } }] });
-  expect(effectsOf(TXN, txn, response)).toMatchObject({ puts: [{ key }] });
+  expect(effectsOfTxn(txn, response)).toMatchObject({ puts: [{ key }] });
 });

@@ -1,29 +1,24 @@
 // Counters of the gRPC server, named as in Go's gRPC interceptors because etcd's dashboards use those names.
 
-import { KVService } from '../../proto/gen/rpc.js';
 import { CODE_NAMES, Code } from '../errors.js';
 import { limits } from '../limits.js';
 import type { CallObserver, ConnectionCounts, RpcMethod } from '../rpc/handlers.js';
 import type { MemoryBudget } from '../rpc/memory-budget.js';
 import { HIDDEN_NAME } from '../server/limits/visibility.js';
+import { METHODS } from '../server/method-info.js';
 import { BUCKETS, Distribution } from './metrics/distribution.js';
 import type { MethodFigures } from './metrics/figures.js';
 import type { Series, Sources } from './sources.js';
 
 const TYPE_NAMES = { unary: 'unary', serverStream: 'server_stream', bidi: 'bidi_stream' } as const;
 
+type CountedMethod = Pick<RpcMethod, 'kind' | 'path'>;
+
 const METHOD_LABELS = ['grpc_type', 'grpc_service', 'grpc_method'] as const;
 
 // Prometheus cannot see the increase of a series that first appears with a value above zero, and etcd's dashboard
 // subtracts series that must exist. So the common methods, and the codes that etcd's alerts count, start at zero.
-const COMMON_METHODS: readonly Pick<RpcMethod, 'kind' | 'path'>[] = [
-  ...['KV/Range', 'KV/Put', 'KV/DeleteRange', 'KV/Txn', 'Lease/LeaseGrant', 'Lease/LeaseRevoke'].map(
-    (name) => ({ kind: 'unary', path: `/etcdserverpb.${name}` }) as const,
-  ),
-  { kind: 'serverStream', path: KVService.rangeStream.path },
-  { kind: 'bidi', path: '/etcdserverpb.Watch/Watch' },
-  { kind: 'bidi', path: '/etcdserverpb.Lease/LeaseKeepAlive' },
-];
+const COMMON_METHODS = [...METHODS.values()].filter(({ metrics }) => metrics !== 'rare') as CountedMethod[];
 const COMMON_CODES: ReadonlySet<number> = new Set([
   Code.ok,
   Code.unknown,
@@ -45,11 +40,11 @@ class Counts implements MethodFigures {
   readonly latency = new Distribution(BUCKETS.request);
   largeBytes = 0;
 
-  constructor({ kind, path }: Pick<RpcMethod, 'kind' | 'path'>) {
+  constructor({ kind, path }: CountedMethod) {
     const [, service = '', name = ''] = path.split('/');
     this.labels = [TYPE_NAMES[kind], service, name];
     this.isUnary = kind === 'unary';
-    this.isTimed = this.isUnary || path === KVService.rangeStream.path;
+    this.isTimed = this.isUnary || METHODS.get(path)?.isFiniteStream === true;
   }
 
   *byCode(): Generator<Series> {

@@ -33,6 +33,8 @@ export class CallRecord {
   request: unknown;
   /** The authenticated user, when authentication is enabled. */
   user: string | undefined;
+  /** The caller as src/server/access.ts identified it, for the later stages of the request chain. */
+  principal: object | undefined;
   requestBytes = 0;
   responseBytes = 0;
   /** Keys that a range read in order to count, filter or sort them. The size of its response does not show that work. */

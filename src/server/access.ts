@@ -1,5 +1,5 @@
-// Authorizes requests against the table in method-info.ts, and ends open calls that a change of users or permissions no
-// longer allows (rule U3 of docs/design/rules.md).
+// Authorizes requests against method-table.ts, and ends open calls that a change of users or permissions no longer
+// allows (rule U3 of docs/design/rules.md).
 
 import type { OpenCalls, Reauthorizable } from '../auth/auth.js';
 import type { Principal } from '../auth/permissions.js';
@@ -11,8 +11,12 @@ import type { LeaseOwner } from '../mvcc/state-machine-types.js';
 import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../rpc/handlers.js';
 import { nextTick } from '../runtime/sleep.js';
 import type { Caller } from './caller.js';
-import type { LeaseUse, MethodInfo } from './method-info.js';
+import type { MethodInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
+import type { LeaseUse } from './request-keys.js';
+
+/** A call that waits longer than this for its request or for memory shows its token again: it may have expired. */
+const IDENTITY_REUSED_MS_MAX = 100;
 
 const ACCESS_ERRORS: readonly ErrorKind[] = [
   errors.permissionDenied,
@@ -35,7 +39,7 @@ interface AuthorizedStream {
 export class Access implements OpenCalls {
   readonly #auth: NodeServices['auth'];
   readonly #lessor: NodeServices['lessor'];
-  readonly #timers: NodeServices['runtime']['timers'];
+  readonly #runtime: NodeServices['runtime'];
   readonly #protectsStatus: boolean;
   /** All open streams, including those opened while authentication is disabled. */
   readonly streams = new Set<AuthorizedStream>();
@@ -50,10 +54,34 @@ export class Access implements OpenCalls {
 
   constructor({ auth, config, lessor, runtime }: Pick<NodeServices, 'auth' | 'config' | 'lessor' | 'runtime'>) {
     this.#protectsStatus = config.authProtectStatus === true;
-    this.#timers = runtime.timers;
+    this.#runtime = runtime;
     this.#auth = auth;
     this.#lessor = lessor;
     auth.serve(this);
+  }
+
+  /** Returns the caller; undefined if authentication is disabled, or its credentials are missing or invalid. */
+  identify(caller: Caller): Principal | undefined {
+    if (!this.#auth.enabled) return undefined;
+    // Check for credentials first, because throwing an exception costs more than the rest of a rejection.
+    const { metadata, commonName } = caller;
+    if (!metadata.has('token') && !metadata.has('authorization') && commonName === undefined) return undefined;
+    try {
+      return this.#identify(caller);
+    } catch {
+      return undefined;
+    }
+  }
+
+  #identify(caller: Caller): Principal {
+    const { record } = caller;
+    if (record === undefined) return this.#auth.identify(caller);
+    const known = record.principal as Principal | undefined;
+    // Principals are replaced whenever the user table changes.
+    const isCurrent = known !== undefined && this.#auth.now(known) === known;
+    if (isCurrent && this.#runtime.clock.monotonicMs() - record.receivedMs < IDENTITY_REUSED_MS_MAX) return known;
+    record.principal = this.#auth.identify(caller);
+    return record.principal as Principal;
   }
 
   /**
@@ -64,7 +92,7 @@ export class Access implements OpenCalls {
     const auth = this.#auth;
     if (!auth.enabled || method.callersOf(request, this.#protectsStatus) === 'everybody') return undefined;
     auth.checkPermit();
-    const who = known === undefined ? auth.identify(caller) : auth.now(known);
+    const who = known === undefined ? this.#identify(caller) : auth.now(known);
     if (who === undefined) throw errors.invalidAuthToken();
     if (!allows(who, method, request)) throw errors.permissionDenied();
     return who;
@@ -249,7 +277,7 @@ export class Access implements OpenCalls {
     for (const call of refused) call.refuse();
     await Promise.all(refused.map((call) => call.end));
     // Responses to these calls are flushed at the end of this event-loop tick, so wait for that.
-    if (refused.length > 0) await nextTick(this.#timers);
+    if (refused.length > 0) await nextTick(this.#runtime.timers);
     if (this.#auth.enabled && this.#anonymousCalls > 0)
       await new Promise<void>((resolve) => this.#anonymousWaiters.push(resolve));
   }

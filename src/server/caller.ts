@@ -2,4 +2,4 @@
 import type { CallContext } from '../rpc/handlers.js';
 
 /** A caller's network address (`peer`) and credentials. */
-export type Caller = Pick<CallContext, 'peer' | 'commonName' | 'metadata'>;
+export type Caller = Pick<CallContext, 'peer' | 'commonName' | 'metadata' | 'record'>;

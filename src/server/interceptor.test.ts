@@ -10,8 +10,9 @@ import type { HttpRequest, RpcMethod } from '../rpc/handlers.js';
 import { type Api, createApi } from './api.js';
 import { createGatewayRoutes } from './gateway/routes.js';
 import { createHttpRoutes } from './http.js';
-import { type KeyRange, methodInfo } from './method-info.js';
+import { methodInfo } from './method-info.js';
 import { createMethods } from './methods.js';
+import type { KeyRange } from './request-keys.js';
 
 const b = (text: string): Buffer => Buffer.from(text);
 

@@ -1,6 +1,5 @@
 // Admission for every request, whatever its transport: health checks, authorization, limits and auditing.
 
-import { KVService } from '../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Principal } from '../auth/permissions.js';
 import { Code, errors, statusOfError } from '../errors.js';
@@ -25,11 +24,10 @@ import { metadataOf, refusal } from './gateway/over-http.js';
 import { Health } from './health.js';
 import { LeaderlessStreams } from './leaderless-streams.js';
 import { CallLimits } from './limits/call-limits.js';
-import { isAuthMethod, isServedInQuarantine, type MethodInfo, methodInfo, routeInfo } from './method-info.js';
+import { type MethodInfo, methodInfo, routeInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
 import { RecordedStream } from './recorded-stream.js';
 import type { RequestObserver } from './request-observer.js';
-import { checkServedByStandby } from './standby-admission.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
@@ -43,9 +41,15 @@ export function isLearnerHere({ memberId, router }: NodeServices): boolean {
   return memberTable.members.get(memberId)?.isLearner ?? confState.learners.includes(memberId);
 }
 
-/** A handler's parameters after the first. */
-type Rest<Handler extends (...all: never) => void> =
-  Parameters<Handler> extends [unknown, ...infer More] ? More : never;
+/** A stage of the request chain. It wraps `next`, the method with all later stages. */
+type Stage = (next: RpcMethod, method: MethodInfo<unknown>) => RpcMethod;
+type Serve<Res> = (who: Principal | undefined) => Res;
+type Unary = UnaryHandler<unknown, unknown>;
+
+const ifUnary =
+  (wrap: (next: Unary, method: MethodInfo<unknown>) => Unary): Stage =>
+  (next, method) =>
+    next.kind === 'unary' ? { ...next, handler: wrap(next.handler, method) } : next;
 
 const requiresLeader = ({ metadata }: Caller): boolean => metadata.get(REQUIRE_LEADER) === 'true';
 
@@ -58,6 +62,26 @@ export class Interceptor {
   readonly #leaderless: LeaderlessStreams;
   readonly #health: Health;
   readonly #observers: RequestObserver[] = [];
+  /** Charges calls to the memory budget. It applies to the methods that are created after it is set. */
+  metering: { meter(method: RpcMethod): RpcMethod } | undefined;
+
+  /** The request chain, in the order in which a request passes it. Each stage is applied once, at startup. */
+  readonly #chain: readonly Stage[] = [
+    // First, so that permissions are checked after any wait for memory.
+    (next) => this.metering?.meter(next) ?? next,
+    // Before admission, so that refusals are recorded. A stream is audited where it is admitted.
+    ifUnary((next, method) =>
+      this.#audit ? (request, call) => this.#audited(method, request, call, () => next(request, call)) : next,
+    ),
+    // Holds what admission reserves against quotas until the request ends.
+    ifUnary((next) => this.limits.reserving(next)),
+    // Runs `admit`, and ends the call if it later loses its permission.
+    (next, method) => {
+      if (next.kind === 'unary') return { ...next, handler: this.#admitUnary(next.handler, method) };
+      if (next.kind === 'bidi') return { ...next, handler: this.#admitMessages(next.handler, method) };
+      return { ...next, handler: this.#admitStream(next, method) };
+    },
+  ];
 
   constructor(services: NodeServices, audit?: Audit, health = new Health(services)) {
     this.#health = health;
@@ -69,6 +93,10 @@ export class Interceptor {
     health.onQuarantined(() => {
       for (const stream of [...this.#access.streams]) if (!stream.isPublic) stream.cut(errors.memberCorrupt());
     });
+  }
+
+  identify(caller: Caller): Principal | undefined {
+    return this.#access.identify(caller);
   }
 
   /**
@@ -110,10 +138,14 @@ export class Interceptor {
   #checkServes(method: MethodInfo<never>): void {
     // The listeners delay gRPC connections and gateway requests until the member has joined its cluster. This check
     // covers an RPC on a connection that began with plain HTTP.
-    if (!this.#health.hasJoined && !method.isPlainHttp) throw errors.noLeader();
-    if (this.#health.isQuarantined && !isServedInQuarantine(method)) throw errors.memberCorrupt();
+    if (!this.#health.hasJoined && method.kind !== 'http') throw errors.noLeader();
+    if (this.#health.isQuarantined && !method.isServedInQuarantine) throw errors.memberCorrupt();
     const { isLoading } = this.#health;
-    if (isLoading || this.#services.router.system.store.standby.isReadOnly) checkServedByStandby(method, isLoading);
+    if (!isLoading && !this.#services.router.system.store.standby.isReadOnly) return;
+    if (isLoading && !method.isServedInQuarantine && method.standby !== 'evenLoading') throw errors.standbyLoading();
+    // A renewal at a standby would not stop the source from expiring the lease.
+    if (method.verb === 'renew') throw errors.standbyKeepAlive();
+    if (method.standby === 'refuses') throw errors.standbyReadOnly();
   }
 
   /**
@@ -134,21 +166,45 @@ export class Interceptor {
     return isLearnerHere(this.#services);
   }
 
-  // ---- method table entries: a descriptor from proto/gen, and its handler wrapped with admission ----
+  // ---- a descriptor from proto/gen, and its handler behind the request chain ----
 
   unary<Req, ReqInit, Res, ResInit>(
     descriptor: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     handler: UnaryHandler<Req, ResInit>,
   ): RpcMethod {
-    const method = methodInfo(descriptor);
-    const audit = this.#audit;
+    return this.#chained({ kind: 'unary', ...descriptor, isBulk: methodInfo(descriptor).isBulk, handler });
+  }
+
+  serverStream<Req, ReqInit, Res, ResInit>(
+    descriptor: MethodDescriptor<Req, ReqInit, Res, ResInit>,
+    handler: ServerStreamHandler<Req, ResInit>,
+  ): RpcMethod {
+    return this.#chained({ kind: 'serverStream', ...descriptor, handler });
+  }
+
+  bidi<Req, ReqInit, Res, ResInit>(
+    descriptor: MethodDescriptor<Req, ReqInit, Res, ResInit>,
+    handler: (input: AdmittedInput<Req>, out: ServerStream<ResInit>, context: CallContext) => void,
+  ): RpcMethod {
+    return this.#chained({ kind: 'bidi', ...descriptor, handler: handler as BidiHandler<Req, ResInit> });
+  }
+
+  #chained(bare: RpcMethod): RpcMethod {
+    const method: MethodInfo<unknown> = methodInfo(bare);
+    const completed = (call: CallRecord): void => {
+      for (const observer of this.#observers) observer.completed(call, method);
+    };
+    return this.#chain.reduceRight<RpcMethod>((next, stage) => stage(next, method), { ...bare, completed });
+  }
+
+  #admitUnary(handler: Unary, method: MethodInfo<unknown>): Unary {
     // Enabling authentication waits for calls in flight. Auth RPCs are exempt, or AuthEnable would wait for itself.
-    const isAwaited = method.callers !== 'everybody' && !isAuthMethod(descriptor);
+    const isAwaited = method.callers !== 'everybody' && method.verb !== 'auth';
     const trackAnonymous = isAwaited ? this.#access.trackAnonymousCall : <Res>(result: Res): Res => result;
-    const run: UnaryHandler<Req, ResInit> = (message, context) => onBehalfOf(context.record, handler, message, context);
-    const serve = this.limits.reserving<Req, ResInit>((message, context) => {
+    const run: Unary = (message, context) => onBehalfOf(context.record, handler, message, context);
+    return (message, context) => {
       const { record } = context;
-      if (record !== undefined) this.#started(record, method as MethodInfo<unknown>);
+      if (record !== undefined) this.#started(record, method);
       const who = this.admit(method, message, context);
       if (record !== undefined) {
         record.request = message;
@@ -157,16 +213,6 @@ export class Interceptor {
       if (who === undefined && !method.waits) return trackAnonymous(run(message, context));
       const result = this.#access.run(method, message, context, who, run);
       return method.waits && result instanceof Promise ? result.then(this.#unlessQuarantined) : result;
-    });
-    return {
-      kind: 'unary',
-      ...descriptor,
-      isBulk: method.isBulk,
-      completed: (call) => this.#completed(call, method as MethodInfo<unknown>),
-      handler:
-        audit === undefined
-          ? serve
-          : (message: Req, context) => audit.run(method, message, context, () => serve(message, context)),
     };
   }
 
@@ -175,64 +221,35 @@ export class Interceptor {
     for (const observer of this.#observers) observer.started?.(call, method);
   }
 
-  #completed(call: CallRecord, method: MethodInfo<unknown>): void {
-    for (const observer of this.#observers) observer.completed(call, method);
-  }
-
-  serverStream<Req, ReqInit, Res, ResInit>(
-    descriptor: MethodDescriptor<Req, ReqInit, Res, ResInit>,
-    handler: ServerStreamHandler<Req, ResInit>,
-  ): RpcMethod {
-    const method = methodInfo(descriptor);
+  #admitStream(next: RpcMethod & { kind: 'serverStream' }, method: MethodInfo<unknown>): typeof next.handler {
     const { clock } = this.#services.runtime;
-    // The other streams last as long as their clients want, so their duration and size mean nothing.
-    const isRecorded = descriptor.path === KVService.rangeStream.path;
-    const entry: RpcMethod = {
-      kind: 'serverStream',
-      ...descriptor,
-      completed: (call) => this.#completed(call, method as MethodInfo<unknown>),
-      handler: (message: Req, out, context) => {
-        const who = this.#audited(method, message, context, () => this.admit(method, message, context));
-        const record = isRecorded ? new CallRecord(entry, context, clock.monotonicMs()) : undefined;
-        if (record !== undefined) {
-          this.#started(record, method as MethodInfo<unknown>);
-          record.request = message;
-          record.user = who?.user.name;
-        }
-        const call = this.#streamOf(method, context, record ? new RecordedStream(out, context, record, clock) : out);
-        call.caller = who;
-        this.#open(call, () => onBehalfOf(record, () => handler(message, call, call), undefined, undefined));
-      },
+    return (message, out, context) => {
+      const who = this.#audited(method, message, context, (known) => this.admit(method, message, context, known));
+      const record = method.isFiniteStream ? new CallRecord(next, context, clock.monotonicMs()) : undefined;
+      if (record !== undefined) {
+        this.#started(record, method);
+        record.request = message;
+        record.user = who?.user.name;
+      }
+      const call = this.#streamOf(method, context, record ? new RecordedStream(out, context, record, clock) : out);
+      call.caller = who;
+      this.#open(call, () => onBehalfOf(record, () => next.handler(message, call, call), undefined, undefined));
     };
-    return entry;
   }
 
-  bidi<Req, ReqInit, Res, ResInit>(
-    descriptor: MethodDescriptor<Req, ReqInit, Res, ResInit>,
-    handler: (input: AdmittedInput<Req>, ...rest: Rest<BidiHandler<Req, ResInit>>) => void,
-  ): RpcMethod {
-    const method = methodInfo(descriptor);
-    return {
-      kind: 'bidi',
-      ...descriptor,
-      handler: (input: ClientStream<Req>, out, context) => {
-        this.#checkServes(method);
-        if (this.isLearner) throw errors.learnerUnsupported();
-        const call = this.#streamOf(method, context, out);
-        const audit = this.#audit;
-        const admit = (message: Req): Promise<void> | undefined => {
-          call.caller = this.admit(method, message, context, call.caller);
-          return this.#access.checkLeases(method, message, call);
-        };
-        const admitted = new AdmittedInput(
-          input,
-          audit === undefined
-            ? admit
-            : (message) => audit.run(method, message, context, () => admit(message), call.caller),
-          (error) => call.cut(error),
-        );
-        this.#open(call, () => handler(admitted, call, call));
-      },
+  #admitMessages(handler: BidiHandler<unknown, unknown>, method: MethodInfo<unknown>): typeof handler {
+    return (input, out, context) => {
+      this.#checkServes(method);
+      if (this.isLearner) throw errors.learnerUnsupported();
+      const call = this.#streamOf(method, context, out);
+      const admit = (message: unknown, known = call.caller): Promise<void> | undefined => {
+        call.caller = this.admit(method, message, context, known);
+        return this.#access.checkLeases(method, message, call);
+      };
+      const audited: typeof admit = (message) =>
+        this.#audited(method, message, context, (known) => admit(message, known), call.caller);
+      const admitted = new AdmittedInput(input, this.#audit ? audited : admit, (error) => call.cut(error));
+      this.#open(call, () => handler(admitted, call, call));
     };
   }
 
@@ -254,8 +271,11 @@ export class Interceptor {
     };
   }
 
-  #audited<Req, Res>(method: MethodInfo<Req>, request: Req, caller: Caller, serve: () => Res): Res {
-    return this.#audit === undefined ? serve() : this.#audit.run(method, request, caller, serve);
+  /** Runs `serve` under the audit log, with the caller if it is identified: the request may delete that user. */
+  #audited<Req, Res>(method: MethodInfo<Req>, request: Req, caller: Caller, serve: Serve<Res>, known?: Principal): Res {
+    if (this.#audit === undefined) return serve(known);
+    const who = known ?? (method.callers === 'everybody' ? undefined : this.identify(caller));
+    return this.#audit.run(method, request, caller, () => serve(who), who);
   }
 
   #streamOf(method: MethodInfo<never>, context: CallContext, out: ServerStream<unknown>): InterceptedStream {

@@ -33,6 +33,7 @@ import { createWatchMethods } from './services/watch.js';
  * not see. Calls are charged to `budget`; without it they are not metered.
  */
 export function createMethods(api: Api, observer?: CallObserver, budget?: MemoryBudget): RpcMethod[] {
+  api.interceptor.metering = budget && new Metering(api, budget);
   const methods = [
     ...createKvMethods(api),
     ...createWatchMethods(api),
@@ -56,10 +57,6 @@ export function createMethods(api: Api, observer?: CallObserver, budget?: Memory
     ...createDescribeMethods(api),
     ...createReflectionMethods(api),
   ];
-  const { runtime } = api.services;
-  if (budget === undefined) return [...methods, createPipelineMethod(methods, runtime, observer)];
-  const metering = new Metering(api, budget);
-  const metered = methods.map((method) => metering.meter(method));
-  const pipeline = createPipelineMethod(metered, runtime, observer);
-  return [...metered, { ...pipeline, gate: createPipelineGate(budget, pipeline) }];
+  const pipeline = createPipelineMethod(methods, api.services.runtime, observer);
+  return [...methods, budget ? { ...pipeline, gate: createPipelineGate(budget, pipeline) } : pipeline];
 }

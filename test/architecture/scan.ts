@@ -14,6 +14,8 @@ export interface Source {
   /** The text with comments, strings and regular expressions replaced by spaces, so that rules match only code. */
   readonly code: string;
   readonly imports: readonly Import[];
+  /** The strings, template parts and regular expressions, as they are written. */
+  readonly literals: readonly { readonly text: string; readonly start: number }[];
 }
 
 interface Span {
@@ -54,5 +56,6 @@ export function scan(text: string): Source {
       if (typeof literal.value === 'string' || 'regex' in literal) spans.push(literal);
     },
   }).visit(program);
-  return { code: blank(text, spans), imports };
+  const literals = spans.slice(comments.length).map(({ start, end }) => ({ text: text.slice(start, end), start }));
+  return { code: blank(text, spans), imports, literals };
 }

@@ -11,8 +11,8 @@ import { JsonSplitter } from '../../src/server/gateway/json-pieces.js';
 import { encodeJson } from '../../src/server/gateway/message-reader.js';
 import { type FieldType, type MessageType, messagesOf } from '../../src/server/gateway/message-types.js';
 import { jsonOf } from '../../src/server/gateway/message-writer.js';
-import { GATEWAY_PATHS } from '../../src/server/gateway/paths.js';
 import { createGatewayRoutes } from '../../src/server/gateway/routes.js';
+import { METHODS } from '../../src/server/method-info.js';
 import { createMethods } from '../../src/server/methods.js';
 import { FakeNode } from '../fakes/node.js';
 
@@ -79,7 +79,7 @@ function damaged(random: Random, text: string): string {
   return text.slice(0, at) + more + text.slice(at + random.below(3));
 }
 
-const PATHS = Object.keys(GATEWAY_PATHS);
+const PATHS = [...METHODS.values()].filter(({ gateway }) => gateway.length > 0).map(({ path }) => path);
 
 /** Checks that a message is either rejected or survives a round trip through JSON unchanged. */
 export function mapJson(random: Random): void {
@@ -123,7 +123,7 @@ const PATIENCE_MS = 20;
 export async function callGateway(random: Random): Promise<void> {
   const node = await FakeNode.create();
   const methods = createMethods(createApi(node.services)).filter(
-    ({ kind, path }) => kind === 'unary' && Object.hasOwn(GATEWAY_PATHS, path),
+    ({ kind, path }) => kind === 'unary' && PATHS.includes(path),
   );
   const runtime = { clock: realClock, timers: realTimers };
   for (let n = 0; n < CALLS; n++) {

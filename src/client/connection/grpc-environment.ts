@@ -3,6 +3,7 @@
 
 import { isIP } from 'node:net';
 import * as grpc from '@grpc/grpc-js';
+import { HealthService } from '../../../proto/gen/health.js';
 import { Code, clientErrors, explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
 import type {
@@ -177,7 +178,7 @@ class GrpcChannel implements Channel {
   async trouble(): Promise<string | undefined> {
     if (!this.isUnreachable) return undefined;
     const error = await new Promise<RpcError | undefined>((resolve) => {
-      this.unary('/grpc.health.v1.Health/Check', new Uint8Array(), performance.now() + PROBE_TIMEOUT_MS, resolve);
+      this.unary(HealthService.check.path, new Uint8Array(), performance.now() + PROBE_TIMEOUT_MS, resolve);
     });
     const text = LAST_ERROR.exec(error?.message ?? '')?.[1];
     return text && (explainTlsError(text, TLS_NAMES) ?? text.trim());

@@ -2,6 +2,7 @@
 // has the code that the client and server sides share.
 
 import type { Socket } from 'node:net';
+import { PeerService } from '../../../proto/gen/peer.js';
 import type { Link } from '../../runtime/ports.js';
 import { startTimer } from '../../timer.js';
 import { type FrameHandler, FrameReader, type ReadingSide } from '../http2/frame-reader.js';
@@ -25,7 +26,7 @@ import { type Header, HpackDecoder, HpackError } from '../http2/hpack.js';
 import { type AssemblyBudget, MESSAGE_HEADER_BYTES, MessageReader } from '../http2/messages.js';
 import { Output } from '../http2/output.js';
 
-export const EXCHANGE = '/hexkeep.peer.v1.Peer/Exchange';
+export const EXCHANGE = PeerService.exchange.path;
 
 /**
  * The HTTP/2 receive window. The default of 64 KiB per round trip would limit throughput to 0.7 MB/s at a round-trip

@@ -1,9 +1,9 @@
 // A member's figures of the last hour, computed from the differences between snapshots of its counters.
 
 import type { Sample } from '../../../proto/gen/diagnostics.js';
-import { KVService } from '../../../proto/gen/rpc.js';
 import { Code } from '../../errors.js';
 import type { Clock } from '../../runtime/ports.js';
+import { METHODS } from '../../server/method-info.js';
 import { SYNCS_MIN } from '../doctor/latency-checks.js';
 import { BUCKETS, Distribution } from '../metrics/distribution.js';
 import type { Figures } from '../metrics/figures.js';
@@ -13,8 +13,8 @@ export const SAMPLES_MAX = 360;
 /** How far back `recent` looks for the syncs of an idle member: five minutes. */
 const SNAPSHOTS_MAX = 30;
 
-const READS = [KVService.range.path];
-const WRITES = [KVService.put.path, KVService.deleteRange.path, KVService.txn.path];
+const READS = [...METHODS.values()].flatMap(({ path, metrics }) => (metrics === 'reads' ? path : []));
+const WRITES = [...METHODS.values()].flatMap(({ path, metrics }) => (metrics === 'writes' ? path : []));
 const SERVER_FAULTS = [Code.unknown, Code.deadlineExceeded, Code.internal, Code.unavailable, Code.dataLoss];
 
 /** The fields of a Sample that describe a moment. */

@@ -27,9 +27,6 @@ export const RECENT_MAX = 128;
 /** How long the slowest logged request is remembered; see `#admits`. */
 const SLOWEST_FOR_MS = 10_000;
 
-/** Diagnostics wait for members that do not respond. Their duration would hide the requests that they are meant to explain. */
-const asksAllMembers = ({ path }: MethodInfo<unknown>): boolean => /^\/hexkeep\.(diagnostics|usage)\./.test(path);
-
 export class SlowRequestLog implements RequestObserver, SlowRequests {
   count = 0;
   /** Requests that exceeded the threshold for applying. They are included in `count`. */
@@ -57,7 +54,7 @@ export class SlowRequestLog implements RequestObserver, SlowRequests {
   }
 
   completed(call: CallRecord, method: MethodInfo<unknown>): void {
-    if (call.durationMs > this.#fastMs && !method.waits && !asksAllMembers(method)) this.#examine(call, method);
+    if (call.durationMs > this.#fastMs && !method.waits && !method.asksAllMembers) this.#examine(call, method);
   }
 
   #examine(call: CallRecord, method: MethodInfo<unknown>): void {

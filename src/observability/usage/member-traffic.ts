@@ -20,10 +20,6 @@ import { readableBy, type Viewer } from './viewer.js';
 
 type Sample = Activity & Sampled;
 
-/** Requests for the cluster's status are left out, so that a monitoring tool does not report itself. */
-const STATUS_METHODS =
-  /\.(?:Usage|Diagnostics|Health|Server)\/|\.Cluster\/MemberList|\.Partitions\/List|\.Maintenance\/Status/;
-
 function originOf(user: string | undefined, { peer, commonName }: Pick<WatchClient, 'peer' | 'commonName'>): Origin {
   if (user !== undefined) return { caller: user, kind: CallerKind.USER, address: peer };
   if (commonName) return { caller: commonName, kind: CallerKind.CERTIFICATE, address: peer };
@@ -79,7 +75,7 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
     const priority = this.#all.draw(load, nowMs);
     const ownPriority = own === undefined ? 0 : own.draw(load, nowMs);
     if (priority === 0 && ownPriority === 0) return;
-    if (!method.isBulk && STATUS_METHODS.test(method.path)) return;
+    if (method.isStatus) return;
     const { request } = call;
     const ranges = request === undefined ? [] : method.keys(request);
     const isWrite = request !== undefined && method.isWrite(request);

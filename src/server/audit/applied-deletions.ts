@@ -2,10 +2,7 @@
 // resignation. They are taken from the events of this member's replicas, and matched with this member's in-flight
 // requests.
 
-import { LocksService } from '../../../proto/gen/hexkeep.js';
-import { type LeaseRevokeRequest, LeaseRevokeResponse, LeaseService } from '../../../proto/gen/rpc.js';
-import { ElectionService, type ResignRequest } from '../../../proto/gen/v3election.js';
-import { LockService, type UnlockRequest } from '../../../proto/gen/v3lock.js';
+import { LeaseRevokeResponse } from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
@@ -110,19 +107,9 @@ export class AppliedDeletions {
     }
   }
 
-  /** Starts tracking a request. Returns undefined unless it is a lease revocation, unlock, release or resignation. */
-  track(path: string, request: unknown): Tracked | undefined {
-    switch (path) {
-      case LeaseService.leaseRevoke.path:
-        return this.#trackRevocation((request as LeaseRevokeRequest).ID);
-      case LockService.unlock.path:
-      case LocksService.release.path:
-        return this.#trackRelease((request as UnlockRequest).key);
-      case ElectionService.resign.path:
-        return this.#trackRelease((request as ResignRequest).leader?.key ?? EMPTY);
-      default:
-        return undefined;
-    }
+  /** Starts tracking a request that revokes a lease, or releases the key of a lock or election. */
+  track(target: bigint | Uint8Array): Tracked {
+    return typeof target === 'bigint' ? this.#trackRevocation(target) : this.#trackRelease(target);
   }
 
   #trackRevocation(lease: bigint): Tracked {

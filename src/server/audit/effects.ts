@@ -1,14 +1,7 @@
 // Extracts from a response what a successful request changed.
 
-import { SessionsService } from '../../../proto/gen/hexkeep.js';
-import {
-  type DeleteRangeRequest,
-  DeleteRangeResponse,
-  KVService,
-  LeaseService,
-  type TxnRequest,
-  TxnResponse,
-} from '../../../proto/gen/rpc.js';
+import { SessionGrantResponse } from '../../../proto/gen/hexkeep.js';
+import { DeleteRangeResponse, LeaseGrantResponse, type TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
 import { type Codec, EMPTY } from '../../../proto/wire.js';
 import { LongMessage } from '../../rpc/handlers.js';
 import type { Deletion, Effects, Span } from './record.js';
@@ -35,27 +28,22 @@ function addExecuted(request: TxnRequest, response: TxnResponse, puts: Span[], d
   }
 }
 
-/**
- * Returns undefined if the response adds nothing to the record. Do not call it for read-only transactions, whose
- * responses may be huge.
- */
-export function effectsOf(path: string, request: unknown, response: unknown): Effects | undefined {
-  switch (path) {
-    case KVService.deleteRange.path: {
-      const { header, deleted } = decoded(DeleteRangeResponse, response);
-      return { revision: header?.revision, deleted: deletionOf(request as DeleteRangeRequest, deleted) };
-    }
-    case KVService.txn.path: {
-      const txn = decoded(TxnResponse, response);
-      const [puts, deleted]: [Span[], Deletion[]] = [[], []];
-      addExecuted(request as TxnRequest, txn, puts, deleted);
-      return { revision: txn.header?.revision, succeeded: txn.succeeded, puts, deleted };
-    }
-    case LeaseService.leaseGrant.path:
-      return { target: { ID: decoded(LeaseService.leaseGrant.response, response).ID } };
-    case SessionsService.grant.path:
-      return { target: { lease: decoded(SessionsService.grant.response, response).lease } };
-    default:
-      return undefined;
-  }
+export function effectsOfDeletion(request: Span, response: unknown): Effects {
+  const { header, deleted } = decoded(DeleteRangeResponse, response);
+  return { revision: header?.revision, deleted: deletionOf(request, deleted) };
 }
+
+/** Do not call it for read-only transactions, whose responses may be huge. */
+export function effectsOfTxn(request: TxnRequest, response: unknown): Effects {
+  const txn = decoded(TxnResponse, response);
+  const [puts, deleted]: [Span[], Deletion[]] = [[], []];
+  addExecuted(request, txn, puts, deleted);
+  return { revision: txn.header?.revision, succeeded: txn.succeeded, puts, deleted };
+}
+
+export const effectsOfGrant = (_: unknown, response: unknown): Effects => ({
+  target: { ID: decoded(LeaseGrantResponse, response).ID },
+});
+export const effectsOfSession = (_: unknown, response: unknown): Effects => ({
+  target: { lease: decoded(SessionGrantResponse, response).lease },
+});

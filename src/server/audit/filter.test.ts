@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { prefixEnd } from '../../../proto/slots.js';
-import type { KeyRange } from '../method-info.js';
+import type { KeyRange } from '../request-keys.js';
 import { AuditFilter } from './filter.js';
 
 const of = (key: string, rangeEnd: Uint8Array | string = ''): KeyRange => ({

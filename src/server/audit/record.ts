@@ -6,7 +6,7 @@ import { prefixEnd } from '../../../proto/slots.js';
 import { CODE_NAMES } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { isSingle, isToLast } from '../../mvcc/format/key-range.js';
-import type { KeyRange } from '../method-info.js';
+import type { KeyRange } from '../request-keys.js';
 import type { Verb } from '../verbs.js';
 
 export type Span = Pick<KeyRange, 'key' | 'rangeEnd'>;

@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LeaseGrantRequest, PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../../proto/gen/rpc.js';
 import { Code } from '../../errors.js';
+import { METHODS } from '../method-info.js';
 import { readJson } from './json.js';
 import { encodeJson } from './message-reader.js';
 import { type FieldType, type MessageType, messagesOf } from './message-types.js';
 import { jsonOf } from './message-writer.js';
-import { GATEWAY_PATHS } from './paths.js';
 
 const requestOf = (method: string): MessageType => messagesOf(`/etcdserverpb.${method}`).request;
 const encode = (method: string, json: string): Uint8Array => encodeJson(requestOf(method), readJson(json));
@@ -72,7 +72,9 @@ function kept(type: MessageType, json: object): object {
 }
 
 describe('messages and JSON', () => {
-  const types = Object.keys(GATEWAY_PATHS).flatMap((path) => Object.values(messagesOf(path)));
+  const types = [...METHODS.values()]
+    .filter(({ gateway }) => gateway.length > 0)
+    .flatMap(({ path }) => Object.values(messagesOf(path)));
 
   it.each(types.map((type) => [type.name, type] as const))('%s survives a round trip', (_, type) => {
     fc.assert(

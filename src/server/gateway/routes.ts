@@ -5,10 +5,12 @@ import type { CallObserver, HttpRequest, HttpResponse, HttpRoutes, RpcMethod } f
 import { defaultBudgetBytes, MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { methodNotAllowed } from '../http.js';
+import { METHODS } from '../method-info.js';
 import { GatewayCall, type GatewayMethod, type GatewayShared } from './json-call.js';
 import { messagesOf } from './message-types.js';
 import { HEADERS } from './over-http.js';
-import { GATEWAY_PATHS, GATEWAY_PREFIXES } from './paths.js';
+
+const PREFIXES = ['/v3/', '/v3beta/'];
 
 export interface GatewayOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'timers'>;
@@ -33,8 +35,8 @@ export function createGatewayRoutes(methods: readonly RpcMethod[], options: Gate
       served ??= { method, ...messagesOf(method.path) };
       return GatewayCall.answer(shared, served, request);
     };
-    for (const prefix of GATEWAY_PREFIXES) {
-      for (const path of GATEWAY_PATHS[method.path] ?? []) routes.set(prefix + path, route);
+    for (const prefix of PREFIXES) {
+      for (const path of METHODS.get(method.path)?.gateway ?? []) routes.set(prefix + path, route);
     }
   }
   return routes;

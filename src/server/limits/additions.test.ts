@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { KVService, type RequestOpInit, TxnRequest, type TxnRequestInit } from '../../../proto/gen/rpc.js';
+import { type RequestOpInit, TxnRequest, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { type Amounts, additionsOf } from './additions.js';
 
 const put = (key: string, valueBytes: number): RequestOpInit => ({
@@ -8,7 +8,7 @@ const put = (key: string, valueBytes: number): RequestOpInit => ({
 
 function amountsOf(txn: TxnRequestInit): Amounts {
   const request = TxnRequest.decode(TxnRequest.encode(txn));
-  const found = additionsOf(KVService.txn.path, request, Buffer.from('c/'), () => undefined);
+  const found = additionsOf(request, Buffer.from('c/'), () => undefined);
   return { keys: found?.keys ?? 0, bytes: found?.bytes ?? 0, historyBytes: found?.historyBytes ?? 0 };
 }
 

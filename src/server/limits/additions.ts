@@ -1,11 +1,10 @@
 // Computes how much a request may add to the quota usage of a key prefix: keys, bytes, bytes of MVCC history, and
 // leases.
 
-import { type LockAcquireRequest, LockKind, LocksService } from '../../../proto/gen/hexkeep.js';
+import { type LockAcquireRequest, LockKind } from '../../../proto/gen/hexkeep.js';
 import { KeyValue } from '../../../proto/gen/kv.js';
-import { KVService, type PutRequest, type RequestOp, type TxnRequest } from '../../../proto/gen/rpc.js';
-import { type CampaignRequest, ElectionService, type ProclaimRequest } from '../../../proto/gen/v3election.js';
-import { LockService } from '../../../proto/gen/v3lock.js';
+import type { PutRequest, RequestOp, TxnRequest } from '../../../proto/gen/rpc.js';
+import type { CampaignRequest, ProclaimRequest } from '../../../proto/gen/v3election.js';
 import { INTEGER_BYTES_MAX } from '../../../proto/integers.js';
 import { overlaps } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
@@ -14,12 +13,14 @@ import { changeBytes } from '../../mvcc/format/state-records.js';
 import { candidateKey, candidatePrefix, exclusive, shared } from '../../queue/candidate.js';
 
 /** A put that a request may execute. */
-interface Put extends Pick<PutRequest, 'key' | 'value' | 'lease'> {
+export interface Put extends Pick<PutRequest, 'key' | 'value' | 'lease'> {
   readonly ignoreValue?: boolean;
   /** The server will grant a new lease for this put. */
   readonly grantsLease?: boolean;
   /** `key` is a placeholder: the real key ends with the ID of a lease that the server has yet to grant. */
   readonly isUnnamed?: boolean;
+  /** For a lock or campaign request, the prefix of the queue of waiters that the key joins. */
+  readonly queue?: Buffer;
 }
 
 /** Upper bounds for whichever branches of a transaction are executed. Deletions are not subtracted. */
@@ -39,37 +40,23 @@ export interface Additions extends Amounts {
   /** Numbers of new keys and leases whose names or IDs are not known yet. */
   unnamedKeys: number;
   grantedLeases: number;
+  readonly queue: Put['queue'];
 }
 
-const CANDIDATES: ReadonlySet<string> = new Set([
-  LockService.lock.path,
-  LocksService.acquire.path,
-  ElectionService.campaign.path,
-]);
 /** The lease ID that gives the longest key for a lock or election waiter; such a key ends with its lease ID. */
 const LONGEST_LEASE = 2n ** 63n - 1n;
 /** An add counts as a put of the longest sum. */
 const LONGEST_SUM = new Uint8Array(INTEGER_BYTES_MAX);
 const RECORD_BYTES = changeBytes({ type: 'put', kv: KeyValue.empty() });
 
-/**
- * For a lock or campaign request, returns the prefix of the key that it creates to join the queue of waiters. Undefined
- * for other requests.
- */
-export const candidatePrefixOf = (path: string, request: unknown): Buffer | undefined =>
-  CANDIDATES.has(path) ? candidatePrefix((request as CampaignRequest).name) : undefined;
+export const putOfProclaim = ({ leader, value }: ProclaimRequest): Put | undefined =>
+  leader && { key: leader.key, value, lease: leader.lease, grantsLease: leader.lease === 0n };
 
-function singlePutOf(path: string, request: unknown): Put | undefined {
-  if (path === KVService.put.path) return request as PutRequest;
-  if (path === ElectionService.proclaim.path) {
-    const { leader, value } = request as ProclaimRequest;
-    return leader && { key: leader.key, value, lease: leader.lease, grantsLease: leader.lease === 0n };
-  }
-  const prefix = candidatePrefixOf(path, request);
-  if (prefix === undefined) return undefined;
-  const { lease = 0n, value = EMPTY, kind } = request as Partial<CampaignRequest & LockAcquireRequest>;
-  const key = candidateKey(prefix, kind === LockKind.SHARED ? shared : exclusive, lease || LONGEST_LEASE);
-  return { key, value, lease, grantsLease: lease === 0n, isUnnamed: lease === 0n };
+export function putOfCandidate(request: { name: Uint8Array } & Partial<CampaignRequest & LockAcquireRequest>): Put {
+  const { name, lease = 0n, value = EMPTY, kind } = request;
+  const queue = candidatePrefix(name);
+  const key = candidateKey(queue, kind === LockKind.SHARED ? shared : exclusive, lease || LONGEST_LEASE);
+  return { key, value, lease, grantsLease: lease === 0n, isUnnamed: lease === 0n, queue };
 }
 
 /**
@@ -77,8 +64,7 @@ function singlePutOf(path: string, request: unknown): Put | undefined {
  * member knows one.
  */
 export function additionsOf(
-  path: string,
-  request: unknown,
+  request: Put | TxnRequest,
   prefix: Uint8Array,
   current: (key: Uint8Array) => KeyValue | undefined,
 ): Additions | undefined {
@@ -89,6 +75,7 @@ export function additionsOf(
     leases: new Set<bigint>(),
     unnamedKeys: 0,
     grantedLeases: 0,
+    queue: 'key' in request ? request.queue : undefined,
   };
   const addPut = ({ key, value, lease, ignoreValue, grantsLease, isUnnamed }: Put, to: Amounts): void => {
     if (!overlaps(prefix, key, EMPTY)) return;
@@ -122,8 +109,7 @@ export function additionsOf(
     to.historyBytes += Math.max(one.historyBytes, other.historyBytes);
   };
   const sum = { keys: 0, bytes: 0, historyBytes: 0 };
-  const put = singlePutOf(path, request);
-  if (put !== undefined) addPut(put, sum);
-  else if (path === KVService.txn.path) addTxn(request as TxnRequest, sum);
+  if ('key' in request) addPut(request, sum);
+  else addTxn(request, sum);
   return sum.historyBytes === 0 ? undefined : Object.assign(all, sum);
 }

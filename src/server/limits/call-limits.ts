@@ -1,7 +1,6 @@
 // Matches requests against rate limits and quotas, and enforces them (docs/design/limits.md). Each member counts only
 // the requests that it receives.
 
-import { type AuthenticateRequest, AuthService } from '../../../proto/gen/auth.js';
 import { Limit, LimitEach, type LimitUsageInit } from '../../../proto/gen/hexkeep.js';
 import type { NamedLimit } from '../../../proto/gen/limits.js';
 import { overlaps } from '../../../proto/slots.js';
@@ -12,7 +11,7 @@ import type { NodeServices } from '../../kv/node-services.js';
 import type { UnaryHandler } from '../../rpc/handlers.js';
 import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
-import { type Verb, verbOf } from '../verbs.js';
+import type { Verb } from '../verbs.js';
 import { type Claim, limitsWrites, Quotas } from './quotas.js';
 import { Rate } from './rate.js';
 import type { Release } from './reservations.js';
@@ -126,13 +125,13 @@ export class CallLimits {
   take<Req>(method: MethodInfo<Req>, request: Req, { peer, commonName }: Caller, who: Principal | undefined): void {
     // Root-only methods are never limited, so that operators cannot be locked out.
     if (method.callers === 'root') return;
-    const verb = verbOf(method, request);
+    const verb = method.verbOf(request);
     // Public methods such as health checks are not limited. Logins are, because they are expensive.
     if (method.callers === 'everybody' && verb !== 'auth') return;
     const nowMs = this.#services.runtime.clock.monotonicMs();
     const user = who?.user.name ?? commonName ?? '';
     // A login has no user yet. A limit for a user applies to the logins under that name.
-    const login = method.path === AuthService.authenticate.path ? (request as AuthenticateRequest).name : undefined;
+    const login = method.loginOf(request);
     let known: string | undefined;
     const address = (): string => {
       known ??= plainAddress(hostOf(peer));
@@ -168,6 +167,6 @@ export class CallLimits {
       if (rate !== undefined) ratesToCharge.push([rate, caller]);
     }
     for (const [rate, caller] of ratesToCharge) rate.take(caller, nowMs);
-    if (claims.length > 0) this.#held?.push(this.#quotas.reserve(claims, method.path, request));
+    if (claims.length > 0) this.#held?.push(this.#quotas.reserve(claims));
   }
 }

@@ -2,7 +2,6 @@
 
 import type { Limit, LimitUsageInit } from '../../../proto/gen/hexkeep.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { type WatchRequest, WatchService } from '../../../proto/gen/rpc.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
@@ -11,7 +10,7 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { within } from '../../runtime/within.js';
 import type { MethodInfo } from '../method-info.js';
-import { type Additions, additionsOf, candidatePrefixOf } from './additions.js';
+import { type Additions, additionsOf } from './additions.js';
 import { CandidateReservations, type Release, Reserved } from './reservations.js';
 import { Usage } from './usage.js';
 
@@ -53,13 +52,10 @@ export class Quotas {
   }
 
   /** Throws if the request may exceed the quota. Returns undefined if it adds nothing that must be reserved. */
-  check<Req>(limit: Limit, { path }: MethodInfo<Req>, request: Req): Claim | undefined {
-    if (path === WatchService.watch.path) {
-      const isNew = (request as WatchRequest).createRequest !== undefined;
-      if (limit.watches > 0 && isNew) this.#addWatch(limit);
-      return undefined;
-    }
-    const additions = limitsWrites(limit) ? additionsOf(path, request, limit.prefix, this.#current) : undefined;
+  check<Req>(limit: Limit, method: MethodInfo<Req>, request: Req): Claim | undefined {
+    if (limit.watches > 0 && method.opensWatch(request)) this.#addWatch(limit);
+    const puts = limitsWrites(limit) ? method.adds(request) : undefined;
+    const additions = puts && additionsOf(puts, limit.prefix, this.#current);
     if (additions === undefined) return undefined;
     this.#checkAdditions(limit, additions);
     return [limit, additions];
@@ -69,12 +65,12 @@ export class Quotas {
    * Reserves what one request may add against each of its quotas, until the returned function is called. A lock or
    * campaign request's reservation ends earlier, when its key is written or after a timeout.
    */
-  reserve(claims: readonly Claim[], path: string, request: unknown): Release {
+  reserve(claims: readonly Claim[]): Release {
     const releases = claims.map(([limit, additions]) => this.#reservedOf(limit).add(additions));
     const release = (): void => {
       for (const one of releases) one();
     };
-    const prefix = candidatePrefixOf(path, request);
+    const prefix = claims[0]?.[1].queue;
     return prefix === undefined ? release : this.#candidates.add(prefix, release);
   }
 

@@ -1,6 +1,5 @@
 // Chooses the memory account that a call is charged to, and rejects some requests before they are received or decoded.
 
-import { KVService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { CallOrigin, RequestGate, RpcMethod } from '../../rpc/handlers.js';
@@ -14,30 +13,18 @@ const SURVEYED_BYTES_MIN = 256;
 /** Copies of a request that are charged for non-KV handlers, which derive keys and names from it and may keep them. */
 const COPIES = 3;
 
-function userOf({ services: { auth } }: Api, origin: CallOrigin): string | undefined {
-  // Check for credentials first, because throwing an exception costs more than the rest of a rejection.
-  const { metadata, commonName } = origin;
-  if (!metadata.has('token') && !metadata.has('authorization') && commonName === undefined) return undefined;
-  try {
-    return auth.identify(origin).user.name;
-  } catch {
-    return undefined;
-  }
-}
-
-export function createGate(api: Api, budget: MemoryBudget, method: RpcMethod): RequestGate {
-  const { interceptor, services } = api;
+export function createGate({ interceptor, services }: Api, budget: MemoryBudget, method: RpcMethod): RequestGate {
   const { auth, config } = services;
-  const { path, request: codec, kind } = method;
-  const info = methodInfo({ ...method, requestStream: false, responseStream: false });
-  const isPlainWrite = path === KVService.put.path || path === KVService.deleteRange.path;
-  const isFlat = isPlainWrite || path === KVService.range.path;
+  const { request: codec, kind } = method;
+  const info = methodInfo(method);
+  const isPlainWrite = info.memory === 'put' || info.memory === 'deletion';
+  const isFlat = isPlainWrite || info.memory === 'range';
   const copies = info.isBulk || kind === 'bidi' ? 0 : COPIES;
   const refuse = (origin: CallOrigin, error: Error): never =>
     interceptor.refuseUnread(info, codec.empty(), origin, error);
 
   const announce = (origin: CallOrigin, bytes: number): void => {
-    if (bytes > limits.largeMessageBytes && auth.enabled && userOf(api, origin) === undefined) {
+    if (bytes > limits.largeMessageBytes && auth.enabled && interceptor.identify(origin) === undefined) {
       // A stream that was opened with a valid token stays authenticated after that token expires.
       const wasUser = kind === 'bidi' && users.has(origin);
       if (!wasUser) interceptor.authorizeUnread(info, codec.empty(), origin);
@@ -51,7 +38,7 @@ export function createGate(api: Api, budget: MemoryBudget, method: RpcMethod): R
   return {
     open(origin): MemoryHold {
       if (!auth.enabled) return budget.forAddress(origin.peer);
-      const user = userOf(api, origin);
+      const user = interceptor.identify(origin)?.user.name;
       if (user === undefined) return budget.forAddress(origin.peer, true);
       if (kind === 'bidi') users.add(origin);
       return budget.forUser(user);

@@ -1,8 +1,7 @@
 // Applies the memory budget to the method table. Each method gets early admission checks (a gate), large responses wait
 // for memory, and requests whose cost is not evident from their size run with limited concurrency.
 
-import { AuthService } from '../../../proto/gen/auth.js';
-import { KVService, MaintenanceService, type PutRequest, type TxnRequest } from '../../../proto/gen/rpc.js';
+import type { PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { groupsOfTxn } from '../../kv/request-helpers.js';
 import { lacksLeader, rangeBytesMax, UnsizedReadLimiter } from '../../kv/response-bounds.js';
 import { limits } from '../../limits.js';
@@ -53,26 +52,25 @@ export class Metering {
   }
 
   #unary(method: Extract<RpcMethod, { kind: 'unary' }>): Handler {
-    const { path, handler } = method;
-    if (path === KVService.range.path) return handler;
-    if (path === AuthService.authenticate.path) return queued(this.#logins, handler);
-    if (path === MaintenanceService.hash.path || path === MaintenanceService.hashKV.path)
-      return queued(this.#stateHashes, handler);
-    const info: MethodInfo<never> = methodInfo({ ...method, requestStream: false, responseStream: false });
-    return this.#paced(path, info, info.isBulk ? this.#bounded(path, handler) : chargingResponse(info, handler));
+    const { handler } = method;
+    const info: MethodInfo<never> = methodInfo(method);
+    if (info.memory === 'range') return handler;
+    if (info.memory === 'login') return queued(this.#logins, handler);
+    if (info.memory === 'hash') return queued(this.#stateHashes, handler);
+    return this.#paced(info, info.isBulk ? this.#bounded(info, handler) : chargingResponse(info, handler));
   }
 
   /**
    * Paces large writes. A burst of them would fill the Raft log's queues, which heartbeats and all other writes share.
    */
-  #paced(path: string, info: MethodInfo<never>, handler: Handler): Handler {
+  #paced(info: MethodInfo<never>, handler: Handler): Handler {
     const { timers } = this.#api.services.runtime;
     return (request, context) => {
       const { raw, memory } = context;
       if (raw.length <= limits.largeMessageBytes || memory === undefined || !info.isWrite(request)) {
         return handler(request, context);
       }
-      const isStalled = (): boolean => info.isBulk === true && this.#lacksLeader(path, request);
+      const isStalled = (): boolean => info.isBulk === true && this.#lacksLeader(info, request);
       return this.#largeWrites.runOrDivert(memory.account, raw.length, context, isStalled, async (leave) => {
         const timer = info.waits ? timers.after(limits.largeWriteWaitingMs, leave) : undefined;
         if (info.isBulk) memory.account.writing++;
@@ -90,8 +88,8 @@ export class Metering {
    * Limits writes that may return large responses. Such a response is built when the write is applied, and cannot wait
    * for memory then.
    */
-  #bounded(path: string, handler: Handler): Handler {
-    const isTxn = path === KVService.txn.path;
+  #bounded(info: MethodInfo<never>, handler: Handler): Handler {
+    const isTxn = info.memory === 'txn';
     const { services } = this.#api;
     const ofPrevious = ({ prevKv, rangeEnd }: { prevKv: boolean; rangeEnd?: Uint8Array }): number =>
       prevKv ? rangeBytesMax(services, { rangeEnd }) : 0;
@@ -116,22 +114,22 @@ export class Metering {
         // Requesting one byte makes the write wait while the caller's unsent responses fill its share of the memory
         // budget. A large put skips this, because the puts queued behind it already fill that share and the one allowed
         // overdraft, so it would never proceed. The share for new requests already limits how many large puts run.
-        const isCovered = context.raw.length > limits.smallCallBytes && path === KVService.put.path;
+        const isCovered = context.raw.length > limits.smallCallBytes && info.memory === 'put';
         const granted = isCovered ? undefined : memory.grow(1);
         return granted === undefined ? handler(request, context) : granted.then(() => handler(request, context));
       };
       return this.#readingWrites.run(memory, bytes, context, write, {
-        isStalled: () => this.#lacksLeader(path, request),
+        isStalled: () => this.#lacksLeader(info, request),
       });
     };
   }
 
   /** Whether a write goes to a partition without a leader, while other partitions could be served. */
-  #lacksLeader(path: string, request: TxnRequest & Pick<PutRequest, 'key'>): boolean {
+  #lacksLeader(info: MethodInfo<never>, request: TxnRequest & Pick<PutRequest, 'key'>): boolean {
     const { router } = this.#api.services;
     if (router.inUse.length === 1 || !router.inUse.some(lacksLeader)) return false;
     try {
-      const groups = path === KVService.txn.path ? groupsOfTxn(router, request, true) : [router.forKey(request.key)];
+      const groups = info.memory === 'txn' ? groupsOfTxn(router, request, true) : [router.forKey(request.key)];
       return groups.some(lacksLeader);
     } catch {
       // The handler reports why the request can not be routed.

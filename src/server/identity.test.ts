@@ -1,0 +1,65 @@
+import { beforeEach, expect, it, type MockInstance, vi } from 'vitest';
+import { KVService, RangeRequest } from '../../proto/gen/rpc.js';
+import { FakeContext } from '../../test/fakes/call.js';
+import { FakeNode } from '../../test/fakes/node.js';
+import { errors } from '../errors.js';
+import { UserAction } from '../mvcc/tables/user-table.js';
+import { CallRecord } from '../rpc/call-record.js';
+import type { RpcMethod } from '../rpc/handlers.js';
+import { MemoryBudget } from '../rpc/memory-budget.js';
+import type { RecordFile } from '../runtime/ports.js';
+import { createApi } from './api.js';
+import { Audit } from './audit/audit.js';
+import { createMethods } from './methods.js';
+
+const TTL_SECONDS = 5;
+
+let node: FakeNode;
+let identify: MockInstance;
+let records: string[];
+/** Runs a get that has arrived, and has been charged to its user's memory account. */
+let serve: () => Promise<unknown>;
+
+beforeEach(async () => {
+  node = await FakeNode.create({ authToken: { ttlSeconds: TTL_SECONDS } });
+  const { auth, runtime } = node.services;
+  records = [];
+  const file = { write: (record: string) => void records.push(record) } as unknown as RecordFile;
+  const api = createApi(node.services, new Audit(node.services, file, 'verb=read'));
+  const methods = createMethods(api, undefined, new MemoryBudget(2 ** 28, runtime.timers));
+  const range = methods.find(({ path }) => path === KVService.range.path) as RpcMethod & { kind: 'unary' };
+  const password = await auth.hashOf({ password: 'secret', hashedPassword: '' });
+  await auth.change(UserAction.addRole, { role: 'root' });
+  for (const user of ['root', 'anna']) {
+    await auth.change(UserAction.addUser, { user, password });
+    await auth.change(UserAction.grantRole, { user, role: 'root' });
+  }
+  await auth.enable();
+  const raw = RangeRequest.encode({ key: Buffer.from('k') });
+  const caller = new FakeContext(raw, { token: await auth.authenticate('anna', 'secret') });
+  const context = Object.assign(caller, { record: new CallRecord(range, caller, runtime.clock.monotonicMs()) });
+  identify = vi.spyOn(auth, 'identify');
+  range.gate?.open(context).close();
+  serve = async () => range.handler(RangeRequest.decode(raw), context);
+});
+
+it('identifies the caller once for the memory budget, the audit log and authorization', async () => {
+  await serve();
+  expect(identify).toHaveBeenCalledTimes(1);
+  expect(records.map((record) => JSON.parse(record))).toMatchObject([{ user: 'anna', code: 'OK' }]);
+});
+
+it('rejects a call whose token expired while it waited', async () => {
+  await node.scheduler.advance(1_000 * TTL_SECONDS + 1);
+  await expect(serve()).rejects.toThrow(errors.invalidAuthToken().message);
+});
+
+it('rejects a call whose user was deleted while it waited', async () => {
+  await node.services.auth.change(UserAction.deleteUser, { user: 'anna' });
+  await expect(serve()).rejects.toThrow(errors.invalidAuthToken().message);
+});
+
+it('rejects a call whose user lost the permission while it waited', async () => {
+  await node.services.auth.change(UserAction.revokeRole, { user: 'anna', role: 'root' });
+  await expect(serve()).rejects.toThrow(errors.permissionDenied().message);
+});
