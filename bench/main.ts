@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { removeFolder, temporaryFolder } from '../test/harness/cleanup.js';
+import { etcdCaption } from './clusters/etcd-version.js';
 import { type Server, serversFor } from './clusters/servers.js';
 import { removeCertificates, type Subject, start } from './clusters/subject.js';
 import { summarizeProfiles } from './measure/profile.js';
@@ -24,6 +25,7 @@ type OnMeasurement = (server: Server, measurement: Measurement) => void;
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2));
+  const caption = options.peer === 'etcd' || options.peerOnly ? etcdCaption() : '';
   const profiles = options.profile ? temporaryFolder('profiles') : undefined;
   const table: RowResult[] = [];
   let failed = 0;
@@ -54,7 +56,7 @@ async function main(): Promise<void> {
     table.push({ title: row.title, results: new Map([...results].map(([{ name }, found]) => [name, found])) });
     if (profiles !== undefined) note(`\n== ${row.name}\n${summarizeProfiles(join(profiles, row.name))}`);
   }
-  const text = formatTable(table);
+  const text = `${caption}${formatTable(table)}`;
   process.stdout.write(`${text}\n`);
   if (options.out !== undefined) writeFileSync(resolve(options.out), `${text}\n`);
   if (profiles !== undefined) removeFolder(profiles);

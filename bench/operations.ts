@@ -2,6 +2,7 @@
 
 import { Command } from 'commander';
 import { limits } from '../src/limits.js';
+import { etcdCaption } from './clusters/etcd-version.js';
 import { servers } from './clusters/servers.js';
 import { OPERATIONS_PER_TXN } from './load/fill.js';
 import { note } from './note.js';
@@ -33,6 +34,7 @@ if (requestBytes >= limits.requestBytesMax) {
   process.exit(2);
 }
 
+if (options.peer === 'etcd') process.stdout.write(etcdCaption());
 const columns = servers({ ...options, peerOnly: false, partitions: [] }).map((server) => ({
   name: server.name,
   server,

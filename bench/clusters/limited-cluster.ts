@@ -10,6 +10,7 @@ import { percentiles } from '../measure/latencies.js';
 import { nowUs, profilingOptions, type Span } from '../measure/profile.js';
 import { PEER } from '../measure/result-table.js';
 import { measureTraffic, type Traffic } from '../measure/traffic.js';
+import { note } from '../note.js';
 import { CpuShares } from './cgroup.js';
 
 const VALUE = Buffer.alloc(256, 'v');
@@ -29,8 +30,6 @@ const ROUND_SETTLE_MS = 7_000;
  * default election timeout of one second would turn those stalls into elections. etcd gets the same flags.
  */
 const ELECTION_FLAGS = ['--heartbeat-interval=500', '--election-timeout=5000'];
-
-export const note = (text: string): void => void process.stderr.write(`${text}\n`);
 
 export interface Setup {
   readonly name: string;

@@ -24,7 +24,7 @@ export interface RowResult {
 }
 
 /** The median of several measurements, computed separately for each figure. */
-function middle(all: readonly Measurement[]): Measurement {
+export function middle(all: readonly Measurement[]): Measurement {
   const of = (pick: (m: Measurement) => number | undefined): number | undefined => {
     const values = all.map(pick).filter((v) => v !== undefined);
     return values.length === 0 ? undefined : median(values);

@@ -4,6 +4,7 @@
 import { parseArgs } from 'node:util';
 import { Client, type KeyValue, op, textOf, when } from '../../src/client/index.js';
 import { Cluster } from '../../test/harness/cluster.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 import { percentiles } from '../measure/latencies.js';
 
@@ -88,6 +89,7 @@ async function run(server: Server, method: Method): Promise<Result> {
   }
 }
 
+process.stdout.write(etcdCaption());
 console.log(`${WORKERS} workers, one counter, three members, ${SECONDS} s\n`);
 console.log('| store | method | increments/s | times the first row | attempts per increment | p99 ms |');
 console.log('| --- | --- | ---: | ---: | ---: | ---: |');

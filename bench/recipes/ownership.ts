@@ -9,6 +9,7 @@ import { track } from '../../test/harness/cleanup.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import type { Kind } from '../../test/harness/member.js';
 import { sleep, until } from '../../test/harness/wait.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
 
 const WORKER = fileURLToPath(new URL('./ownership-worker.js', import.meta.url));
 const TTL_SECONDS = 30;
@@ -152,6 +153,7 @@ async function measure(kind: Kind): Promise<Record<string, string>> {
   }
 }
 
+process.stdout.write(etcdCaption());
 const [hexkeep, etcd] = [await measure('hexkeep'), await measure('etcd')];
 const rows = Object.keys(hexkeep).map((title) => `| ${title} | ${hexkeep[title]} | ${etcd[title]} |\n`);
 process.stdout.write(

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util';
 import type { RequestOpInit } from '../../proto/gen/rpc.js';
 import { Client, op, type Session, Txn, when } from '../../src/client/index.js';
 import { Cluster } from '../../test/harness/cluster.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 
 const { values } = parseArgs({
@@ -154,6 +155,7 @@ async function run(server: Server, method: Method): Promise<Result> {
   }
 }
 
+process.stdout.write(etcdCaption());
 console.log(`${WORKERS} workers, queues of ${JOBS} jobs, three members, ${SECONDS} s\n`);
 console.log('| store | method | jobs/s | times the first row | attempts per job |\n| --- | --- | ---: | ---: | ---: |');
 let baseline: number | undefined;

@@ -1,9 +1,8 @@
 // Draws throughput and p99 latency as an SVG bar chart.
 
 import { formatNumber, type Measurement, OURS, PEER } from '../measure/result-table.js';
-import { figuresOf, type RowOutcomes } from './results.js';
-
-const CHARTED = ['put1', 'put64', 'put1000', 'newput64', 'bigput64', 'get64', 'cas64', 'kubernetes', 'watch'];
+import { gapRow } from '../rows/failover.js';
+import { figuresOf, headlineRows, type RowOutcomes, type RowResults } from './results.js';
 
 const WIDTH = 880;
 const TOP = 76;
@@ -54,8 +53,9 @@ function bars({ outcomes }: RowOutcomes, y: number, panel: (typeof PANELS)[numbe
   });
 }
 
-export function chart(all: readonly RowOutcomes[]): string {
-  const rows = CHARTED.flatMap((name) => all.filter((row) => row.name === name));
+export function chart(main: RowResults): string {
+  // The failover has no throughput, and its p99 is an outage.
+  const rows = headlineRows(main).filter(({ name }) => name !== gapRow.name);
   const height = TOP + rows.length * ROW_HEIGHT + 28;
   const parts = [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img">`,
@@ -65,7 +65,7 @@ export function chart(all: readonly RowOutcomes[]): string {
     bar(MARGIN, 22, BAR_HEIGHT, OURS),
     text(MARGIN + 20, 34, 'Hexkeep'),
     bar(MARGIN + 100, 22, BAR_HEIGHT, PEER),
-    text(MARGIN + 120, 34, 'etcd'),
+    text(MARGIN + 120, 34, `etcd ${main.etcd}`),
     ...PANELS.flatMap(({ x, title, hint }) => [text(x, 34, title, 'heading'), text(x, 52, hint, 'muted')]),
     ...rows.flatMap((row, i) => {
       const y = TOP + i * ROW_HEIGHT;

@@ -3,27 +3,23 @@
 import { Cluster } from '../../test/harness/cluster.js';
 import { clusterOptions, type Server } from '../clusters/servers.js';
 import { type Load, measure, warmUp } from '../measure/measure.js';
-import { describeMeasurement, type Measurement } from '../measure/result-table.js';
+import { describeMeasurement, type Measurement, middle } from '../measure/result-table.js';
 import { withinSeconds } from '../measure/time-limit.js';
 import { note } from '../note.js';
-import { type Failure, failureOf } from '../operations/run-scenario.js';
+import { type Failure, failureOf, isFailure } from '../operations/run-scenario.js';
 import { rows as allRows, rowsNamed } from '../rows/all-rows.js';
 import type { Row } from '../rows/row.js';
 import type { RowOutcomes } from './results.js';
 
-/**
- * The rows of a group share a cluster, which saves filling it again. A row that writes much history comes last or
- * before a row without a target, because the faster product would leave more history to the next row.
- */
-export const GROUPS: readonly (readonly Row[])[] = [
-  'get64,get1000,get1,put1,watch',
-  'put64,cas64',
-  'put1000,hotput64',
-  'newput64,lock64,keepalive64',
-  'bigget64,bigput64',
-  'kubernetes',
-  'gap',
-].map(rowsNamed);
+type Groups = readonly (readonly Row[])[];
+
+/** The rows of each part. The rows of a group share a cluster, in this order, which saves filling it again. */
+export const GROUPS: Readonly<Record<'main' | 'more', Groups>> = {
+  main: ['get64,put64,cas64,watch', 'bigput64', 'kubernetes', 'gap'].map(rowsNamed),
+  more: ['get1000,get1,put1', 'put1000,hotput64', 'newput64,lock64,keepalive64', 'bigget64'].map(rowsNamed),
+};
+
+type Outcome = Measurement | Failure;
 
 type Limits = Load & { readonly timeout: number };
 
@@ -32,7 +28,7 @@ async function measureGroup(
   rows: readonly Row[],
   server: Server,
   limits: Limits,
-  report: (row: Row, outcome: Measurement | Failure) => void,
+  report: (row: Row, outcome: Outcome) => void,
 ): Promise<void> {
   let cluster: Cluster | undefined;
   const filled = new Set<Row['fill']>();
@@ -54,22 +50,48 @@ async function measureGroup(
   await cluster?.close();
 }
 
-/** Measures the published rows, or each of `only` on its own cluster. Returns them in the order of the table. */
+/** Measures a group on a new cluster of `server`, and reports each of its rows once. */
+export type GroupMeter = (
+  rows: readonly Row[],
+  server: Server,
+  report: (row: Row, outcome: Outcome) => void,
+) => Promise<void>;
+
+export const onClusters =
+  (limits: Limits): GroupMeter =>
+  (rows, server, report) =>
+    measureGroup(rows, server, limits, (row, outcome) => {
+      report(row, outcome);
+      note(
+        `${row.name} ${server.name}: ${isFailure(outcome) ? `FAILED: ${outcome.error}` : describeMeasurement(outcome)}`,
+      );
+    });
+
+/**
+ * Measures each group `runs` times, and returns the medians in the order of the table. The servers take turns, so that a
+ * change in the machine's speed affects them alike. A disruptive row has rounds of its own, and runs once. A row counts
+ * as failed if any of its runs fails.
+ */
 export async function measureRows(
-  only: readonly Row[] | undefined,
+  groups: Groups,
   servers: readonly Server[],
-  limits: Limits,
+  runs: number,
+  meter: GroupMeter,
 ): Promise<RowOutcomes[]> {
-  const found = new Map<Row, RowOutcomes['outcomes']>();
-  for (const group of only?.map((row) => [row]) ?? GROUPS)
-    for (const server of servers)
-      await measureGroup(group, server, limits, (row, outcome) => {
-        found.set(row, { ...found.get(row), [server.name]: outcome });
-        const text = 'error' in outcome ? `FAILED: ${outcome.error}` : describeMeasurement(outcome);
-        note(`${row.name} ${server.name}: ${text}`);
-      });
-  return allRows.flatMap((row) => {
-    const outcomes = found.get(row);
-    return outcomes === undefined ? [] : [{ name: row.name, title: row.title, outcomes }];
-  });
+  const found: { readonly row: Row; readonly server: Server; readonly outcome: Outcome }[] = [];
+  for (const group of groups)
+    for (let run = 0; run < (group.every((row) => row.disruptive === true) ? 1 : runs); run++)
+      for (const server of run % 2 === 0 ? servers : servers.toReversed())
+        await meter(group, server, (row, outcome) => found.push({ row, server, outcome }));
+  const combined = (row: Row, server: Server): Outcome => {
+    const all = found.filter((one) => one.row === row && one.server === server).map(({ outcome }) => outcome);
+    return all.find(isFailure) ?? middle(all as Measurement[]);
+  };
+  return allRows
+    .filter((row) => groups.flat().includes(row))
+    .map((row) => ({
+      name: row.name,
+      title: row.title,
+      outcomes: Object.fromEntries(servers.map((server) => [server.name, combined(row, server)])),
+    }));
 }

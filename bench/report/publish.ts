@@ -1,11 +1,13 @@
 // Writes the results, the page and the chart into a folder that is laid out like docs/.
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
 import { ROOT } from '../../test/harness/paths.js';
 import { note } from '../note.js';
-import { type Sections, withSections } from './sections.js';
+import { chart } from './chart.js';
+import type { Comparison } from './results.js';
+import { comparisonSections, readmeSections, type Sections, withSections } from './sections.js';
 
 /** The page that shows each set of results. */
 const PAGES = {
@@ -13,6 +15,8 @@ const PAGES = {
   scaling: 'benchmarks.md',
   'encrypted-scaling': join('benchmarks', 'encrypted.md'),
 };
+
+export const DOCS = join(ROOT, 'docs');
 
 type Name = keyof typeof PAGES;
 
@@ -47,10 +51,23 @@ const rounded = (_key: string, value: unknown): unknown =>
 export function publish(folder: string, name: Name, results: object, sections: Sections): void {
   write(resultsFile(folder, name), `${JSON.stringify(results, rounded, 2)}\n`);
   const page = join(folder, PAGES[name]);
-  write(page, withSections(readFileSync(existsSync(page) ? page : join(ROOT, 'docs', PAGES[name]), 'utf8'), sections));
+  write(page, withSections(readFileSync(existsSync(page) ? page : join(DOCS, PAGES[name]), 'utf8'), sections));
 }
 
-export const publishChart = (folder: string, svg: string): void => write(join(folder, 'images', 'benchmark.svg'), svg);
+/**
+ * Replaces the given parts of the comparison, and keeps the others: those of the folder, or else the published ones. Only
+ * the project's own docs/ has a README beside it.
+ */
+export function publishComparison(folder: string, parts: Partial<Comparison>): void {
+  const earlier = saved<Comparison>(existsSync(resultsFile(folder, 'comparison')) ? folder : DOCS, 'comparison');
+  // The tables must show the figures as they are saved, or rounding could change them when they are rendered again.
+  const results = JSON.parse(JSON.stringify({ ...earlier, ...parts }, rounded)) as Comparison;
+  publish(folder, 'comparison', results, comparisonSections(results));
+  write(join(folder, 'images', 'benchmark.svg'), chart(results.main));
+  if (resolve(folder) !== DOCS) return;
+  const readme = join(ROOT, 'README.md');
+  write(readme, withSections(readFileSync(readme, 'utf8'), readmeSections(results)));
+}
 
 /** Reads the results of an earlier run. Exits if there are none. */
 export function saved<T>(folder: string | undefined, name: Name): T {

@@ -1,32 +1,73 @@
-// The generated parts of docs/benchmarks.md, by the names of their markers.
+// The generated parts of docs/benchmarks.md and the README, by the names of their markers.
 
 import { largeValues } from '../operations/all-operations.js';
-import type { Comparison, Run, Scaling } from './results.js';
-import { costTable, operationsTable, operationVerdicts, rowsTable, rowVerdicts, scalingTable } from './tables.js';
-import { GROWTH_MAX, SCALING_FACTOR } from './targets.js';
+import {
+  type Comparison,
+  type Conditions,
+  headlineRows,
+  isEtcd34,
+  type OperationResults,
+  type RowResults,
+  type Run,
+  type Scaling,
+} from './results.js';
+import {
+  costTable,
+  headlineTable,
+  operationsTable,
+  operationVerdicts,
+  rowsTable,
+  rowVerdicts,
+  scalingTable,
+} from './tables.js';
+import { GROWTH_MAX, SCALING_FACTOR, type Verdict } from './targets.js';
 
 export type Sections = Readonly<Record<string, string>>;
 
 const count = (n: number): string => n.toLocaleString('en-US');
 const machine = ({ date, cores, node }: Run): string => `on ${date} with ${cores} cores and Node.js ${node}`;
 
-export function comparisonSections(results: Comparison): Sections {
-  const { run, etcd, keys, valueBytes, seconds, warmUp, rows, operations } = results;
-  const all = [...rows.flatMap(rowVerdicts), ...operations.flatMap(operationVerdicts)];
-  const met = all.filter(({ isMet }) => isMet === true).length;
+const measured = ({ run, etcd, etcdBuild }: Conditions): string =>
+  `Measured ${machine(run)}, beside etcd ${etcd}${etcdBuild === undefined ? '' : ` (${etcdBuild})`}.`;
+
+const method = ({ runs, seconds, warmUp, keys }: RowResults): string =>
+  `Each figure is ${runs === 1 ? 'one run' : `the median of ${runs} alternating runs`} of ${seconds} s after ${warmUp} s of warm-up, with ${count(keys)} keys.`;
+
+const CELLS = 'Cells show Hexkeep / etcd.';
+
+const score = (all: readonly Verdict[]): string =>
+  `Hexkeep meets ${all.filter(({ isMet }) => isMet === true).length} of the ${all.length} targets in this table.`;
+
+const rowsSection = (results: RowResults): string =>
+  `${measured(results)}\n${method(results)}\n${CELLS} ${score(results.rows.flatMap(rowVerdicts))}\n\n${rowsTable(results.rows)}`;
+
+function operationsSection(results: OperationResults): string {
+  const { keys, valueBytes, operations } = results;
   const large = largeValues(results);
-  return {
-    summary: `Measured ${machine(run)}, beside etcd ${etcd}. Hexkeep meets ${met} of its ${all.length} targets.`,
-    rows: [
-      `Each row is one measurement of ${seconds} s after ${warmUp} s of warm-up, with ${count(keys)} keys. Cells show Hexkeep / etcd.`,
-      rowsTable(rows),
-    ].join('\n\n'),
-    operations: [
-      `Each operation runs once on ${count(keys)} keys. Cells show Hexkeep / etcd. The values have ${count(valueBytes)} B from the fill to the\n` +
-        `watched deletion, and 256 B after it. The large values are ${count(large.keys)} of ${count(large.valueBytes / 1_000)} kB.`,
-      operationsTable(operations),
-    ].join('\n\n'),
-  };
+  return [
+    measured(results),
+    `Each operation runs once on ${count(keys)} keys. The values have ${count(valueBytes)} B from the fill to the watched deletion, and 256 B after it.`,
+    `The large values are ${count(large.keys)} of ${count(large.valueBytes / 1_000)} kB. ${CELLS} ${score(operations.flatMap(operationVerdicts))}`,
+    '',
+    operationsTable(operations),
+  ].join('\n');
+}
+
+/** Has a section for each of the given parts. */
+export const comparisonSections = ({ main, more, operations }: Partial<Comparison>): Sections => ({
+  ...(main !== undefined && { main: rowsSection(main) }),
+  ...(more !== undefined && { more: rowsSection(more) }),
+  ...(operations !== undefined && { operations: operationsSection(operations) }),
+});
+
+const OLD_ETCD =
+  'Current releases of etcd are faster than 3.4, so expect lower ratios beside them. Gets and compare-and-set (CAS) are left out, because\n' +
+  '[etcd 3.4 is slow at them after a bulk load](docs/benchmarks.md#etcd-34).';
+
+export function readmeSections({ main }: Comparison): Sections {
+  const introduction = `${measured({ ...main, etcdBuild: undefined })}\n${method(main)} ${CELLS}`;
+  const paragraphs = [introduction, headlineTable(headlineRows(main)), ...(isEtcd34(main) ? [OLD_ETCD] : [])];
+  return { performance: paragraphs.join('\n\n') };
 }
 
 export function scalingSections({ run, keys, members, isEncrypted, operations, heap }: Scaling): Sections {

@@ -2,7 +2,7 @@
 
 import { BLOCK_MS_MIN, type Cost } from '../measure/cost.js';
 import { OTHER_CORES_MAX } from '../measure/measure.js';
-import { formatNumber, OURS, PEER } from '../measure/result-table.js';
+import { formatNumber, type Measurement, OURS, PEER } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import { isFailure } from '../operations/run-scenario.js';
 import { figuresOf, type RowOutcomes } from './results.js';
@@ -58,16 +58,36 @@ export const rowVerdicts = ({ name, outcomes }: RowOutcomes): Verdict[] =>
 export const operationVerdicts = ({ name, outcomes }: OperationResult): Verdict[] =>
   verdicts(OPERATION_TARGETS[name], figuresOf(outcomes, OURS), figuresOf(outcomes, PEER));
 
+function titleOf({ title, outcomes }: RowOutcomes): string {
+  const isNoisy = [OURS, PEER].some((server) => (figuresOf(outcomes, server)?.otherCores ?? 0) > OTHER_CORES_MAX);
+  return isNoisy ? `${title} (noisy)` : title;
+}
+
+const throughputRatio = (ours: Measurement | undefined, etcd: Measurement | undefined): string =>
+  times((ours?.perSecond ?? Number.NaN) / (etcd?.perSecond ?? Number.NaN));
+
+/** The README's table; each cell has Hexkeep's figure and then etcd's. */
+export function headlineTable(rows: readonly RowOutcomes[]): string {
+  const lines = rows.map((row) => {
+    const [ours, etcd] = [figuresOf(row.outcomes, OURS), figuresOf(row.outcomes, PEER)];
+    const cell = (figure: keyof Measurement): string =>
+      (ours ?? etcd) !== undefined && (ours ?? etcd)?.[figure] === undefined
+        ? '–'
+        : pairOf(ours, etcd)((m) => formatNumber(m[figure]));
+    return [titleOf(row), cell('perSecond'), throughputRatio(ours, etcd), cell('p50Ms'), cell('p99Ms'), cell('cpuUs')];
+  });
+  return table(['workload', 'requests/s:', 'ratio:', 'p50 ms:', 'p99 ms:', 'server CPU µs/request:'], lines);
+}
+
 /** Throughput and latency; each cell has Hexkeep's figure and then etcd's. */
 export function rowsTable(rows: readonly RowOutcomes[]): string {
   const lines = rows.map((row) => {
     const [ours, etcd] = [figuresOf(row.outcomes, OURS), figuresOf(row.outcomes, PEER)];
     const pair = pairOf(ours, etcd);
-    const isNoisy = Math.max(ours?.otherCores ?? 0, etcd?.otherCores ?? 0) > OTHER_CORES_MAX;
     return [
-      isNoisy ? `${row.title} (noisy)` : row.title,
+      titleOf(row),
       pair((m) => formatNumber(m.perSecond)),
-      times((ours?.perSecond ?? Number.NaN) / (etcd?.perSecond ?? Number.NaN)),
+      throughputRatio(ours, etcd),
       ...(['p50Ms', 'p99Ms', 'cpuUs', 'generatorUs'] as const).map((figure) => pair((m) => formatNumber(m[figure]))),
       verdictCell(rowVerdicts(row)),
     ];

@@ -9,6 +9,7 @@ import { KVService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import type { Kind } from '../../test/harness/member.js';
 import { sleep } from '../../test/harness/wait.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
 import { WireClient } from '../load/wire-client.js';
 import { residentBytes } from '../measure/cpu.js';
 import { percentiles } from '../measure/latencies.js';
@@ -178,6 +179,7 @@ async function run(kind: Kind): Promise<void> {
   }
 }
 
+if (options.peer === 'etcd') process.stdout.write(etcdCaption());
 process.stdout.write(
   '| server | concurrent range | response MB | duration ms | put ms: p50, p99, worst | get | get on the same connection | failed | elections | peak memory MB |\n' +
     '| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n',

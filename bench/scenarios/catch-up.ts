@@ -8,6 +8,7 @@ import { KVService, WatchService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import type { Kind, Member } from '../../test/harness/member.js';
 import { sleep } from '../../test/harness/wait.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
 import { WireClient } from '../load/wire-client.js';
 
 const PREFIX = 'large/';
@@ -86,5 +87,6 @@ async function run(kind: Kind): Promise<void> {
   }
 }
 
+if (options.peer === 'etcd') process.stdout.write(etcdCaption());
 process.stdout.write('| server | writing s | member s | watch s |\n| --- | ---: | ---: | ---: |\n');
 for (const kind of options.peer === 'etcd' ? (['hexkeep', 'etcd'] as const) : (['hexkeep'] as const)) await run(kind);

@@ -7,11 +7,12 @@ import { formatRules } from '../../src/placement/routing/routing-rules.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import { sleep } from '../../test/harness/wait.js';
 import { CpuShares } from '../clusters/cgroup.js';
-import { note } from '../clusters/limited-cluster.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 import { COMPACTION_SECONDS, RESOURCE_TYPES, ResourceLoad } from '../load/resources.js';
 import { measureCpu } from '../measure/cpu.js';
 import { OTHER_CORES_MAX } from '../measure/measure.js';
+import { note } from '../note.js';
 import { positive } from '../options.js';
 
 const MEMBERS = 6;
@@ -39,6 +40,7 @@ const options = new Command('bench:kubernetes')
   .addOption(new Option('--only <server>', 'measure one server').choices(Object.keys(SERVERS)))
   .parse()
   .opts<{ share: number; callers: number; pods: number; periods: number; grow: number; only?: string }>();
+if ((options.only ?? 'etcd') === 'etcd') process.stdout.write(etcdCaption());
 
 const rows = [
   '| server | partitions of pods, leases, events | writes/s | p50 ms | p99 ms | watch lag, events | failed |',

@@ -8,6 +8,7 @@ import { Command } from 'commander';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import type { Kind, Member } from '../../test/harness/member.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
 import { WireClient } from '../load/wire-client.js';
 import { residentBytes } from '../measure/cpu.js';
 
@@ -161,6 +162,7 @@ const options = new Command('million')
   .parse()
   .opts<{ keys: number; peer: string }>();
 
+if (options.peer === 'etcd') process.stdout.write(etcdCaption());
 process.stdout.write(
   '| server | load s | memory after load MB (file-backed) | disk MB | restart s | restart after kill -9 s | memory after restart and 1,000 reads MB (file-backed) | count of all keys s | right after a restart s |\n' +
     '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n',

@@ -10,6 +10,7 @@ import { Cluster } from '../../test/harness/cluster.js';
 import type { Kind } from '../../test/harness/member.js';
 import { sleep } from '../../test/harness/wait.js';
 import { CpuShares } from '../clusters/cgroup.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
 import { Connection } from '../load/connection.js';
 import { Flood, type Outcome } from '../load/flood.js';
 import { WireClient } from '../load/wire-client.js';
@@ -212,6 +213,7 @@ const options = new Command('overload')
   .option('--against <folder>', 'measure the build in this folder before this one', serverIn)
   .parse()
   .opts<Options>();
+if (options.peer === 'etcd') process.stdout.write(etcdCaption());
 const kinds: readonly Kind[] = options.peer === 'etcd' ? ['hexkeep', 'etcd'] : ['hexkeep'];
 const table = [
   '| | offered/s | succeeded in time/s | rejected/s | p99 ms | renewals of others | reads of others | leases lost | memory, MiB | cores of other programs |',

@@ -7,9 +7,11 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
 import { CpuShares } from '../clusters/cgroup.js';
-import { LimitedCluster, type Load, note, type Result, type Setup } from '../clusters/limited-cluster.js';
+import { etcdCaption } from '../clusters/etcd-version.js';
+import { LimitedCluster, type Load, type Result, type Setup } from '../clusters/limited-cluster.js';
 import { summarizeProfiles } from '../measure/profile.js';
 import { OTHER_BUILD, PEER } from '../measure/result-table.js';
+import { note } from '../note.js';
 import { counts, positive, serverIn } from '../options.js';
 
 const OURS = 'hexkeep';
@@ -82,6 +84,7 @@ try {
   process.exit(2);
 }
 
+if (options.peer) process.stdout.write(etcdCaption());
 const base: Setup[] = options.peer
   ? [
       { name: PEER, members: 3, partitions: 0 },

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { track } from './cleanup.js';
-import { KVD } from './paths.js';
+import { ETCD_PROGRAM, KVD } from './paths.js';
 import { until } from './wait.js';
 
 export type Kind = 'etcd' | 'hexkeep';
@@ -89,7 +89,7 @@ export class Member {
     if (this.#child !== undefined) throw new Error(`${this.name} is already running`);
     const { kind, nodeOptions } = this.options;
     const [program, prefix] =
-      kind === 'etcd' ? (['etcd', []] as const) : ([process.execPath, [...nodeOptions, this.kvd]] as const);
+      kind === 'etcd' ? ([ETCD_PROGRAM, []] as const) : ([process.execPath, [...nodeOptions, this.kvd]] as const);
     const env = { ...process.env };
     for (const name of Object.keys(env)) if (name.startsWith('ETCD_') || name.startsWith('VITEST')) delete env[name];
     Object.assign(env, this.environment);

@@ -19,3 +19,6 @@ export const ROOT = findRoot();
 
 /** The built server; HEXKEEP_KVD selects another build. */
 export const KVD = process.env['HEXKEEP_KVD'] ?? join(ROOT, 'dist', 'cli', 'kvd.js');
+
+/** The etcd server that clusters run; HEXKEEP_ETCD selects another than the one on the PATH. */
+export const ETCD_PROGRAM = process.env['HEXKEEP_ETCD'] ?? 'etcd';
