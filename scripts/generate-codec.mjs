@@ -33,6 +33,7 @@ const FILES = [
   'standby',
   'diagnostics',
   'usage',
+  'upgrade',
 ];
 const ID_FIELDS = new Set([
   'cluster_id',

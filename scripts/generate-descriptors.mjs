@@ -23,6 +23,7 @@ const FILES = [
   'changes',
   'time',
   'standby',
+  'upgrade',
   'diagnostics',
   'usage',
 ];

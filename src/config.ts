@@ -144,6 +144,11 @@ export interface NodeConfig {
   readonly region?: string;
   /** How long a member may be down before its replicas are replaced. Default limits.replaceAfterMsDefault. */
   readonly replaceAfterMs?: number;
+  /**
+   * How long all members must have run this release, without a restart, before the upgrade finishes by itself.
+   * Infinity: only on request. Default limits.upgradeFinishAfterMsDefault.
+   */
+  readonly upgradeFinishAfterMs?: number;
   /** Rejects membership changes that could cost the cluster its quorum (etcd's flag). Default true. */
   readonly strictReconfigCheck?: boolean;
   /** Maximum number of learners at a time (etcd's flag). Default limits.learnersMax. */

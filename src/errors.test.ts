@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Code, decodeError, errors, RpcError, statusOfError } from './errors.js';
+import { Code, decodeError, decodePeerError, errors, peerErrorName, RpcError, statusOfError } from './errors.js';
 
 /** The table entries that have a fixed message. */
 const known = Object.entries(errors).flatMap(([name, kind]) => ('is' in kind ? [{ name, kind }] : []));
@@ -39,7 +39,7 @@ describe('errors', () => {
 });
 
 // Changing one of these messages breaks clusters and clients that mix releases.
-describe('messages that other releases match', () => {
+describe('texts that other releases match', () => {
   it.each([
     [errors.permissionsChanged, 'hexkeep: the rights of the user have changed: ask again'],
     [errors.unnumbered, 'hexkeep: that write came without its revision'],
@@ -51,13 +51,22 @@ describe('messages that other releases match', () => {
       'hexkeep: keys are moving between partitions already: wait until they have, which "kvctl routing list" shows',
     ],
     [errors.leaseChanged, 'hexkeep: keys were attached to the lease while it was checked; retry'],
+    [errors.notLeaderOfTerm, 'peer: not the leader of that term'],
+    [errors.connectionLost, 'peer: connection lost'],
+  ])('identify an error between peers (%#)', (kind, name) => {
+    const { code, message } = kind();
+    expect(peerErrorName(message)).toBe(name);
+    const received = decodePeerError(code, name);
+    expect([kind.is(received), received.message]).toEqual([true, message]);
+  });
+
+  it.each([
+    [errors.addUnsupported, 'hexkeep: an add requires all members to run this release: finish the upgrade first'],
     [
       errors.memberCorrupt,
       'hexkeep: corrupt cluster member: it has a CORRUPT alarm and serves no data; use another endpoint',
     ],
-    [errors.notLeaderOfTerm, 'peer: not the leader of that term'],
-    [errors.connectionLost, 'peer: connection lost'],
-  ])('stay unchanged (%#)', (kind, message) => {
+  ])('stay unchanged for clients (%#)', (kind, message) => {
     expect(kind().message).toBe(message);
   });
 

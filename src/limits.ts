@@ -11,8 +11,8 @@ export const limits = {
   requestBytesMax: 1.5 * MiB,
   /** Bytes that one transaction may read. A read-only transaction may read more if the member stores more than this. */
   txnReadBytesMax: 512 * MiB,
-  /** How long an add waits for a new cluster's incarnation ID before it is refused. */
-  addIncarnationWaitMs: 500,
+  /** How long all members must have run this release before the upgrade finishes by itself. */
+  upgradeFinishAfterMsDefault: 86_400_000,
   /** Upper bound for the default of --memory-budget-bytes, which is derived from the memory available to the process. */
   memoryBudgetBytesDefaultMax: 768 * MiB,
   /** The smallest allowed value of --memory-budget-bytes. */

@@ -11,6 +11,7 @@ import { PARTITION_COMMANDS, PARTITION_GROUPS } from './partition-commands.js';
 import { PLACEMENT_COMMANDS, PLACEMENT_GROUP } from './placement-commands.js';
 import { STANDBY_COMMANDS, STANDBY_GROUPS } from './standby-commands.js';
 import { TOOL_COMMANDS, TOOL_GROUPS } from './tool-commands.js';
+import { UPGRADE_COMMANDS, UPGRADE_GROUPS } from './upgrade-commands.js';
 
 export const GROUPS: readonly GroupSpec[] = [
   ...ACCESS_GROUPS,
@@ -21,6 +22,7 @@ export const GROUPS: readonly GroupSpec[] = [
   ...PARTITION_GROUPS,
   PLACEMENT_GROUP,
   ...STANDBY_GROUPS,
+  ...UPGRADE_GROUPS,
   ...TOOL_GROUPS,
   { path: 'completion', summary: 'Prints a script that completes commands and flags in a shell', flags: [] },
 ];
@@ -45,6 +47,7 @@ export const COMMANDS: readonly CommandSpec[] = [
   ...PARTITION_COMMANDS,
   ...PLACEMENT_COMMANDS,
   ...STANDBY_COMMANDS,
+  ...UPGRADE_COMMANDS,
   ...TOOL_COMMANDS,
   completion('bash'),
   completion('fish'),

@@ -1,6 +1,6 @@
 // Formats RPC errors as etcdctl does.
 
-import { Code, RpcError } from '../../src/errors.js';
+import { Code, errors, RpcError } from '../../src/errors.js';
 import { fromUtf8 } from './text.js';
 
 const NAMES = new Map<Code, string>([
@@ -49,6 +49,7 @@ function messageOf(error: unknown): string {
   if (!(error instanceof RpcError)) return error instanceof Error ? error.message : String(error);
   if (isLate(error)) return 'context deadline exceeded';
   if (/^(etcdserver|mvcc|auth|election|mutex): /.test(error.message)) return error.message;
+  if (errors.addUnsupported.is(error)) return `${error.message}, with "kvctl upgrade finish"`;
   const hint = error.code === Code.unimplemented ? MISSING.find(([service]) => service.test(error.message)) : undefined;
   const text = `rpc error: code = ${NAMES.get(error.code) ?? 'Unknown'} desc = ${error.message}`;
   return hint === undefined ? text : `${text}: ${hint[1]}`;

@@ -40,6 +40,7 @@ describe('toNodeConfig', () => {
       zone: '',
       region: '',
       replaceAfterMs: 300_000,
+      upgradeFinishAfterMs: 86_400_000,
       strictReconfigCheck: true,
       sequencerLease: true,
       gatherLeaders: true,

@@ -11,7 +11,7 @@ import type { RotatingFileOptions } from '../../src/runtime/logging/rotating-fil
 import { AuditFilter } from '../../src/server/audit/filter.js';
 import { authToken } from './auth-token.js';
 import { corruptionCheckOf, flagOrGate } from './corruption-check.js';
-import { durationFlagMs } from './duration.js';
+import { durationFlagMs, durationOrNeverMs } from './duration.js';
 import { encryptionOf, encryptionWarnings } from './encryption-key.js';
 import { flagByName } from './flags.js';
 import { parseLogOutputs, parseLogRotation } from './log-settings.js';
@@ -167,6 +167,7 @@ export function toNodeConfig(
     region: read.text('region'),
     autoSplit: read.bool('auto-split'),
     replaceAfterMs: durationFlagMs('replace-after', read.text('replace-after')),
+    upgradeFinishAfterMs: durationOrNeverMs('upgrade-finish-after', read.text('upgrade-finish-after')),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
     ...(read.bool('enable-pprof') && { allowsAnonymousProfiles: true }),
     exposeTenantNames: read.bool('expose-tenant-names'),

@@ -12,3 +12,7 @@ export function durationFlagMs(flag: string, text: string): number {
   if (typeof ms === 'number' && !UNSUPPORTED.test(text)) return ms;
   throw new ConfigError(`--${flag}: "${text}" is not a duration: write for example 10m, 1h30m or 500ms`);
 }
+
+/** Like `durationFlagMs`, but `never` is Infinity. */
+export const durationOrNeverMs = (flag: string, text: string): number =>
+  text.toLowerCase() === 'never' ? Number.POSITIVE_INFINITY : durationFlagMs(flag, text);

@@ -210,6 +210,12 @@ export const FLAGS: readonly Flag[] = [
       "Move a member's replicas to other members after it has been down for this long.",
     ],
     [
+      'upgrade-finish-after',
+      'string',
+      '24h',
+      'Finish an upgrade once every member has run the new release for this long without a restart. Until then, members can be rolled back. With "never", only "kvctl upgrade finish" finishes it.',
+    ],
+    [
       'initial-cluster-token',
       'string',
       'etcd-cluster',

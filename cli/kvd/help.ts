@@ -1,5 +1,6 @@
 // `kvd --help` and `kvd --version`.
 
+import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { ETCD_VERSION, VERSION } from '../../src/version.js';
 import { FLAGS, type Flag, GROUPS } from './flags.js';
 
@@ -55,6 +56,7 @@ export function helpText(): string {
 export function versionText(): string {
   return [
     `kvd Version: ${VERSION}`,
+    `Newest Cluster Version: ${NEWEST_CLUSTER_VERSION}`,
     `etcd Version: ${ETCD_VERSION}`,
     `Node Version: ${process.version}`,
     `OS/Arch: ${process.platform}/${process.arch}`,

@@ -84,8 +84,7 @@ it('waits only two seconds for a member whose report never comes', async () => {
 it('counts a follower of an earlier release as running', async () => {
   const { cluster, servicesOf, doctor } = await start(3);
   const [older = '', other = ''] = cluster.names.filter((name) => !servicesOf(name).router.system.leadership.isLeader);
-  // Like an unknown method, one that only the leader serves is refused by a follower.
-  servicesOf(older).router.system.setLeaderHandler(PeerMethod.memberReport, () => Buffer.alloc(0));
+  Object.assign(servicesOf(other).peer(servicesOf(older).memberId) ?? {}, { clusterVersion: 4 });
   expect(withoutClocks(await doctor(other))).toEqual([`version-skew ${older}`]);
 });
 

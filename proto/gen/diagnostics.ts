@@ -399,6 +399,8 @@ export interface MemberReport {
   elections: number;
   disks: DiskReport[];
   syncPendingMs: number;
+  clusterVersion: number;
+  newestClusterVersion: number;
 }
 
 /** MemberReport as input to the encoder: omitted fields have their zero value. */
@@ -423,13 +425,15 @@ export interface MemberReportInit {
   elections?: number | undefined;
   disks?: readonly DiskReportInit[] | undefined;
   syncPendingMs?: number | undefined;
+  clusterVersion?: number | undefined;
+  newestClusterVersion?: number | undefined;
 }
 
 export const MemberReport: Codec<MemberReport, MemberReportInit> = {
   name: 'hexkeep.diagnostics.v1.MemberReport',
-  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number' },
+  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number' },
   empty(): MemberReport {
-    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0 };
+    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0 };
   },
   encodeTo(m: MemberReportInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -452,6 +456,8 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
     if (m.elections !== undefined && m.elections !== 0) w.uint32(144).uint32(m.elections);
     if (m.disks !== undefined) for (const v of m.disks) DiskReport.encodeTo(v, w.uint32(154).fork()).ldelim();
     if (m.syncPendingMs !== undefined && m.syncPendingMs !== 0) writeNumber(w.uint32(160), m.syncPendingMs);
+    if (m.clusterVersion !== undefined && m.clusterVersion !== 0) w.uint32(240).uint32(m.clusterVersion);
+    if (m.newestClusterVersion !== undefined && m.newestClusterVersion !== 0) w.uint32(248).uint32(m.newestClusterVersion);
     return w;
   },
   encode(m: MemberReportInit): Uint8Array {
@@ -526,8 +532,14 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
         case 160:
           m.syncPendingMs = readUint64(r);
           break;
+        case 240:
+          m.clusterVersion = r.uint32();
+          break;
+        case 248:
+          m.newestClusterVersion = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.MemberReport');

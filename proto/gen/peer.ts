@@ -131,6 +131,7 @@ export interface PeerLineage {
   blank: boolean;
   toMemberId: bigint;
   published: boolean;
+  clusterVersion: number;
 }
 
 /** PeerLineage as input to the encoder: omitted fields have their zero value. */
@@ -143,13 +144,14 @@ export interface PeerLineageInit {
   blank?: boolean | undefined;
   toMemberId?: bigint | undefined;
   published?: boolean | undefined;
+  clusterVersion?: number | undefined;
 }
 
 export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
   name: 'hexkeep.peer.v1.PeerLineage',
-  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', toMemberId: 'bigint', published: 'bool' },
+  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', toMemberId: 'bigint', published: 'bool', clusterVersion: 'number' },
   empty(): PeerLineage {
-    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, toMemberId: 0n, published: false };
+    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, toMemberId: 0n, published: false, clusterVersion: 0 };
   },
   encodeTo(m: PeerLineageInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -160,6 +162,7 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
     if (m.blank === true) w.uint32(48).bool(m.blank);
     if (m.toMemberId !== undefined && m.toMemberId !== 0n) w.uint32(64).uint64(fromUnsigned(m.toMemberId));
     if (m.published === true) w.uint32(72).bool(m.published);
+    if (m.clusterVersion !== undefined && m.clusterVersion !== 0) w.uint32(80).uint32(m.clusterVersion);
     return w;
   },
   encode(m: PeerLineageInit): Uint8Array {
@@ -198,8 +201,11 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
         case 72:
           m.published = r.bool();
           break;
+        case 80:
+          m.clusterVersion = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,8,9,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerLineage');

@@ -3225,6 +3225,7 @@ export interface StatusResponse {
   storageVersion: string;
   dbSizeQuota: number;
   downgradeInfo: DowngradeInfo | undefined;
+  details: StatusDetails | undefined;
 }
 
 /** StatusResponse as input to the encoder: omitted fields have their zero value. */
@@ -3242,13 +3243,14 @@ export interface StatusResponseInit {
   storageVersion?: string | undefined;
   dbSizeQuota?: number | undefined;
   downgradeInfo?: DowngradeInfoInit | undefined;
+  details?: StatusDetailsInit | undefined;
 }
 
 export const StatusResponse: Codec<StatusResponse, StatusResponseInit> = {
   name: 'etcdserverpb.StatusResponse',
-  fields: { header: () => ResponseHeader, version: 'string', dbSize: 'number', leader: 'bigint', raftIndex: 'number', raftTerm: 'number', raftAppliedIndex: 'number', errors: ['string'], dbSizeInUse: 'number', isLearner: 'bool', storageVersion: 'string', dbSizeQuota: 'number', downgradeInfo: () => DowngradeInfo },
+  fields: { header: () => ResponseHeader, version: 'string', dbSize: 'number', leader: 'bigint', raftIndex: 'number', raftTerm: 'number', raftAppliedIndex: 'number', errors: ['string'], dbSizeInUse: 'number', isLearner: 'bool', storageVersion: 'string', dbSizeQuota: 'number', downgradeInfo: () => DowngradeInfo, details: () => StatusDetails },
   empty(): StatusResponse {
-    return { header: undefined, version: '', dbSize: 0, leader: 0n, raftIndex: 0, raftTerm: 0, raftAppliedIndex: 0, errors: [], dbSizeInUse: 0, isLearner: false, storageVersion: '', dbSizeQuota: 0, downgradeInfo: undefined };
+    return { header: undefined, version: '', dbSize: 0, leader: 0n, raftIndex: 0, raftTerm: 0, raftAppliedIndex: 0, errors: [], dbSizeInUse: 0, isLearner: false, storageVersion: '', dbSizeQuota: 0, downgradeInfo: undefined, details: undefined };
   },
   encodeTo(m: StatusResponseInit, w: Writer): Writer {
     if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
@@ -3264,6 +3266,7 @@ export const StatusResponse: Codec<StatusResponse, StatusResponseInit> = {
     if (m.storageVersion !== undefined && m.storageVersion.length > 0) w.uint32(90).string(m.storageVersion);
     if (m.dbSizeQuota !== undefined && m.dbSizeQuota !== 0) writeNumber(w.uint32(96), m.dbSizeQuota);
     if (m.downgradeInfo !== undefined) DowngradeInfo.encodeTo(m.downgradeInfo, w.uint32(106).fork()).ldelim();
+    if (m.details !== undefined) StatusDetails.encodeTo(m.details, w.uint32(8002).fork()).ldelim();
     return w;
   },
   encode(m: StatusResponseInit): Uint8Array {
@@ -3317,11 +3320,69 @@ export const StatusResponse: Codec<StatusResponse, StatusResponseInit> = {
         case 106:
           m.downgradeInfo = DowngradeInfo.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 8002:
+          m.details = StatusDetails.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,1000]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed etcdserverpb.StatusResponse');
+    return m;
+  },
+};
+
+export interface StatusDetails {
+  release: string;
+  clusterVersion: number;
+  newestClusterVersion: number;
+}
+
+/** StatusDetails as input to the encoder: omitted fields have their zero value. */
+export interface StatusDetailsInit {
+  release?: string | undefined;
+  clusterVersion?: number | undefined;
+  newestClusterVersion?: number | undefined;
+}
+
+export const StatusDetails: Codec<StatusDetails, StatusDetailsInit> = {
+  name: 'etcdserverpb.StatusDetails',
+  fields: { release: 'string', clusterVersion: 'number', newestClusterVersion: 'number' },
+  empty(): StatusDetails {
+    return { release: '', clusterVersion: 0, newestClusterVersion: 0 };
+  },
+  encodeTo(m: StatusDetailsInit, w: Writer): Writer {
+    if (m.release !== undefined && m.release.length > 0) w.uint32(10).string(m.release);
+    if (m.clusterVersion !== undefined && m.clusterVersion !== 0) w.uint32(16).uint32(m.clusterVersion);
+    if (m.newestClusterVersion !== undefined && m.newestClusterVersion !== 0) w.uint32(24).uint32(m.newestClusterVersion);
+    return w;
+  },
+  encode(m: StatusDetailsInit): Uint8Array {
+    return encodeMessage(m, StatusDetails.encodeTo);
+  },
+  decode(bytes: Uint8Array): StatusDetails {
+    return StatusDetails.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): StatusDetails {
+    if (end > r.len) throw new RangeError('truncated etcdserverpb.StatusDetails');
+    const m = StatusDetails.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.release = r.string();
+          break;
+        case 16:
+          m.clusterVersion = r.uint32();
+          break;
+        case 24:
+          m.newestClusterVersion = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed etcdserverpb.StatusDetails');
     return m;
   },
 };

@@ -11,6 +11,7 @@ import { TimeService } from './time.js';
 import { StandbyService } from './standby.js';
 import { DiagnosticsService } from './diagnostics.js';
 import { UsageService } from './usage.js';
+import { UpgradeService } from './upgrade.js';
 
 /** Every RPC of the client port. */
 export const RPCS = {
@@ -111,4 +112,6 @@ export const RPCS = {
   'Diagnostics.profile': DiagnosticsService.profile,
   'Usage.stored': UsageService.stored,
   'Usage.traffic': UsageService.traffic,
+  'Upgrade.status': UpgradeService.status,
+  'Upgrade.finish': UpgradeService.finish,
 } as const;

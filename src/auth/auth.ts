@@ -6,8 +6,8 @@ import type { Caller, UserChangeInit } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { NodeConfig } from '../config.js';
 import { errors } from '../errors.js';
+import { awaitFeature, features, isEnabled } from '../features.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { requireSupportByAllMembers } from '../multiraft/log-version-check.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
 import { withCaller } from '../mvcc/apply/authorization.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -42,8 +42,6 @@ export interface AuthOptions {
   readonly clusterId: bigint;
   readonly config: Pick<NodeConfig, 'electionMs' | 'authToken' | 'clientTls' | 'snapshotFormat'>;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'scrypt' | 'verifyBcrypt' | 'hashBcrypt' | 'logger'>;
-  /** Whether a member is known to support log entries that change users. */
-  readonly understands: (member: NodeId) => boolean;
 }
 
 /** The RPCs in flight on this node. The interceptor implements this interface. */
@@ -93,7 +91,7 @@ export class Auth {
     const { ttlSeconds = TOKEN_TTL_SECONDS, jwt } = config.authToken ?? {};
     const nowMs = (): number => this.#permits.nowMs;
     const ttlMs = ttlSeconds * 1_000;
-    const isUpgrading = (): boolean => system.store.memberTable.incarnation === 0n;
+    const isUpgrading = (): boolean => !isEnabled(system.store, features.jwtEpoch);
     const tokens =
       jwt === undefined
         ? new SimpleTokens(this.#table, clusterId, ttlMs, nowMs)
@@ -232,8 +230,7 @@ export class Auth {
   /** Returns the hash to store: `hashedPassword` if it is given and well formed, otherwise the hash of `password`. */
   async hashOf({ password, hashedPassword }: { password: string; hashedPassword: string }): Promise<string> {
     const { config, system } = this.#options;
-    // Members of earlier releases cannot verify bcrypt. There are none once the cluster has an incarnation.
-    const isForEtcd = config.snapshotFormat === 'etcd' && system.store.memberTable.incarnation !== 0n;
+    const isForEtcd = config.snapshotFormat === 'etcd' && isEnabled(system.store, features.bcryptPasswords);
     if (hashedPassword === '') return this.#passwords.hash(password, isForEtcd ? 'bcrypt' : 'scrypt');
     if (!this.#passwords.isHash(hashedPassword)) throw errors.badPasswordHash();
     return hashedPassword;
@@ -250,7 +247,7 @@ export class Auth {
     requester = SERVER,
   ): Promise<void> {
     const { system } = this.#options;
-    this.#requireSupportByAllMembers();
+    await awaitFeature(system, features.users);
     const wasEnabled = this.enabled;
     const fenceBefore = this.#table.fence;
     const payload = withCaller(encodeUserChange(action, change), callerOf(requester));
@@ -261,16 +258,6 @@ export class Auth {
     // Make every partition reject writes that were authorized before this change. A retried AuthEnable changes nothing,
     // but its first attempt may have timed out before this step.
     if (this.#table.fence > fenceBefore || action === UserAction.enable) await this.#fences.raise();
-  }
-
-  /**
-   * Releases without authentication stop at the first log entry about users, so all members must support such entries
-   * before one is written. After that, older members are refused when they connect.
-   */
-  #requireSupportByAllMembers(): void {
-    const { system, self, understands } = this.#options;
-    if (system.store.users.revision > 1) return;
-    requireSupportByAllMembers(system, self, 'users', understands);
   }
 
   close(): void {

@@ -26,6 +26,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { StandbyService } from '../../proto/gen/standby.js';
 import { TimeService } from '../../proto/gen/time.js';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { UsageService } from '../../proto/gen/usage.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
@@ -139,5 +140,6 @@ export const Time = clientOf(TimeService);
 export const Changes = clientOf(ChangesService);
 export const Diagnostics = clientOf(DiagnosticsService);
 export const Standby = clientOf(StandbyService);
+export const Upgrade = clientOf(UpgradeService);
 export const Server = clientOf(ServerService);
 export const Pipeline = clientOf(PipelineService);

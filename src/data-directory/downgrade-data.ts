@@ -8,6 +8,7 @@ import { EMPTY } from '../../proto/wire.js';
 import { bcryptCostOf } from '../auth/passwords.js';
 import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+import { NEWEST_CLUSTER_VERSION } from '../features.js';
 import { hasAdd } from '../mvcc/eval/request-checks.js';
 import { decodeCommand } from '../mvcc/format/command.js';
 import { downgradeOf } from '../mvcc/format/command-table.js';
@@ -34,7 +35,6 @@ import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from './member-ide
 
 const READ_BYTES = 1024 * 1024;
 /** The newest format that this file knows how to convert. */
-const NEWEST_FORMAT = 5;
 
 /** The data formats of earlier releases that a directory can be converted to. */
 const EARLIER_FORMATS = [2, 4];
@@ -159,7 +159,7 @@ async function forgetNewerRecords(state: GroupState): Promise<void> {
 
 const refusal = (dataDir: string, format: number, obstacle: string): ConfigError =>
   new ConfigError(
-    `${dataDir} cannot be converted to data format ${format}: ${obstacle}. Nothing was changed. Stay on this release, or start a new cluster with the earlier one and copy the keys with "kvctl make-mirror"`,
+    `${dataDir} cannot be converted to data format ${format}: ${obstacle}. Nothing was changed. Stay on this release, or save a snapshot and restore it with the earlier one`,
   );
 
 /**
@@ -210,7 +210,7 @@ async function readFormat(dataDir: string, { disk }: Runtime): Promise<{ format:
   }
   const { format, grows } = record;
   if (typeof format !== 'number') throw new CorruptionError(file, 0, 'not a readable identity record', DAMAGE_REMEDY);
-  if (format > NEWEST_FORMAT) {
+  if (format > NEWEST_CLUSTER_VERSION) {
     throw new ConfigError(`${file} has data format ${format}: use the kvctl of the release that wrote it`);
   }
   return { format, grows: grows === true };

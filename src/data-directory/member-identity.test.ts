@@ -189,20 +189,27 @@ describe('a founding member without data', () => {
 });
 
 describe('the format of a data directory', () => {
-  it('is 5 only while the incarnation ID of the cluster is recorded', async () => {
+  it('is the cluster version while the incarnation ID of the cluster is recorded', async () => {
     const runtime = machine();
     const format = async (): Promise<number> =>
       JSON.parse(Buffer.from((await runtime.disk.readFile('/a/member/identity.json')) ?? []).toString()).format;
     const identity = await identify(founded, runtime);
-    const lineage = { incarnation: 0n, formerIncarnation: 0n, legacy: false, directories: new Map([[1n, 2n ** 63n]]) };
-    for (const [incarnation, expected] of [
-      [0n, 4],
-      [9n, 5],
+    const lineage = {
+      incarnation: 0n,
+      formerIncarnation: 0n,
+      legacy: false,
+      clusterVersion: 0,
+      directories: new Map([[1n, 2n ** 63n]]),
+    };
+    for (const [incarnation, clusterVersion, expected] of [
+      [0n, 0, 4],
+      [9n, 5, 5],
+      [9n, 6, 6],
     ] as const) {
-      await writeIdentity(founded, runtime, { ...identity, lineage: { ...lineage, incarnation } });
+      await writeIdentity(founded, runtime, { ...identity, lineage: { ...lineage, incarnation, clusterVersion } });
       await writeFormat('/a', runtime);
       expect(await format()).toBe(expected);
-      expect((await identify(founded, runtime)).lineage).toEqual({ ...lineage, incarnation });
+      expect((await identify(founded, runtime)).lineage).toEqual({ ...lineage, incarnation, clusterVersion });
     }
     await writeFormat('/a', runtime, 2);
     expect(await format()).toBe(2);

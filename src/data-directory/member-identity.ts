@@ -5,8 +5,9 @@ import { Member } from '../../proto/gen/rpc.js';
 import { SLOTS } from '../../proto/slots.js';
 import { addressOf, type InitialMember, type NodeConfig } from '../config.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+import { NEWEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
-import { downgraded, type Lineage } from '../multiraft/transport/lineage.js';
+import { downgraded, type Lineage, versionWith } from '../multiraft/transport/lineage.js';
 import { fetchClusterPartitions, requestJoin } from '../placement/members/join.js';
 import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
@@ -54,18 +55,13 @@ export type Founding = Pick<
   'name' | 'dataDir' | 'initialCluster' | 'clusterToken' | 'partitions' | 'grows' | 'routingRules'
 >;
 
-/** Incremented when the layout of the data directory changes in a way that needs a migration. */
-const FORMAT = 5;
 /**
- * Format 5 without the cluster's random incarnation ID. Until the member learns that ID, it can be downgraded to the
- * previous release without conversion.
+ * The format of a directory whose cluster has no incarnation ID. With one, the format is the cluster version, so the
+ * releases that the cluster refuses also refuse the directory. Format 3 lacks blocks of changes in the state store.
  */
 export const FORMAT_WITHOUT_INCARNATION = 4;
-/** Format 4 without blocks of changes in the state store. */
-const FORMAT_WITHOUT_BLOCKS = 3;
 /** Format 3 with the log in LevelDB. The first start migrates the log. */
 export const FORMAT_WITH_LEVEL_LOG = 2;
-const FORMATS: readonly number[] = [FORMAT_WITH_LEVEL_LOG, FORMAT_WITHOUT_BLOCKS, FORMAT_WITHOUT_INCARNATION, FORMAT];
 
 const first8 = (data: Buffer): bigint => createHash('sha1').update(data).digest().readBigUInt64BE(0);
 
@@ -221,8 +217,8 @@ export async function writeFormat(dataDir: string, runtime: Runtime, format?: nu
   const stored = await runtime.disk.readFile(file);
   if (stored === undefined) throw new ConfigError(`${dataDir} is not the data directory of a member`);
   const record = JSON.parse(Buffer.from(stored).toString('utf8')) as StoredIdentity;
-  const known = record.lineage && parseLineage(record.lineage);
-  const lineage = known !== undefined && (format ?? FORMAT) < FORMAT ? downgraded(known) : known;
+  const known = parseLineage(record);
+  const lineage = known !== undefined && format !== undefined ? downgraded(known) : known;
   const next = { ...record, format: format ?? formatOf(lineage), lineage: lineage && lineageRecord(lineage) };
   if (JSON.stringify(next) === JSON.stringify(record)) return;
   await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(next)}\n`));
@@ -319,15 +315,16 @@ const lineageRecord = ({ incarnation, formerIncarnation, legacy, directories }: 
   directories: [...directories].map(([member, directory]) => [hex(member), hex(directory)]),
 });
 
-const parseLineage = ({ incarnation, formerIncarnation, legacy, directories }: StoredLineage): Lineage => ({
-  incarnation: unhex(incarnation),
-  formerIncarnation: unhex(formerIncarnation),
-  legacy,
-  directories: new Map(directories.map(([member, directory]) => [unhex(member), unhex(directory)])),
-});
+const parseLineage = ({ format, lineage }: StoredIdentity): Lineage | undefined =>
+  lineage && {
+    incarnation: unhex(lineage.incarnation),
+    clusterVersion: versionWith(unhex(lineage.incarnation), format),
+    formerIncarnation: unhex(lineage.formerIncarnation),
+    legacy: lineage.legacy,
+    directories: new Map(lineage.directories.map(([member, directory]) => [unhex(member), unhex(directory)])),
+  };
 
-const formatOf = (lineage: Lineage | undefined): number =>
-  (lineage?.incarnation ?? 0n) === 0n ? FORMAT_WITHOUT_INCARNATION : FORMAT;
+const formatOf = (lineage: Lineage | undefined): number => lineage?.clusterVersion || FORMAT_WITHOUT_INCARNATION;
 
 const toRecord = ({ origin, lineage, ...identity }: Identity): StoredIdentity => ({
   format: formatOf(lineage),
@@ -349,7 +346,9 @@ const isValidLineage = (lineage: StoredLineage): boolean =>
   lineage.directories.every((pair) => HEX.test(pair?.[0]) && HEX.test(pair[1]));
 
 const isValidRecord = ({ format, clusterId, memberId, members = [], lineage }: StoredIdentity): boolean =>
-  (lineage === undefined ? format !== FORMAT : isValidLineage(lineage)) &&
+  (lineage === undefined
+    ? format <= FORMAT_WITHOUT_INCARNATION || format > NEWEST_CLUSTER_VERSION
+    : isValidLineage(lineage)) &&
   HEX.test(clusterId) &&
   HEX.test(memberId) &&
   Array.isArray(members) &&
@@ -366,9 +365,9 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     throw new CorruptionError(file, 0, 'not a readable identity record', DAMAGE_REMEDY);
   }
   const { format } = record;
-  if (!FORMATS.includes(format)) {
+  if (!Number.isInteger(format) || format < FORMAT_WITH_LEVEL_LOG || format > NEWEST_CLUSTER_VERSION) {
     throw new ConfigError(
-      `${file} has data format ${format}; this version reads formats ${FORMAT_WITH_LEVEL_LOG} to ${FORMAT}`,
+      `${file} has data format ${format}; this version reads formats ${FORMAT_WITH_LEVEL_LOG} to ${NEWEST_CLUSTER_VERSION}`,
     );
   }
   const id = unhex(record.clusterId);
@@ -387,7 +386,7 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     changed: record.changed ?? false,
     foundsRules: record.foundsRules ?? false,
     origin: record.origin ?? '',
-    lineage: record.lineage && parseLineage(record.lineage),
+    lineage: parseLineage(record),
     ...(record.forcing === undefined ? {} : { forcing: record.forcing }),
   };
 }

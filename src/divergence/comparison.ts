@@ -2,10 +2,10 @@
 
 import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../proto/gen/rpc.js';
+import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { MultiRaft } from '../multiraft/host.js';
-import { LogVersion } from '../multiraft/log-version.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import { hasCorruptAlarm, WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -70,11 +70,10 @@ export class Comparison {
     const isSound = (id: NodeId): boolean => !hasCorruptAlarm(this.#system.store.alarms, id);
     if (!isSound(self)) return INCONCLUSIVE;
     if (replicas.size === 1) return { kind: 'match' };
-    // Skip peers on older releases, which do not support the hash request.
     const peers = [...replicas]
       .filter(isSound)
       .flatMap((id) => this.#host.peer(id) ?? [])
-      .filter(({ up, logVersion }) => up && logVersion >= LogVersion.incarnations);
+      .filter((peer) => peer.up && isEnabled(peer, features.stateHashes));
     if (peers.length === 0) return INCONCLUSIVE;
 
     const request = { format: HASH_FORMAT, index, revision, compactRevision, urgent };

@@ -1,7 +1,7 @@
 // The errors that a member returns.
 //
 // Other processes identify an error by its message. Messages that begin with `etcdserver: `, `mvcc: `, `election: ` or `mutex: `
-// are etcd's, and its clients match them byte for byte. Rolling upgrades depend on the entries marked "do not change".
+// are etcd's, and its clients match them byte for byte. Members identify some errors by the names in peer-names.ts.
 
 import { diagnosticsErrors } from './diagnostics-errors.js';
 import { grpcErrors } from './grpc.js';
@@ -51,6 +51,7 @@ export const errors = {
   emptyBounds: define(Code.invalidArgument, 'hexkeep: the minimum of an add is greater than its maximum'),
   notAnInteger: define(Code.failedPrecondition, 'hexkeep: the value is not a signed 64-bit decimal integer'),
   sumOutOfBounds: define(Code.outOfRange, 'hexkeep: the sum would be out of bounds'),
+  /** Released clients match this message to fall back to compare-and-set: do not change it. */
   addUnsupported: define(
     Code.failedPrecondition,
     'hexkeep: an add requires all members to run this release: finish the upgrade first',
@@ -145,15 +146,8 @@ export const errors = {
     Code.failedPrecondition,
     'hexkeep: the change stream cannot be resumed: this is another cluster, or it has been restored or recovered since',
   ),
-  historyQuotaUnsupported: define(
-    Code.failedPrecondition,
-    'hexkeep: a history quota requires all members to run this release: finish the upgrade first',
-  ),
-  /**
-   * The user's permissions changed while the request was in flight. Older releases match this message: do not change
-   * it.
-   */
-  permissionsChanged: define(Code.unavailable, 'hexkeep: the rights of the user have changed: ask again', true),
+  /** The user's permissions changed while the request was in flight. */
+  permissionsChanged: define(Code.unavailable, 'hexkeep: the permissions of the user have changed; retry', true),
   badPasswordHash: define(
     Code.invalidArgument,
     'hexkeep: hashedPassword is not in the hash format of this server: send the plain password instead',
@@ -166,18 +160,11 @@ export const errors = {
   timeout: etcd(Code.unavailable, 'request timed out'),
   timeoutConnectionLost: etcd(Code.unavailable, 'request timed out, possibly due to connection lost'),
   revisionOutOfOrder: define(Code.aborted, 'hexkeep: the revision of a write was out of order', true),
-  /**
-   * Internal. A write without a revision reached the log after the sequencer was enabled, and had no effect. Older
-   * releases match this message: do not change it.
-   */
-  unnumbered: define(Code.aborted, 'hexkeep: that write came without its revision', true),
-  /** This member no longer has a replica of the partition. Older releases match this message: do not change it. */
-  replicaGone: define(Code.unavailable, 'hexkeep: this member holds no copy of the partition: ask again', true),
-  /**
-   * The cursor for the remainder of a remote range response no longer exists. Older releases match this message: do not
-   * change it.
-   */
-  rangeCursorGone: define(Code.unavailable, 'hexkeep: the rest of that answer is gone: read again', true),
+  /** Internal. A write without a revision reached the log after the sequencer was enabled, and had no effect. */
+  unnumbered: define(Code.aborted, 'hexkeep: the write reached the log without a revision; retry', true),
+  replicaGone: define(Code.unavailable, 'hexkeep: this member no longer has a replica of the partition; retry', true),
+  /** The cursor for the remainder of a remote range response no longer exists. */
+  rangeCursorGone: define(Code.unavailable, 'hexkeep: the rest of the range response has expired; retry', true),
   txnEnded: define(Code.aborted, 'hexkeep: the transaction has already ended'),
   txnTooLarge: define(
     Code.resourceExhausted,
@@ -231,23 +218,14 @@ export const errors = {
     'hexkeep: the partition stores too many idempotency records: retry in a minute, or write without an idempotency key',
     true,
   ),
-  /**
-   * Internal. The keys belong to another partition, or soon will. Older releases match this message: do not change it.
-   */
-  misrouted: define(Code.aborted, 'hexkeep: by the routing rules those keys lie elsewhere', true),
+  /** Internal. The keys belong to another partition, or soon will. */
+  misrouted: define(Code.aborted, 'hexkeep: the keys belong to another partition; retry', true),
   /** Internal. The routing table or the leader term changed after the step was planned; the step had no effect. */
   stalePlan: define(Code.aborted, 'hexkeep: the routing table changed after this step was planned; retry', true),
-  /** Members match this message: do not change it. */
   leaseChanged: define(Code.aborted, 'hexkeep: keys were attached to the lease while it was checked; retry', true),
-  /**
-   * The receiver is not the leader in the request's term, so the request had no effect. Older releases match this
-   * message: do not change it.
-   */
+  /** The receiver is not the leader in the request's term, so the request had no effect. */
   notLeaderOfTerm: define(Code.aborted, 'peer: not the leader of that term'),
-  /**
-   * The connection to a peer closed, so the outcome of the request is unknown. Older releases match this message: do
-   * not change it.
-   */
+  /** The connection to a peer closed, so the outcome of the request is unknown. */
   connectionLost: define(Code.unavailable, 'peer: connection lost'),
   rulesPending: define(
     Code.unavailable,
@@ -269,24 +247,21 @@ export const errors = {
     Code.deadlineExceeded,
     'hexkeep: there are too many keys to scan before the deadline: use a longer timeout',
   ),
-  /** Older releases match this message: do not change it. */
   keysMoving: define(
     Code.failedPrecondition,
-    'hexkeep: keys are moving between partitions already: wait until they have, which "kvctl routing list" shows',
+    'hexkeep: keys are already moving between partitions: wait until "kvctl routing list" shows that the move is complete',
   ),
   moveBlockedByAlarm: define(
     Code.failedPrecondition,
     'hexkeep: keys cannot move between partitions while an alarm is active: check "kvctl alarm list", resolve the cause, and disarm the alarm',
   ),
-  /** A member runs an older release, or its release is unknown. */
-  keyMovesUnsupported: define(
-    Code.failedPrecondition,
-    'hexkeep: moving keys between partitions requires all members to be running a release that supports it: upgrade or start the other members first',
-  ),
-  upgradeUnfinished: define(
-    Code.failedPrecondition,
-    'hexkeep: some members have not been upgraded to this release yet: upgrade, start or remove them first',
-  ),
+  upgradeUnfinished: (feature: string, needed: number, current: number): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `hexkeep: ${feature} requires cluster version ${needed}, and the cluster is at version ${current}: upgrade every member, then run "kvctl upgrade finish"`,
+    ),
+  upgradeBlocked: (obstacle: string): RpcError =>
+    new RpcError(Code.failedPrecondition, `hexkeep: the upgrade cannot be finished: ${obstacle}`),
   /** The step had no effect. */
   membersChanged: define(Code.aborted, 'hexkeep: the membership changed after this step was planned; retry', true),
   /** Internal. The member has not applied this step of a partition recovery, or is still working on it. */
@@ -344,11 +319,6 @@ export const errors = {
     Code.unknown,
     'auth: token signing attempted with verify-only key: give --auth-token a priv-key',
   ),
-  unsupportedByMember: (member: string, feature: string): RpcError =>
-    new RpcError(
-      Code.unavailable,
-      `hexkeep: member ${member} is not connected, or its release does not support ${feature}: start it, upgrade it or remove it, then try again`,
-    ),
   invalidLimit: (reason: string): RpcError => new RpcError(Code.invalidArgument, `hexkeep: ${reason}`),
   placementRejected: (code: Code, reason: string): RpcError => new RpcError(code, `hexkeep: ${reason}`),
   routingChangeRejected: (code: Code, reason: string): RpcError => new RpcError(code, `hexkeep: ${reason}`),

@@ -6,7 +6,6 @@ import { INT64_MAX, INT64_MIN } from '../../proto/integers.js';
 import { FakeCaller } from '../../test/fakes/call.js';
 import { FakeNode } from '../../test/fakes/node.js';
 import { errors } from '../errors.js';
-import { limits } from '../limits.js';
 import { hasAdd, hasPut } from '../mvcc/eval/request-checks.js';
 import { encodeGrant } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -104,16 +103,11 @@ it('is ignored beside another request in an entry that an earlier release logged
   expect([hasAdd(read), hasPut(read)]).toEqual([false, false]);
 });
 
-it('is refused during an upgrade, but waits for a cluster that was just founded', async () => {
+it('is refused until the upgrade is finished', async () => {
   await startWithoutIncarnation();
-  const refused = refusal({ requestTxn: { failure: [add(1n)] } });
-  await node.scheduler.advance(2 * limits.addIncarnationWaitMs);
-  expect(await refused).toBe(textOf(errors.addUnsupported()));
-  const sum = sumOf(add(1n));
-  await node.scheduler.advance(1);
+  expect(await refusal({ requestTxn: { failure: [add(1n)] } })).toBe(textOf(errors.addUnsupported()));
   await finishUpgrade();
-  await node.scheduler.advance(2 * limits.addIncarnationWaitMs);
-  expect(await sum).toBe(1n);
+  expect(await sumOf(add(1n))).toBe(1n);
 });
 
 it('needs read and write permission, counts against quotas, and is audited as a put', () => {

@@ -5,6 +5,7 @@ import type { NodeConfig } from '../config.js';
 import type { Lessor } from '../lease/lessor.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import type { Membership } from '../placement/members/membership.js';
+import type { Upgrade } from '../placement/members/upgrade.js';
 import type { PlacementOperations } from '../placement/operator-requests.js';
 import type { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import type { Rerouting } from '../placement/routing/router.js';
@@ -28,8 +29,7 @@ export interface NodeServices {
   readonly watch: WatchHub;
   readonly lessor: Lessor;
   readonly auth: Auth;
-  /** Whether a member is known to support the log entries that set limits (`LogVersion.limits`). */
-  understands(member: bigint): boolean;
+  readonly upgrade: Pick<Upgrade, 'status' | 'finish'>;
   readonly placement: Pick<PlacementOperations, 'show' | 'ring' | 'move' | 'balance'>;
   readonly recovery: Pick<PartitionRecovery, 'recover'>;
   /** Whether a partition has a Raft group, as far as this member knows. */
@@ -37,7 +37,7 @@ export interface NodeServices {
   /** How many more members can fail before some request loses its quorum. */
   failuresTolerated(): number;
   /** The connection to another member. */
-  peer(member: bigint): Pick<Peer, 'up' | 'call'> | undefined;
+  peer(member: bigint): Pick<Peer, 'up' | 'call' | 'clusterVersion'> | undefined;
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
   /** Bytes that the data directory occupies on disk. */
   diskBytes(): Promise<number>;

@@ -15,6 +15,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../proto/metadata.js';
 import { errors, invariant, type RpcError } from '../errors.js';
+import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { corruptionStopsWrites } from '../mvcc/apply/corrupt-alarm.js';
@@ -23,6 +24,7 @@ import {
   checkPut,
   checkTxn,
   exceedsQuota,
+  hasAdd,
   hasPut,
   leasesOfPut,
   NO_LEASES,
@@ -35,7 +37,6 @@ import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
-import { checkAddSupport } from './add-support.js';
 import type { NodeServices } from './node-services.js';
 import { checkPreviousKeys, deletionsOf } from './previous-keys.js';
 import { isReadOnly } from './read-txn.js';
@@ -165,7 +166,7 @@ export class Writes {
     const space = hasPut(request) ? this.admit(context.raw.length) : undefined;
     const reads = checkReads(router, request, context.metadata.has(IDEMPOTENCY_KEY));
     const previous = checkPreviousKeys(this.#services, deletionsOf(request));
-    const adds = checkAddSupport(this.#services, request);
+    const adds = isEnabled(router.system.store, features.atomicAdd) || !hasAdd(request) ? undefined : this.#awaitAdds();
     return space === undefined && reads === undefined && previous === undefined && adds === undefined
       ? this.#txn(groups, request, context, leftMs)
       : Promise.all([space, reads, previous, adds]).then(() =>
@@ -233,12 +234,15 @@ export class Writes {
     return transactions.execute(groups, request, timeoutMs, id, rank, this.#fenceFor(context));
   }
 
-  /**
-   * Whether all members keep idempotency records per user. A nonzero incarnation (a random ID that earlier
-   * releases lack) shows that every member is upgraded.
-   */
+  /** Clients recognise this error, unlike that of `awaitFeature`, and fall back to compare-and-set. */
+  async #awaitAdds(): Promise<void> {
+    const { system } = this.#services.router;
+    await system.readIndex();
+    if (!isEnabled(system.store, features.atomicAdd)) throw errors.addUnsupported();
+  }
+
   get #isolatesUsers(): boolean {
-    return this.#services.router.system.store.memberTable.incarnation !== 0n;
+    return isEnabled(this.#services.router.system.store, features.userIdempotencyKeys);
   }
 
   #throttle(spans: readonly Touched[]): void {
@@ -270,7 +274,7 @@ export class Writes {
     // not reject it.
     if (system.store.alarms.length > 0) await system.readIndex();
     if (system.store.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
-    if (corruptionStopsWrites(system.store.alarms, system.store.memberTable.incarnation)) throw errors.corrupt();
+    if (corruptionStopsWrites(system.store)) throw errors.corrupt();
     if (!exceedsQuota(this.#groups, bytes)) return;
     await this.#raiseNoSpaceAlarm();
     throw errors.noSpace();

@@ -24,8 +24,6 @@ it.each([
         return { error: undefined } as never;
       },
     },
-    isPossible: () => true,
-    supportsHolders: () => true,
   });
   await mover.movePage({ stamp: RoutingStamp.empty(), keysMax: 0 });
   expect(done).toEqual(['3: 9', 'page']);

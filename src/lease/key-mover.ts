@@ -7,16 +7,14 @@ import type { KeyMover } from '../placement/migration/rule-changes.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { Lessor } from './lessor.js';
 
-export interface KeyMoverParts extends Pick<KeyMover, 'isPossible' | 'supportsHolders'> {
+export interface KeyMoverParts {
   readonly transactions: Pick<Transactions, 'leasesToMove' | 'movePage'>;
   readonly lessor: Pick<Lessor, 'attempt'>;
 }
 
 const done = async () => ({ error: undefined });
 
-export const createKeyMover = ({ transactions, lessor, isPossible, supportsHolders }: KeyMoverParts): KeyMover => ({
-  isPossible,
-  supportsHolders,
+export const createKeyMover = ({ transactions, lessor }: KeyMoverParts): KeyMover => ({
   movePage: async (plan) => {
     const ahead = await transactions.leasesToMove(plan);
     // Attaching fails for a lease that is being revoked. That is ignored: this batch of moved keys then ends before

@@ -4,6 +4,7 @@
 import { LeaseGrantRequest, LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
+import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
@@ -35,8 +36,8 @@ export interface LessorOptions {
   readonly minTtlSeconds: number;
   /** Whether the remaining time of long leases survives leader changes. Default true. */
   readonly leaseCheckpoints?: boolean | undefined;
-  /** Whether a peer has reported the cluster's incarnation. After `downgrade-data` the member table lacks it for a moment. */
-  readonly hasIncarnation?: () => boolean;
+  /** The cluster version that peers have reported. After `downgrade-data` the state lacks it for a moment. */
+  readonly knownVersion?: () => number;
   /** Set only if the cluster has several partitions. */
   readonly transactions?: Pick<Transactions, 'endLeases'> | undefined;
   readonly revisions?: CurrentRevision | undefined;
@@ -101,7 +102,7 @@ class NodeLessor {
     transactions = NO_TRANSACTIONS,
     revisions,
     leaseCheckpoints = true,
-    hasIncarnation = (): boolean => false,
+    knownVersion = (): number => 0,
   }: LessorOptions) {
     const { timers } = runtime;
     this.minTtlSeconds = minTtlSeconds;
@@ -119,7 +120,8 @@ class NodeLessor {
     const onExpired = (lateMs: number): void => this.#onExpired?.(lateMs);
     const checkpoints = {
       isEnabled: leaseCheckpoints,
-      isSupported: (): boolean => this.#knowsOwners || hasIncarnation(),
+      isSupported: (): boolean =>
+        this.#knowsOwners || isEnabled({ clusterVersion: knownVersion() }, features.leaseOwners),
     };
     const homeIn = (group: GroupHandle): Home => ({
       group,
@@ -210,12 +212,8 @@ class NodeLessor {
     return this.#router.forLease(id).store.lease(id)?.owner;
   }
 
-  /**
-   * Whether all members support lease owners, checkpoints and permission-checked revocations. The cluster's
-   * incarnation ID is set only once no member runs an earlier release.
-   */
   get #knowsOwners(): boolean {
-    return this.#router.system.store.memberTable.incarnation !== 0n;
+    return isEnabled(this.#router.system.store, features.leaseOwners);
   }
 
   /** Rejects with permissionDenied unless the requester may write all attached keys. */

@@ -115,6 +115,11 @@ export const CommandKind = {
   recordTime: 55,
   /** At the partition that stores the leases: sets or clears their checkpoints (F8). See format/lease-checkpoints.ts. */
   leaseCheckpoint: 56,
+  /**
+   * System group. Payload: ClusterVersionChange (proto/upgrade.proto). A member of an earlier release stops at this
+   * entry instead of skipping it, so its state is still correct when it is upgraded.
+   */
+  raiseClusterVersion: 57,
 } as const;
 export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
 

@@ -3,12 +3,11 @@
 import { addressOf, type NodeConfig } from '../config.js';
 import { type Identity, markRefused, writeIdentity } from '../data-directory/member-identity.js';
 import type { MultiRaft } from '../multiraft/host.js';
-import { LogVersion } from '../multiraft/log-version.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { Admission, type Replicas } from '../multiraft/transport/admission.js';
 import { queryStanding } from '../multiraft/transport/member-query.js';
-import { IncarnationProposer } from '../placement/members/incarnation-proposer.js';
 import { MembershipWatcher } from '../placement/members/membership-watcher.js';
+import { VersionProposer } from '../placement/members/version-proposer.js';
 import type { Runtime } from '../runtime/ports.js';
 
 export interface ClusterMembershipOptions {
@@ -61,7 +60,7 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
   });
   host.transport.admitBy(admission);
   system.onVisible(() => watcher.follow());
-  followIncarnation(options, admission);
+  followVersion(options, admission);
   return watcher;
 }
 
@@ -89,30 +88,32 @@ function replicasOf({ identity, host, system }: ClusterMembershipOptions): Repli
   };
 }
 
-/**
- * Proposes an incarnation ID (a random ID that tells apart two bootstraps with the same cluster ID) if the cluster has
- * none. Once one is committed, records it and rejects peers that run earlier releases.
- */
-function followIncarnation({ identity, runtime, host, system }: ClusterMembershipOptions, admission: Admission): void {
-  const proposer = new IncarnationProposer({
+/** Records the incarnation ID and the cluster version once they are committed, and refuses peers that are too old. */
+function followVersion({ identity, runtime, host, system }: ClusterMembershipOptions, admission: Admission): void {
+  const { transport } = host;
+  const proposer = new VersionProposer({
     system,
-    self: identity.memberId,
     runtime,
     lineage: () => admission.lineage,
-    peer: (id) => host.peer(id),
+    peers: () => transport.peers.values(),
   });
+  let logged = identity.lineage?.clusterVersion ?? 0;
+  const enforce = (): void => {
+    const { clusterVersion, incarnation } = admission.lineage;
+    transport.requireVersion(Math.max(system.store.clusterVersion, clusterVersion));
+    if (clusterVersion <= logged) return;
+    logged = clusterVersion;
+    const fields = { clusterVersion, incarnation: incarnation.toString(16) };
+    runtime.logger.info(fields, 'updated the cluster version; members that do not support it are refused from now on');
+  };
   const follow = (): void => {
-    const { incarnation } = system.store.memberTable;
-    if (incarnation === 0n) return proposer.propose();
-    if (identity.lineage?.incarnation !== incarnation && host.transport.logVersionMin < LogVersion.incarnations) {
-      const message = 'the cluster has an incarnation ID; members of earlier releases are refused from now on';
-      runtime.logger.info({ incarnation: incarnation.toString(16) }, message);
-    }
-    host.transport.logVersionMin = LogVersion.incarnations;
-    admission.applied(incarnation);
+    admission.applied(system.store.memberTable.incarnation, system.store.clusterVersion);
+    enforce();
+    proposer.propose();
   };
   follow();
+  admission.onChange(enforce);
   system.onVisible(follow);
   system.onLeadership(follow);
-  host.transport.onPeerChange(follow);
+  transport.onPeerChange(follow);
 }

@@ -9,10 +9,11 @@ import { createKeyMover } from '../lease/key-mover.js';
 import { createLessor } from '../lease/lessor.js';
 import { limits } from '../limits.js';
 import type { MultiRaft } from '../multiraft/host.js';
-import { LogVersion } from '../multiraft/log-version.js';
 import type { Group } from '../multiraft/replica/group.js';
+import { EARLIER_RELEASE, type Lineage } from '../multiraft/transport/lineage.js';
 import { hasCaughtUp, votesWhereNeeded } from '../placement/members/joining.js';
 import { Membership } from '../placement/members/membership.js';
+import { Upgrade } from '../placement/members/upgrade.js';
 import { followRules } from '../placement/migration/follow-rules.js';
 import { RuleChanges } from '../placement/migration/rule-changes.js';
 import { Placement } from '../placement/placement.js';
@@ -23,7 +24,6 @@ import { Growth } from '../placement/splits/growth.js';
 import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
 import { Transactions } from '../txn/coordinator.js';
 import { createWatchHub } from '../watch/hub.js';
-import { VersionPolicy } from './version-policy.js';
 
 export interface ServicesOptions {
   readonly config: NodeConfig;
@@ -49,6 +49,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
   const { runtime } = data;
   const { clusterId, memberId: self, grows } = data.identity;
   const fail = (error: unknown): void => host.fail(error);
+  const lineage = (): Lineage => host.transport.admission?.lineage ?? EARLIER_RELEASE;
   if (revisions !== undefined) new Sequencer({ system, seen: host.seen, fail });
   const router = createRouter(groups, system, host.seen);
   revisions?.follow(router);
@@ -68,12 +69,11 @@ export function createServices(options: ServicesOptions): { services: NodeServic
       runtime,
       minTtlSeconds: minTtlSeconds(config),
       leaseCheckpoints: config.leaseCheckpoints,
-      hasIncarnation: () => Boolean(host.transport.admission?.lineage.incarnation),
+      knownVersion: () => lineage().clusterVersion,
       transactions,
       revisions,
     }),
   );
-  const versions = new VersionPolicy(host, system, self);
   const auth = register(
     new Auth({
       system,
@@ -82,13 +82,9 @@ export function createServices(options: ServicesOptions): { services: NodeServic
       clusterId,
       config,
       runtime,
-      understands: (id) => versions.supports(id, LogVersion.users),
     }),
   );
-  versions.enforceMinimum();
-  const isPossible = (): boolean => versions.canMoveKeys();
-  const supportsHolders = (): boolean => versions.canRecordHolders();
-  const mover = transactions && createKeyMover({ transactions, lessor, isPossible, supportsHolders });
+  const mover = transactions && createKeyMover({ transactions, lessor });
   const isConnected = (id: bigint): boolean => host.peer(id)?.up === true;
   const placement = register(
     new Placement({
@@ -125,6 +121,8 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     kick: () => placement.kick(),
   });
   const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch }));
+  const finishAfterMs = config.upgradeFinishAfterMs ?? limits.upgradeFinishAfterMsDefault;
+  const upgrade = new Upgrade({ system, self, runtime, lineage, peer: (id) => host.peer(id), finishAfterMs });
   const services: NodeServices = {
     clusterId,
     memberId: self,
@@ -137,7 +135,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     watch,
     lessor,
     auth,
-    understands: (id) => versions.supports(id, LogVersion.limits),
+    upgrade,
     membership,
     placement: placement.operations,
     recovery,

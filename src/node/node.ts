@@ -13,6 +13,7 @@ import { foundersOf, type Identity } from '../data-directory/member-identity.js'
 import { DivergenceChecker } from '../divergence/checker.js';
 import { followCorruptAlarm } from '../divergence/quarantine.js';
 import { ConfigError, REMOVED, RemovedError } from '../errors.js';
+import { features, isEnabled } from '../features.js';
 import { startCompaction } from '../kv/compaction.js';
 import { startIdempotencyExpiry } from '../kv/idempotency-retention.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -256,9 +257,11 @@ class RunningNode implements Node {
       requestRevisions: revisions && ((count, traces) => revisions.take(count, traces)),
       candidacyNumber: candidacyNumber(id, grows, this.#config),
       keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(id),
-      // Until the cluster has an incarnation, the previous release may open this data directory as it is.
+      // The identity file counts too, because a partition may replay its log before the system group does.
       mayDeferDeletions: () =>
-        Boolean(this.#identity.lineage?.incarnation || this.#services?.router.system.store.memberTable.incarnation),
+        [this.#identity.lineage, this.#services?.router.system.store].some(
+          (known) => known !== undefined && isEnabled(known, features.deferredDeletions),
+        ),
     });
   }
 

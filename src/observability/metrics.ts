@@ -85,6 +85,11 @@ function addServer(sources: Sources, services: NodeServices): void {
     services.memberId.toString(16),
   );
   sources.info('hexkeep_version', 'Which version of hexkeep is running.', 'version', VERSION);
+  sources.gauge(
+    'hexkeep_cluster_version',
+    'The cluster version, which rises when an upgrade is finished.',
+    () => system.store.clusterVersion,
+  );
   sources.gauge('etcd_server_is_leader', 'Whether or not this member is a leader.', () =>
     system.leadership.isLeader ? 1 : 0,
   );

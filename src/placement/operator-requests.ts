@@ -15,6 +15,7 @@ import {
 import { Placement, type PlacementInit } from '../../proto/gen/placement.js';
 import type { Caller } from '../../proto/gen/users.js';
 import { Code, errors } from '../errors.js';
+import { features, isEnabled, requireFeature } from '../features.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { callerIn, withCaller } from '../mvcc/apply/authorization.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -280,11 +281,9 @@ export class PlacementOperations {
       refuse(Code.invalidArgument, 'the replication factor is either a number or follows the member count, not both');
     }
     const { system, replicationFactor: configured } = this.#options;
-    // Members on older releases would not store whether the replication factor was set by an operator or follows the
-    // member count. A committed incarnation ID proves that all members are upgraded.
-    const isUpgraded = system.store.memberTable.incarnation !== 0n;
-    if (!followMembers) return isUpgraded ? setByOperator(replicationFactor) : { replicationFactor };
-    if (!isUpgraded) throw errors.upgradeUnfinished();
+    const storesSource = isEnabled(system.store, features.factorSource);
+    if (!followMembers) return storesSource ? setByOperator(replicationFactor) : { replicationFactor };
+    requireFeature(system.store, features.factorSource);
     if (configured !== undefined) {
       refuse(Code.failedPrecondition, 'restart the members without --replication-factor first: it fixes the factor');
     }

@@ -84,8 +84,7 @@ export class Health {
    * Whether a CORRUPT alarm affects this member's clients: the member is quarantined, or the alarm stops all writes.
    */
   get isCorrupt(): boolean {
-    const { alarms, memberTable } = this.#services.router.system.store;
-    return this.isQuarantined || corruptionStopsWrites(alarms, memberTable.incarnation);
+    return this.isQuarantined || corruptionStopsWrites(this.#services.router.system.store);
   }
 
   /** Notifies the listeners that `isQuarantined` has become true. */

@@ -160,6 +160,8 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Diagnostics.slowRequests': ['root', 'read', none, none, 'hexkeep/diagnostics/slowrequests', DIAGNOSTIC],
   'Diagnostics.logs': ['root', 'read', none, none, [], DIAGNOSTIC],
   'Diagnostics.profile': ['root', 'read', none, none, [], { ...DIAGNOSTIC, isServedInQuarantine: false, waits: true }],
+  'Upgrade.status': ['root', 'read', none, none, [], { ...STATUS, learnerServes: always }],
+  'Upgrade.finish': ['root', 'write', none, none, [], REPAIR],
   'Standby.status': ['root', 'read', none, none, [], { ...PLAIN, standby: 'evenLoading' }],
   'Standby.promote': ['root', 'write', none, none, [], { ...WAITS, standby: 'evenLoading' }],
   'Partitions.list': ['users', 'read', none, none, 'hexkeep/partitions/list', { ...ON_LEARNER, isStatus: true }],

@@ -25,6 +25,7 @@ import { createRoutingMethods } from './services/routing.js';
 import { createSessionMethods } from './services/sessions.js';
 import { createStandbyMethods } from './services/standby.js';
 import { createTimeMethods } from './services/time.js';
+import { createUpgradeMethods } from './services/upgrade.js';
 import { createUsageMethods } from './services/usage.js';
 import { createWatchMethods } from './services/watch.js';
 
@@ -44,6 +45,7 @@ export function createMethods(api: Api, observer?: CallObserver, budget?: Memory
     ...createChangeMethods(api),
     ...createTimeMethods(api),
     ...createStandbyMethods(api),
+    ...createUpgradeMethods(api),
     ...createLockMethods(api),
     ...createElectionMethods(api),
     ...createHealthMethods(api),

@@ -11,6 +11,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { homeOfLease, SlotMap } from '../../proto/slots.js';
+import { setClusterVersion } from '../../test/fakes/cluster-version.js';
 import { MovingCluster, PARTITIONS } from '../../test/fakes/moving-cluster.js';
 import { track } from '../../test/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
@@ -162,10 +163,10 @@ describe('a split', () => {
 
   it('is rejected while a member may not support key moves', async () => {
     await start(1);
-    cluster.canMove = false;
+    setClusterVersion(cluster.system.store, 0);
     const split = cluster.edit({ slots: { from: 1, to: 3 } });
     await cluster.scheduler.settle();
-    expect(split.error).toBe(errors.keyMovesUnsupported().message);
+    expect(split.error).toMatch(/^hexkeep: moving keys .* requires cluster version 2, .*"kvctl upgrade finish"$/);
   });
 
   it('does not start during an alarm, and is canceled if an alarm is raised before the first keys move', async () => {

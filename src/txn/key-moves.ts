@@ -209,7 +209,7 @@ export class KeyMoves {
     if (noProgress && copied.length === 0 && throttled === table.throttled) {
       return { decided: undefined, positions, outcome: 'stuck' };
     }
-    const plannedOn = stampForLog(plan.stamp, store.memberTable);
+    const plannedOn = stampForLog(plan.stamp, store);
     const decided = { plannedOn, parts: changesOf(page.keys), revision, route, copied };
     // Throttling starts with this step and blocks writers, so report 'behind' to have the next batch of keys moved
     // immediately.

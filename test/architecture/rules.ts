@@ -36,6 +36,7 @@ export const COMMON = [
   'bytes',
   'maps',
   'passing-map',
+  'features',
   'version',
   'config',
   'terminal-text',

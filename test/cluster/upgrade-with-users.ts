@@ -1,6 +1,7 @@
 // A rolling upgrade of a cluster that has authentication enabled, while a user writes, runs transactions and holds a session.
 
 import { expect } from 'vitest';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { Cluster } from '../harness/cluster.js';
 import { KVD } from '../harness/paths.js';
@@ -84,6 +85,7 @@ export async function upgradeWithUsers(previous: string): Promise<void> {
       await root.users.grantRole('bob', 'team');
       await bob.kv.put('team-b/bob', '');
     }
+    await root.call(UpgradeService.finish, {}, 'read');
     await until('new leases to have an owner', async () => {
       const { id } = await bob.lease.grant(60);
       return (await bob.lease.list()).includes(id);

@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client } from '../../src/client/index.js';
 import { expectWritesDurable } from '../faults/checks.js';
 import { Load } from '../faults/load.js';
@@ -68,8 +69,8 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       await restart([first], KVD);
       await restart([first], oldest);
       for (const member of cluster.members) await restart([member], KVD);
-      // The upgraded cluster now has an incarnation ID (a random ID of this cluster instance) and rejects members of
-      // earlier releases, so all members are downgraded together.
+      await cluster.caller(first).unary(UpgradeService.finish, {});
+      // The cluster now rejects members of earlier releases, so all members are downgraded together.
       await restart(cluster.members, oldest);
       await load.stop();
 
@@ -82,7 +83,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     }
   }, 300_000);
 
-  it('allows users once all members support them, and then rejects members of the old release', async () => {
+  it('allows users once the upgrade is finished, and then rejects members of the old release', async () => {
     await using cluster = await Cluster.create({ kind: 'hexkeep', flags: ['--partitions=8'] });
     const [last] = cluster.members as [Member];
     for (const member of cluster.members) member.kvd = oldest;
@@ -94,7 +95,10 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     }
     using client = new Client({ endpoints: cluster.members.slice(1).map(({ endpoint }) => endpoint) });
     await expect(client.users.add('root', 'r00t')).rejects.toThrow(
-      `member ${last.name} is not connected, or its release does not support users`,
+      /requires cluster version 1, .*kvctl upgrade finish/,
+    );
+    await expect(client.call(UpgradeService.finish, {}, 'read')).rejects.toThrow(
+      `member ${last.name} runs release 0.1.0, which supports cluster versions up to 0`,
     );
     await last.stop();
     const { dataDir } = last.options;
@@ -103,11 +107,12 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     last.kvd = KVD;
     await cluster.startAll();
     await until('all members to know each other', () =>
-      client.users.add('root', 'r00t').then(
+      client.call(UpgradeService.finish, {}, 'read').then(
         () => true,
         () => false,
       ),
     );
+    await client.users.add('root', 'r00t');
     await until('the last member to have the user', async () => {
       using own = new Client({ endpoints: [last.endpoint] });
       return (await own.users.list().catch(() => [])).length > 0;
@@ -122,7 +127,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     // On a busy machine, startup alone can use up the timeout for the rejection, so wait for it separately.
     await until('the old release to start', () => last.log.length > before, 30_000);
     await until('the old release to be rejected', () =>
-      /is too old: .* features that this release lacks \(users/.test(last.log),
+      /is too old: it supports cluster versions up to 0/.test(last.log),
     );
     expect(await client.users.list()).toEqual(['root']);
   }, 120_000);

@@ -4,6 +4,7 @@
 import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../proto/gen/routing.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
 import { SlotMap } from '../../proto/slots.js';
+import { features } from '../../src/features.js';
 import { PeerMethod } from '../../src/multiraft/group-handle.js';
 import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { stampOf } from '../../src/mvcc/tables/routing-stamp.js';
@@ -14,6 +15,7 @@ import { createRouter } from '../../src/placement/routing/router.js';
 import type { Router } from '../../src/placement/routing/router-types.js';
 import { RoutingView } from '../../src/placement/routing/routing-view.js';
 import { Transactions } from '../../src/txn/coordinator.js';
+import { setClusterVersion } from './cluster-version.js';
 import { Scheduler } from './scheduler.js';
 import { type Tracked, track } from './txn-cluster.js';
 import { FakeTxnGroup } from './txn-group.js';
@@ -28,8 +30,6 @@ export class MovingCluster {
   readonly changes: RuleChanges;
   readonly router: Router;
   revision = 10;
-  /** False simulates a member whose version does not support key moves. */
-  canMove = true;
 
   static async start(): Promise<MovingCluster> {
     const scheduler = new Scheduler();
@@ -56,14 +56,13 @@ export class MovingCluster {
     const [system, ...groups] = all as [FakeTxnGroup, ...FakeTxnGroup[]];
     this.scheduler = scheduler;
     this.system = system;
+    setClusterVersion(system.store, features.partitionHolders.since);
     this.groups = groups;
     for (const group of groups) followRules(group, PARTITIONS);
     this.router = createRouter(groups, system);
     const revisions = { take: (count: number) => this.take(count), current: async () => this.revision };
     this.transactions = new Transactions({ groups, system, router: this.router, revisions, runtime });
     const mover = {
-      isPossible: () => this.canMove,
-      supportsHolders: () => true,
       movePage: async (plan: PagePlan) => {
         await this.transactions.leasesToMove(plan);
         return this.transactions.movePage(plan);

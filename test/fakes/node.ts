@@ -3,9 +3,11 @@
 import { simScrypt } from '../../jepsen-lite/runtime/sim-node.js';
 import { PartitionRecoverResponse } from '../../proto/gen/hexkeep.js';
 import type { Member } from '../../proto/gen/rpc.js';
+import { UpgradeStatus } from '../../proto/gen/upgrade.js';
 import { Auth } from '../../src/auth/auth.js';
 import type { NodeConfig } from '../../src/config.js';
 import { errors } from '../../src/errors.js';
+import { features } from '../../src/features.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
 import type { Lessor } from '../../src/lease/lessor.js';
 import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/group-handle.js';
@@ -21,6 +23,7 @@ import { createRouter, Rerouting } from '../../src/placement/routing/router.js';
 import { EntryType, type RaftStatus } from '../../src/raft/raft-types.js';
 import type { Runtime } from '../../src/runtime/ports.js';
 import { createWatchHub } from '../../src/watch/hub.js';
+import { setClusterVersion } from './cluster-version.js';
 import { here } from './here.js';
 import { MemoryState } from './memory-state.js';
 import { type ManualHost, Scheduler } from './scheduler.js';
@@ -114,6 +117,7 @@ export class FakeNode {
       transferLeadership: async (to) => void this.transfers.push(to),
       status: () => ({ term: this.leadership.term, leader: this.leadership.leader, commit: this.#index }) as RaftStatus,
     });
+    setClusterVersion(store, features.partitionHolders.since);
     const router = createRouter([this.group]);
     this.services = {
       clusterId: CLUSTER,
@@ -132,9 +136,8 @@ export class FakeNode {
         clusterId: CLUSTER,
         config,
         runtime: { ...this.host.runtime, scrypt: simScrypt },
-        understands: () => true,
       }),
-      understands: () => true,
+      upgrade: { status: UpgradeStatus.empty, finish: async () => {} },
       membership: this.membership,
       recovery: { recover: async () => PartitionRecoverResponse.empty() },
       placement: new PlacementOperations({

@@ -121,6 +121,8 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/hexkeep.diagnostics.v1.Diagnostics/SlowRequests': ['root', {}, 'reads'],
   '/hexkeep.diagnostics.v1.Diagnostics/Logs': ['root', {}, 'reads'],
   '/hexkeep.diagnostics.v1.Diagnostics/Profile': ['root', {}, 'reads'],
+  '/hexkeep.upgrade.v1.Upgrade/Status': ['root', {}, 'reads'],
+  '/hexkeep.upgrade.v1.Upgrade/Finish': ['root', {}, 'writes'],
   '/hexkeep.standby.v1.Standby/Status': ['root', {}, 'reads'],
   '/hexkeep.standby.v1.Standby/Promote': ['root', {}, 'writes'],
   '/hexkeep.usage.v1.Usage/Stored': ['users', {}, 'reads'],

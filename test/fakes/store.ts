@@ -67,7 +67,7 @@ export class FakeStore {
   readonly log: RevisionEvents[] = [];
   readonly current = new Map<string, KeyValue>();
   readonly users = { fence: 0 };
-  readonly memberTable = { incarnation: 0n };
+  readonly clusterVersion = 0;
   readonly #leases = new LeaseTable();
   readonly #leaseState: LeaseState = {
     table: this.#leases,

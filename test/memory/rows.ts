@@ -28,6 +28,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { StandbyService } from '../../proto/gen/standby.js';
 import { TimeService } from '../../proto/gen/time.js';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { UsageService } from '../../proto/gen/usage.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
@@ -174,6 +175,8 @@ export const ROWS: readonly Row[] = [
   row(DiagnosticsService.slowRequests, 'root', {}),
   row(DiagnosticsService.logs, 'root', {}),
   row(DiagnosticsService.profile, 'root', { durationMs: 100 }),
+  row(UpgradeService.status, 'root', {}),
+  row(UpgradeService.finish, 'root', {}),
   row(StandbyService.status, 'root', {}),
   row(StandbyService.promote, 'root', {}),
   row(MaintenanceService.downgrade, 'root', { version: text }),

@@ -1,6 +1,7 @@
 // Rolling upgrades of default clusters under load. Run these with the previous release as the cluster's first build.
 
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
 import type { Member } from '../harness/member.js';
 import { KVD } from '../harness/paths.js';
 import { create, grow, loseEveryMinority } from './membership.js';
@@ -27,6 +28,10 @@ async function upgrade(procedure: Procedure): Promise<void> {
       });
     });
   }
+  const caller = cluster.caller(cluster.running[0] as Member);
+  await procedure.step('finish the upgrade', () =>
+    retry('upgrade finish', () => caller.unary(UpgradeService.finish, {})),
+  );
 }
 
 function split(procedure: Procedure): Promise<void> {

@@ -1,20 +1,12 @@
 import { StandbyService } from '../../../proto/gen/standby.js';
 import type { Run } from '../command-spec.js';
-import { Exit, ExitError, refuse, refuseFormat } from '../exit.js';
-import { fromUtf8, inline, write } from '../text.js';
+import { Exit, ExitError, refuse } from '../exit.js';
+import { wantsJson, writeLine } from '../plain-output.js';
+import { fromUtf8 } from '../text.js';
 
 /** Time for the promotion itself and its response, after the checks. */
 const RESPONSE_MS = 10_000;
 const DURATION_MS_MAX = 3_600_000;
-
-function wantsJson(...[context, args]: Parameters<Run>): boolean {
-  if (args.length > 0) refuse('standby commands accept no arguments');
-  const { writeOut } = context.global;
-  if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
-  return writeOut === 'json';
-}
-
-const writeLine = (text: string): void => write(`${inline(fromUtf8(text))}\n`);
 
 /** The problem comes from the client library, which does not know kvd's flags. */
 export const withFlagNames = (problem: string): string =>
@@ -24,7 +16,7 @@ export const withFlagNames = (problem: string): string =>
     .replace(/user name is empty$/, '$&: start kvd with --standby-user and --standby-password-file');
 
 export const status: Run = async (context, args) => {
-  const isJson = wantsJson(context, args);
+  const isJson = wantsJson('standby', context, args);
   const found = await context.ask(StandbyService.status, {}, 'read');
   const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, problem } = found;
   if (isJson) {
@@ -53,7 +45,7 @@ interface PromoteOptions {
 }
 
 export const promote: Run = async (context, args) => {
-  const isJson = wantsJson(context, args);
+  const isJson = wantsJson('standby', context, args);
   const { force, bumpRevision, markCompacted, quietPeriod, timeout } = context.options<PromoteOptions>();
   if (timeout <= 0 || timeout > DURATION_MS_MAX) refuse('--timeout must be positive and at most 1h');
   if (quietPeriod < 0 || quietPeriod > DURATION_MS_MAX) refuse('--quiet-period must be between 0s and 1h');

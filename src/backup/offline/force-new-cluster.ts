@@ -7,7 +7,7 @@ import type { NodeConfig } from '../../config.js';
 import { type Identity, writeIdentity } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
 import { giveUp } from '../../multiraft/replica/reconcile.js';
-import { EARLIER_RELEASE, LEGACY_DIRECTORY } from '../../multiraft/transport/lineage.js';
+import { EARLIER_RELEASE, LEGACY_DIRECTORY, versionWith } from '../../multiraft/transport/lineage.js';
 import { batches } from '../../mvcc/format/feed.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
 import { StandbyPhase, StandbyTable, type StandbyView } from '../../mvcc/tables/standby-table.js';
@@ -120,7 +120,9 @@ class Forcing {
       );
     }
     const known = identity.lineage ?? { ...EARLIER_RELEASE, directories: new Map([[memberId, LEGACY_DIRECTORY]]) };
-    const lineage = { ...known, incarnation: this.#runtime.random.uint64() || 1n, formerIncarnation: 0n };
+    const incarnation = this.#runtime.random.uint64() || 1n;
+    const clusterVersion = versionWith(incarnation, known.clusterVersion);
+    const lineage = { ...known, incarnation, clusterVersion, formerIncarnation: 0n };
     const members = [{ memberId, peerUrls: this.#config.advertisePeerUrls }];
     await this.#record({ forcing: 'applying', lineage, members, changed: true });
   }

@@ -9,6 +9,7 @@ import {
   type StandbyStatusInit,
 } from '../../../proto/gen/standby.js';
 import { Code, ConfigError, errors, RpcError } from '../../errors.js';
+import { features, isEnabled } from '../../features.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
 import { encodeSource } from '../../mvcc/format/standby-commands.js';
@@ -78,12 +79,11 @@ export class Standby {
     for (; !this.#isClosed; await sleep(runtime.timers, RETRY_MS)) {
       try {
         await system.readIndex();
-        const { standby, users, limits, memberTable } = system.store;
+        const { standby, users, limits } = system.store;
         if (standby.phase !== StandbyPhase.none) return;
         // Check the system group first, so that a refusal leaves the partition writable.
         if (users.revision > 1 || limits.revision > 0 || system.store.revision > 1) throw errors.standbyHasData();
-        // Members of earlier releases would stop at these log entries.
-        if (memberTable.incarnation === 0n) {
+        if (!isEnabled(system.store, features.standby)) {
           if (this.#partition.store.revision > 1) throw errors.standbyHasData();
           continue;
         }

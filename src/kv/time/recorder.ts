@@ -1,6 +1,7 @@
 // The system group's leader logs which revision the cluster has reached, once a second while that changes.
 
 import { TimeSample } from '../../../proto/gen/time.js';
+import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { NodeServices } from '../node-services.js';
@@ -42,8 +43,7 @@ export function startTimeRecorder(services: Pick<NodeServices, 'router' | 'revis
 
   const timer = timers.every(SAMPLE_INTERVAL_MS, () => {
     const { leadership, store } = system;
-    // Members of earlier releases would stop at the entry.
-    if (!leadership.ready || store.memberTable.incarnation === 0n || isProposing) return;
+    if (!leadership.ready || !isEnabled(store, features.timeMap) || isProposing) return;
     // A standby takes its samples from the source's batches.
     if (store.standby.isReadOnly) return;
     const { term } = leadership;

@@ -11,7 +11,7 @@ import {
   SubmittedMany,
 } from '../../../proto/gen/remote.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
-import { decodeError, errors, type RpcError, statusOfError } from '../../errors.js';
+import { decodePeerError, errors, peerErrorName, type RpcError, statusOfError } from '../../errors.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { quotaOf } from '../../mvcc/format/command-table.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
@@ -48,7 +48,7 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
 function outcomeOf(settled: PromiseSettledResult<ApplyResult>): SubmitOutcomeInit {
   if (settled.status === 'fulfilled') return { applied: toWire(settled.value) };
   const { code, message, retryAfterMs = 0 } = statusOfError(settled.reason);
-  return { code, error: message, retryAfterMs };
+  return { code, error: peerErrorName(message), retryAfterMs };
 }
 
 /** Encodes one request for a batch of commands. The response has an outcome for each. */
@@ -64,7 +64,7 @@ export function outcomesOf(body: Uint8Array, count: number): readonly (ApplyResu
   const { outcomes } = SubmittedMany.decode(body);
   if (outcomes.length !== count) throw errors.outcomesMissing();
   return outcomes.map(({ applied, code, error, retryAfterMs }) =>
-    applied === undefined ? decodeError(code, error, retryAfterMs) : resultOf(applied),
+    applied === undefined ? decodePeerError(code, error, retryAfterMs) : resultOf(applied),
   );
 }
 
@@ -80,7 +80,7 @@ function grows(kind: number, payload: Uint8Array): boolean {
 }
 
 function toWire({ index, term, revision, error, response }: ApplyResult): SubmittedInit {
-  const refusal = error === undefined ? {} : { code: error.code, error: error.message };
+  const refusal = error === undefined ? {} : { code: error.code, error: peerErrorName(error.message) };
   return { index, term, revision, ...refusal, ...wireOf(response) };
 }
 
@@ -108,7 +108,7 @@ function wireOf(response: ApplyResult['response']): Partial<Submitted> {
 
 function resultOf(m: Submitted): ApplyResult {
   const { index, term, revision } = m;
-  const error = m.code === 0 ? undefined : decodeError(m.code, m.error);
+  const error = m.code === 0 ? undefined : decodePeerError(m.code, m.error);
   return { index, term, revision, error, response: responseOf(m) };
 }
 

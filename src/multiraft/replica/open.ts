@@ -13,7 +13,6 @@ import type { NodeId, RaftConfig } from '../../raft/raft-types.js';
 import type { LogStore } from '../../storage/shared-log.js';
 import type { StateStore } from '../../storage/shared-state.js';
 import type { MultiRaft } from '../host.js';
-import { PeerFeature } from '../transport/wire.js';
 import type { Group } from './group.js';
 import { finishDiscard, reconcile } from './reconcile.js';
 import type { RequestRevisions } from './revision-assigner.js';
@@ -112,7 +111,7 @@ const leasesOf = (host: MultiRaft): LeaseConfig => ({
   heldMs: limits.leaseHeldMs,
   promisedMs: limits.leasePromisedMs,
   rateErrorMax: limits.clockRateErrorMax,
-  isKeptBy: (node) => host.peer(node)?.has(PeerFeature.keepsPromises) === true,
+  isKeptBy: (node) => host.peer(node)?.keepsPromises === true,
 });
 
 export { firstConf };

@@ -12,6 +12,7 @@
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { Code, errors, RpcError } from '../../errors.js';
+import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import { decodeCommand, encodeCommand, isBulk, stamp, takesRevision } from '../../mvcc/format/command.js';
 import { isBulkKind } from '../../mvcc/format/command-table.js';
@@ -28,7 +29,7 @@ import { tracesOfCommands } from '../timing/peer-spans.js';
 import type { WriteSpans } from '../timing/write-spans.js';
 import type { LeaderClient } from '../transport/leader-client.js';
 import type { Peer, PeerResponseFn, ReplyFn } from '../transport/peer.js';
-import { PeerFeature, packMany, unpackMany } from '../transport/wire.js';
+import { packMany, unpackMany } from '../transport/wire.js';
 import type { WriteRounds } from '../write-rounds.js';
 import { Pace } from './pace.js';
 import type { Placement, RevisionAssigner } from './revision-assigner.js';
@@ -408,7 +409,7 @@ export class Proposer {
     const { peer } = this.#host.leader;
     if (all.length === 0) return;
     if (peer === undefined) return this.#requeue(all, ELSEWHERE);
-    const isTogether = peer.has(PeerFeature.submitMany);
+    const isTogether = isEnabled(peer, features.submitMany);
     // Send writes and other commands separately: writes may wait for a transaction, and must not delay the others.
     for (const part of this.#splitByKind(all)) {
       for (const batch of splitBySize(part, isTogether ? FORWARD_BYTES_MAX : 0)) this.#submit(peer, batch);

@@ -9,7 +9,13 @@ const peer = (memberId: bigint, directoryId: bigint): PeerLineage =>
 
 it('a peer that is admitted while data directory IDs are being saved waits for a write that includes its own', async () => {
   const finishWrite: (() => void)[] = [];
-  let onDisk: Lineage = { incarnation: 0n, formerIncarnation: 0n, legacy: false, directories: new Map([[1n, 10n]]) };
+  let onDisk: Lineage = {
+    incarnation: 0n,
+    clusterVersion: 0,
+    formerIncarnation: 0n,
+    legacy: false,
+    directories: new Map([[1n, 10n]]),
+  };
   const admission = new Admission({
     self: 1n,
     dataDir: '/data',

@@ -5,7 +5,7 @@ import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { message } from '../../raft/message.js';
 import { MessageType, type NodeId } from '../../raft/raft-types.js';
 import { Admission } from './admission.js';
-import { downgraded, LEGACY_DIRECTORY, type Lineage } from './lineage.js';
+import { downgraded, LEGACY_DIRECTORY, type Lineage, versionWith } from './lineage.js';
 import { queryStanding } from './member-query.js';
 import { Transport } from './transport.js';
 
@@ -88,7 +88,7 @@ function recordOf(self: NodeId, data: Data): Lineage | undefined {
   const idOf = (name: string): NodeId => ({ self, peer: 3n - self })[name] ?? BigInt(name);
   const directories = new Map(Object.entries(data.directories).map(([name, id]) => [idOf(name), id]));
   const { incarnation = 0n, legacy = false } = data;
-  const lineage = { incarnation, formerIncarnation: 0n, legacy, directories };
+  const lineage = { incarnation, clusterVersion: versionWith(incarnation), formerIncarnation: 0n, legacy, directories };
   return data.isDowngraded === true ? downgraded(lineage) : lineage;
 }
 
@@ -187,8 +187,8 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
   it('close an open stream when they learn that they come from different cluster bootstraps', async () => {
     const { world, a, b } = pair(FROM_EARLIER_RELEASE, FROM_EARLIER_RELEASE, id);
     await world.advance(1_000);
-    a.admission?.applied(8n);
-    b.admission?.applied(9n);
+    a.admission?.applied(8n, 5);
+    b.admission?.applied(9n, 5);
     a.send();
     b.send();
     await world.advance(2_000);

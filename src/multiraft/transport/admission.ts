@@ -109,7 +109,7 @@ export class Admission {
     // release.
     const legacy = !replicas.isBlank();
     const directory = legacy ? LEGACY_DIRECTORY : runtime.random.uint64() | 2n;
-    return { incarnation: 0n, formerIncarnation: 0n, legacy, directories: new Map([[self, directory]]) };
+    return { ...EARLIER_RELEASE, legacy, directories: new Map([[self, directory]]) };
   }
 
   get lineage(): Lineage {
@@ -144,10 +144,11 @@ export class Admission {
 
   describe(to: NodeId): PeerLineageInit {
     const { self, replicas } = this.#options;
-    const { incarnation, formerIncarnation, legacy, directories } = this.#lineage;
+    const { incarnation, clusterVersion, formerIncarnation, legacy, directories } = this.#lineage;
     return {
       memberId: self,
       incarnationId: incarnation,
+      clusterVersion,
       legacy,
       directories: [...directories].map(([memberId, directoryId]) => ({ memberId, directoryId })),
       downgrade: formerIncarnation === 0n ? undefined : { incarnationId: formerIncarnation },
@@ -186,15 +187,15 @@ export class Admission {
     if (peer !== undefined) this.#change(merged(this.#lineage, lineageOf(peer)));
   }
 
-  /** Records the incarnation, the random ID of this bootstrap of the cluster, once the system group has applied it. */
-  applied(incarnation: bigint): void {
+  /** Records the incarnation, the random ID of this bootstrap, and the cluster version that the system group has applied. */
+  applied(incarnation: bigint, clusterVersion: number): void {
     const known = this.#lineage.incarnation;
-    if (known === incarnation) return;
+    if (incarnation === 0n || (known === incarnation && clusterVersion <= this.#lineage.clusterVersion)) return;
     invariant(
-      known === 0n,
+      known === 0n || known === incarnation,
       `the cluster's incarnation ID is ${hex(incarnation)} in the state, but ${hex(known)} in identity.json`,
     );
-    this.#change({ ...this.#lineage, incarnation, formerIncarnation: 0n });
+    this.#change({ ...this.#lineage, incarnation, clusterVersion, formerIncarnation: 0n });
   }
 
   #conflictWith(peer: PeerLineage | undefined): string | undefined {

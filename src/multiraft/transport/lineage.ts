@@ -2,6 +2,7 @@
 // it. See docs/design/incarnations.md.
 
 import type { PeerLineage } from '../../../proto/gen/peer.js';
+import { features } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 export interface Lineage {
@@ -10,6 +11,11 @@ export interface Lineage {
    * system group.
    */
   readonly incarnation: bigint;
+  /**
+   * The highest committed cluster version that this member has learned of. Invariant: it is 0 without an incarnation,
+   * and at least `features.incarnation` with one.
+   */
+  readonly clusterVersion: number;
   /** The bootstrap ID that the data had before a downgrade to an earlier release; 0 if none. */
   readonly formerIncarnation: bigint;
   /** Whether the cluster was bootstrapped by a release without incarnations (bootstrap IDs). */
@@ -27,13 +33,19 @@ export const LEGACY_DIRECTORY = 1n;
 /** The lineage assumed for a member that runs an earlier release. */
 export const EARLIER_RELEASE: Lineage = {
   incarnation: 0n,
+  clusterVersion: 0,
   formerIncarnation: 0n,
   legacy: true,
   directories: new Map(),
 };
 
+/** The version of a lineage with this incarnation. Before 0.2.0 no version was recorded, and the incarnation implied it. */
+export const versionWith = (incarnation: bigint, recorded = 0): number =>
+  incarnation === 0n ? 0 : Math.max(recorded, features.incarnation.since);
+
 export const lineageOf = (peer: PeerLineage): Lineage => ({
   incarnation: peer.incarnationId,
+  clusterVersion: versionWith(peer.incarnationId, peer.clusterVersion),
   formerIncarnation: peer.downgrade?.incarnationId ?? 0n,
   legacy: peer.legacy,
   directories: new Map(peer.directories.map(({ memberId, directoryId }) => [memberId, directoryId])),
@@ -42,6 +54,7 @@ export const lineageOf = (peer: PeerLineage): Lineage => ({
 export const downgraded = (lineage: Lineage): Lineage => ({
   ...lineage,
   incarnation: 0n,
+  clusterVersion: 0,
   formerIncarnation: lineage.incarnation || lineage.formerIncarnation,
   legacy: true,
 });
@@ -73,6 +86,10 @@ export function merged(own: Lineage, other: Lineage): Lineage {
   const learns = own.incarnation === 0n && other.incarnation !== 0n;
   if (learns) return { ...other, formerIncarnation: 0n, directories };
   const formerIncarnation = own.incarnation === 0n ? own.formerIncarnation || other.formerIncarnation : 0n;
-  const isSame = directories.size === own.directories.size && formerIncarnation === own.formerIncarnation;
-  return isSame ? own : { ...own, formerIncarnation, directories };
+  const clusterVersion = Math.max(own.clusterVersion, other.clusterVersion);
+  const isSame =
+    directories.size === own.directories.size &&
+    formerIncarnation === own.formerIncarnation &&
+    clusterVersion === own.clusterVersion;
+  return isSame ? own : { ...own, clusterVersion, formerIncarnation, directories };
 }

@@ -11,21 +11,20 @@ import {
   type PeerTrace,
   type RaftMessageInit,
 } from '../../../proto/gen/peer.js';
-import { decodeError, type ErrorStatus, errors, type RpcError, statusOfError } from '../../errors.js';
+import {
+  decodePeerError,
+  type ErrorStatus,
+  errors,
+  peerErrorName,
+  type RpcError,
+  statusOfError,
+} from '../../errors.js';
 import { limits } from '../../limits.js';
 import { PassingMap } from '../../passing-map.js';
 import { type Message, MessageType, type NodeId } from '../../raft/raft-types.js';
 import type { Link } from '../../runtime/ports.js';
 import { Liveness } from '../quiescence/liveness.js';
-import {
-  fromWire,
-  type GroupMessage,
-  heartbeatAcksOf,
-  heartbeatsOf,
-  type PeerFeature,
-  payloadBytes,
-  toWire,
-} from './wire.js';
+import { fromWire, type GroupMessage, heartbeatAcksOf, heartbeatsOf, payloadBytes, toWire } from './wire.js';
 
 /** Receives the response to a request, or its error. Called exactly once. */
 export type PeerResponseFn = (error: RpcError | undefined, body: Uint8Array) => void;
@@ -72,14 +71,17 @@ export class Peer {
   upSinceMs = 0;
   /** Start time of the peer's process by its own clock; 0 if it does not report one. */
   startedMs = 0;
-  /** The peer's LogVersion when it last connected. */
-  logVersion = 0;
+  /** Monotonic time at which the peer's current process first connected. */
+  firstSeenMs = 0;
+  /** The peer's release, and the newest cluster version that it supports, when it last connected. */
+  release = '';
+  clusterVersion = 0;
   /**
    * The cluster bootstrap and data directory IDs that the peer last reported; undefined if it runs an earlier release.
    */
   lineage: PeerLineage | undefined;
-  /** The peer's PeerFeature bits. */
-  features = 0;
+  /** See TransportOptions. */
+  keepsPromises = false;
   /** Snapshots being sent to this peer, over all groups. Invariant: at most limits.snapshotsPerPeerMax. */
   snapshotsSending = 0;
   sentFrames = 0;
@@ -98,10 +100,6 @@ export class Peer {
 
   get up(): boolean {
     return this.#link !== undefined;
-  }
-
-  has(feature: PeerFeature): boolean {
-    return (this.features & feature) !== 0;
   }
 
   get pendingCalls(): number {
@@ -210,7 +208,7 @@ export class Peer {
     return (error, body = NOTHING, isPatient = false) => {
       if (link === undefined || this.#link !== link) return;
       const { code, message, retryAfterMs = 0 } = error === undefined ? OK : statusOfError(error);
-      this.#replies.push({ id, code, error: message, body, retryAfterMs });
+      this.#replies.push({ id, code, error: peerErrorName(message), body, retryAfterMs });
       this.#queued(body.length, isPatient);
     };
   }
@@ -267,7 +265,7 @@ export class Peer {
       const onResponse = this.#pending.get(id);
       if (onResponse === undefined) continue;
       this.#pending.delete(id);
-      onResponse(code === 0 ? undefined : decodeError(code, error, retryAfterMs), body);
+      onResponse(code === 0 ? undefined : decodePeerError(code, error, retryAfterMs), body);
     }
     if (frame.beat !== undefined) this.liveness.heard(frame.beat);
   }

@@ -11,14 +11,14 @@ import {
   type PeerLineageInit,
 } from '../../../proto/gen/peer.js';
 import { REMOVED } from '../../errors.js';
+import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Link, Listener, Runtime, Timer } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
-import { LOG_VERSION, LogVersion } from '../log-version.js';
 import type { Admission } from './admission.js';
 import { Inbox } from './inbox.js';
 import { Peer, type PeerEvents } from './peer.js';
-import { decodeFrame, PeerFeature } from './wire.js';
+import { decodeFrame } from './wire.js';
 
 /** Incremented when the meaning of frames changes. */
 const PROTOCOL_VERSION = 3;
@@ -28,7 +28,10 @@ const PROTOCOL_VERSION = 3;
 const GROWING_PROTOCOL_VERSION = 4;
 
 export { queryMember } from './member-query.js';
-export { LogVersion };
+
+/** The flags in a Hello. Releases before 0.2.0 send batches only to a peer that sets the first. */
+const ACCEPTS_BATCHES = 1;
+const KEEPS_PROMISES = 2;
 
 const REDIAL_MIN_MS = 20;
 const REDIAL_MAX_MS = 500;
@@ -57,7 +60,10 @@ export interface TransportOptions {
   readonly runtime: Runtime;
   /** See Peer. */
   readonly silentTicksMax: number;
-  /** See PeerFeature. */
+  /**
+   * As a voter, the node elects no other leader for a fixed time after acknowledging a ReadIndex heartbeat. Leader
+   * leases rely on this (A3).
+   */
   readonly keepsPromises?: boolean;
 }
 
@@ -97,7 +103,7 @@ export class Transport {
   readonly #probed = new Set<Link>();
   /** When each refusal was last logged. */
   readonly #warnedMs = new Map<string, number>();
-  #logVersionMin = 0;
+  #clusterVersion = 0;
   #admission: Admission | undefined;
   readonly #peerListeners: (() => void)[] = [];
   #listeners: Listener[] = [];
@@ -112,20 +118,16 @@ export class Transport {
     this.#runtime = runtime;
     this.#silentTicksMax = silentTicksMax;
     this.#events = events;
-    this.#features = PeerFeature.submitMany | (keepsPromises === true ? PeerFeature.keepsPromises : 0);
+    this.#features = ACCEPTS_BATCHES | (keepsPromises === true ? KEEPS_PROMISES : 0);
     this.#startedMs = Math.trunc(runtime.clock.wallMs());
   }
 
-  /** Members with a lower LogVersion are refused. The minimum only rises: assigning a lower value has no effect. */
-  get logVersionMin(): number {
-    return this.#logVersionMin;
-  }
-
-  set logVersionMin(version: number) {
-    if (version <= this.#logVersionMin) return;
-    this.#logVersionMin = version;
+  /** From now on, refuses members that do not support this cluster version. A lower version than before is ignored. */
+  requireVersion(version: number): void {
+    if (version <= this.#clusterVersion) return;
+    this.#clusterVersion = version;
     for (const peer of [...this.peers.values()]) {
-      if (peer.logVersion < version) this.#disconnect(peer, 'its release is too old');
+      if (peer.clusterVersion < version) this.#disconnect(peer, 'its release is too old');
     }
   }
 
@@ -282,7 +284,7 @@ export class Transport {
       serverVersion: VERSION,
       partitions: this.#partitions,
       startedMs: this.#startedMs,
-      logVersion: LOG_VERSION,
+      logVersion: NEWEST_CLUSTER_VERSION,
       features: this.#features,
     };
     link.send(Frame.encode({ hello, lineage: this.#admission?.describe(to) }));
@@ -344,9 +346,11 @@ export class Transport {
     const peer = this.peers.get(hello.memberId) as Peer;
     this.#admission?.merge(lineage);
     peer.lineage = lineage;
+    if (peer.startedMs !== hello.startedMs) peer.firstSeenMs = this.#runtime.clock.monotonicMs();
     peer.startedMs = hello.startedMs;
-    peer.logVersion = hello.logVersion;
-    peer.features = hello.features;
+    peer.release = hello.serverVersion;
+    peer.clusterVersion = hello.logVersion;
+    peer.keepsPromises = (hello.features & KEEPS_PROMISES) !== 0;
     return peer;
   }
 
@@ -424,8 +428,8 @@ export class Transport {
     if (hello.partitions !== 0 && hello.partitions !== this.#partitions) {
       return `member ${them} was first started with --partitions ${hello.partitions}, member ${us} with ${this.#partitions}: delete the data directory of the new member and restart it without --partitions`;
     }
-    if (hello.logVersion < this.logVersionMin) {
-      return `the release of member ${them} is too old: the cluster has completed an upgrade, or uses features that this release lacks (users, limits or key moves); upgrade the member`;
+    if (hello.logVersion < this.#clusterVersion) {
+      return `the release of member ${them} is too old: it supports cluster versions up to ${hello.logVersion}, and the cluster is at version ${this.#clusterVersion}; upgrade the member`;
     }
     if (hello.toMemberId !== this.#self) return `this is member ${us}`;
     if (expected !== undefined && hello.memberId !== expected) return `expected member ${expected.toString(16)}`;

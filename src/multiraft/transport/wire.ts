@@ -20,20 +20,6 @@ import {
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
 
-/**
- * Feature bits that a node announces in its Hello, in addition to its protocol version. Earlier releases announce none.
- */
-export const PeerFeature = {
-  /** The node supports PeerMethod.submitMany. */
-  submitMany: 1,
-  /**
-   * As a voter, the node elects no other leader for a fixed time after acknowledging a ReadIndex heartbeat. Leader
-   * leases rely on this (A3).
-   */
-  keepsPromises: 2,
-} as const;
-export type PeerFeature = (typeof PeerFeature)[keyof typeof PeerFeature];
-
 /** Numbers per heartbeat: group, term, commit index, ReadIndex context, quiescence offer. */
 export const HEARTBEAT_NUMBERS = 5;
 /** Numbers per acknowledgement: group, term, ReadIndex context, quiescence offer. */

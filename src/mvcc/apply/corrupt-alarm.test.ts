@@ -5,15 +5,15 @@ import { Registry } from '../tables/registry.js';
 import { corruptionStopsWrites, WHOLE_CLUSTER } from './corrupt-alarm.js';
 
 it.each([
-  ['is added once there is an incarnation', 7n, [3n, WHOLE_CLUSTER]],
-  ['is ignored before that, as in earlier releases', 0n, [3n]],
-])('a CORRUPT alarm for the cluster beside one for a member %s', (_, incarnation, expected) => {
+  ['is added from cluster version 5 on', 5, [3n, WHOLE_CLUSTER]],
+  ['is ignored before that, as in earlier releases', 4, [3n]],
+])('a CORRUPT alarm for the cluster beside one for a member %s', (_, version, expected) => {
   const registry = new Registry();
-  registry.members.incarnation = incarnation;
+  registry.members.clusterVersion = version;
   const batch = new MemoryState().batch();
   for (const memberID of [3n, WHOLE_CLUSTER, WHOLE_CLUSTER]) {
     registry.alarm(batch, { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT });
   }
   expect(registry.alarms.map(({ memberID }) => memberID)).toEqual(expected);
-  expect(corruptionStopsWrites(registry.alarms, incarnation)).toBe(true);
+  expect(corruptionStopsWrites(registry)).toBe(true);
 });

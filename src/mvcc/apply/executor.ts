@@ -197,6 +197,7 @@ export class Executor {
       case CommandKind.changeUsers:
       case CommandKind.changeLimits:
       case CommandKind.recordTime:
+      case CommandKind.raiseClusterVersion:
         this.#memory.changeRegistry(command);
         return NONE;
       case CommandKind.standbyBegin:
@@ -307,7 +308,7 @@ export class Executor {
     const { registry } = this.#memory;
     if (registry.alarms.length === 0) return;
     if (registry.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
-    if (corruptionStopsWrites(registry.alarms, registry.members.incarnation)) throw errors.corrupt();
+    if (corruptionStopsWrites(registry)) throw errors.corrupt();
   }
 
   /** Runs an evaluation and commits its changes atomically. If it throws, nothing changes. */

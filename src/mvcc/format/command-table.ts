@@ -68,6 +68,7 @@ const COMMANDS: Readonly<Record<keyof typeof CommandKind, Row>> = {
   standbyPromote:           ['none',       'none',  'applies', 'exempt',  'refuse'],
   recordTime:               ['none',       'none',  'applies', 'exempt',  'blank'],
   leaseCheckpoint:          ['none',       'none',  'applies', 'exempt',  'blank'],
+  raiseClusterVersion:      ['none',       'root',  'applies', 'exempt',  'refuse'],
 };
 
 const ROWS = new Array<Row | undefined>(256).fill(undefined);

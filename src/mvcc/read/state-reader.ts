@@ -158,6 +158,11 @@ export class MvccReads {
     return this.memory.registry.members;
   }
 
+  /** System group only. See src/features.ts. */
+  get clusterVersion(): number {
+    return this.memory.registry.clusterVersion;
+  }
+
   /** The map from time to revision. System group only. */
   get times(): TimeTableView {
     return this.memory.registry.times;

@@ -6,7 +6,9 @@
 
 import { MemberChange, MemberRecords } from '../../../proto/gen/placement.js';
 import { Member, type MemberInit } from '../../../proto/gen/rpc.js';
+import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { errors, InvariantViolation, invariant } from '../../errors.js';
+import { features, NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { metaKey, pack, unpack } from '../format/state-records.js';
@@ -29,6 +31,7 @@ export type MemberAction = (typeof MemberAction)[keyof typeof MemberAction];
 
 const MEMBERS = metaKey('members');
 const RECORDS = metaKey('member-records');
+const CLUSTER_VERSION = metaKey('cluster-version');
 
 /** Read-only view of the member table. */
 export interface MemberTableView {
@@ -40,10 +43,7 @@ export interface MemberTableView {
   readonly removed: ReadonlySet<NodeId>;
   readonly zones: ReadonlyMap<NodeId, string>;
   readonly regions: ReadonlyMap<NodeId, string>;
-  /**
-   * A random ID that distinguishes this cluster from others bootstrapped with the same cluster ID; 0 until one is
-   * committed. Once it is set, every member understands LogVersion.incarnations, and members that do not are refused.
-   */
+  /** A random ID that distinguishes this cluster from others bootstrapped with the same cluster ID; 0 until one is committed. */
   readonly incarnation: bigint;
   /** Increases whenever the table may have changed. Restarts from 0 with the process. */
   readonly version: number;
@@ -56,6 +56,8 @@ export class MemberTable implements MemberTableView {
   zones = new Map<NodeId, string>();
   regions = new Map<NodeId, string>();
   incarnation = 0n;
+  /** Invariant: it never decreases, and it is 0 until the cluster has an incarnation. */
+  clusterVersion = 0;
   version = 0;
 
   load(state: GroupState): void {
@@ -71,6 +73,8 @@ export class MemberTable implements MemberTableView {
     this.regions = new Map(records.filter((r) => r.region !== '').map((r) => [r.memberId, r.region]));
     this.removed = new Set(removed);
     this.incarnation = incarnationId;
+    const { clusterVersion } = ClusterVersionChange.decode(state.getSync(CLUSTER_VERSION) ?? Buffer.alloc(0));
+    this.clusterVersion = incarnationId === 0n ? 0 : clusterVersion || features.incarnation.since;
   }
 
   /** Sets the initial members of a group that starts for the first time. */
@@ -140,10 +144,22 @@ export class MemberTable implements MemberTableView {
     this.#write(batch);
   }
 
+  raiseClusterVersion(batch: StateBatch, { clusterVersion, incarnationId }: ClusterVersionChange): void {
+    invariant(
+      clusterVersion <= NEWEST_CLUSTER_VERSION,
+      `the cluster is at version ${clusterVersion}, which this release does not support: upgrade the member`,
+    );
+    this.#setIncarnation(batch, incarnationId);
+    if (clusterVersion <= this.clusterVersion) return;
+    this.clusterVersion = clusterVersion;
+    batch.put(CLUSTER_VERSION, ClusterVersionChange.encode({ clusterVersion }));
+  }
+
   /** Sets the cluster's random incarnation ID, unless it already has one: the first committed proposal wins. */
   #setIncarnation(batch: StateBatch, incarnation: bigint): void {
     if (this.incarnation !== 0n) return;
     this.incarnation = incarnation;
+    this.clusterVersion = features.incarnation.since;
     this.#write(batch);
   }
 
@@ -222,7 +238,7 @@ export const encodeRegion = (memberId: NodeId, region: string): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, located: { memberId, region } });
 
 /**
- * For a downgrade: clears the cluster's incarnation. Otherwise members of the earlier release would be refused once the
+ * For a downgrade: clears the cluster's incarnation and version. Otherwise members of the earlier release would be refused once the
  * next upgrade began. It also clears the members' regions, which that release would not keep up to date.
  */
 export async function forgetIncarnation(state: GroupState): Promise<void> {
@@ -231,6 +247,7 @@ export async function forgetIncarnation(state: GroupState): Promise<void> {
   const batch = state.batch();
   const kept = records.records.filter((r) => r.leaving || r.zone !== '').map((r) => ({ ...r, region: '' }));
   batch.put(RECORDS, MemberRecords.encode({ ...records, records: kept, incarnationId: 0n }));
+  batch.del(CLUSTER_VERSION);
   await state.write(batch);
   await state.sync();
 }

@@ -12,8 +12,10 @@ import {
 } from '../../../proto/gen/placement.js';
 import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../../proto/gen/rpc.js';
 import { TimeSample } from '../../../proto/gen/time.js';
+import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { type Caller, UserChange } from '../../../proto/gen/users.js';
 import { errors } from '../../errors.js';
+import { features, isEnabled } from '../../features.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
@@ -142,6 +144,16 @@ export class Registry {
     this.#confChanged = false;
   }
 
+  /** Before version 5 none was stored. Such a cluster is at the version of the latest feature that it has used. */
+  get clusterVersion(): number {
+    const { members, routing, limits, users } = this;
+    if (members.clusterVersion > 0) return members.clusterVersion;
+    if (routing.table.holdersKnown) return features.partitionHolders.since;
+    if (limits.revision > 0) return features.limits.since;
+    if (routing.table.hasMoved) return features.keyMoves.since;
+    return users.revision > 1 ? features.users.since : 0;
+  }
+
   get conf(): ConfState {
     return this.#conf;
   }
@@ -170,12 +182,8 @@ export class Registry {
     checkAdministrator(this.users, this.#callerIn(payload));
   }
 
-  /**
-   * The caller named in a command. Members of earlier releases ignore it, so it is used only once the cluster has none
-   * of them, which a nonzero incarnation ID shows.
-   */
   #callerIn(payload: Uint8Array): Caller | undefined {
-    return this.members.incarnation === 0n ? undefined : callerIn(payload);
+    return isEnabled(this, features.callerChecks) ? callerIn(payload) : undefined;
   }
 
   /**
@@ -186,6 +194,8 @@ export class Registry {
     else if (kind === CommandKind.changeMember) this.#changeMember(batch, MemberChange.decode(payload));
     else if (kind === CommandKind.place) this.#place(batch, Placement.decode(payload));
     else if (kind === CommandKind.recordTime) this.times.add(batch, TimeSample.decode(payload));
+    else if (kind === CommandKind.raiseClusterVersion)
+      this.members.raiseClusterVersion(batch, ClusterVersionChange.decode(payload));
     else if (kind === CommandKind.changeUsers)
       this.users.change(batch, UserChange.decode(payload), this.#callerIn(payload) !== undefined);
     else this.limits.change(batch, LimitChange.decode(payload));
@@ -233,7 +243,7 @@ export class Registry {
       return gone;
     }
     // A CORRUPT alarm for the whole cluster stops all writes, so one for a single member does not stand in for it.
-    const isExact = r.alarm === AlarmType.CORRUPT && this.members.incarnation !== 0n;
+    const isExact = r.alarm === AlarmType.CORRUPT && isEnabled(this, features.memberCorruptAlarms);
     const known = this.alarms.find((a) => matches(a) && (!isExact || a.memberID === r.memberID));
     const raised = known ?? { memberID: r.memberID, alarm: r.alarm };
     if (known === undefined && r.alarm !== AlarmType.NONE) this.alarms = [...this.alarms, raised];

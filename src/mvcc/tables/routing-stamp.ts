@@ -3,6 +3,7 @@
 
 import type { RoutingStamp, RoutingTable } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
+import { features, isEnabled, type Versioned } from '../../features.js';
 
 type Position = Pick<RoutingTable, 'version' | 'pending' | 'step'>;
 
@@ -24,11 +25,6 @@ export function checkStamp(stamp: RoutingStamp | undefined, table: Position, ter
   if (stamp !== undefined && (stamp.term !== term || !isSameTable(stamp, table))) throw errors.stalePlan();
 }
 
-/**
- * The stamp (the planned-on table and term) to write into a log entry. Undefined while `incarnation` is 0: the cluster
- * may then have members of earlier releases, which would ignore the stamp and apply what the others reject.
- */
-export const stampForLog = (
-  stamp: RoutingStamp,
-  { incarnation }: { readonly incarnation: bigint },
-): RoutingStamp | undefined => (incarnation === 0n ? undefined : stamp);
+/** The stamp (the planned-on table and term) to write into a log entry, if all members would check it. */
+export const stampForLog = (stamp: RoutingStamp, system: Versioned): RoutingStamp | undefined =>
+  isEnabled(system, features.routingStamps) ? stamp : undefined;

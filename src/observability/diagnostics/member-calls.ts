@@ -1,7 +1,8 @@
 // Requests from one member to the others over the peer transport. They need neither a leader nor a quorum.
 
 import { Absence, type AbsentMember } from '../../../proto/gen/diagnostics.js';
-import { Code, errors, statusOfError } from '../../errors.js';
+import { errors, statusOfError } from '../../errors.js';
+import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { LeaderHandler, PeerMethod } from '../../multiraft/group-handle.js';
 import { within } from '../../runtime/within.js';
@@ -27,16 +28,12 @@ export const MEMBER_TIMEOUT_MS = 2_000;
 export const memberName = ({ router }: Pick<NodeServices, 'router'>, id: bigint): string =>
   router.system.store.memberTable.members.get(id)?.name || id.toString(16);
 
-/** A request to a member that is not the leader is refused as such if the member does not know the method. */
-export const isUnknownMethod = (error: unknown): boolean =>
-  errors.notLeaderOfTerm.is(error) || statusOfError(error).code === Code.unimplemented;
-
 function absenceOf(error: unknown, wasConnected: boolean): Absence {
   // The transport closes the connection to a silent member before the request times out. The reports of the others
   // are older than that and show it as connected, which for a DISCONNECTED member would mean that it is running.
   if (errors.connectionLost.is(error)) return wasConnected ? Absence.NO_RESPONSE : Absence.DISCONNECTED;
   if (errors.timeout.is(error)) return Absence.NO_RESPONSE;
-  return isUnknownMethod(error) ? Absence.OLDER_VERSION : Absence.FAILED;
+  return Absence.FAILED;
 }
 
 /** One peer method that every member serves. Create it once per node, before the first request can arrive. */
@@ -78,7 +75,10 @@ export class MemberCall {
     await Promise.all(
       ids.map(async (memberId) => {
         const name = memberName(this.#services, memberId);
-        const wasConnected = this.#services.peer(memberId)?.up === true;
+        const peer = this.#services.peer(memberId);
+        const wasConnected = peer?.up === true;
+        if (wasConnected && !isEnabled(peer, features.diagnostics))
+          return void absent.push({ memberId, name, reason: Absence.OLDER_VERSION, error: '' });
         try {
           responses.push({ memberId, name, body: await this.one(memberId, body, timeoutMs) });
         } catch (error) {

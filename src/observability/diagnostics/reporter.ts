@@ -3,6 +3,7 @@
 import type { BackupReport, GroupReport, MemberReport, SlowRequest } from '../../../proto/gen/diagnostics.js';
 import { type BackupSchedule, type BackupStats, backupLimits } from '../../backup/continuous/settings.js';
 import { CODE_NAMES } from '../../errors.js';
+import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { ProcessInspector } from '../../runtime/ports.js';
@@ -75,6 +76,8 @@ export class Reporter {
       memberId,
       name: config.name,
       version: VERSION,
+      clusterVersion: router.system.store.clusterVersion,
+      newestClusterVersion: NEWEST_CLUSTER_VERSION,
       timeMs,
       uptimeMs: Math.round(runtime.clock.monotonicMs() - this.#startedMs),
       isLearner: memberTable.members.get(memberId)?.isLearner === true,

@@ -194,14 +194,28 @@ function differences(values: readonly (readonly [member: string, value: string])
   return names.size < 2 ? undefined : Array.from(names, ([value, who]) => `${value} on ${listText(who)}`).join('; ');
 }
 
+function unfinishedUpgrade(reports: Evidence['reports']): Problem[] {
+  const current = highest(reports, ({ clusterVersion }) => clusterVersion);
+  if (current === undefined || current.clusterVersion >= current.newestClusterVersion) return [];
+  return [
+    {
+      severity: Severity.NOTE,
+      summary: `The upgrade to ${current.version} is not finished.`,
+      cause: `The cluster is at version ${current.clusterVersion} of ${current.newestClusterVersion}, so members can still be rolled back.`,
+      action:
+        'Run "kvctl upgrade finish" to enable the new features. "kvctl upgrade status" shows when that happens by itself.',
+    },
+  ];
+}
+
 export const versionSkew: Check = ({ reports, absent }) => {
   const older = absent.filter(({ reason }) => reason === Absence.OLDER_VERSION);
   const versions = differences([
     ...reports.map(({ name, version }) => [name, version] as const),
     ...older.map(({ name }) => [name, 'an earlier release, which cannot be checked,'] as const),
   ]);
-  if (versions === undefined) return [];
-  const action = 'Finish the rolling upgrade. Some features stay off until every member has the new version.';
+  if (versions === undefined) return unfinishedUpgrade(reports);
+  const action = 'Upgrade the remaining members, then run "kvctl upgrade finish". Some features stay off until then.';
   return [
     {
       severity: Severity.WARNING,

@@ -4,6 +4,7 @@ import type { MemberAnswer } from '../../../proto/gen/peer.js';
 import { Member } from '../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../config.js';
 import { ConfigError, errors, RpcError } from '../../errors.js';
+import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { Group } from '../../multiraft/replica/group.js';
 import { refuseRestartWithoutData } from '../../multiraft/transport/admission.js';
@@ -107,8 +108,8 @@ export async function publishSelf(
   for (;;) {
     try {
       await group.readIndex();
-      const { members, zones, incarnation } = group.store.memberTable;
-      if (incarnation === 0n && needsIncarnation()) {
+      const { members, zones } = group.store.memberTable;
+      if (!isEnabled(group.store, features.incarnation) && needsIncarnation()) {
         await sleep(runtime.timers, PUBLISH_PAUSE_MS);
         continue;
       }

@@ -6,12 +6,12 @@ import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { LeaseSpreading } from './lease-spreading.js';
 
-const READY = { memberTable: { incarnation: 7n }, standby: { isReadOnly: false }, placement: { recovery: undefined } };
+const READY = { clusterVersion: 5, standby: { isReadOnly: false }, placement: { recovery: undefined } };
 
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 it.each([
-  ['a member may run an earlier release', { memberTable: { incarnation: 0n } }],
+  ['a member may run an earlier release', { clusterVersion: 4 }],
   ['the cluster is a standby', { standby: { isReadOnly: true } }],
   ['a partition is being recovered', { placement: { recovery: { phase: RecoveryPhase.FENCED } } }],
 ])('assigns no lease range while %s, and does so afterwards', async (_, obstacle) => {

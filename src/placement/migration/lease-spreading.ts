@@ -4,6 +4,7 @@
 import { crc32 } from 'node:zlib';
 import type { LeaseRange, RoutingTable } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
@@ -97,10 +98,10 @@ export class LeaseSpreading {
     this.#isRunning = false;
   }
 
-  /** Earlier releases look for every lease in the first partition, and a standby writes all its leases there. */
+  /** A standby writes all its leases in the first partition. */
   get #isPossible(): boolean {
-    const { memberTable, standby, placement } = this.#store;
-    return memberTable.incarnation !== 0n && !standby.isReadOnly && !isRecovering(placement.recovery);
+    const { standby, placement } = this.#store;
+    return isEnabled(this.#store, features.leaseSpreading) && !standby.isReadOnly && !isRecovering(placement.recovery);
   }
 
   /** Activates the reserved ranges that no lease uses and drops the others, or else reserves the missing ranges. */

@@ -11,10 +11,12 @@ import {
 } from '../../../proto/gen/routing.js';
 import { AlarmAction, AlarmRequest, AlarmType, DeleteRangeRequest, PutRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
+import { setClusterVersion } from '../../../test/fakes/cluster-version.js';
 import { MovingCluster } from '../../../test/fakes/moving-cluster.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { FakeTxnGroup } from '../../../test/fakes/txn-group.js';
 import { errors } from '../../errors.js';
+import { features } from '../../features.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
@@ -80,7 +82,8 @@ class World {
     this.scheduler = scheduler;
     this.system = system;
     this.groups = groups;
-    const mover = { isPossible: () => true, supportsHolders: () => true, movePage: async () => 'stuck' as const };
+    if (moves) setClusterVersion(system.store, features.partitionHolders.since);
+    const mover = { movePage: async () => 'stuck' as const };
     this.changes = new RuleChanges({ groups, system, runtime, mover: moves ? mover : undefined });
   }
 

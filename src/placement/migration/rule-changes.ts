@@ -26,6 +26,7 @@ import type { Caller } from '../../../proto/gen/users.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors, invariant } from '../../errors.js';
+import { features, isEnabled, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
@@ -66,10 +67,6 @@ export interface RuleChangesOptions {
 }
 
 export interface KeyMover {
-  /** Whether all members support key moves. */
-  isPossible(): boolean;
-  /** H8: whether all members support a table that records which partitions may hold keys. */
-  supportsHolders(): boolean;
   /**
    * Moves the next page (batch) of keys; the last page puts the routing change into effect. Rejects if the page has to
    * be retried, and with stalePlan if the routing table or the term has changed since the plan.
@@ -174,9 +171,9 @@ export class RuleChanges {
     if (edit.unplace !== undefined) return placements.remove(edit.unplace.prefix, caller);
     const { slots } = edit;
     if (slots !== undefined) checkSlotMove(slots, system.store.placement);
-    const supportsMoves = !edit.first && mover?.isPossible() === true;
+    const supportsMoves = !edit.first && mover !== undefined && isEnabled(system.store, features.keyMoves);
     if (slots !== undefined && groups.length === 1) throw errors.onePartition();
-    if (slots !== undefined && !supportsMoves) throw errors.keyMovesUnsupported();
+    if (slots !== undefined) requireFeature(system.store, features.keyMoves);
     const table =
       slots === undefined || edit.countsOnly ? system.store.routing.table : await this.#settleFor(slots, term);
     if (table.moving) {
@@ -226,7 +223,7 @@ export class RuleChanges {
       await this.#write(table, pending, term, caller);
       return this.#decide(pending, term);
     }
-    const holdersKnown = table.holdersKnown || this.#options.mover?.supportsHolders() === true;
+    const holdersKnown = isEnabled(this.#options.system.store, features.partitionHolders);
     const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
     await this.#write(table, begun, term, caller);
     this.#options.runtime.logger.info(what, 'moving keys between partitions');
@@ -413,10 +410,10 @@ export class RuleChanges {
    * table when the entry is applied (H9).
    */
   #write(before: RoutingTable, table: RoutingTableInit, term: LeaderTerm, caller?: Caller): Promise<void> {
-    const { routing, memberTable } = this.#options.system.store;
+    const { store } = this.#options.system;
     const stamp = stampOf(before, term.number);
-    checkStamp(stamp, routing.table, term.number);
-    const entry = RoutingTable.encode({ ...table, plannedOn: stampForLog(stamp, memberTable) });
+    checkStamp(stamp, store.routing.table, term.number);
+    const entry = RoutingTable.encode({ ...table, plannedOn: stampForLog(stamp, store) });
     return this.#log(CommandKind.route, withCaller(entry, caller), term);
   }
 

@@ -13,6 +13,7 @@ import { RoutingFollow } from '../../../proto/gen/routing.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
+import { features, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
@@ -111,7 +112,7 @@ export class PartitionRecovery {
     const driver = this.#leading.get();
     const { system, groups } = this.#options;
     if (groups.includes(system)) refuse('the only partition has a quorum: use "kvctl member remove" instead');
-    if (system.store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
+    requireFeature(system.store, features.partitionRecovery);
     // A recovery skips revisions, and a standby must have those of its source.
     if (system.store.standby.isReadOnly) refuse(STANDBY);
     const last = this.#recovery;

@@ -1,6 +1,7 @@
 // Records a member's `--region` in the member table.
 
 import { ConfigError, errors, RpcError } from '../../errors.js';
+import { features, isEnabled } from '../../features.js';
 import type { Group } from '../../multiraft/replica/group.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeRegion } from '../../mvcc/tables/member-table.js';
@@ -36,7 +37,7 @@ export async function publishRegion(
   fail: (error: unknown) => void,
 ): Promise<void> {
   const recorded = (): string => system.store.memberTable.regions.get(self) ?? '';
-  const isUpgraded = (): boolean => system.store.memberTable.incarnation !== 0n;
+  const isUpgraded = (): boolean => isEnabled(system.store, features.regions);
   const publish = async (): Promise<void> => {
     while (recorded() !== region) {
       const error = await system.propose(CommandKind.changeMember, encodeRegion(self, region)).then(

@@ -5,6 +5,7 @@ import type { PlacedPrefix, PlacementSetRequest } from '../../../proto/gen/hexke
 import type { RoutingEditedInit, RoutingTable, SlotMove } from '../../../proto/gen/routing.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
+import { features, requireFeature } from '../../features.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
@@ -17,7 +18,6 @@ import { type PlacementPlan, planPlacement, quoted, refuse } from './placement-p
 export interface PlacementChangesOptions {
   readonly groups: readonly GroupHandle[];
   readonly system: GroupHandle;
-  readonly mover?: { isPossible(): boolean } | undefined;
   readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'restrict'> | undefined;
 }
 
@@ -102,9 +102,8 @@ export class PlacementChanges {
   }
 
   #checkIdle(): void {
-    const { routing, memberTable, alarms } = this.#store;
-    if (memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
-    if (this.#options.mover?.isPossible() !== true) throw errors.keyMovesUnsupported();
+    const { routing, alarms } = this.#store;
+    requireFeature(this.#store, features.regions);
     if (routing.table.moving) throw errors.keysMoving();
     if (routing.table.pending) throw errors.leaderChanged();
     if (alarms.length > 0) throw errors.moveBlockedByAlarm();

@@ -3,6 +3,7 @@
 import { type PartitionRegions, Placement } from '../../../proto/gen/placement.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { errors } from '../../errors.js';
+import { features, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
@@ -72,9 +73,7 @@ export class GroupCreator {
 
   #checkedFounders(partition: number, restriction?: PartitionRegions): readonly NodeId[] {
     const { system, self, isConnected } = this.#options;
-    // Refuse until all members are upgraded, which a committed incarnation ID proves. A member on an older release
-    // would keep using its own idle group for the partition.
-    if (system.store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
+    requireFeature(system.store, features.createdGroups);
     const founders = this.#options.driver.foundersFor(partition, restriction);
     const running = founders.filter((id) => id === self || isConnected(id));
     if (2 * running.length <= founders.length) throw errors.unhealthy();

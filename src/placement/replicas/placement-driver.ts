@@ -6,6 +6,7 @@ import {
   Placement as PlacementChange,
   type PlacementInit,
 } from '../../../proto/gen/placement.js';
+import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
@@ -161,8 +162,8 @@ export class PlacementDriver {
 
   #nextFactor(): PlacementInit | undefined {
     const { system, replicationFactor: configured, grows = false } = this.#options;
-    const { placement, memberTable } = system.store;
-    return nextFactor(placement, { configured, grows, isUpgraded: memberTable.incarnation !== 0n });
+    const isUpgraded = isEnabled(system.store, features.factorSource);
+    return nextFactor(system.store.placement, { configured, grows, isUpgraded });
   }
 
   #begin(term: number): void {

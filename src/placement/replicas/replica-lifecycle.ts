@@ -5,6 +5,7 @@
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { errors } from '../../errors.js';
+import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { MemberTableView } from '../../mvcc/tables/member-table.js';
@@ -151,7 +152,7 @@ export class ReplicaLifecycle {
     const { placement, memberTable } = system.store;
     if ((memberTable.regions.get(self) ?? '') === region) return false;
     // Until an upgrade is complete, no member can record its region, and there are no rules.
-    return placement.regions.has(id) || (id !== FIRST_PARTITION && memberTable.incarnation !== 0n);
+    return placement.regions.has(id) || (id !== FIRST_PARTITION && isEnabled(system.store, features.regions));
   }
 
   /** M15: a replica participates only after this member has applied the creation of its group. */

@@ -4,6 +4,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { prefixEnd } from '../../../proto/slots.js';
 import { fromName, toName } from '../../bytes.js';
+import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { ReplicaView } from '../../multiraft/remote/replica-view.js';
@@ -163,10 +164,10 @@ export class Usage {
     for (const group of groups) {
       group.setLeaderHandler(PeerMethod.usage, (prefix) => {
         const { keys, bytes, leases, historyBytes } = this.#counted.get(group)?.get(toName(prefix))?.local ?? NOTHING;
-        // Earlier releases reject a fourth number. A nonzero incarnation (a random ID that they lack) shows
-        // that every member is upgraded.
-        const isUpgraded = system.store.memberTable.incarnation !== 0n;
-        return isUpgraded ? packNumbers(keys, bytes, leases, historyBytes) : packNumbers(keys, bytes, leases);
+        // Earlier releases reject a fourth number.
+        return isEnabled(system.store, features.historyQuotas)
+          ? packNumbers(keys, bytes, leases, historyBytes)
+          : packNumbers(keys, bytes, leases);
       });
     }
   }

@@ -4,7 +4,7 @@ import { Limit, LimitEach, LimitsService } from '../../../proto/gen/hexkeep.js';
 import { LimitChange, type LimitChangeInit } from '../../../proto/gen/limits.js';
 import { plainAddress } from '../../config.js';
 import { errors } from '../../errors.js';
-import { requireSupportByAllMembers } from '../../multiraft/log-version-check.js';
+import { awaitFeature, features } from '../../features.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
@@ -65,8 +65,7 @@ function whyIneffective(limit: Limit): string | undefined {
 export function createLimitMethods({ interceptor, answers, services }: Api): RpcMethod[] {
   const { system } = services.router;
   const change = async (init: LimitChangeInit, context: CallContext) => {
-    if (system.store.limits.revision === 0)
-      requireSupportByAllMembers(system, services.memberId, 'limits', (member) => services.understands(member));
+    await awaitFeature(system, features.limits);
     const payload = withCaller(LimitChange.encode(init), services.auth.callerOf(context));
     const { error } = await system.propose(CommandKind.changeLimits, payload);
     if (error !== undefined) throw error;
@@ -77,12 +76,10 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
     return interceptor.limits.usage(name);
   };
   return [
-    interceptor.unary(LimitsService.set, ({ limit = Limit.empty() }, context) => {
+    interceptor.unary(LimitsService.set, async ({ limit = Limit.empty() }, context) => {
       const problem = problemOf(limit);
       if (problem !== undefined) throw errors.invalidLimit(problem);
-      // Members of earlier releases would ignore the history quota. The incarnation (a random ID) stays 0 until
-      // every member is upgraded.
-      if (limit.historyBytes > 0 && system.store.memberTable.incarnation === 0n) throw errors.historyQuotaUnsupported();
+      if (limit.historyBytes > 0) await awaitFeature(system, features.historyQuotas);
       const address = addressOf(limit.address) ?? '';
       return change({ name: limit.name, limit: encodeLimit({ ...limit, address }) }, context);
     }),

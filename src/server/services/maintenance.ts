@@ -12,6 +12,7 @@ import {
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { SnapshotService } from '../../backup/snapshot-stream.js';
 import { errors } from '../../errors.js';
+import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
@@ -19,7 +20,7 @@ import { CommandKind, type HashResult } from '../../mvcc/state-machine-types.js'
 import { withGroupsInUse } from '../../placement/routing/router.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { coalesced } from '../../runtime/serial.js';
-import { clusterVersionOf, reportedBy } from '../../version.js';
+import { clusterVersionOf, reportedBy, VERSION } from '../../version.js';
 import type { Api } from '../api.js';
 import { callSignal, pacedSend, untilCancelled } from '../streams.js';
 
@@ -122,6 +123,11 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
         dbSizeQuota: system.store.quotaBytes || -1,
         // etcdctl 3.6 crashes if this field is missing.
         downgradeInfo: { enabled: false, targetVersion: '' },
+        details: {
+          release: VERSION,
+          clusterVersion: system.store.clusterVersion,
+          newestClusterVersion: NEWEST_CLUSTER_VERSION,
+        },
       };
     }),
     interceptor.unary(MaintenanceService.defragment, async (_request, context) => {

@@ -4,6 +4,7 @@ import { PlacementService } from '../../../proto/gen/hexkeep.js';
 import type { RoutingEditInit } from '../../../proto/gen/routing.js';
 import { LEASE_HOME } from '../../../proto/metadata.js';
 import { errors } from '../../errors.js';
+import { awaitFeature, features } from '../../features.js';
 import { listPlacements } from '../../placement/regions/placement-status.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
@@ -16,7 +17,7 @@ export function createPlacementMethods({ interceptor, answers, services }: Api):
   const edits = new RoutingEdits(services);
   const change = async (edit: RoutingEditInit, context: CallContext) => {
     // A leader of an earlier release would not understand the request.
-    if (store.memberTable.incarnation === 0n) throw errors.upgradeUnfinished();
+    await awaitFeature(router.system, features.regions);
     await edits.whenDone(await edits.ask(edit, false, context), true, context);
     return { header: answers.headerNow() };
   };

@@ -21,7 +21,7 @@ function refusalOf(
 ): string | undefined {
   if (keys === 0 || canMove || table?.moving === true) return undefined;
   const [them, it] = keys === 1 ? ['a key', 'it'] : [`${isPart ? 'at least ' : ''}${keys} keys`, 'them'];
-  return `${what} would move ${them}, such as "${Buffer.from(example)}": the cluster can move ${it} only when all members are running this version. Nothing was changed`;
+  return `${what} would move ${them}, such as "${Buffer.from(example)}": the cluster can move ${it} only after its upgrade, which "kvctl upgrade finish" completes. Nothing was changed`;
 }
 
 export function createRoutingMethods(api: Api): RpcMethod[] {

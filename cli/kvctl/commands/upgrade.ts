@@ -1,0 +1,50 @@
+import { type MemberRelease, UpgradeService, type UpgradeStatus } from '../../../proto/gen/upgrade.js';
+import { durationText } from '../../../src/observability/doctor/wording.js';
+import type { Run } from '../command-spec.js';
+import { wantsJson, writeLine } from '../plain-output.js';
+
+const jsonOf = (status: UpgradeStatus): string =>
+  JSON.stringify({
+    cluster_version: status.clusterVersion,
+    newest_cluster_version: status.newestClusterVersion,
+    finished: status.clusterVersion >= status.newestClusterVersion,
+    obstacle: status.obstacle,
+    finishes_in_ms: status.finishesAutomatically ? status.finishesInMs : null,
+    members: status.members.map(({ memberId, name, connected, release, newestClusterVersion }) => ({
+      id: memberId.toString(16),
+      name,
+      connected,
+      release,
+      newest_cluster_version: newestClusterVersion,
+    })),
+  });
+
+function memberText({ name, connected, release, newestClusterVersion }: MemberRelease): string {
+  const runs = `release ${release}, supports cluster versions up to ${newestClusterVersion}`;
+  if (connected) return `Member ${name}: ${runs}`;
+  return `Member ${name}: not connected${release === '' ? '' : `; last seen with ${runs}`}`;
+}
+
+function nextStep({ obstacle, finishesAutomatically, finishesInMs }: UpgradeStatus): string {
+  if (obstacle !== '') return `The upgrade cannot be finished yet: ${obstacle}`;
+  const when = finishesAutomatically ? `in ${durationText(finishesInMs)} unless a member restarts, or` : 'only';
+  return `The upgrade finishes ${when} when you run "kvctl upgrade finish"`;
+}
+
+export const status: Run = async (context, args) => {
+  const isJson = wantsJson('upgrade', context, args);
+  const found = await context.ask(UpgradeService.status, {}, 'read');
+  if (isJson) return writeLine(jsonOf(found));
+  const isFinished = found.clusterVersion >= found.newestClusterVersion;
+  writeLine(`Cluster version: ${found.clusterVersion}`);
+  writeLine(`State: ${isFinished ? 'no upgrade in progress' : 'upgrade in progress; members can be rolled back'}`);
+  for (const member of found.members) writeLine(memberText(member));
+  if (!isFinished) writeLine(nextStep(found));
+};
+
+export const finish: Run = async (context, args) => {
+  const isJson = wantsJson('upgrade', context, args);
+  // The request is idempotent, so it is retried like a read.
+  const found = await context.ask(UpgradeService.finish, {}, 'read');
+  writeLine(isJson ? jsonOf(found) : `The upgrade is finished: the cluster is at version ${found.clusterVersion}`);
+};

@@ -1,0 +1,68 @@
+// The cluster version, and the features that each version enables (docs/design/cluster-version.md).
+//
+// Members of an earlier release would stop at the log entries of a later feature, or apply them differently. A feature
+// is therefore used only once the cluster has reached its version. From then on, members that do not support that
+// version are refused.
+
+import { errors } from './errors.js';
+
+export interface Feature {
+  /** The first cluster version that has the feature. */
+  readonly since: number;
+  /** Names the feature in the error that refuses it. */
+  readonly name: string;
+}
+
+/** A release that adds a log entry, a stored record or a peer request adds a row with the next version. */
+export const features = {
+  users: { since: 1, name: 'changing users and roles' },
+  keyMoves: { since: 2, name: 'moving keys between partitions' },
+  limits: { since: 3, name: 'changing limits' },
+  submitMany: { since: 3, name: 'forwarding commands in batches' },
+  partitionHolders: { since: 4, name: 'recording which partitions hold keys' },
+  incarnation: { since: 5, name: 'the incarnation ID' },
+  atomicAdd: { since: 5, name: 'an atomic add' },
+  bcryptPasswords: { since: 5, name: 'hashing passwords with bcrypt' },
+  callerChecks: { since: 5, name: 'checking permissions when a command is applied' },
+  createdGroups: { since: 5, name: 'creating a partition' },
+  deferredDeletions: { since: 5, name: 'storing an unfinished deletion' },
+  diagnostics: { since: 5, name: 'collecting diagnostics' },
+  factorSource: { since: 5, name: 'a replication factor that follows the member count' },
+  historyQuotas: { since: 5, name: 'a history quota' },
+  jwtEpoch: { since: 5, name: 'requiring the epoch claim' },
+  leaseOwners: { since: 5, name: 'recording the owners and checkpoints of leases' },
+  leaseSpreading: { since: 5, name: 'spreading leases over partitions' },
+  memberCorruptAlarms: { since: 5, name: 'a CORRUPT alarm that stops only one member' },
+  partitionRecovery: { since: 5, name: 'recovering partitions' },
+  regions: { since: 5, name: 'changing placement rules' },
+  routingStamps: { since: 5, name: 'checking routing steps when they are applied' },
+  standby: { since: 5, name: 'a standby cluster' },
+  stateHashes: { since: 5, name: 'comparing state hashes' },
+  timeMap: { since: 5, name: 'recording the times of revisions' },
+  userIdempotencyKeys: { since: 5, name: 'separating the idempotency keys of users' },
+  storedVersion: { since: 6, name: 'storing the cluster version' },
+} as const satisfies Record<string, Feature>;
+
+/** The newest cluster version that this release supports. New clusters start at it. */
+export const NEWEST_CLUSTER_VERSION: number = Math.max(...Object.values(features).map(({ since }) => since));
+
+/** The state of the system group, or a peer with the newest version that its release supports. */
+export interface Versioned {
+  readonly clusterVersion: number;
+}
+
+export const isEnabled = ({ clusterVersion }: Versioned, { since }: Feature): boolean => clusterVersion >= since;
+
+/** Throws an RpcError that names the remedy, unless the feature is enabled. */
+export function requireFeature(state: Versioned, feature: Feature): void {
+  if (!isEnabled(state, feature)) throw errors.upgradeUnfinished(feature.name, feature.since, state.clusterVersion);
+}
+
+/** Like `requireFeature`, for a member that may not have applied the end of the upgrade yet. */
+export async function awaitFeature(
+  system: { readonly store: Versioned; readIndex(): Promise<unknown> },
+  feature: Feature,
+): Promise<void> {
+  if (!isEnabled(system.store, feature)) await system.readIndex();
+  requireFeature(system.store, feature);
+}

@@ -1,0 +1,93 @@
+// Finishes a rolling upgrade by raising the cluster version, on request or once the members have run for long enough
+// (docs/design/cluster-version.md).
+
+import type { MemberRelease, UpgradeStatus } from '../../../proto/gen/upgrade.js';
+import type { Caller } from '../../../proto/gen/users.js';
+import { errors } from '../../errors.js';
+import { NEWEST_CLUSTER_VERSION } from '../../features.js';
+import type { Peer } from '../../multiraft/transport/peer.js';
+import { membersOf } from '../../raft/conf-change.js';
+import type { NodeId } from '../../raft/raft-types.js';
+import type { Runtime } from '../../runtime/ports.js';
+import { VERSION } from '../../version.js';
+import { newIncarnation, proposeVersion, type VersionProposerOptions } from './version-proposer.js';
+
+export interface UpgradeOptions extends Pick<VersionProposerOptions, 'system' | 'lineage'> {
+  readonly self: NodeId;
+  readonly runtime: Pick<Runtime, 'clock' | 'random'>;
+  readonly peer: (id: NodeId) => Pick<Peer, 'up' | 'release' | 'clusterVersion' | 'firstSeenMs'> | undefined;
+  /** Infinity: only an operator finishes the upgrade. */
+  readonly finishAfterMs: number;
+}
+
+function obstacleOf({ name, connected, release, newestClusterVersion }: MemberRelease): string | undefined {
+  if (!connected) return `member ${name} is not connected: start it or remove it`;
+  if (newestClusterVersion >= NEWEST_CLUSTER_VERSION) return undefined;
+  return `member ${name} runs release ${release}, which supports cluster versions up to ${newestClusterVersion}: upgrade it`;
+}
+
+export class Upgrade {
+  readonly #options: UpgradeOptions;
+  readonly #startedMs: number;
+
+  constructor(options: UpgradeOptions) {
+    this.#options = options;
+    this.#startedMs = options.runtime.clock.monotonicMs();
+  }
+
+  get isFinished(): boolean {
+    return this.#options.system.store.clusterVersion >= NEWEST_CLUSTER_VERSION;
+  }
+
+  status(): UpgradeStatus {
+    const { system, runtime, peer, finishAfterMs } = this.#options;
+    const members = this.#members();
+    // Every member must be connected now, because a stopped one may be in the middle of its rollback.
+    const obstacle = this.isFinished ? '' : members.flatMap((member) => obstacleOf(member) ?? []).join('; ');
+    const finishesAutomatically = !this.isFinished && obstacle === '' && Number.isFinite(finishAfterMs);
+    // The period begins again whenever a member starts, so all members agree on it without comparing wall clocks.
+    const sinceMs = Math.max(...members.map(({ memberId }) => peer(memberId)?.firstSeenMs ?? this.#startedMs));
+    const leftMs = Math.max(0, Math.ceil(sinceMs + finishAfterMs - runtime.clock.monotonicMs()));
+    return {
+      clusterVersion: system.store.clusterVersion,
+      newestClusterVersion: NEWEST_CLUSTER_VERSION,
+      members,
+      obstacle,
+      finishesAutomatically,
+      finishesInMs: finishesAutomatically ? leftMs : 0,
+    };
+  }
+
+  /** Rejects with RpcError unless every member is connected and supports the newest version. */
+  async finish(caller?: Caller): Promise<void> {
+    const { system, runtime, lineage } = this.#options;
+    await system.readIndex();
+    if (this.isFinished) return;
+    const { obstacle } = this.status();
+    if (obstacle !== '') throw errors.upgradeBlocked(obstacle);
+    await proposeVersion(system, NEWEST_CLUSTER_VERSION, newIncarnation(lineage(), runtime), { caller });
+  }
+
+  async finishIfDue(): Promise<void> {
+    if (this.isFinished) return;
+    const { finishesAutomatically, finishesInMs } = this.status();
+    if (finishesAutomatically && finishesInMs === 0) await this.finish();
+  }
+
+  #members(): MemberRelease[] {
+    const { system, self, peer } = this.#options;
+    const { members, leaving } = system.store.memberTable;
+    const own = { up: true, release: VERSION, clusterVersion: NEWEST_CLUSTER_VERSION };
+    return (
+      [...new Set([self, ...members.keys(), ...membersOf(system.store.confState)])]
+        .map((memberId) => {
+          const { up = false, release = '', clusterVersion = 0 } = (memberId === self ? own : peer(memberId)) ?? {};
+          const name = members.get(memberId)?.name || memberId.toString(16);
+          return { memberId, name, connected: up, release, newestClusterVersion: clusterVersion };
+        })
+        // A connected member may be needed for a quorum, even while it is being removed.
+        .filter(({ memberId, connected }) => connected || !leaving.has(memberId))
+        .sort((a, b) => (a.name < b.name ? -1 : 1))
+    );
+  }
+}

@@ -1,0 +1,15 @@
+// hexkeep.upgrade.v1.Upgrade. Every member is connected to all others, so any member can serve it.
+
+import { UpgradeService } from '../../../proto/gen/upgrade.js';
+import type { RpcMethod } from '../../rpc/handlers.js';
+import type { Api } from '../api.js';
+
+export function createUpgradeMethods({ interceptor, services: { upgrade, auth } }: Api): RpcMethod[] {
+  return [
+    interceptor.unary(UpgradeService.status, () => upgrade.status()),
+    interceptor.unary(UpgradeService.finish, async (_request, context) => {
+      await upgrade.finish(auth.callerOf(context));
+      return upgrade.status();
+    }),
+  ];
+}
