@@ -476,6 +476,7 @@ export interface PermitRequest {
   memberId: bigint;
   revision: number;
   nowMs: number;
+  wallMs: number;
 }
 
 /** PermitRequest as input to the encoder: omitted fields have their zero value. */
@@ -483,18 +484,20 @@ export interface PermitRequestInit {
   memberId?: bigint | undefined;
   revision?: number | undefined;
   nowMs?: number | undefined;
+  wallMs?: number | undefined;
 }
 
 export const PermitRequest: Codec<PermitRequest, PermitRequestInit> = {
   name: 'hexkeep.users.v1.PermitRequest',
-  fields: { memberId: 'bigint', revision: 'number', nowMs: 'number' },
+  fields: { memberId: 'bigint', revision: 'number', nowMs: 'number', wallMs: 'number' },
   empty(): PermitRequest {
-    return { memberId: 0n, revision: 0, nowMs: 0 };
+    return { memberId: 0n, revision: 0, nowMs: 0, wallMs: 0 };
   },
   encodeTo(m: PermitRequestInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(16), m.revision);
     if (m.nowMs !== undefined && m.nowMs !== 0) writeNumber(w.uint32(24), m.nowMs);
+    if (m.wallMs !== undefined && m.wallMs !== 0) writeNumber(w.uint32(32), m.wallMs);
     return w;
   },
   encode(m: PermitRequestInit): Uint8Array {
@@ -518,8 +521,11 @@ export const PermitRequest: Codec<PermitRequest, PermitRequestInit> = {
         case 24:
           m.nowMs = readUint64(r);
           break;
+        case 32:
+          m.wallMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.PermitRequest');
@@ -530,23 +536,29 @@ export const PermitRequest: Codec<PermitRequest, PermitRequestInit> = {
 export interface Permit {
   granted: boolean;
   nowMs: number;
+  comparesClocks: boolean;
+  wall: WallRange | undefined;
 }
 
 /** Permit as input to the encoder: omitted fields have their zero value. */
 export interface PermitInit {
   granted?: boolean | undefined;
   nowMs?: number | undefined;
+  comparesClocks?: boolean | undefined;
+  wall?: WallRangeInit | undefined;
 }
 
 export const Permit: Codec<Permit, PermitInit> = {
   name: 'hexkeep.users.v1.Permit',
-  fields: { granted: 'bool', nowMs: 'number' },
+  fields: { granted: 'bool', nowMs: 'number', comparesClocks: 'bool', wall: () => WallRange },
   empty(): Permit {
-    return { granted: false, nowMs: 0 };
+    return { granted: false, nowMs: 0, comparesClocks: false, wall: undefined };
   },
   encodeTo(m: PermitInit, w: Writer): Writer {
     if (m.granted === true) w.uint32(8).bool(m.granted);
     if (m.nowMs !== undefined && m.nowMs !== 0) writeNumber(w.uint32(16), m.nowMs);
+    if (m.comparesClocks === true) w.uint32(24).bool(m.comparesClocks);
+    if (m.wall !== undefined) WallRange.encodeTo(m.wall, w.uint32(34).fork()).ldelim();
     return w;
   },
   encode(m: PermitInit): Uint8Array {
@@ -567,11 +579,66 @@ export const Permit: Codec<Permit, PermitInit> = {
         case 16:
           m.nowMs = readUint64(r);
           break;
+        case 24:
+          m.comparesClocks = r.bool();
+          break;
+        case 34:
+          m.wall = WallRange.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.Permit');
+    return m;
+  },
+};
+
+export interface WallRange {
+  earliestMs: number;
+  latestMs: number;
+}
+
+/** WallRange as input to the encoder: omitted fields have their zero value. */
+export interface WallRangeInit {
+  earliestMs?: number | undefined;
+  latestMs?: number | undefined;
+}
+
+export const WallRange: Codec<WallRange, WallRangeInit> = {
+  name: 'hexkeep.users.v1.WallRange',
+  fields: { earliestMs: 'number', latestMs: 'number' },
+  empty(): WallRange {
+    return { earliestMs: 0, latestMs: 0 };
+  },
+  encodeTo(m: WallRangeInit, w: Writer): Writer {
+    if (m.earliestMs !== undefined && m.earliestMs !== 0) writeNumber(w.uint32(8), m.earliestMs);
+    if (m.latestMs !== undefined && m.latestMs !== 0) writeNumber(w.uint32(16), m.latestMs);
+    return w;
+  },
+  encode(m: WallRangeInit): Uint8Array {
+    return encodeMessage(m, WallRange.encodeTo);
+  },
+  decode(bytes: Uint8Array): WallRange {
+    return WallRange.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): WallRange {
+    if (end > r.len) throw new RangeError('truncated hexkeep.users.v1.WallRange');
+    const m = WallRange.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.earliestMs = readUint64(r);
+          break;
+        case 16:
+          m.latestMs = readUint64(r);
+          break;
         default:
           skipField(r, tag, [1,2]);
       }
     }
-    if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.Permit');
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.WallRange');
     return m;
   },
 };

@@ -89,7 +89,7 @@ export class Auth {
       if (this.enabled && !this.#permits.isValid) this.#open?.lapsed();
     };
     const { ttlSeconds = TOKEN_TTL_SECONDS, jwt } = config.authToken ?? {};
-    const nowMs = (): number => this.#permits.nowMs;
+    const nowMs = (): number => (jwt === undefined ? this.#permits.nowMs : this.#permits.agreedWallMs);
     const ttlMs = ttlSeconds * 1_000;
     const isUpgrading = (): boolean => !isEnabled(system.store, features.jwtEpoch);
     const tokens =

@@ -8,6 +8,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import type { NodeId } from '../raft/raft-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
+import { AgreedTime, SharedTime, WallReports } from './token-clocks.js';
 
 const NOTHING = Buffer.alloc(0);
 
@@ -25,29 +26,11 @@ export interface PermitsOptions {
 const PERMIT_TIMEOUTS = 4;
 const RENEWALS_PER_PERMIT = 4;
 
-/** The clock for tokens: the leader's wall clock, exchanged with each permit. A member only ever moves it forward. */
-class SharedTime {
-  readonly #clock: Runtime['clock'];
-  #aheadMs = Number.NEGATIVE_INFINITY;
-
-  constructor(clock: Runtime['clock']) {
-    this.#clock = clock;
-  }
-
-  /** 0 until this member has learned the time. */
-  get nowMs(): number {
-    return Math.max(0, Math.trunc(this.#clock.monotonicMs() + this.#aheadMs));
-  }
-
-  learn(nowMs: number): void {
-    this.#aheadMs = Math.max(this.#aheadMs, nowMs - this.#clock.monotonicMs());
-  }
-}
-
 export class Permits {
   readonly #options: PermitsOptions;
   readonly #durationMs: number;
   readonly #time: SharedTime;
+  readonly #agreed: AgreedTime;
   readonly #granter: WhileLeading<PermitGranter>;
   /** When this member first noticed the removal of each former member, on the monotonic clock. */
   readonly #removedAtMs = new Map<NodeId, number>();
@@ -68,6 +51,7 @@ export class Permits {
     this.#options = options;
     this.#durationMs = electionMs * PERMIT_TIMEOUTS;
     this.#time = new SharedTime(runtime.clock);
+    this.#agreed = new AgreedTime(runtime.clock);
     this.#noteRemovals();
     const removedAtMs = this.#removedAtMs;
     const granter = new WhileLeading(
@@ -99,8 +83,14 @@ export class Permits {
     return this.#options.runtime.clock.monotonicMs() < this.#untilMs;
   }
 
+  /** The time for simple tokens. */
   get nowMs(): number {
     return this.#time.nowMs;
+  }
+
+  /** The time for JWTs. */
+  get agreedWallMs(): number {
+    return this.#agreed.nowMs;
   }
 
   /**
@@ -143,11 +133,19 @@ export class Permits {
     // The permit's duration counts from before the request is sent, so it expires here no later than the leader assumes
     // (U1).
     const requestedMs = runtime.clock.monotonicMs();
-    const body = PermitRequest.encode({ memberId: self, revision: this.#checkedRevision, nowMs: this.#time.nowMs });
+    const wallMs = Math.max(1, Math.trunc(runtime.clock.wallMs()));
+    const body = PermitRequest.encode({
+      memberId: self,
+      revision: this.#checkedRevision,
+      nowMs: this.#time.nowMs,
+      wallMs,
+    });
     try {
       const response = await system.callLeader(PeerMethod.usersPermit, body, this.#durationMs);
-      const { granted, nowMs } = Permit.decode(response);
+      const { granted, nowMs, comparesClocks, wall } = Permit.decode(response);
       this.#time.learn(nowMs);
+      if (comparesClocks) this.#agreed.learn(wall, runtime.clock.monotonicMs() - requestedMs);
+      else this.#agreed.forget();
       if (granted) this.#extend(requestedMs + this.#durationMs * (1 - 2 * limits.clockRateErrorMax));
     } catch {
       // The next periodic renewal retries.
@@ -196,11 +194,16 @@ class PermitGranter {
   readonly #inheritedUntilMs: number;
   #wasEnabled: boolean;
   readonly #waiting = new Set<() => void>();
+  readonly #walls: WallReports;
+  /** Members whose release does not report its wall clock. */
+  readonly #withoutWall = new Set<NodeId>();
 
   constructor(options: GranterOptions) {
     const { system, term, runtime, durationMs, time } = options;
     this.#options = options;
-    time.learn(runtime.clock.wallMs());
+    this.#walls = new WallReports(runtime.clock, durationMs);
+    // A leader's own clock only starts the shared time. Otherwise one wrong clock would expire every token.
+    if (time.nowMs === 0) time.learn(runtime.clock.wallMs());
     // An earlier leader may have granted permits right up to the start of this term, so assume that they last one full
     // duration from now (U4).
     this.#inheritedUntilMs = this.#nowMs + durationMs;
@@ -224,8 +227,10 @@ class PermitGranter {
     if (enabled) this.#unknownUntilMs = Math.max(this.#unknownUntilMs, this.#nowMs + durationMs);
   }
 
-  async grant({ memberId, revision, nowMs }: PermitRequest): Promise<Uint8Array> {
+  async grant({ memberId, revision, nowMs, wallMs }: PermitRequest): Promise<Uint8Array> {
     const { term, system, time, durationMs } = this.#options;
+    this.#withoutWall[wallMs === 0 ? 'add' : 'delete'](memberId);
+    if (wallMs !== 0) this.#walls.add(memberId, wallMs);
     // The member counts its permit from before it sent the request, so confirm that no newer leader existed at that
     // time (U2).
     await system.confirmLeadership();
@@ -238,7 +243,11 @@ class PermitGranter {
     const granted = revision >= system.store.users.revision;
     if (granted) holder.untilMs = this.#nowMs + durationMs;
     this.#wake();
-    return Permit.encode({ granted, nowMs: time.nowMs });
+    const voters = [...system.store.memberTable.members.values()].filter((m) => !m.isLearner).map((m) => m.ID);
+    const wall = this.#walls.range(voters);
+    if (wall !== undefined) time.learn(wall.earliestMs);
+    const comparesClocks = !voters.some((voter) => this.#withoutWall.has(voter));
+    return Permit.encode({ granted, nowMs: time.nowMs, comparesClocks, wall });
   }
 
   /**

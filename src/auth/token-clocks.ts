@@ -1,0 +1,98 @@
+// The clocks by which tokens expire. No single wall clock sets them: the system group's leader collects the members'
+// wall clocks with the renewals of their authorization leases, and returns the range that a majority supports.
+
+import type { WallRange } from '../../proto/gen/users.js';
+import type { NodeId } from '../raft/raft-types.js';
+import type { Clock } from '../runtime/ports.js';
+
+/** A member uses its own wall clock while that is this close to the agreed time, which lags by a network delay. */
+const AGREEMENT_MS = 1_000;
+
+/** The wall clocks that the members have reported to the leader. */
+export class WallReports {
+  readonly #clock: Clock;
+  readonly #ageMsMax: number;
+  /** `atMs` is the time of arrival, on the monotonic clock. */
+  readonly #reports = new Map<NodeId, { readonly wallMs: number; readonly atMs: number }>();
+
+  constructor(clock: Clock, ageMsMax: number) {
+    this.#clock = clock;
+    this.#ageMsMax = ageMsMax;
+  }
+
+  add(member: NodeId, wallMs: number): void {
+    this.#reports.set(member, { wallMs, atMs: this.#clock.monotonicMs() });
+  }
+
+  /**
+   * A majority of the voters reads at least `earliestMs`, and a majority reads at most `latestMs`. If a majority has
+   * correct clocks, the range therefore contains the correct time. Undefined unless a majority has reported recently.
+   */
+  range(voters: readonly NodeId[]): WallRange | undefined {
+    const nowMs = this.#clock.monotonicMs();
+    const readings = voters
+      .flatMap((voter) => this.#reports.get(voter) ?? [])
+      .filter(({ atMs }) => nowMs - atMs <= this.#ageMsMax)
+      .map(({ wallMs, atMs }) => Math.trunc(wallMs + nowMs - atMs))
+      .sort((a, b) => a - b);
+    const quorum = Math.floor(voters.length / 2) + 1;
+    const [earliestMs, latestMs] = [readings.at(-quorum), readings[quorum - 1]];
+    return earliestMs === undefined || latestMs === undefined ? undefined : { earliestMs, latestMs };
+  }
+}
+
+/**
+ * The clock for JWTs, whose times other issuers set too. It follows the majority in both directions, so an error ends
+ * when the wall clocks are corrected.
+ */
+export class AgreedTime {
+  readonly #clock: Clock;
+  /** The agreed time minus the monotonic clock. Undefined while no leader compares the clocks. */
+  #aheadMs: number | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get nowMs(): number {
+    const wallMs = this.#clock.wallMs();
+    if (this.#aheadMs === undefined) return wallMs;
+    const agreedMs = this.#clock.monotonicMs() + this.#aheadMs;
+    return Math.abs(wallMs - agreedMs) <= AGREEMENT_MS ? wallMs : agreedMs;
+  }
+
+  /** Moves the time into `range`, which is up to `ageMs` old. Inside the range, or without one, it runs on unchanged. */
+  learn(range: WallRange | undefined, ageMs: number): void {
+    const monotonicMs = this.#clock.monotonicMs();
+    const ownMs = this.#aheadMs === undefined ? this.#clock.wallMs() : monotonicMs + this.#aheadMs;
+    const agreedMs = range === undefined ? ownMs : Math.min(Math.max(ownMs, range.earliestMs), range.latestMs + ageMs);
+    this.#aheadMs = agreedMs - monotonicMs;
+  }
+
+  /** Returns to the member's own wall clock. */
+  forget(): void {
+    this.#aheadMs = undefined;
+  }
+}
+
+/**
+ * The clock for simple tokens, which only members issue. It must be equal on all members but need not be correct, so it
+ * only moves forward and an expired token stays expired.
+ */
+export class SharedTime {
+  readonly #clock: Clock;
+  #aheadMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** 0 until this member has learned the time. */
+  get nowMs(): number {
+    return Math.max(0, Math.trunc(this.#clock.monotonicMs() + this.#aheadMs));
+  }
+
+  learn(nowMs: number): void {
+    this.#aheadMs = Math.max(this.#aheadMs, nowMs - this.#clock.monotonicMs());
+  }
+}
