@@ -158,6 +158,8 @@ describe('usage errors', () => {
     [['sim', '--seeds', '0'], /whole number of at least 1/],
     [['sim', '--workloads', 'regster'], /no workload "regster": choose from register/],
     [['sim', '--faults', 'earthquake'], /no fault "earthquake": choose from isolate/],
+    [['sim', '--features', 'tls'], /no feature "tls": write none or random, or choose from authentication/],
+    [['sim', '--features', 'join', '--profile', 'operations'], /"operations" cannot be combined with "join"/],
     [['sim', '--partitions', '0'], /whole number of at least 1/],
     [['sim', '--world', 'core', '--faults', 'crash'], /--faults applies only to --world cluster/],
     [['sim', '--world', 'core', '--reports', 'x'], /--reports applies only to --world cluster/],

@@ -4,6 +4,7 @@ import { replayCommand } from './sim.js';
 
 it('the replay command includes every option that determined the run', () => {
   const flags: Required<PlanFlags> = {
+    features: ['jwt', 'clocks'],
     profile: 'operations',
     workloads: ['watch', 'lock'],
     faults: ['crash', 'moveSlots'],
@@ -16,7 +17,7 @@ it('the replay command includes every option that determined the run', () => {
     encrypted: true,
   };
   expect(replayCommand(7, flags)).toBe(
-    'npx jepsen-lite replay 7 --profile operations --workloads watch,lock --faults crash,moveSlots --all-faults --nodes 5 --safety 2 --partitions 4 --grows --short-log --encrypted',
+    'npx jepsen-lite replay 7 --features jwt,clocks --profile operations --workloads watch,lock --faults crash,moveSlots --all-faults --nodes 5 --safety 2 --partitions 4 --grows --short-log --encrypted',
   );
   expect(replayCommand(7, {})).toBe('npx jepsen-lite replay 7');
 });

@@ -2,7 +2,8 @@ import { InvalidArgumentError } from 'commander';
 import { FAULT_KINDS } from '../nemesis/generate.js';
 import { FAULTS, type FaultKind } from '../nemesis/types.js';
 import { REAL_FAULTS } from '../real/faults.js';
-import type { PlanOptions, Profile } from '../sim/plan.js';
+import { checkFeatures } from '../sim/features.js';
+import { FEATURES, type Feature, type PlanOptions, type Profile } from '../sim/plan.js';
 import { ALL_WORKLOADS, workloadNamed } from '../workloads/index.js';
 
 /** The command cannot run because of invalid arguments or a missing prerequisite. Exit code 2. */
@@ -32,7 +33,20 @@ export function faultList(text: string): FaultKind[] {
   });
 }
 
+export function featureList(text: string): Feature[] | 'none' | 'random' {
+  if (text === 'none' || text === 'random') return text;
+  const all = Object.keys(FEATURES) as Feature[];
+  return text.split(',').map((name) => {
+    const feature = all.find((one) => one === name.trim());
+    if (feature !== undefined) return feature;
+    throw new InvalidArgumentError(
+      `there is no feature "${name}": write none or random, or choose from ${all.join(', ')}.`,
+    );
+  });
+}
+
 export interface PlanFlags {
+  readonly features?: Feature[] | 'none' | 'random';
   readonly profile?: Profile;
   readonly workloads?: string[];
   readonly faults?: FaultKind[];
@@ -46,6 +60,7 @@ export interface PlanFlags {
 }
 
 const NAMES: { readonly [flag in keyof PlanFlags]-?: string } = {
+  features: '--features',
   profile: '--profile',
   workloads: '--workloads',
   faults: '--faults',
@@ -68,7 +83,9 @@ export function typedPlan(flags: PlanFlags): (readonly [name: string, value?: st
 }
 
 export function planOptions(flags: PlanFlags): PlanOptions {
-  return {
+  const { features = 'random' } = flags;
+  const options: PlanOptions = {
+    features: features === 'none' ? [] : features,
     ...(flags.profile !== undefined && { profile: flags.profile }),
     ...(flags.partitions !== undefined && { partitions: flags.partitions }),
     ...(flags.grows === true && { grows: true }),
@@ -80,6 +97,12 @@ export function planOptions(flags: PlanFlags): PlanOptions {
     ...(flags.allFaults === true && { allFaults: true }),
     ...(flags.encrypted === true && { encrypted: true }),
   };
+  try {
+    checkFeatures(options);
+  } catch (error) {
+    throw new CannotRun(`--features: ${(error as Error).message}`);
+  }
+  return options;
 }
 
 // Lists of workloads and faults for the help texts.
@@ -99,5 +122,6 @@ export const workloadsHelp = (): string =>
     'Workloads',
     ALL_WORKLOADS.map(({ name, what }) => [name, what]),
   );
+export const featuresHelp = (): string => list('Features', Object.entries(FEATURES));
 export const faultsHelp = (): string => list('Faults', Object.entries(FAULTS));
 export const realFaultsHelp = (): string => list('Faults', whatOf(REAL_FAULTS));

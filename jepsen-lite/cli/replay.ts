@@ -6,7 +6,16 @@ import type { RunResult } from '../report/types.js';
 import { makePlan, type Plan, parsePlan } from '../sim/plan.js';
 import { runPlan } from '../sim/run.js';
 import { SHRINK_RUNS_MAX, shrink } from '../sim/shrink.js';
-import { CannotRun, faultsHelp, type PlanFlags, planOptions, typedPlan, whole, workloadsHelp } from './options.js';
+import {
+  CannotRun,
+  faultsHelp,
+  featuresHelp,
+  type PlanFlags,
+  planOptions,
+  typedPlan,
+  whole,
+  workloadsHelp,
+} from './options.js';
 import { checkOutputs, checkWritable, HISTORY_HELP, type OutputFlags, told, writeOutputs } from './output.js';
 import { addPlanOptions, replayCommand } from './sim.js';
 
@@ -33,7 +42,7 @@ export function addReplay(program: Command): void {
     .option('--history <file>', `write the history: ${HISTORY_HELP}`)
     .option('--store <file>', 'store the whole run, for the report command')
     .option('--save-plan <file>', 'store the (shrunk) plan, for --plan')
-    .addHelpText('after', () => `${workloadsHelp()}\n${faultsHelp()}`)
+    .addHelpText('after', () => `${featuresHelp()}\n${workloadsHelp()}\n${faultsHelp()}`)
     .addHelpText(
       'after',
       `

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type Command, Option } from 'commander';
 import { count, counted, duration, ratio } from '../report/format.js';
 import { Progress } from '../report/progress.js';
+import { featuresOf } from '../sim/features.js';
 import { makePlan, type PlanOptions, PROFILES } from '../sim/plan.js';
 import { runSeeds, WORLDS, type WorldKind } from '../sim/pool.js';
 import { runPlan } from '../sim/run.js';
@@ -13,6 +14,8 @@ import {
   CannotRun,
   faultList,
   faultsHelp,
+  featureList,
+  featuresHelp,
   type PlanFlags,
   planOptions,
   typedPlan,
@@ -38,6 +41,11 @@ const REPORTS_MAX = 20;
 
 export function addPlanOptions(command: Command): Command {
   return command
+    .option(
+      '--features <names>',
+      'comma-separated features (see below), or none; default: random, a combination chosen by the seed',
+      featureList,
+    )
     .addOption(
       new Option(
         '--profile <name>',
@@ -82,12 +90,13 @@ export function addSim(program: Command): void {
     .option('--trace <file>', 'write a full event trace (one seed only)')
     .option('--reports <folder>', 'write an HTML report for each failing seed')
     .option('--json', 'end with a line of JSON')
-    .addHelpText('after', () => `${workloadsHelp()}\n${faultsHelp()}`)
+    .addHelpText('after', () => `${featuresHelp()}\n${workloadsHelp()}\n${faultsHelp()}`)
     .addHelpText(
       'after',
       `
 Examples:
   npx jepsen-lite sim --seeds 1000                 a thousand clusters
+  npx jepsen-lite sim --features jwt,clocks,join   the same features in every run
   npx jepsen-lite sim --first 42 --seeds 1 --trace trace.txt
   npx jepsen-lite sim --workloads watch --faults compact,crash --stop`,
     )
@@ -163,11 +172,12 @@ async function traced(flags: SimFlags, file: string, totals: Totals, failed: See
     out.once('error', (error) => reject(new CannotRun(`--trace: ${error.message}`)));
   });
   await opened;
-  const result = await runPlan(makePlan(flags.first, planOptions(flags)), {
+  const plan = makePlan(flags.first, planOptions(flags));
+  const result = await runPlan(plan, {
     onTrace: (line) => out.write(`${line}\n`),
   });
   await new Promise<void>((resolve) => out.end(resolve));
-  const summary = summarize(result);
+  const summary = { ...summarize(result), features: featuresOf(plan) };
   addTo(totals, summary);
   if (summary.valid) return;
   failed.push(summary);
@@ -179,6 +189,7 @@ function printFailure(summary: SeedSummary, flags: SimFlags): void {
   for (const { workload, checker, name, message } of summary.anomalies.slice(0, 5)) {
     process.stdout.write(`  ${[workload, checker].filter((s) => s !== '').join(', ')}: ${name}: ${message}\n`);
   }
+  if (summary.features?.length) process.stdout.write(`  features: ${summary.features.join(', ')}\n`);
   const again =
     flags.world === 'cluster'
       ? replayCommand(summary.seed, flags)
@@ -193,11 +204,15 @@ export function replayCommand(seed: number, flags: PlanFlags): string {
 
 function total(totals: Totals, wallMs: number): string {
   const faults = Object.values(totals.faults).reduce((a, b) => a + b, 0);
+  const features = Object.entries(totals.features)
+    .map(([name, runs]) => `${name} ${count(runs)}`)
+    .sort();
   return [
     '',
     `${counted(totals.seeds, 'seed')}, ${count(totals.failed)} with anomalies`,
     `${duration(totals.simulatedMs)} simulated in ${duration(wallMs)}: ${ratio(totals.simulatedMs / wallMs)} times as fast as real time, ${ratio(totals.simulatedMs / Math.max(1, totals.cpuMs))} on a core`,
     `${counted(operationsOf(totals), 'operation')}, ${counted(faults, 'fault')} of ${counted(Object.keys(totals.faults).length, 'kind')}`,
+    ...(features.length > 0 ? [`runs with each feature: ${features.join(', ')}`] : []),
   ].join('\n');
 }
 

@@ -155,7 +155,7 @@ describe('searching for a failing seed', () => {
   it('builds the simulator arguments from the hint', () => {
     const hint = { workloads: ['register', 'set'], faults: ['crash', 'reset'] as const };
     const words = argumentsOf({ first: 3, seeds: 7, hint }).join(' ');
-    const rest = '--workloads register,set --faults crash,reset --partitions 1';
+    const rest = '--features none --workloads register,set --faults crash,reset --partitions 1';
     expect(words).toBe(`sim --first 3 --seeds 7 --stop --json --jobs 1 ${rest}`);
     expect(argumentsOf({ first: 1, seeds: 2, hint: { world: 'core' } }).slice(-2)).toEqual(['--world', 'core']);
     expect(argumentsOf({ first: 1, seeds: 2, hint: { partitions: 4 } }).join(' ')).toMatch(/ --partitions 4$/);

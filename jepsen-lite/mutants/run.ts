@@ -157,6 +157,8 @@ export function argumentsOf({
   const { world, workloads, faults, partitions = 1, grows = false } = hint;
   const args = ['sim', '--first', String(first), '--seeds', String(seeds), '--stop', '--json', '--jobs', '1'];
   if (world !== undefined) return [...args, '--world', world];
+  // Features would change the runs for which the hints were chosen.
+  args.push('--features', 'none');
   if (workloads !== undefined) args.push('--workloads', workloads.join(','));
   if (faults !== undefined) args.push('--faults', faults.join(','));
   // The default is one partition, which is enough for most bugs and fastest to simulate.

@@ -2,6 +2,7 @@
 
 import { SimRandom } from '../runtime/random.js';
 import {
+  CLOCK_FAULTS,
   FAULTS,
   type Fault,
   type FaultKind,
@@ -37,6 +38,7 @@ const SHAPES: Readonly<Record<FaultKind, Shape>> = {
   drift: { weight: 3, forMs: [1_000, 8_000] },
   wildDrift: { weight: 1, forMs: [1_000, 8_000] },
   clockJump: { weight: 2, forMs: [0, 0] },
+  clockStep: { weight: 2, forMs: [500, 5_000] },
   freeze: { weight: 5, forMs: [300, 4_500] },
   freezeClient: { weight: 2, forMs: [300, 4_500] },
   block: { weight: 3, forMs: [500, 4_000] },
@@ -74,6 +76,7 @@ const SHAPES: Readonly<Record<FaultKind, Shape>> = {
 export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[];
 /** Fault kinds that have their own random streams, and so are excluded from the default mix. */
 const DRAWN_SEPARATELY: readonly FaultKind[] = [
+  ...CLOCK_FAULTS,
   ...MEMBER_FAULTS,
   ...LATER_FAULTS,
   ...WRITE_FAULTS,

@@ -5,6 +5,7 @@ import { sleep } from '../../src/runtime/sleep.js';
 import type { FaultBand } from '../report/types.js';
 import { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
+import { stepClocks } from './clock-step.js';
 import { emptyMajority } from './empty-majority.js';
 import type { SimJoining } from './joining.js';
 import { maintain } from './maintenance.js';
@@ -148,6 +149,8 @@ export class SimNemesis {
         return this.#drift(kind === 'drift' ? DRIFT : WILD_DRIFT, random);
       case 'clockJump':
         return this.#jump(random);
+      case 'clockStep':
+        return stepClocks(this.#cluster, random);
       case 'freeze':
         return this.#freeze(random.float() < 0.5 ? this.#any(random) : (leader ?? this.#any(random)));
       case 'freezeClient': {

@@ -16,6 +16,7 @@ export const FAULTS = {
   drift: 'clocks run at different rates, within the supported bound',
   wildDrift: 'clocks run at rates far beyond the bound',
   clockJump: 'the wall clock jumps',
+  clockStep: 'the wall clocks of some or all members step forward or back by up to half a year, and are corrected',
   freeze: 'a process is paused for seconds',
   freezeClient: 'a client machine is paused',
   block: 'the event loop of a node is blocked repeatedly',
@@ -79,6 +80,9 @@ export const WRITE_FAULTS: readonly FaultKind[] = ['crashBetweenWrites'];
  */
 export const ROUTING_FAULTS: readonly FaultKind[] = ['reroute', 'moveSlots'];
 
+/** Drawn only by the `clocks` feature, so that other plans keep their schedules. */
+export const CLOCK_FAULTS: readonly FaultKind[] = ['clockStep'];
+
 /** Faults for clusters that start with one partition and grow. Chosen once per run, with their own random stream. */
 export const GROWTH_FAULTS: readonly FaultKind[] = ['settle'];
 
@@ -106,7 +110,7 @@ export const OPERATION_FAULTS: readonly FaultKind[] = [
 
 /**
  * A plan with one of these runs its nodes with automatic membership, and disturbs the founding of the cluster too. Drawn
- * only by the `recipes` profile.
+ * only by the `join` feature and the `recipes` profile.
  */
 export const JOIN_FAULTS: readonly FaultKind[] = ['loseVolume', 'rescale', 'emptyQuorum'];
 

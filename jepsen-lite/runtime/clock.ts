@@ -30,6 +30,6 @@ export class SimClock implements Clock {
   }
 
   wallMs(): number {
-    return this.monotonicMs() + this.wallOffsetMs;
+    return this.#world.epochMs + this.monotonicMs() + this.wallOffsetMs;
   }
 }

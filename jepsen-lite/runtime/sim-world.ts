@@ -21,6 +21,8 @@ interface Scheduled {
 
 export class SimWorld {
   readonly random: SimRandom;
+  /** What a correct wall clock reads at the start of the simulation. */
+  epochMs = 0;
   readonly #seed: number;
   #nowMs = 0;
   #order = 0;

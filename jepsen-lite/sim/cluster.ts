@@ -61,6 +61,8 @@ export class SimCluster {
   readonly regions = new Map<string, string>();
   /** Called when the machine of a new member has been created. */
   onAdded: ((name: string) => void) | undefined;
+  /** The user as whom clients log in, unless their options name another. */
+  credentials: ConnectionOptions['credentials'];
   /** Whether clients batch their requests on a pipeline. */
   pipelining = false;
   /** Whether clients send requests directly to partition leaders. */
@@ -287,6 +289,7 @@ export class SimCluster {
       routing: this.routing,
       // Its probes would change what the saved schedules replay.
       nearest: false,
+      ...(this.credentials !== undefined && { credentials: this.credentials }),
       ...options,
     };
   }

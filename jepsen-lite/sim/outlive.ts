@@ -20,7 +20,11 @@ const KEYS = 8;
 /** Checks that the cluster survives the loss of one node. Throws if it does not recover in time. */
 export async function surviveOneFailure(cluster: SimCluster): Promise<void> {
   const { world, names } = cluster;
-  const isQuiet = (name: string): boolean => groupsOf(cluster, name).every((group) => (group as Group).isQuiet);
+  // Members renew their authorization leases all the time, which keeps the system group awake.
+  const staysAwake = (name: string, group: GroupHandle): boolean =>
+    cluster.credentials !== undefined && group === cluster.node(name)?.services.router.system;
+  const isQuiet = (name: string): boolean =>
+    groupsOf(cluster, name).every((group) => (group as Group).isQuiet || staysAwake(name, group));
   // A cluster with a single group never becomes quiescent.
   if (cluster.partitions > 1) await world.until('all groups are quiescent', QUIET_MS, () => names.every(isQuiet));
   const random = world.randomOf('outlive');

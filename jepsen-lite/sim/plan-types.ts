@@ -23,6 +23,10 @@ export interface Plan {
   readonly routing?: boolean;
   /** Data on disk is encrypted; default: no. */
   readonly encrypted?: boolean;
+  /** Authentication is enabled, with this kind of token; default: it is disabled. */
+  readonly tokens?: 'simple' | 'jwt';
+  /** What the wall clocks read at the start, in ms since 1970; default: 0. */
+  readonly epochMs?: number;
   /** The cluster keeps its map from time to revision, as in production; default: no, so that saved plans replay. */
   readonly recordsTimes?: boolean;
   /** Server limits that are tighter than in production; default: none. */
@@ -39,7 +43,23 @@ export interface Plan {
 export const PROFILES = ['operations', 'recipes'] as const;
 export type Profile = (typeof PROFILES)[number];
 
+/** What a run can combine, with descriptions (features.ts). The number of partitions has its own option. */
+export const FEATURES = {
+  authentication: 'clients log in, and most workloads run as a user without the root role',
+  jwt: 'authentication with JSON Web Tokens instead of simple tokens',
+  encryption: 'encryption at rest',
+  placement: 'five members in three regions, with the regions workload',
+  backup: 'a continuous backup, with the restore workload',
+  join: 'automatic membership (--join), with lost volumes and scaling',
+  clocks: 'the wall clocks of members step forward and back',
+  recipes: 'the workloads of the client recipes instead of the usual ones',
+  operations: 'the faults of the operations profile; not with placement, join or recipes',
+} as const;
+export type Feature = keyof typeof FEATURES;
+
 export interface PlanOptions {
+  /** With `random`, the seed picks among the features that the other options leave open. Default: none. */
+  readonly features?: readonly Feature[] | 'random';
   /** Default: the general mix of faults. */
   readonly profile?: Profile;
   /** Overrides the workloads that the seed picks. */

@@ -12,6 +12,7 @@ import {
 import { SimRandom } from '../runtime/random.js';
 import { LATER_WORKLOADS, USUAL_WORKLOADS, workloadNamed } from '../workloads/index.js';
 import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
+import { withFeatures } from './features.js';
 import { withOperations } from './operations-plan.js';
 import type { Plan, PlanOptions } from './plan-types.js';
 import { withRecipes } from './recipes-plan.js';
@@ -26,7 +27,7 @@ import {
   tightPlacement,
 } from './tight-limits.js';
 
-export { type Plan, type PlanOptions, PROFILES, type Profile } from './plan-types.js';
+export { FEATURES, type Feature, type Plan, type PlanOptions, PROFILES, type Profile } from './plan-types.js';
 
 const WORKLOADS_AT_ONCE = 2;
 /** Limits are drawn from a separate random stream. */
@@ -65,6 +66,10 @@ const STRAIGHT_SEED = 0x73747261;
 const SAFETY_MS: readonly [least: number, spread: number] = [4_000, 5_000];
 
 export function makePlan(seed: number, options: PlanOptions = {}): Plan {
+  return withFeatures(seed, options, (chosen) => planOfProfile(seed, chosen));
+}
+
+function planOfProfile(seed: number, options: PlanOptions): Plan {
   if (options.profile === undefined) return generalPlan(seed, options);
   const general = (chosen: PlanOptions): Plan => generalPlan(seed, chosen);
   return options.profile === 'recipes' ? withRecipes(seed, options, general) : withOperations(seed, options, general);
@@ -180,6 +185,9 @@ export function parsePlan(value: unknown): Plan {
   if (!Array.isArray(workloads) || !Array.isArray(faults)) {
     throw new RangeError('invalid plan: it needs lists of "workloads" and "faults"');
   }
+  if (![undefined, 'simple', 'jwt'].includes(plan.tokens))
+    throw new RangeError('invalid plan: "tokens" is neither "simple" nor "jwt"');
+  if (!Number.isFinite(plan.epochMs ?? 0)) throw new RangeError('invalid plan: "epochMs" is not a number');
   checkLimits(plan.limits ?? {});
   for (const name of workloads) workloadNamed(name);
   for (const { kind, atMs, forMs, seed } of faults as readonly Fault[]) {

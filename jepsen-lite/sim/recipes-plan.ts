@@ -14,15 +14,19 @@ const JOINING_SEED = 0x6a6f696e;
 const JOINING_EVERY_MS = 1_500;
 const RESCALED_SHARE = 0.6;
 
+/** Draws `count` workloads of the recipes, other than the one named `except`. */
+export function recipeWorkloads(seed: number, count: number, except?: string): string[] {
+  const names = RECIPE_WORKLOADS.map(({ name }) => name).filter((name) => name !== except);
+  return shuffled(names, new SimRandom(seed ^ RECIPES_SEED)).slice(0, count);
+}
+
 export function withRecipes(seed: number, options: PlanOptions, general: (options: PlanOptions) => Plan): Plan {
-  const names = RECIPE_WORKLOADS.map(({ name }) => name);
-  const workloads = shuffled(names, new SimRandom(seed ^ RECIPES_SEED)).slice(0, WORKLOADS_AT_ONCE);
-  const plan = general({ workloads, ...options });
+  const plan = general({ workloads: recipeWorkloads(seed, WORKLOADS_AT_ONCE), ...options });
   return options.faults === undefined ? withJoining(plan) : plan;
 }
 
 /** The members manage their membership themselves, so the faults in which an operator does are replaced. */
-function withJoining(plan: Plan): Plan {
+export function withJoining(plan: Plan): Plan {
   const random = new SimRandom(plan.seed ^ JOINING_SEED);
   const kinds: FaultKind[] = random.float() < RESCALED_SHARE ? ['loseVolume', 'rescale'] : ['loseVolume'];
   const faults: Fault[] = [

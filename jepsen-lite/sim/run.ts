@@ -13,6 +13,7 @@ import { Driver } from '../workloads/driver.js';
 import { workloadNamed } from '../workloads/index.js';
 import { settled } from '../workloads/operate.js';
 import { regions } from '../workloads/regions.js';
+import { checkJwts, enableAuthentication, JWT_CONFIG } from './authentication.js';
 import { SimCluster } from './cluster.js';
 import { surviveMinorityFailure, surviveOneFailure } from './outlive.js';
 import type { Plan } from './plan.js';
@@ -99,7 +100,9 @@ class SimRun {
     this.#plan = plan;
     this.#trace = options.onTrace === undefined ? undefined : new Trace(options.onTrace);
     const founders = plan.grownFromOne === true ? 1 : plan.nodes;
-    this.#cluster = new SimCluster(plan.seed, founders, configOf(plan), this.#trace?.clusterEvents);
+    const config = { ...configOf(plan), ...(plan.tokens === 'jwt' && JWT_CONFIG) };
+    this.#cluster = new SimCluster(plan.seed, founders, config, this.#trace?.clusterEvents);
+    this.#cluster.world.epochMs = plan.epochMs ?? 0;
     this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
     this.#cluster.pipelining = plan.pipelining ?? false;
     this.#cluster.routing = plan.routing ?? false;
@@ -134,6 +137,7 @@ class SimRun {
     for (const name of this.#cluster.names) void this.#cluster.start(name);
     if (joining !== undefined) await joining.disturbFounding();
     await world.until('the cluster starts', START_MS, () => this.#isWhole());
+    if (this.#plan.tokens !== undefined) await enableAuthentication(this.#cluster);
     if (this.#plan.grownFromOne === true) await this.#grow();
     this.#beginMs = world.nowMs;
     this.#watchRoles();
@@ -143,6 +147,8 @@ class SimRun {
     for (const driver of running) driver.start();
     await world.advance(this.#plan.safetyMs);
     this.#nemesis.heal();
+    // JWTs need correct clocks. In other runs, a `clockJump` stays in effect.
+    if (this.#plan.tokens === 'jwt') for (const { clock } of this.#cluster.nodes.values()) clock.wallOffsetMs = 0;
     if (this.#cluster.followsReplacements) {
       await this.#bounded('every replacement ends', CHANGES_MS, () => this.#nemesis?.idle === true);
     }
@@ -150,6 +156,7 @@ class SimRun {
     await this.#bounded('every node serves again after healing', HEAL_MS, isDone);
     await this.#bounded('every replica is placed', HEAL_MS, () => this.#cluster.isPlaced);
     await this.#bounded('every removed member stops', HEAL_MS, () => this.#cluster.leftBehind.length === 0);
+    if (this.#plan.tokens === 'jwt') await checkJwts(this.#cluster).catch((error: Error) => this.fail(error.message));
     await this.#ends('the last operations', LAST_CALLS_MS, Promise.all(running.map((driver) => driver.stop())));
     await this.#ends('the last reads', FINISH_MS, Promise.all(running.map(({ run }) => run.finish())));
     await this.#compareMembers();

@@ -22,6 +22,8 @@ export interface SeedSummary {
   readonly operations: Readonly<Record<string, Readonly<Record<'ok' | 'fail' | 'info', number>>>>;
   /** Number of injected faults, by kind. */
   readonly faults: Readonly<Record<string, number>>;
+  /** The features of a whole-cluster run. */
+  readonly features?: readonly string[];
 }
 
 export function summarize(result: RunResult): SeedSummary {
@@ -81,6 +83,8 @@ export interface Totals {
   cpuMs: number;
   readonly operations: Record<string, Record<'ok' | 'fail' | 'info', number>>;
   readonly faults: Record<string, number>;
+  /** Number of runs with each feature. */
+  readonly features: Record<string, number>;
   readonly anomalies: FoundAnomaly[];
 }
 
@@ -91,6 +95,7 @@ export const newTotals = (): Totals => ({
   cpuMs: 0,
   operations: {},
   faults: {},
+  features: {},
   anomalies: [],
 });
 
@@ -103,6 +108,7 @@ export function addTo(totals: Totals, one: SeedSummary): void {
   totals.simulatedMs += one.simulatedMs;
   totals.cpuMs += one.cpuMs ?? one.realMs;
   for (const [kind, count] of Object.entries(one.faults)) totals.faults[kind] = (totals.faults[kind] ?? 0) + count;
+  for (const feature of one.features ?? []) totals.features[feature] = (totals.features[feature] ?? 0) + 1;
   for (const [workload, counts] of Object.entries(one.operations)) {
     totals.operations[workload] ??= { ok: 0, fail: 0, info: 0 };
     const sum = totals.operations[workload];

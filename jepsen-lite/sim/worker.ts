@@ -1,5 +1,6 @@
 // A process that runs one seed after another for its parent.
 
+import { featuresOf } from './features.js';
 import { makePlan } from './plan.js';
 import type { SeedRequest, SeedResponse } from './pool.js';
 import { runPlan } from './run.js';
@@ -13,8 +14,11 @@ process.on('message', ({ seed, plan, world }: SeedRequest) => {
   const respond = (value: SeedResponse): void => {
     process.send?.(value);
   };
-  const run = async (): Promise<SeedSummary> =>
-    world === 'cluster' ? summarize(await runPlan(makePlan(seed, plan))) : SMALL_WORLDS[world](seed);
+  const run = async (): Promise<SeedSummary> => {
+    if (world !== 'cluster') return SMALL_WORLDS[world](seed);
+    const made = makePlan(seed, plan);
+    return { ...summarize(await runPlan(made)), features: featuresOf(made) };
+  };
   const before = process.cpuUsage();
   const cpuMs = (): number => {
     const { user, system } = process.cpuUsage(before);

@@ -5,6 +5,7 @@ import type { HistoryEvent } from '../history/types.js';
 import type { FaultKind } from '../nemesis/types.js';
 import type { SimRandom } from '../runtime/random.js';
 import type { World } from '../workloads/types.js';
+import { loginOf } from './authentication.js';
 import type { SimCluster } from './cluster.js';
 
 /** One workload's view of the simulated world, with its own machines, history and random stream. */
@@ -18,18 +19,20 @@ export function simWorld(
   const random: SimRandom = world.randomOf(`workload ${workload}`);
   const beginMs = world.nowMs;
   const nameOf = (machine: string): string => `${workload}-${machine}`;
+  const login = loginOf(cluster, workload);
   return {
     random,
     nowMs: () => world.nowMs - beginMs,
     sleep: (ms) => sleep(world, ms),
     recorder: new Recorder(() => Math.round((world.nowMs - beginMs) * 1e6), onEvent),
-    client: (machine: string, options?: Partial<ConnectionOptions>) => cluster.client(nameOf(machine), options),
+    client: (machine: string, options?: Partial<ConnectionOptions>) =>
+      cluster.client(nameOf(machine), { ...login, ...options }),
     partitions: cluster.partitions,
     faults,
     machineSleep: (machine, ms) => sleep(cluster.machine(nameOf(machine)).runtime().timers, ms),
     host: (machine) => ({
       runtime: cluster.machine(nameOf(machine)).runtime(),
-      connection: cluster.connectionOptions(nameOf(machine)),
+      connection: cluster.connectionOptions(nameOf(machine), login),
     }),
   };
 }

@@ -55,7 +55,7 @@ export const saga: Workload = {
 
     const work = (consumer: Consumer): Promise<void> =>
       consumer.shift((session, signal) =>
-        define(consumer.client, () => misbehave(consumer, session)).work(session, { signal }),
+        define(consumer.client, () => misbehave(consumer, session)).work(session, { signal, onError: () => {} }),
       );
 
     return {

@@ -14,6 +14,7 @@ const TOGETHER_MAX = 3;
 const AGES_MS = [50, 300, 1_500];
 /** Faults that may restart or replace a member's process, which loses its in-memory state. */
 const RESTARTS: readonly FaultKind[] = [
+  'clockStep',
   'crash',
   'crashLeader',
   'crashSome',

@@ -1,0 +1,107 @@
+// The features that a run combines. Each has its own chance, so over many seeds every compatible pair occurs together.
+
+import { generateFaults } from '../nemesis/generate.js';
+import { CLOCK_FAULTS, type FaultKind, JOIN_FAULTS, OPERATION_FAULTS } from '../nemesis/types.js';
+import { SimRandom } from '../runtime/random.js';
+import { RECIPE_WORKLOADS } from '../workloads/index.js';
+import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
+import { restore } from '../workloads/restore.js';
+import { FEATURES, type Feature, type Plan, type PlanOptions } from './plan-types.js';
+import { recipeWorkloads, withJoining } from './recipes-plan.js';
+
+const FEATURES_SEED = 0x66656174;
+const CLOCKS_SEED = 0x636c6f63;
+const CLOCKS_EVERY_MS = 2_000;
+const RECIPES_AT_ONCE = 2;
+/** 1 January 2026. Wall clocks start here, so that they stay positive after a step back. */
+const EPOCH_MS = 1_767_225_600_000;
+
+/** The chance of each feature. Features that make a run expensive are rarer. */
+const SHARES: Readonly<Record<Feature, number>> = {
+  authentication: 0.5,
+  jwt: 0.5,
+  encryption: 0.4,
+  placement: 0.2,
+  backup: 0.25,
+  join: 0.35,
+  clocks: 0.5,
+  recipes: 0.3,
+  operations: 0.35,
+};
+
+/** An operator who replaces members needs --initial-cluster, and the operations choose the cluster's shape. */
+const NOT_WITH_OPERATIONS: readonly Feature[] = ['join', 'placement', 'recipes'];
+
+/** Draws the features of a seed, except those that would override one of the options. */
+function draw(seed: number, options: PlanOptions): Feature[] {
+  const random = new SimRandom(seed ^ FEATURES_SEED);
+  const drawn = new Set((Object.keys(FEATURES) as Feature[]).filter((feature) => random.float() < SHARES[feature]));
+  const { profile, workloads, faults, nodes, partitions, grows, safetyMs } = options;
+  const dropIf = (holds: boolean, ...features: readonly Feature[]): void => {
+    if (holds) for (const feature of features) drawn.delete(feature);
+  };
+  const isShaped = (nodes ?? partitions ?? grows) !== undefined;
+  dropIf(!drawn.has('authentication'), 'jwt');
+  dropIf(workloads !== undefined, 'placement', 'backup', 'recipes', 'operations');
+  dropIf(faults !== undefined, 'placement', 'join', 'clocks', 'operations');
+  dropIf(isShaped, 'placement', 'operations');
+  dropIf(nodes !== undefined, 'join');
+  dropIf(profile !== undefined, ...NOT_WITH_OPERATIONS, 'operations');
+  dropIf(safetyMs !== undefined || NOT_WITH_OPERATIONS.some((feature) => drawn.has(feature)), 'operations');
+  return [...drawn];
+}
+
+/** Throws a RangeError if the named features contradict each other or the profile. */
+export function checkFeatures({ features = [], profile }: PlanOptions): void {
+  if (features === 'random') return;
+  const named = [...features, profile];
+  const other = NOT_WITH_OPERATIONS.find((feature) => named.includes(feature));
+  if (named.includes('operations') && other !== undefined)
+    throw new RangeError(`"operations" cannot be combined with "${other}"`);
+}
+
+/** Adds the features to the plan that `build` makes. Without features, that plan is returned as it is. */
+export function withFeatures(seed: number, options: PlanOptions, build: (options: PlanOptions) => Plan): Plan {
+  checkFeatures(options);
+  if (options.features === undefined || options.features.length === 0) return build(options);
+  const on = new Set(options.features === 'random' ? draw(seed, options) : options.features);
+  const built = build({
+    ...(on.has('recipes') && { workloads: recipeWorkloads(seed, RECIPES_AT_ONCE, regions.name) }),
+    ...options,
+    ...(on.has('operations') && { profile: 'operations' }),
+    ...(on.has('encryption') && { encrypted: true }),
+    ...(on.has('placement') && REGIONS_CLUSTER),
+  });
+  const plan = on.has('join') && !hasFault(built, JOIN_FAULTS) ? withJoining(built) : built;
+  const added = [...(on.has('placement') ? [regions.name] : []), ...(on.has('backup') ? [restore.name] : [])];
+  // The workloads of the features take the place of drawn ones, so that a run does not cost more.
+  const kept = options.workloads ?? plan.workloads.slice(0, Math.max(1, plan.workloads.length - added.length));
+  const clocks = { seed: seed ^ CLOCKS_SEED, lengthMs: plan.safetyMs, kinds: CLOCK_FAULTS, everyMs: CLOCKS_EVERY_MS };
+  return {
+    ...plan,
+    workloads: [...new Set([...kept, ...added])],
+    faults: [...plan.faults, ...(on.has('clocks') ? generateFaults(clocks) : [])],
+    epochMs: EPOCH_MS,
+    ...((on.has('authentication') || on.has('jwt')) && { tokens: on.has('jwt') ? 'jwt' : 'simple' }),
+  };
+}
+
+const hasFault = ({ faults }: Plan, kinds: readonly FaultKind[]): boolean =>
+  faults.some(({ kind }) => kinds.includes(kind));
+
+/** The features that a plan has, including `partitions` if it has several. */
+export function featuresOf(plan: Plan): string[] {
+  const has: Readonly<Record<Feature | 'partitions', boolean>> = {
+    authentication: plan.tokens !== undefined,
+    jwt: plan.tokens === 'jwt',
+    encryption: plan.encrypted === true,
+    partitions: plan.partitions > 1,
+    placement: plan.workloads.includes(regions.name),
+    backup: plan.workloads.includes(restore.name),
+    join: hasFault(plan, JOIN_FAULTS),
+    clocks: hasFault(plan, CLOCK_FAULTS),
+    recipes: RECIPE_WORKLOADS.some((workload) => workload !== regions && plan.workloads.includes(workload.name)),
+    operations: hasFault(plan, OPERATION_FAULTS),
+  };
+  return Object.entries(has).flatMap(([name, isOn]) => (isOn ? [name] : []));
+}

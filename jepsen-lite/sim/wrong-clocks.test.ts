@@ -1,0 +1,72 @@
+// Tokens while members have wrong wall clocks, and after those are corrected.
+
+import { afterEach, describe, expect, it } from 'vitest';
+import type { NodeConfig } from '../../src/config.js';
+import { acceptsJwt, enableAuthentication, JWT_CONFIG } from './authentication.js';
+import { SimCluster } from './cluster.js';
+
+const HOUR_MS = 3_600_000;
+const MONTH_MS = 30 * 24 * HOUR_MS;
+/** Two renewals of the authorization leases. */
+const RENEWED_MS = 2_500;
+const ALL = [true, true, true];
+
+let cluster: SimCluster;
+
+async function start(config: Partial<NodeConfig>): Promise<void> {
+  cluster = new SimCluster(1, 3, config);
+  cluster.world.epochMs = 1_800_000_000_000;
+  await cluster.startAll();
+  await enableAuthentication(cluster);
+}
+
+/** Restarts a follower with a wrong clock, and makes it the leader. */
+async function leadWithWrongClock(offsetMs: number): Promise<void> {
+  const { world, leader = '' } = cluster;
+  const name = cluster.names.find((one) => one !== leader) as string;
+  cluster.crash(name);
+  cluster.machine(name).clock.wallOffsetMs = offsetMs;
+  await cluster.startAll();
+  await world.advance(RENEWED_MS);
+  const to = cluster.node(name)?.services.memberId ?? 0n;
+  await world.wait(cluster.node(leader)?.services.router.system.transferLeadership(to) as Promise<unknown>, 5_000);
+  await world.advance(RENEWED_MS);
+  expect(cluster.leader).toBe(name);
+}
+
+afterEach(() => {
+  cluster.closeClients();
+  expect(cluster.failures).toEqual([]);
+});
+
+describe('JWTs', () => {
+  const areRight = (): boolean[] =>
+    cluster.names.map((name) => acceptsJwt(cluster, name, 600) && !acceptsJwt(cluster, name, -600));
+
+  it.each([2 * HOUR_MS, -3 * MONTH_MS])("are judged correctly while the leader's clock is off by %i ms", async (ms) => {
+    await start(JWT_CONFIG);
+    await leadWithWrongClock(ms);
+    expect(areRight()).toEqual(ALL);
+  });
+
+  it.each([3 * MONTH_MS, -2 * HOUR_MS])('are judged correctly again after all clocks were off by %i ms', async (ms) => {
+    await start(JWT_CONFIG);
+    for (const offsetMs of [ms, 0]) {
+      for (const { clock } of cluster.nodes.values()) clock.wallOffsetMs = offsetMs;
+      await cluster.world.advance(RENEWED_MS);
+      expect(areRight()).toEqual(ALL.map(() => offsetMs === 0));
+    }
+  });
+});
+
+it('a simple token stays valid when a member whose clock is ahead leads', async () => {
+  await start({});
+  const { username, password } = cluster.credentials ?? { username: '', password: '' };
+  const authOf = (name: string) => cluster.node(name)?.services.auth;
+  const token = await cluster.world.wait(authOf('n1')?.authenticate(username, password) as Promise<string>, 5_000);
+  await leadWithWrongClock(MONTH_MS);
+  const users = cluster.names.map(
+    (name) => authOf(name)?.identify({ metadata: new Map([['token', token]]) }).user.name,
+  );
+  expect(users).toEqual(['root', 'root', 'root']);
+});
