@@ -3,11 +3,11 @@
 // etcdctl`.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, isAbsolute, join } from 'node:path';
 
 const FOLDERS = ['src', 'proto', 'cli', 'examples', 'bench', 'jepsen-lite', 'test'];
 
-/** The Debian package of each program. */
+/** The Debian packages of each program. */
 const PACKAGES = {
   etcd: 'etcd-server',
   etcdctl: 'etcd-client',
@@ -17,11 +17,32 @@ const PACKAGES = {
   chromium: 'chromium',
   openssl: 'openssl',
   curl: 'curl',
+  cc: 'gcc libc6-dev',
 };
-/** Programs that only slow suites need. */
-const SUITE_PACKAGES = { prometheus: 'prometheus', promtool: 'prometheus' };
+/** Debian's source of etcd's Go client. */
+const GO_CLIENT = '/usr/share/gocode/src/go.etcd.io/etcd/clientv3';
+/** Programs and folders that only suites need. */
+const SUITE_PACKAGES = {
+  prometheus: 'prometheus',
+  promtool: 'prometheus',
+  go: 'golang-go',
+  [GO_CLIENT]: 'golang-etcd-server-dev',
+};
 
-const has = (program, path) => path.split(delimiter).some((folder) => existsSync(join(folder, program)));
+/** The suites that `npm test` does not run, by their folder in test/, and what each needs from Debian. */
+export const SUITES = {
+  workflows: [],
+  go: ['etcd', 'go', GO_CLIENT],
+  procedures: ['etcd', 'etcdctl'],
+  recovery: ['etcd', 'etcdctl'],
+  observability: ['prometheus', 'promtool', 'cc'],
+  kubernetes: ['etcd', 'etcdctl', 'ip', 'curl', 'openssl'],
+  dispatch: ['etcd'],
+  memory: [],
+};
+
+const has = (program, path) =>
+  isAbsolute(program) ? existsSync(program) : path.split(delimiter).some((folder) => existsSync(join(folder, program)));
 const works = (command, ...args) => spawnSync(command, args, { stdio: 'ignore' }).status === 0;
 
 /** The command that runs apt-get as root without prompting; undefined if that is not possible. */
@@ -31,23 +52,23 @@ function aptGet(path) {
   return works('sudo', '-n', 'true') ? ['sudo', '-n', 'env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get'] : undefined;
 }
 
-/** Installs missing programs. Returns those that are still `missing`, and whether apt-get was usable (`canInstall`). */
+/** Installs missing programs. Returns those that are still missing. */
 export function preparePrograms(path, programs = Object.keys(PACKAGES)) {
   const missing = () => programs.filter((program) => !has(program, path));
   const before = missing();
-  if (before.length === 0) return { missing: [], canInstall: true };
+  if (before.length === 0) return [];
   const [command, ...args] = aptGet(path) ?? [];
-  if (command === undefined) return { missing: before, canInstall: false };
+  if (command === undefined) return before;
   const packages = packagesOf(before);
   process.stdout.write(`\n== installing ${packages.join(', ')}\n`);
   const run = (...rest) => spawnSync(command, [...args, ...rest], { stdio: 'inherit' }).status === 0;
   run('update', '-qq');
   run('install', '-y', '-qq', '--no-install-recommends', ...packages);
-  return { missing: missing(), canInstall: true };
+  return missing();
 }
 
 export const packagesOf = (programs) => [
-  ...new Set(programs.map((program) => PACKAGES[program] ?? SUITE_PACKAGES[program])),
+  ...new Set(programs.flatMap((program) => (PACKAGES[program] ?? SUITE_PACKAGES[program]).split(' '))),
 ];
 
 /** Test files that need one of `programs`. */

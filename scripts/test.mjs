@@ -1,12 +1,11 @@
 // `npm test`: static checks, the build, then all tests. The last line is `N passed, N failed`, and the exit code is 1
 // if anything failed. Arguments are passed to vitest (a file, `-t name`).
 //
-// Programs that tests need are installed first. If that is not possible, the affected tests are skipped and listed, and
-// the last line ends with `, N skipped`. With CI set, skipping is a failure if apt-get was available to install the
-// program.
+// Programs that tests need are installed first. If that is not possible, the affected tests are skipped. Every skipped
+// test is listed, and the last line then ends with `, N skipped`. With CI set, a skip is a failure.
 //
-// With the name of a slow suite as the first argument (--recovery), it builds and runs the suite in the folder of that
-// name in test/ instead.
+// With the name of a suite as the first argument (--recovery), it builds and runs the suite in the folder of that name
+// in test/ instead.
 //
 // HEXKEEP_ALSO_NODE=24 also runs the demo under that version of Node.
 import { spawn, spawnSync } from 'node:child_process';
@@ -14,21 +13,19 @@ import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
-import { filesThatNeed, packagesOf, preparePrograms } from './test-programs.mjs';
+import { parseArgs } from 'node:util';
+import { countsLine } from './test-counts.mjs';
+import { filesThatNeed, packagesOf, preparePrograms, SUITES } from './test-programs.mjs';
 
-/** The slow suites, and the Debian programs that each needs. */
-const SUITES = {
-  procedures: ['etcd'],
-  recovery: ['etcd'],
-  observability: ['prometheus', 'promtool'],
-  kubernetes: ['etcd'],
-  dispatch: ['etcd'],
-};
 const suite = Object.keys(SUITES).find((name) => process.argv[2] === `--${name}`);
 const isSuite = suite !== undefined;
 const vitestArgs = isSuite
   ? ['--config', join('test', suite, 'vitest.config.ts'), ...process.argv.slice(3)]
   : process.argv.slice(2);
+const patternOption = { testNamePattern: { type: 'string', short: 't' } };
+const { testNamePattern = '' } = parseArgs({ args: vitestArgs, options: patternOption, strict: false }).values;
+/** vitest also reports the tests that `-t` does not select as skipped. */
+const isSelected = ({ fullName }) => new RegExp(testNamePattern).test(fullName);
 
 const bin = (name) => join('node_modules', '.bin', name);
 const folder = mkdtempSync(join(tmpdir(), 'hexkeep-test-'));
@@ -41,7 +38,8 @@ const env = { ...process.env, PATH, TMPDIR: temporary };
 
 let passed = 0;
 let failed = 0;
-let skipped = 0;
+/** The skipped tests, each as `FILE: NAME`. */
+const skipped = [];
 
 function record(name, problem) {
   if (problem === undefined) passed++;
@@ -88,17 +86,13 @@ function testsOf(files) {
     .filter(({ file }) => files.includes(file));
 }
 
-/** Prints the tests that must be skipped and how to install their programs. Returns the files to exclude. */
-function skipTests({ missing, canInstall }) {
+/** Skips the tests that need a `missing` program. Returns the files to exclude. */
+function skipTests(missing) {
   const files = filesThatNeed(missing);
   if (files.length === 0) return [];
   const tests = testsOf(files);
   if (tests.length === 0) return [];
-  skipped = tests.length;
-  const remedy = `apt-get install ${packagesOf(missing).join(' ')}`;
-  process.stdout.write(`\n== skipped because ${missing.join(', ')} cannot be found; install with: ${remedy}\n`);
-  for (const { file, name } of tests) process.stdout.write(`${file}: ${name}\n`);
-  if (process.env.CI && canInstall) record('no test is skipped', `${missing.join(', ')} could not be installed`);
+  skipped.push(...tests.map(({ file, name }) => `${file}: ${name}`));
   return files;
 }
 
@@ -112,15 +106,18 @@ function runTests(without) {
     env,
   });
   try {
-    const { numPassedTests, numFailedTests, numTotalTests, testResults } = JSON.parse(readFileSync(results, 'utf8'));
+    const { numPassedTests, numFailedTests, testResults } = JSON.parse(readFileSync(results, 'utf8'));
     passed += numPassedTests;
     failed += numFailedTests;
-    // A file that could not be loaded has no tests to count.
-    for (const file of testResults)
-      if (file.status === 'failed' && !file.assertionResults.some((t) => t.status === 'failed'))
-        record(file.name, file.message || 'failed outside of its tests');
-    if ((isSuite ? numPassedTests + numFailedTests : numTotalTests) === 0 && skipped === 0)
-      record('tests', 'there were none');
+    for (const { name, status, message, assertionResults: tests } of testResults) {
+      // A file that could not be loaded has no tests to count.
+      if (status === 'failed' && !tests.some((test) => test.status === 'failed'))
+        record(name, message || 'failed outside of its tests');
+      for (const test of tests)
+        if (test.status !== 'passed' && test.status !== 'failed' && isSelected(test))
+          skipped.push(`${relative('.', name)}: ${test.fullName}`);
+    }
+    if (numPassedTests + numFailedTests === 0 && (isSuite || skipped.length === 0)) record('tests', 'none ran');
     // If vitest fails although no test did (for example on an unhandled rejection), count that as a failure.
     else if (status !== 0 && failed === 0) record('tests', `exit code ${status}`);
   } catch (error) {
@@ -157,7 +154,17 @@ function checkLeftovers() {
   for (const { pid } of processes) process.kill(pid, 'SIGKILL');
 }
 
-const programs = preparePrograms(PATH, SUITES[suite]);
+function reportSkipped(missing) {
+  if (missing.length > 0)
+    process.stdout.write(
+      `\n== not found: ${missing.join(', ')}; install with: apt-get install ${packagesOf(missing).join(' ')}\n`,
+    );
+  if (skipped.length === 0) return;
+  process.stdout.write(`\n== skipped\n${skipped.join('\n')}\n`);
+  if (process.env.CI) record('no test is skipped', 'CI is set, so the tests above must run');
+}
+
+const missing = preparePrograms(PATH, SUITES[suite]);
 if (!isSuite) {
   check('generated code is up to date', process.execPath, ['scripts/generate-codec.mjs', '--check']);
   check('format and lint', bin('biome'), ['check', '--error-on-warnings', '.']);
@@ -175,11 +182,12 @@ if (built && isSuite) {
   const version = process.env.HEXKEEP_ALSO_NODE;
   const demo = ['dist/examples/dispatch/main.js', '--seconds=12', '--cells=24', '--dispatchers=3'];
   const shown = version && begin(`demo on Node ${version}`, 'npx', ['--yes', '-p', `node@${version}`, 'node', ...demo]);
-  runTests(skipTests(programs));
+  runTests(skipTests(missing));
   await shown?.();
   checkLeftovers();
 } else record('tests', 'not run: there is no build');
 rmSync(folder, { recursive: true, force: true });
 
-process.stdout.write(`\n${passed} passed, ${failed} failed${skipped === 0 ? '' : `, ${skipped} skipped`}\n`);
+reportSkipped(missing);
+process.stdout.write(`\n${countsLine({ passed, failed, skipped: skipped.length })}\n`);
 process.exit(failed === 0 ? 0 : 1);

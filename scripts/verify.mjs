@@ -6,6 +6,7 @@
 //   npm run verify -- --only=sim4,real8             selected parts (see `parts` below)
 //   npm run verify -- --only=sim4 --first=2001 --seeds=1000
 //                                                   seeds 2001 to 3000
+//   npm run verify -- --only=sim4 --first=today     seeds that no other day uses
 //   npm run verify -- --only=sim4 --safety=3        seconds of faults in each seed (default: the seed picks 4 to 9)
 //   npm run verify -- --only=page                   print the summary of the previous run
 //
@@ -13,6 +14,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { firstSeedOf } from './daily-seeds.mjs';
 import { summary } from './verify-summary.mjs';
 
 const COMMAND = join('dist', 'jepsen-lite', 'main.js');
@@ -53,10 +55,16 @@ function refuse(why) {
   process.exit(2);
 }
 
-for (const argument of process.argv.slice(2)) {
+/** With the number in place of `today`, so that the summary's command repeats the run on any day. */
+const given = process.argv
+  .slice(2)
+  .map((each) => (each === '--first=today' ? `--first=${firstSeedOf(new Date())}` : each));
+for (const argument of given) {
   const [, name, value] = /^--(\w+)=(.+)$/.exec(argument) ?? [];
   if (!(name in options))
-    refuse(`unknown argument "${argument}"; the options are --seeds=N --first=N --minutes=N --safety=N --only=LIST`);
+    refuse(
+      `unknown argument "${argument}"; the options are --seeds=N --first=N|today --minutes=N --safety=N --only=LIST`,
+    );
   if (name !== 'only' && !/^[1-9]\d*$/.test(value)) refuse(`--${name} needs a whole number of at least 1`);
   options[name] = value;
 }
@@ -69,7 +77,7 @@ let failed = false;
 /** The results so far, by part. */
 const batches = new Map();
 /** Paragraphs that follow the summary's table. */
-const notes = [`Command: \`${['npm run verify --', ...process.argv.slice(2)].join(' ')}\``];
+const notes = [`Command: \`${['npm run verify --', ...given].join(' ')}\``];
 const saveSummary = () => writeFileSync(SUMMARY, summary(batches, notes));
 
 /** Runs a command and returns its stdout. Its progress on stderr is passed through. */

@@ -266,27 +266,28 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
 
   describe('options, JSON and stacks', () => testResults(() => ({ client })));
 
-  test.runIf(kind === 'hexkeep')("requests go to the leader of their key's partition", async () => {
-    const members = await client.cluster.members();
-    const asked = new Map<string, string>();
-    const attempts: Attempt[] = [];
-    using caller = new Client({ endpoints: cluster.endpoints, onAttempt: (attempt) => void attempts.push(attempt) });
-    const keys = Array.from({ length: 24 }, (_, i) => `routed-${i}/x`);
-    const endpointOf = async (key: string): Promise<string | undefined> => {
-      const { leaderMemberId } = await client.call(PartitionsService.locate, { key: Buffer.from(key) }, 'read');
-      return members.find(({ ID }) => ID === leaderMemberId)?.clientURLs[0]?.replace('http://', '');
-    };
-    await until('routes that are known', async () => {
-      for (const key of keys) {
-        attempts.length = 0;
-        await caller.kv.put(key, 'v');
-        asked.set(key, attempts.at(-1)?.endpoint ?? '');
-      }
-      const leaders = await Promise.all(keys.map(endpointOf));
-      return leaders.every((endpoint, i) => endpoint === asked.get(keys[i] ?? ''));
+  if (kind === 'hexkeep')
+    test("requests go to the leader of their key's partition", async () => {
+      const members = await client.cluster.members();
+      const asked = new Map<string, string>();
+      const attempts: Attempt[] = [];
+      using caller = new Client({ endpoints: cluster.endpoints, onAttempt: (attempt) => void attempts.push(attempt) });
+      const keys = Array.from({ length: 24 }, (_, i) => `routed-${i}/x`);
+      const endpointOf = async (key: string): Promise<string | undefined> => {
+        const { leaderMemberId } = await client.call(PartitionsService.locate, { key: Buffer.from(key) }, 'read');
+        return members.find(({ ID }) => ID === leaderMemberId)?.clientURLs[0]?.replace('http://', '');
+      };
+      await until('routes that are known', async () => {
+        for (const key of keys) {
+          attempts.length = 0;
+          await caller.kv.put(key, 'v');
+          asked.set(key, attempts.at(-1)?.endpoint ?? '');
+        }
+        const leaders = await Promise.all(keys.map(endpointOf));
+        return leaders.every((endpoint, i) => endpoint === asked.get(keys[i] ?? ''));
+      });
+      expect(new Set(asked.values()).size).toBeGreaterThan(1);
     });
-    expect(new Set(asked.values()).size).toBeGreaterThan(1);
-  });
 
   describe('members and maintenance', () => {
     test('members, status, hash, alarms, snapshot, leadership transfer', async () => {

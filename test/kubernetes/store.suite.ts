@@ -259,9 +259,8 @@ describe.each(STORES)('Kubernetes on $size members of $kind', ({ kind, size }) =
     await until('a compaction', isGone, CONTROLLERS_MS, POLL_MS);
   }
 
-  it.runIf(kind === 'hexkeep')(
-    'loses no write and no event in splits by resource type, or in the next compaction',
-    async () => {
+  if (kind === 'hexkeep')
+    it('loses no write and no event in splits by resource type, or in the next compaction', async () => {
       const types = ['pods/', 'leases/', 'events/'];
       await scaleDuring('split', PODS, async () => {
         // This is the rule that a busy cluster derives.
@@ -279,18 +278,18 @@ describe.each(STORES)('Kubernetes on $size members of $kind', ({ kind, size }) =
       );
       for (const [i, least] of [PODS, 1, PODS].entries()) expect(keys[i], types[i]).toBeGreaterThanOrEqual(least);
       await expectFreshLists('after-split');
-    },
-  );
-
-  it.runIf(kind === 'hexkeep')('loses no write and no event while the objects of one type are spread', async () => {
-    await scaleDuring('spread', Math.round(PODS * 0.9), async () => {
-      // Each list and watch of these types then spans all partitions.
-      for (const type of ['pods', 'configmaps', 'secrets']) await kvctl('routing', 'add', `/registry/${type}/ +2`);
     });
-    const pods = namesOf((await api.list(`${NAMESPACE}/pods`)).items).map((name) => `pods/default/${name}`);
-    expect(new Set(await partitionsOf(pods)).size).toBeGreaterThan(1);
-    await expectFreshLists('after-spread');
-  });
+
+  if (kind === 'hexkeep')
+    it('loses no write and no event while the objects of one type are spread', async () => {
+      await scaleDuring('spread', Math.round(PODS * 0.9), async () => {
+        // Each list and watch of these types then spans all partitions.
+        for (const type of ['pods', 'configmaps', 'secrets']) await kvctl('routing', 'add', `/registry/${type}/ +2`);
+      });
+      const pods = namesOf((await api.list(`${NAMESPACE}/pods`)).items).map((name) => `pods/default/${name}`);
+      expect(new Set(await partitionsOf(pods)).size).toBeGreaterThan(1);
+      await expectFreshLists('after-spread');
+    });
 
   it('compacts, and then refuses to list or watch from an old version', async () => {
     await compactionOf(earlyVersion);

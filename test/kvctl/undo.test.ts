@@ -100,15 +100,16 @@ describe.each(['hexkeep', 'etcd'] as const)('undo on %s', { timeout: 30_000 }, (
     expect(await state('h')).toEqual(['h=one']);
   });
 
-  test.runIf(kind === 'hexkeep')('reads a continuous backup', async () => {
-    const backup = join(folder, 'backup');
-    const to = await put('b/1', 'old');
-    const env = { KVCTL_ENDPOINTS: cluster.endpoints[0] ?? '' };
-    await run('kvctl', ['backup', 'run', backup], { env, untilError: /wrote a full snapshot/ });
-    await client.kv.compact(await put('b/1', 'new'));
-    expect((await kvctl(`undo --prefix=b/ --to=${to} --yes --from-backup=${backup}`)).code).toBe(0);
-    expect(await state('b/')).toEqual(['b/1=old']);
-  });
+  if (kind === 'hexkeep')
+    test('reads a continuous backup', async () => {
+      const backup = join(folder, 'backup');
+      const to = await put('b/1', 'old');
+      const env = { KVCTL_ENDPOINTS: cluster.endpoints[0] ?? '' };
+      await run('kvctl', ['backup', 'run', backup], { env, untilError: /wrote a full snapshot/ });
+      await client.kv.compact(await put('b/1', 'new'));
+      expect((await kvctl(`undo --prefix=b/ --to=${to} --yes --from-backup=${backup}`)).code).toBe(0);
+      expect(await state('b/')).toEqual(['b/1=old']);
+    });
 
   test('reads a snapshot file once the history is compacted, and rejects a damaged one', async () => {
     const file = join(folder, 'snapshot');

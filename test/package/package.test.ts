@@ -182,18 +182,19 @@ describe('the package', () => {
   });
 
   // Only in CI: npm installs the development dependencies and builds, which takes minutes with a cold cache.
-  it.runIf(process.env['CI'])('installs and works from a git URL', { timeout: 600_000 }, async () => {
-    const repository = join(folder, 'repository');
-    const { stdout } = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
-      cwd: ROOT,
+  if (process.env['CI'])
+    it('installs and works from a git URL', { timeout: 600_000 }, async () => {
+      const repository = join(folder, 'repository');
+      const { stdout } = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
+        cwd: ROOT,
+      });
+      for (const file of stdout.split('\0').filter(Boolean)) cpSync(join(ROOT, file), join(repository, file));
+      await output(repository, 'git', 'init', '-q');
+      await output(repository, 'git', 'add', '-A');
+      const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
+      await output(repository, 'git', ...author, 'commit', '-q', '-m', 'Snapshot of the working tree');
+      const [project, log] = await install('git', `git+file://${repository}`);
+      expect(log).not.toMatch(/warn/i);
+      await expectUsable(project);
     });
-    for (const file of stdout.split('\0').filter(Boolean)) cpSync(join(ROOT, file), join(repository, file));
-    await output(repository, 'git', 'init', '-q');
-    await output(repository, 'git', 'add', '-A');
-    const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
-    await output(repository, 'git', ...author, 'commit', '-q', '-m', 'Snapshot of the working tree');
-    const [project, log] = await install('git', `git+file://${repository}`);
-    expect(log).not.toMatch(/warn/i);
-    await expectUsable(project);
-  });
 });

@@ -1,4 +1,4 @@
-// The third-party programs of the recovery and Kubernetes suites. They come from PATH, or are installed from conda-forge.
+// The third-party programs of the slow suites. They come from PATH, or are installed from conda-forge.
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -14,6 +14,7 @@ const PACKAGES = {
   kubectl: 'kubernetes-client',
   helm: 'kubernetes-helm',
   bwrap: 'bubblewrap',
+  actionlint: 'actionlint',
 } as const;
 
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/conda-forge', import.meta.url));

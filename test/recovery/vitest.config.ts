@@ -1,11 +1,3 @@
-import { defineConfig } from 'vitest/config';
+import { suiteConfig } from '../harness/suite-config.js';
 
-export default defineConfig({
-  test: {
-    include: ['test/recovery/*.suite.ts'],
-    maxWorkers: 1,
-    // Every step has its own deadline; these only end a hang.
-    testTimeout: 900_000,
-    hookTimeout: 900_000,
-  },
-});
+export default suiteConfig('recovery');

@@ -11,8 +11,11 @@ import { FIELDS } from './shim-state.js';
 
 const shim = await diskShim();
 
-it.skipIf(shim.ok)('explains why disk faults are unavailable', () => {
-  expect(shim).toMatchObject({ ok: false, why: expect.stringMatching(/\w/) });
+it.runIf(process.platform === 'linux')('explains that disk faults need a C compiler', async () => {
+  const url = pathToFileURL(resolve('dist/jepsen-lite/real/disk/shim.js')).href;
+  const script = `import('${url}').then(async ({ diskShim }) => console.log(JSON.stringify(await diskShim())))`;
+  const printed = await output('env', ['PATH=/nonexistent', process.execPath, '-e', script]);
+  expect(JSON.parse(printed)).toEqual({ ok: false, why: 'there is no C compiler: apt-get install gcc libc6-dev' });
 });
 
 describe.runIf(shim.ok)('a disk that can fail', () => {

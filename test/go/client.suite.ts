@@ -1,5 +1,5 @@
-// Runs a program that uses etcd's Go client against etcd and Hexkeep. Its first compilation takes minutes, so it runs
-// only with HEXKEEP_ALSO_GO=1. It needs Debian's golang-go, golang-etcd-server-dev and etcd-server.
+// Runs a program that uses etcd's Go client against etcd and Hexkeep. Its first compilation takes minutes, so it has a
+// command of its own: npm run test:go.
 
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -20,15 +20,15 @@ const DIFFERS = new Map([
   ],
 ]);
 
-describe.skipIf(process.env['HEXKEEP_ALSO_GO'] !== '1')("Go's client", () => {
-  it('gets the same responses as from etcd, except for the documented differences', { timeout: 900_000 }, async () => {
+describe("Go's client", () => {
+  it('gets the same responses as from etcd, except for the documented differences', async () => {
     const folder = temporaryFolder('go');
     const authority = new TestAuthority();
     try {
       const program = join(folder, 'session');
       // Debian's Go packages are not modules.
       const env = { ...process.env, GO111MODULE: 'off', GOPATH: '/usr/share/gocode' };
-      await run('go', ['build', '-o', program, join(ROOT, 'test/compat/go/main.go')], { env });
+      await run('go', ['build', '-o', program, join(ROOT, 'test/go/main.go')], { env });
       const { certFile, keyFile } = authority.issue('member');
       for (const name of ['alice', 'nobody']) authority.issue(name, { usages: ['client'], hosts: [] });
       const flags = [

@@ -1,0 +1,56 @@
+// Saves the results of `npm run test:all`, together with the source that they are valid for.
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+/**
+ * @typedef {{ commit: string, changes: string }} Source `changes` is a hash of the uncommitted changes.
+ * @typedef {{ source: Source | undefined, results: Record<string, import('./test-counts.mjs').Counts> }} Progress
+ */
+
+const FILE = join('.verify', 'test-all.json');
+
+const git = (...args) =>
+  execFileSync('git', args, { encoding: 'utf8', stdio: 'pipe', maxBuffer: Number.MAX_SAFE_INTEGER });
+
+/** @returns {Source | undefined} Undefined outside a git checkout. */
+function currentSource() {
+  let commit;
+  try {
+    commit = git('rev-parse', 'HEAD').trim();
+  } catch {
+    return undefined;
+  }
+  const hash = createHash('sha256').update(git('diff', '--binary', '--no-ext-diff', 'HEAD'));
+  for (const file of git('ls-files', '-z', '--others', '--exclude-standard').split('\0'))
+    if (file !== '' && lstatSync(file).isFile()) hash.update(`\0${file}\0`).update(readFileSync(file));
+  return { commit, changes: hash.digest('hex') };
+}
+
+/** @returns {Progress} */
+export const newProgress = () => ({ source: currentSource(), results: {} });
+
+/** @param {Progress} progress */
+export function saveProgress(progress) {
+  mkdirSync(dirname(FILE), { recursive: true });
+  // The rename keeps an interruption from leaving a partial file.
+  writeFileSync(`${FILE}.new`, `${JSON.stringify(progress, undefined, 2)}\n`);
+  renameSync(`${FILE}.new`, FILE);
+}
+
+/**
+ * Throws if there is no saved run, or if it tested another source.
+ * @returns {Progress}
+ */
+export function savedProgress() {
+  if (!existsSync(FILE)) throw new Error('there is no saved run');
+  const progress = JSON.parse(readFileSync(FILE, 'utf8'));
+  const [saved, current] = [progress.source, currentSource()];
+  if (saved === undefined || current === undefined)
+    throw new Error('this is not a git checkout, so the source may have changed');
+  if (saved.commit !== current.commit)
+    throw new Error(`the saved run tested commit ${saved.commit}, but this is ${current.commit}`);
+  if (saved.changes !== current.changes) throw new Error('the uncommitted changes differ from those of the saved run');
+  return progress;
+}

@@ -1,0 +1,59 @@
+// Runs scripts/test.mjs with the real vitest on a fake suite, whose build steps do nothing.
+
+import { chmodSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { ROOT } from '../harness/paths.js';
+import { writeFiles } from '../release/checks.js';
+import { type Run, runIn } from './project.js';
+
+const project = temporaryFolder('skips');
+afterAll(() => removeFolder(project));
+
+const SUITE = `
+describe('quick', () => it('passes', () => {}));
+describe('absent', () => {
+  it.skipIf(true)('by condition', () => {});
+  it('at run time', ({ skip }) => skip());
+  it.todo('not written');
+  describe.runIf(false)('as a group', () => it('inside', () => {}));
+});
+`;
+/** Four build steps and two checks for leftovers. */
+const CHECKS = 6;
+
+beforeAll(() => {
+  writeFiles(project, {
+    'package.json': { type: 'module' },
+    'node_modules/.bin/tsc': '#!/bin/sh\n',
+    'scripts/finish-build.mjs': '',
+    // This suite needs no program, so nothing is installed.
+    'test/memory/vitest.config.ts': "export default { test: { include: ['*.suite.ts'], globals: true } };",
+    'fake.suite.ts': SUITE,
+  });
+  chmodSync(join(project, 'node_modules/.bin/tsc'), 0o755);
+  symlinkSync(join(ROOT, 'node_modules/.bin/vitest'), join(project, 'node_modules/.bin/vitest'));
+});
+
+const run = (args: readonly string[], env?: NodeJS.ProcessEnv): Run =>
+  runIn(project, 'test.mjs', ['--memory', ...args], env);
+
+describe('skipped tests', () => {
+  it('are listed and counted, however they were skipped', () => {
+    const { status, stdout, lastLine } = run([]);
+    expect([status, lastLine]).toEqual([0, `${CHECKS + 1} passed, 0 failed, 4 skipped`]);
+    const names = ['by condition', 'at run time', 'not written', 'as a group inside'];
+    expect(stdout).toContain(`== skipped\n${names.map((name) => `fake.suite.ts: absent ${name}\n`).join('')}`);
+  });
+
+  it('fail the run if CI is set', () => {
+    const { status, lastLine } = run(['-t', 'passes|absent by'], { CI: 'true' });
+    expect([status, lastLine]).toEqual([1, `${CHECKS + 1} passed, 1 failed, 1 skipped`]);
+  });
+
+  it('do not include the tests that a name pattern leaves out', () => {
+    const { status, lastLine } = run(['--testNamePattern=quick passes'], { CI: 'true' });
+    expect([status, lastLine]).toEqual([0, `${CHECKS + 1} passed, 0 failed`]);
+  });
+});
