@@ -32,10 +32,12 @@ function copyPublic(root, copy) {
 
 /** Writes all declarations that `entry` reaches into the file `target`, and returns their number. */
 function rollUp(project, compilerOptions, entry, target) {
+  // Without a tsconfig file, the compiler would look for Node's types in the working directory.
+  const typeRoots = [join(project, 'node_modules', '@types')];
   const configObject = {
     projectFolder: project,
     mainEntryPointFilePath: entry,
-    compiler: { overrideTsconfig: { compilerOptions, files: [entry] } },
+    compiler: { overrideTsconfig: { compilerOptions: { ...compilerOptions, typeRoots }, files: [entry] } },
     dtsRollup: { enabled: true, untrimmedFilePath: target },
     tsdocMetadata: { enabled: false },
   };
