@@ -30,11 +30,12 @@ export interface ErrorStatus {
   readonly retryAfterMs?: number | undefined;
 }
 
+/** The message of any thrown value. */
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
 /** Converts any thrown value to the status for the response. Anything but an RpcError gets the code Unknown. */
 export function statusOfError(error: unknown): ErrorStatus {
-  if (!(error instanceof RpcError)) {
-    return { code: Code.unknown, message: truncated(error instanceof Error ? error.message : String(error)) };
-  }
+  if (!(error instanceof RpcError)) return { code: Code.unknown, message: truncated(messageOf(error)) };
   const message = truncated(error.message);
   return message === error.message ? error : { code: error.code, message, retryAfterMs: error.retryAfterMs };
 }

@@ -20,8 +20,11 @@ const QUEUED_BYTES_MAX = 1024 * 1024;
 /** A stream that owes data and sends none for this long is given up, and another endpoint is preferred. */
 export const SILENCE_MS_MAX = 10_000;
 
+/** Also accepts a command's error that has such a response as its cause. */
 export const isUnimplemented = (error: unknown): boolean =>
-  error instanceof RpcError && error.code === Code.unimplemented;
+  error instanceof RpcError
+    ? error.code === Code.unimplemented
+    : error instanceof Error && isUnimplemented(error.cause);
 
 /** Finds out which server runs at the endpoints. It needs no login. Rejects with RpcError if none responds. */
 export async function detectServer(options: ConnectionOptions, signal?: AbortSignal): Promise<'etcd' | 'hexkeep'> {

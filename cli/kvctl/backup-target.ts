@@ -6,7 +6,7 @@ import { StoreError } from '../../src/runtime/object-store.js';
 import { escapeControlCharacters } from '../../src/terminal-text.js';
 import { openTarget } from '../kvd/backup-target.js';
 import type { Context } from './context.js';
-import { Exit, ExitError, refuseFormat } from './exit.js';
+import { Exit, ExitError } from './exit.js';
 import { asExit } from './snapshot-file.js';
 import { fromUtf8, toUtf8 } from './text.js';
 
@@ -27,10 +27,4 @@ export function openRepository(context: Context, location: string): Promise<Repo
 export function asBackupExit(error: unknown): unknown {
   if (!(error instanceof StoreError || error instanceof ReplayError)) return asExit(error);
   return new ExitError(Exit.error, fromUtf8(escapeControlCharacters(error.message)));
-}
-
-/** Throws ExitError for a format other than simple and json. */
-export function wantsJson({ global: { writeOut } }: Context): boolean {
-  if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
-  return writeOut === 'json';
 }

@@ -37,7 +37,7 @@ export function isInForeground(): boolean {
   return own === undefined ? process.stdin.isTTY : own.foreground === own.group;
 }
 
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;

@@ -11,6 +11,7 @@ import { explainTlsError } from '../../src/errors.js';
 /** Timeout of one probe. It adds to the run time of a command that has already failed. */
 const PROBE_TIMEOUT_MS = 1_000;
 const RESPONSE_BYTES_MAX = 10_000;
+const METRICS_BYTES_MAX = 64 * 2 ** 20;
 /** The content type of a TLS alert record, with which a TLS server responds to plaintext. */
 const TLS_ALERT = 0x15;
 
@@ -108,4 +109,10 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/** Requests `/metrics` from a client endpoint. */
+export function fetchMetrics(endpoint: string, given: TlsOptions | undefined): ReturnType<HttpGet> {
+  const { address, tls } = parseEndpoint(endpoint, given);
+  return httpGetter(address, tls, METRICS_BYTES_MAX)('/metrics');
 }

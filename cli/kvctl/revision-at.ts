@@ -1,7 +1,8 @@
 // Resolves a time to a revision with the cluster's map.
 
 import { TimeService } from '../../proto/gen/time.js';
-import { Code, RpcError } from '../../src/errors.js';
+import { RpcError } from '../../src/errors.js';
+import { isUnimplemented } from '../changes/etcd-client.js';
 import type { Context } from './context.js';
 import { Exit, ExitError } from './exit.js';
 import { formatTime } from './point-in-time.js';
@@ -12,8 +13,6 @@ const CLOCK_DIFFERENCE_MS_MAX = 2_000;
 /** The RpcError behind a failure of `Context.ask`. */
 export const rpcCause = (error: unknown): RpcError | undefined =>
   error instanceof ExitError && error.cause instanceof RpcError ? error.cause : undefined;
-
-export const isUnimplemented = (error: unknown): boolean => rpcCause(error)?.code === Code.unimplemented;
 
 /** Reports the revision and its precision on standard error. Throws ExitError. */
 export async function revisionAt(context: Context, timeMs: number): Promise<number> {

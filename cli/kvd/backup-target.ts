@@ -4,9 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { Repository } from '../../src/backup/repository/repository.js';
 import { DirectoryStore } from '../../src/disk/directory-store.js';
 import { ConfigError } from '../../src/errors.js';
-import { type Environment, findCredentials } from '../../src/net/s3/credentials.js';
+import { findCredentials } from '../../src/net/s3/credentials.js';
 import type { ObjectStore } from '../../src/runtime/object-store.js';
 import { realRandom } from '../../src/runtime/real.js';
+import type { Environment } from '../../src/x509/system-store.js';
 import { keysInFile } from './encryption-key.js';
 
 export interface TargetSettings {

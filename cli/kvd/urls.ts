@@ -1,7 +1,7 @@
 // URLs on the command line, checked as etcd checks them.
 
 import { isIP } from 'node:net';
-import { socketPathOf } from '../../src/config.js';
+import { hostOf, socketPathOf } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 
 /** Splits a comma-separated list and validates each URL. Empty text gives an empty list. */
@@ -34,11 +34,6 @@ export function checkUrl(flag: string, text: string): string {
   if (rest !== '' && rest !== '/') return fail('URL must not contain a path');
   if (hostOf(host) === '') return fail('URL has no host, write an IP address (0.0.0.0 for all)');
   return `${scheme}://${host}`;
-}
-
-/** The host of `host:port`, without the brackets of an IPv6 address. */
-function hostOf(address: string): string {
-  return address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
 }
 
 /**

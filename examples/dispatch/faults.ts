@@ -26,8 +26,8 @@ export type Fault = (typeof FAULTS)[number];
 export interface Scene {
   readonly fleet: Fleet;
   readonly observer: Observer;
-  /** The observers of all cities, if there are several. A fault of a node can affect any of them. */
-  readonly observers?: readonly Observer[];
+  /** The observers of all cities. A fault of a node can affect any of them. */
+  readonly observers: readonly Observer[];
   /** Undefined for an external cluster, whose nodes the demo leaves alone. */
   readonly cluster: LocalCluster | undefined;
   /** The names of the members that have become ready. Only they are targets of faults. */
@@ -109,7 +109,7 @@ async function cutOffDispatcher(scene: Scene): Promise<void> {
   scene.observer.backSince(name, backMs);
 }
 
-function beginNodeFault({ observer, observers = [observer] }: Scene, fault: string): void {
+function beginNodeFault({ observers }: Scene, fault: string): void {
   for (const each of observers) each.nodeFault(fault);
 }
 

@@ -1,10 +1,10 @@
 // Enables authentication before a member serves its first client (--auth-root-password-file).
 
-import { errors, RpcError } from '../errors.js';
+import { errors, messageOf, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { ROOT, UserAction } from '../mvcc/tables/user-table.js';
 import type { Runtime } from '../runtime/ports.js';
-import { sleep } from '../runtime/sleep.js';
+import { retry } from '../runtime/retry.js';
 import type { Auth } from './auth.js';
 
 type Users = Pick<Auth, 'enabled' | 'read' | 'change' | 'enable' | 'hashOf'>;
@@ -16,31 +16,33 @@ type Users = Pick<Auth, 'enabled' | 'read' | 'change' | 'enable' | 'hashOf'>;
 export async function ensureAuthentication(
   password: string,
   auth: Users,
-  { logger, timers }: Pick<Runtime, 'logger' | 'timers'>,
+  runtime: Pick<Runtime, 'clock' | 'logger' | 'timers'>,
   isStopping: () => boolean,
 ): Promise<void> {
   let lastReason = '';
-  while (!isStopping()) {
-    try {
+  const onRetry = (error: unknown): void => {
+    const reason = messageOf(error);
+    if (reason !== lastReason) runtime.logger.warn({ reason }, 'failed to enable authentication; retrying');
+    lastReason = reason;
+  };
+  const attempt = async (): Promise<void> => {
+    while (!isStopping()) {
       const root = (await auth.read()).users.get(ROOT);
       if (auth.enabled) return;
       if (root === undefined) {
         const hash = await auth.hashOf({ password, hashedPassword: '' });
-        await auth.change(UserAction.addUser, { user: ROOT, password: hash });
+        await auth.change(UserAction.addUser, { user: ROOT, password: hash }).catch((error: unknown) => {
+          // Another member may have been faster.
+          if (!errors.userExists.is(error)) throw error;
+        });
       } else if (!root.roles.includes(ROOT)) {
         await auth.change(UserAction.grantRole, { user: ROOT, role: ROOT });
       } else {
         await auth.enable();
-        logger.info({}, 'enabled authentication, as --auth-root-password-file requests');
+        runtime.logger.info({}, 'enabled authentication, as --auth-root-password-file requests');
       }
-    } catch (error) {
-      if (!(error instanceof RpcError)) throw error;
-      // Another member was faster.
-      if (errors.userExists.is(error)) continue;
-      const reason = (error as RpcError).message;
-      if (reason !== lastReason) logger.warn({ reason }, 'failed to enable authentication; retrying');
-      lastReason = reason;
-      await sleep(timers, limits.authSetupRetryMs);
     }
-  }
+  };
+  const retries = (error: unknown): boolean => error instanceof RpcError;
+  await retry(runtime, { pauseMs: limits.authSetupRetryMs, retries, onRetry }, attempt, { until: isStopping });
 }

@@ -8,6 +8,7 @@ import { timingSafeEqual } from 'node:crypto';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Random, Runtime, ScryptCost } from '../runtime/ports.js';
+import { Lane } from '../runtime/serial.js';
 
 /**
  * Takes 16 MiB and about as long as etcd's bcrypt. etcd's clients wait only two seconds for a token, even under load.
@@ -60,8 +61,7 @@ export function randomBytes(random: Pick<Random, 'uint64'>, count: number): Buff
 
 export class Passwords {
   readonly #runtime: Pick<Runtime, 'random' | 'scrypt' | 'verifyBcrypt' | 'hashBcrypt'>;
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+  readonly #lane = new Lane(limits.passwordHashesMax);
 
   constructor(runtime: Pick<Runtime, 'random' | 'scrypt' | 'verifyBcrypt' | 'hashBcrypt'>) {
     this.#runtime = runtime;
@@ -78,10 +78,7 @@ export class Passwords {
       hashBcrypt !== undefined &&
       Buffer.byteLength(password) <= BCRYPT_PASSWORD_BYTES_MAX
     ) {
-      return this.#inSlot(
-        () => hashBcrypt(password, BCRYPT_COST),
-        () => true,
-      );
+      return this.#inSlot(() => hashBcrypt(password, BCRYPT_COST));
     }
     const salt = randomBytes(this.#runtime.random, SALT_BYTES);
     const hash = await this.#compute(password, salt, COST);
@@ -107,24 +104,13 @@ export class Passwords {
     return isSame && known !== undefined;
   }
 
-  async #compute(password: string, salt: Buffer, cost: ScryptCost, isWanted = (): boolean => true): Promise<Buffer> {
+  async #compute(password: string, salt: Buffer, cost: ScryptCost, isWanted?: () => boolean): Promise<Buffer> {
     return Buffer.from(await this.#inSlot(() => this.#runtime.scrypt(password, salt, cost, HASH_BYTES), isWanted));
   }
 
   /** Runs `compute` when a slot is free. Rejects without computing if `isWanted` returns false by then. */
-  async #inSlot<T>(compute: () => Promise<T>, isWanted: () => boolean): Promise<T> {
-    if (this.#running >= limits.passwordHashesMax) {
-      if (this.#waiting.length >= limits.passwordHashesWaitingMax) throw errors.tooManyRequests();
-      // A computation that finishes passes its slot to the next waiter, so the count does not change.
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    } else this.#running++;
-    try {
-      if (!isWanted()) throw errors.timeout();
-      return await compute();
-    } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running--;
-      else next();
-    }
+  async #inSlot<T>(compute: () => Promise<T>, isWanted = (): boolean => true): Promise<T> {
+    if (this.#lane.length >= limits.passwordHashesMax + limits.passwordHashesWaitingMax) throw errors.tooManyRequests();
+    return this.#lane.run(() => (isWanted() ? compute() : Promise.reject(errors.timeout())));
   }
 }

@@ -5,21 +5,10 @@ import { Type as PermissionType } from '../../proto/gen/permission.js';
 import type { Role, User } from '../../proto/gen/users.js';
 import { toName } from '../bytes.js';
 import type { Permissions } from '../multiraft/requester.js';
-import { type Interval, intervalOf, isWithin, NO_END, watchSpan } from '../mvcc/format/key-range.js';
+import { type Interval, intervalOf, isWithin, mergeIntervals, NO_END, watchSpan } from '../mvcc/format/key-range.js';
 import { ROOT } from '../mvcc/tables/user-table.js';
 
 export type Access = 'read' | 'write';
-
-/** Sorts the intervals and merges those that overlap or are adjacent. */
-function merged(intervals: readonly Interval[]): readonly Interval[] {
-  const out: { start: string; end: string }[] = [];
-  for (const { start, end } of [...intervals].sort((a, b) => (a.start < b.start ? -1 : 1))) {
-    const last = out.at(-1);
-    if (last === undefined || start > last.end) out.push({ start, end });
-    else if (end > last.end) last.end = end;
-  }
-  return out;
-}
 
 export class KeyPermissions {
   readonly #intervals: Readonly<Record<Access, readonly Interval[]>>;
@@ -36,7 +25,7 @@ export class KeyPermissions {
         if (isBoth || permType === PermissionType.WRITE) given.write.push(intervalOf(span));
       }
     }
-    this.#intervals = { read: merged(given.read), write: merged(given.write) };
+    this.#intervals = { read: mergeIntervals(given.read), write: mergeIntervals(given.write) };
   }
 
   /** Whether the whole range is permitted. `rangeEnd` has the same meaning as in a RangeRequest. */

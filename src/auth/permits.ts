@@ -8,6 +8,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import type { NodeId } from '../raft/raft-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
+import { Waiters } from '../runtime/sleep.js';
 import { AgreedTime, SharedTime, WallReports } from './token-clocks.js';
 
 const NOTHING = Buffer.alloc(0);
@@ -193,7 +194,7 @@ class PermitGranter {
   /** Until this time, permits from earlier leaders may be valid. */
   readonly #inheritedUntilMs: number;
   #wasEnabled: boolean;
-  readonly #waiting = new Set<() => void>();
+  readonly #waiters = new Waiters();
   readonly #walls: WallReports;
   /** Members whose release does not report its wall clock. */
   readonly #withoutWall = new Set<NodeId>();
@@ -209,7 +210,7 @@ class PermitGranter {
     this.#inheritedUntilMs = this.#nowMs + durationMs;
     this.#unknownUntilMs = this.#inheritedUntilMs;
     this.#wasEnabled = system.store.users.enabled;
-    term.onEnd(() => this.#wake());
+    term.onEnd(() => this.#waiters.wake());
   }
 
   get #nowMs(): number {
@@ -242,7 +243,7 @@ class PermitGranter {
     holder.revision = revision;
     const granted = revision >= system.store.users.revision;
     if (granted) holder.untilMs = this.#nowMs + durationMs;
-    this.#wake();
+    this.#waiters.wake();
     const voters = [...system.store.memberTable.members.values()].filter((m) => !m.isLearner).map((m) => m.ID);
     const wall = this.#walls.range(voters);
     if (wall !== undefined) time.learn(wall.earliestMs);
@@ -261,15 +262,7 @@ class PermitGranter {
       const untilMs = this.#servedUntilMs(revision);
       const leftMs = untilMs - this.#nowMs;
       if (leftMs <= 0) return;
-      await new Promise<void>((resolve) => {
-        const done = (): void => {
-          timer.cancel();
-          this.#waiting.delete(done);
-          resolve();
-        };
-        const timer = runtime.timers.after(leftMs, done);
-        this.#waiting.add(done);
-      });
+      await this.#waiters.wait(runtime.timers, leftMs);
     }
   }
 
@@ -294,9 +287,5 @@ class PermitGranter {
   #removedUntilMs(id: NodeId): number {
     const { removedAtMs, durationMs } = this.#options;
     return Math.min(this.#inheritedUntilMs, (removedAtMs.get(id) ?? Number.POSITIVE_INFINITY) + 2 * durationMs);
-  }
-
-  #wake(): void {
-    for (const done of [...this.#waiting]) done();
   }
 }

@@ -34,14 +34,14 @@ export type ReadPart = (partition: number, revision: number) => Blocks;
 type Services = Pick<NodeServices, 'router' | 'runtime' | 'config'>;
 
 /** A node has one spool folder, which only one store can open, so all its snapshots share one spool. */
-const spools = new WeakMap<Services['router'], Spool>();
+const spools = new WeakMap<Services['router'], PartitionSpool>();
 
-export function spoolOf({ router, runtime, config }: Services): Spool {
+export function spoolOf({ router, runtime, config }: Services): PartitionSpool {
   const path = spoolIn(config.dataDir);
   // L6: this member may be outside the regions of a partition whose values it spools.
   const sealerOf = () =>
     router.system.store.placement.regions.size > 0 ? temporarySealer(runtime.random, path) : undefined;
-  const spool = spools.get(router) ?? new Spool(runtime.disk, path, sealerOf);
+  const spool = spools.get(router) ?? new PartitionSpool(runtime.disk, path, sealerOf);
   spools.set(router, spool);
   return spool;
 }
@@ -94,7 +94,7 @@ async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnap
 /** Maximum attempts to fetch a part. An attempt fails if the connection to the leader is lost. */
 const ATTEMPTS_MAX = 10;
 
-async function* fetched(group: GroupHandle, revision: number, spool: Spool): Blocks {
+async function* fetched(group: GroupHandle, revision: number, spool: PartitionSpool): Blocks {
   const part = await spool.open();
   try {
     for (let attempt = 1; ; attempt++) {
@@ -141,7 +141,7 @@ function keyOf(part: number, number: number): Buffer {
 }
 
 /** Temporary storage for parts. It exists on disk only while at least one part is open. */
-class Spool {
+class PartitionSpool {
   readonly #disk: Disk;
   readonly #path: string;
   readonly #sealerOf: () => Sealer | undefined;

@@ -74,3 +74,7 @@ export function jsonText(name: string, value: unknown): string {
     return converted;
   });
 }
+
+/** `value` as it is read back after it has been stored as JSON. Throws as `jsonText` does, except for undefined. */
+export const jsonCopy = <T>(name: string, value: T): T =>
+  value === undefined ? value : JSON.parse(jsonText(name, value));

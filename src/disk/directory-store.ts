@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { systemCodeOf } from '../runtime/io-errors.js';
 import {
   type Chunks,
   MissingObjectError,
@@ -10,6 +11,7 @@ import {
   type StoredObject,
   StoreError,
 } from '../runtime/object-store.js';
+import { syncFolder } from './os/sync.js';
 import { SerialCalls } from './serial-calls.js';
 
 const UNFINISHED = /\.[0-9a-f]{16}\.part$/;
@@ -18,18 +20,11 @@ const READ_BYTES = 256 * 1024;
 const SYNC_BYTES = 4 * 1024 * 1024;
 const CALL_MS_MAX = 60_000;
 
-const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException | undefined)?.code;
-
 const close = (file: FileHandle): Promise<void> => file.close();
 
 function unlessMissing(error: unknown): undefined {
-  if (codeOf(error) !== 'ENOENT') throw error;
+  if (systemCodeOf(error) !== 'ENOENT') throw error;
   return undefined;
-}
-
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  await folder.sync().finally(() => folder.close());
 }
 
 async function createFolder(path: string): Promise<void> {
@@ -80,7 +75,7 @@ export class DirectoryStore implements ObjectStore {
     const read = <T>(call: () => Promise<T>, release?: (result: T) => Promise<void>): Promise<T> =>
       this.#io('read', call, release).catch((error: StoreError) => {
         // Over NFS, an open file that another machine has removed is stale.
-        const isMissing = ['ENOENT', 'ESTALE'].includes(codeOf(error.cause) ?? '');
+        const isMissing = ['ENOENT', 'ESTALE'].includes(systemCodeOf(error.cause) ?? '');
         throw isMissing ? new MissingObjectError(`${path} does not exist`) : error;
       });
     const file = await read(() => open(path, 'r'), close);

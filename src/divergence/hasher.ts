@@ -5,6 +5,7 @@ import { CorruptionError, errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { NodeId } from '../raft/raft-types.js';
+import { poll } from '../runtime/poll.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { HASH_FORMAT, hashReplica, NO_HASHES } from './state-hash.js';
@@ -56,12 +57,11 @@ export class Hasher {
   }
 
   async #compute({ id, store }: HashedGroup, request: StateHashRequest): Promise<StateHashResponse> {
-    const { clock, timers, logger } = this.#runtime;
-    const deadlineMs = clock.monotonicMs() + limits.hashApplyTimeoutMs;
-    while (store.appliedIndex < request.index) {
-      if (this.#isClosed || clock.monotonicMs() > deadlineMs) return NO_HASHES;
-      await sleep(timers, APPLY_POLL_MS);
-    }
+    const { logger } = this.#runtime;
+    const isApplied = (): boolean => store.appliedIndex >= request.index;
+    if (!isApplied())
+      await poll(this.#runtime, () => isApplied() || this.#isClosed, APPLY_POLL_MS, limits.hashApplyTimeoutMs);
+    if (!isApplied()) return NO_HASHES;
     try {
       return await hashReplica(store, request, (slice) => this.#pace(slice, request.urgent));
     } catch (error) {

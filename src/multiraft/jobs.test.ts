@@ -9,7 +9,7 @@ function fakeGroup(id: number) {
   const listeners: ((leadership: Leadership) => void)[] = [];
   const group = {
     id,
-    store: { standby: { isReadOnly: false } },
+    store: { clusterVersion: 1, standby: { isReadOnly: false } },
     leadership: { ready: true, term: 1 } as Leadership,
     onLeadership: (listener: (leadership: Leadership) => void) => listeners.push(listener),
     lead(ready: boolean): void {
@@ -69,6 +69,15 @@ describe('a periodic job', () => {
     jobs.periodic(job);
     await advance(10);
     expect(runs).toHaveLength(Number(runsOnStandby));
+  });
+
+  it('waits until the cluster version enables its feature', async () => {
+    const { jobs, job, system, runs, advance } = start({ feature: { since: 2, name: 'an example' } });
+    jobs.periodic(job);
+    await advance(20);
+    system.store.clusterVersion = 2;
+    await advance(10);
+    expect(runs).toEqual(['30 in term 1']);
   });
 
   it('waits for its last run in the same group only', async () => {

@@ -1,7 +1,8 @@
 // The runner of a node's background jobs (docs/design/jobs.md).
 
-import { InvariantViolation, statusOfError } from '../errors.js';
-import { getOrAdd } from '../maps.js';
+import { getOrAdd } from '../collections.js';
+import { InvariantViolation, messageOf } from '../errors.js';
+import { type Feature, isEnabled } from '../features.js';
 import type { Runtime } from '../runtime/ports.js';
 import { AGAIN } from '../runtime/retry.js';
 import { sleep } from '../runtime/sleep.js';
@@ -16,6 +17,8 @@ export interface Job<Work> {
   readonly groups?: readonly GroupHandle[];
   /** The time between two checks of a periodic job, and the pause before a retry. */
   readonly intervalMs: number;
+  /** The job waits until the cluster version enables this feature. */
+  readonly feature?: Feature;
   /** Default false, because a standby gets its keys, revisions and leases from its source. */
   readonly runsOnStandby?: boolean;
   /** Returns the work that is due, if any. It must read only local state, so that an idle group stays quiescent. */
@@ -82,7 +85,7 @@ export class Jobs {
       let isRunning = false;
       const drain = async (): Promise<void> => {
         isRunning = true;
-        while (!term.isOver) {
+        while (!term.isOver && !this.#isClosed) {
           const work = job.due(group);
           if (!isWork(work)) break;
           const isDone =
@@ -107,8 +110,9 @@ export class Jobs {
     for (const close of this.#closers) close();
   }
 
-  #mayRun({ runsOnStandby = false }: Pick<Job<never>, 'runsOnStandby'>): boolean {
-    return !this.#isClosed && (runsOnStandby || !this.#system.store.standby.isReadOnly);
+  #mayRun({ feature, runsOnStandby = false }: Pick<Job<never>, 'feature' | 'runsOnStandby'>): boolean {
+    const { store } = this.#system;
+    return (feature === undefined || isEnabled(store, feature)) && (runsOnStandby || !store.standby.isReadOnly);
   }
 
   #every(intervalMs: number, check: () => void): void {
@@ -119,8 +123,7 @@ export class Jobs {
 
   #whileLeading<T>(group: GroupHandle, begin: (term: LeaderTerm) => T): WhileLeading<T> {
     const leading = new WhileLeading(group, begin);
-    if (this.#isClosed) leading.close();
-    else this.#closers.push(() => leading.close());
+    this.#closers.push(() => leading.close());
     return leading;
   }
 
@@ -153,7 +156,7 @@ export class Jobs {
       if (error instanceof InvariantViolation) this.#fail(error);
       // The end of a term is no failure of the job: the next leader continues it.
       if (this.#isClosed || term?.isOver) return false;
-      const problem = statusOfError(error).message;
+      const problem = messageOf(error);
       if (problem !== status.problem)
         this.#runtime.logger.warn({ error: problem, ...(group && { group: group.id }) }, `${name} failed; retrying`);
       status.problem = problem;

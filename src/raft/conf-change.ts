@@ -33,7 +33,7 @@ export function decodeConfChange(data: Uint8Array): { changes: ConfChange[]; aut
 
 export const isJoint = (conf: ConfState): boolean => conf.votersOutgoing.length > 0;
 
-const sorted = (ids: Iterable<NodeId>): NodeId[] => [...ids].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+export const sortedIds = (ids: Iterable<NodeId>): NodeId[] => [...ids].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 
 /** The configuration after an entry. A single change applies directly; several changes enter a joint configuration. */
 export function changeConf(conf: ConfState, data: Uint8Array): ConfState {
@@ -54,10 +54,10 @@ export function changeConf(conf: ConfState, data: Uint8Array): ConfState {
   }
   invariant(voters.size > 0, 'a configuration without voters');
   return {
-    voters: sorted(voters),
-    learners: sorted(learners),
+    voters: sortedIds(voters),
+    learners: sortedIds(learners),
     votersOutgoing: joint ? conf.voters : [],
-    learnersNext: sorted(learnersNext),
+    learnersNext: sortedIds(learnersNext),
     autoLeave: joint && autoLeave,
   };
 }
@@ -75,7 +75,7 @@ export function keepsVoters(conf: ConfState, data: Uint8Array): boolean {
 function leaveJoint(conf: ConfState): ConfState {
   return {
     voters: conf.voters,
-    learners: sorted(new Set([...conf.learners, ...conf.learnersNext])),
+    learners: sortedIds(new Set([...conf.learners, ...conf.learnersNext])),
     votersOutgoing: [],
     learnersNext: [],
     autoLeave: false,
@@ -89,7 +89,7 @@ export function membersOf(conf: ConfState): Set<NodeId> {
 
 /** A group's initial configuration. */
 export const firstConf = (voters: readonly NodeId[]): ConfState => ({
-  voters: [...voters].sort((a, b) => (a < b ? -1 : 1)),
+  voters: sortedIds(voters),
   learners: [],
   votersOutgoing: [],
   learnersNext: [],

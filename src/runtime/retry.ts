@@ -18,7 +18,7 @@ export interface RetryPolicy {
   readonly deadlineMs?: number;
   /** Which errors are retried. Default: all. */
   readonly retries?: (error: unknown) => boolean;
-  /** Called with each error that is retried, before the pause. */
+  /** Called with each error that is retried, before the pause. If it throws, that error ends the retries. */
   readonly onRetry?: (error: unknown) => void;
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { coalesced, SerialQueue } from './serial.js';
+import { coalesced, Lane, SerialQueue } from './serial.js';
 
 const tick = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -31,4 +31,24 @@ it('coalesced calls share the next run, and never one that has already started',
   await tick();
   releases[1]?.();
   expect(await Promise.all([...early, ...late])).toEqual([0, 0, 1, 1, 1]);
+});
+
+it('a Lane runs tasks in order, also after a failure, and forgets cancelled ones while a long one runs', async () => {
+  const queue = new Lane(1);
+  const ran: string[] = [];
+  let fail = (_: Error): void => {};
+  const results = [queue.run<unknown>(() => new Promise((_, reject) => (fail = reject)))];
+  results.push(queue.run(async () => ran.push('second')));
+  let newest = 0;
+  for (let i = 0; i < 100; i++) {
+    newest = i;
+    const check = (): void => {
+      if (i < newest) throw new Error('cancelled');
+    };
+    results.push(queue.run(async () => ran.push(`task ${i}`), check));
+  }
+  expect([queue.length, ran]).toEqual([3, []]);
+  fail(new Error('failed'));
+  const rejected = (await Promise.allSettled(results)).filter(({ status }) => status === 'rejected');
+  expect([rejected.length, ran, queue.length]).toEqual([100, ['second', 'task 99'], 0]);
 });

@@ -1,4 +1,4 @@
-// Two ways to keep asynchronous work from overlapping.
+// Ways to keep asynchronous work from overlapping.
 
 const ignore = (): void => {};
 
@@ -36,4 +36,57 @@ export function coalesced<T>(task: () => Promise<T>): () => Promise<T> {
     });
     return queued;
   };
+}
+
+interface Waiting {
+  readonly check: (() => void) | undefined;
+  start(): void;
+  refuse(error: unknown): void;
+}
+
+/** Runs at most `widthMax` tasks at a time, in the order of the calls. Unlike SerialQueue, it starts a task at once if it can. */
+export class Lane {
+  readonly #widthMax: number;
+  readonly #waiting = new Set<Waiting>();
+  #running = 0;
+
+  constructor(widthMax: number) {
+    this.#widthMax = widthMax;
+  }
+
+  /** Tasks that are running or waiting. */
+  get length(): number {
+    return this.#waiting.size + this.#running;
+  }
+
+  /**
+   * `check` throws once the task is no longer wanted. Such a task is rejected when the next one with a check arrives, so
+   * that cancelled tasks do not accumulate behind a long one.
+   */
+  async run<T>(task: () => Promise<T>, check?: () => void): Promise<T> {
+    if (check !== undefined) this.#dropUnwanted();
+    if (this.#running < this.#widthMax) this.#running++;
+    else await new Promise<void>((start, refuse) => this.#waiting.add({ check, start, refuse }));
+    try {
+      check?.();
+      return await task();
+    } finally {
+      // The next waiting task inherits the slot.
+      const [next] = this.#waiting;
+      if (next === undefined) this.#running--;
+      else this.#waiting.delete(next);
+      next?.start();
+    }
+  }
+
+  #dropUnwanted(): void {
+    for (const waiting of this.#waiting) {
+      try {
+        waiting.check?.();
+      } catch (error) {
+        this.#waiting.delete(waiting);
+        waiting.refuse(error);
+      }
+    }
+  }
 }

@@ -1,6 +1,8 @@
 // An index of the batches that hold a group's live records. It always equals the result of replaying the log's records
 // in order.
 
+import { firstIndex } from '../collections.js';
+
 /** Bytes of live records, summed over all groups. */
 export interface LiveBytes {
   bytes: number;
@@ -157,14 +159,7 @@ export class LogLocations {
 
   /** Offset of the first run that ends at or after `index`. */
   #find(index: number): number {
-    let low = this.#begin / RUN;
-    let high = this.#runs.length / RUN;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#at(middle * RUN, LAST) < index) low = middle + 1;
-      else high = middle;
-    }
-    return low * RUN;
+    return RUN * firstIndex(this.#begin / RUN, this.#runs.length / RUN, (run) => this.#at(run * RUN, LAST) >= index);
   }
 
   /** The run that holds entry `index`, or else the next run. */

@@ -8,12 +8,12 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
-import { sleep } from '../runtime/sleep.js';
+import { retry } from '../runtime/retry.js';
 import { type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
 
 interface DeliveryParts {
   readonly system: GroupHandle;
-  readonly runtime: Pick<TxnRuntime, 'timers'>;
+  readonly runtime: Pick<TxnRuntime, 'clock' | 'timers'>;
   groupOf(id: number): TxnGroup;
 }
 
@@ -66,16 +66,8 @@ export class Delivery {
     return this.#retry(() => group.callLeader(PeerMethod.txnOutcome, outcome, limits.txnNotifyTimeoutMs));
   }
 
+  /** Retries after any error: the outcome is final and must be applied. */
   async #retry(attempt: () => Promise<unknown>): Promise<void> {
-    const { timers } = this.#parts.runtime;
-    while (!this.#term.isOver) {
-      try {
-        await attempt();
-        return;
-      } catch {
-        // Retry after any error: the outcome is final and must be applied.
-        await sleep(timers, limits.txnNotifyRetryMs);
-      }
-    }
+    await retry(this.#parts.runtime, { pauseMs: limits.txnNotifyRetryMs }, attempt, { until: () => this.#term.isOver });
   }
 }

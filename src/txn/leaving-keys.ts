@@ -19,6 +19,7 @@ import { nameIn } from '../mvcc/tables/txn-table.js';
 import { type KeyRange, rangesToMove, sourcePartitions } from '../placement/migration/key-move.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
 import type { Timers } from '../runtime/ports.js';
+import { Waiters } from '../runtime/sleep.js';
 import { weightOf } from './move-backlog.js';
 import { dependsOnMove, type Touched } from './move-throttle.js';
 
@@ -58,7 +59,7 @@ export class LeavingKeys {
   #changed: Set<string> | undefined;
   #move: Move | undefined;
   /** Callbacks for the next change of the routing table. */
-  readonly #waiting = new Set<() => void>();
+  readonly #waiters = new Waiters();
   /**
    * `#grownBytes` is the net size, with per-key overhead, that writes have added to the keys still to move since the
    * last response to the coordinator. `#addedBytes` is the total growth before that. Used to throttle writers (I6).
@@ -102,7 +103,7 @@ export class LeavingKeys {
         ranges: sourcePartitions(table, view.slots, view.next).includes(id) ? rangesToMove(table) : [],
       };
     } else [this.#scanExtra, this.#grownBytes] = [0, 0];
-    for (const wake of [...this.#waiting]) wake();
+    this.#waiters.wake();
   }
 
   #onEvents({ events }: RevisionEvents): void {
@@ -145,15 +146,7 @@ export class LeavingKeys {
    */
   async #waitForStep(step: number): Promise<void> {
     if ((this.#move?.view.table.step ?? step) >= step) return;
-    await new Promise<void>((resolve) => {
-      const wake = (): void => {
-        timer.cancel();
-        this.#waiting.delete(wake);
-        resolve();
-      };
-      const timer = this.#timers.after(limits.txnPrepareTimeoutMsMin, wake);
-      this.#waiting.add(wake);
-    });
+    await this.#waiters.wait(this.#timers, limits.txnPrepareTimeoutMsMin);
   }
 
   async #readAhead(move: Move, query: TxnMove): Promise<TxnMovingInit> {

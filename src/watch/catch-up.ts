@@ -11,6 +11,7 @@
 // catch up with a writer that is faster than one read.
 
 import { toName } from '../bytes.js';
+import { getOrAdd } from '../collections.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/read/history.js';
@@ -284,11 +285,7 @@ export class CatchUp {
  * not at all.
  */
 function admit(admissions: Map<Receiver, Admission>, receiver: Receiver, revision: number): boolean {
-  let admission = admissions.get(receiver);
-  if (admission === undefined) {
-    admission = { admitted: 0, stalledAt: Number.MAX_SAFE_INTEGER };
-    admissions.set(receiver, admission);
-  }
+  const admission = getOrAdd(admissions, receiver, () => ({ admitted: 0, stalledAt: Number.MAX_SAFE_INTEGER }));
   if (admission.stalledAt <= revision) return false;
   if (admission.admitted === revision) return true;
   if (!receiver.hasRoom) {

@@ -1,5 +1,6 @@
 // Manages all watches of a node.
 
+import { getOrAdd } from '../collections.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -251,12 +252,7 @@ export class Hub implements StreamHost, ReroutingHost {
   }
 
   #feedOf(group: GroupHandle): GroupFeed {
-    let feed = this.#feeds.get(group.id);
-    if (feed === undefined) {
-      feed = new GroupFeed(this.#sourceOf(group), this.#runtime);
-      this.#feeds.set(group.id, feed);
-    }
-    return feed;
+    return getOrAdd(this.#feeds, group.id, () => new GroupFeed(this.#sourceOf(group), this.#runtime));
   }
 
   #sourceOf(group: GroupHandle): FeedSource {

@@ -51,7 +51,7 @@ function platformCertificates(): readonly string[] {
 
 /** Who verifies certificates: a cluster member, or a client (kvctl or the client library). */
 type Role = 'member' | 'client';
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Returns only the plain CERTIFICATE blocks, because system stores keep distrusted CAs in blocks of other types. */
 const blocksIn = (contents: readonly (string | Buffer)[]): PemBlock[] =>

@@ -34,7 +34,7 @@ export const COMMON = [
   'errors',
   'limits',
   'bytes',
-  'maps',
+  'collections',
   'passing-map',
   'features',
   'version',

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { ConfigError, REMOVED } from '../../../src/errors.js';
 import { freePorts, isFree } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
+import { isAlive } from '../family.js';
 
 export interface LocalMember {
   readonly name: string;
@@ -62,22 +63,12 @@ const POLL_MS = 50;
 /** Path of the kvd executable in the build output. */
 const kvdPath = (): string => join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'kvd.cjs');
 
-function isAlive(pid: number): boolean {
-  if (pid === 0) return false;
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 /**
  * Whether the member's process is running. PIDs are reused, so the process must also have the member's data directory
  * in its command line.
  */
 function runs(member: LocalMember): boolean {
-  if (!isAlive(member.pid)) return false;
+  if (member.pid === 0 || !isAlive(member.pid)) return false;
   try {
     return readFileSync(`/proc/${member.pid}/cmdline`, 'utf8').includes(member.dataDir);
   } catch {

@@ -6,10 +6,11 @@ import type { Repository } from '../../../src/backup/repository/repository.js';
 import { chooseHistory, GAP_CAUSES } from '../../../src/backup/repository/restore-point.js';
 import { verifyHistory } from '../../../src/backup/repository/verify.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
-import { asBackupExit, type BackupSourceFlags, openRepository, wantsJson } from '../backup-target.js';
+import { asBackupExit, type BackupSourceFlags, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, onlyArgument } from '../exit.js';
+import { printsJson } from '../plain-output.js';
 import { formatTime } from '../point-in-time.js';
 import { withProgress } from '../progress.js';
 import { fromUtf8, write } from '../text.js';
@@ -41,7 +42,7 @@ const inspecting =
   (command: string, work: (repository: Repository, catalogs: Catalog[], isJson: boolean) => Promise<void>): Run =>
   async (context: Context, args) => {
     const location = onlyArgument(args, `${command} expects one argument: a directory or s3://BUCKET/FOLDER`);
-    const isJson = wantsJson(context);
+    const isJson = printsJson(context);
     const { history } = context.options<BackupSourceFlags>();
     try {
       const repository = await openRepository(context, location);

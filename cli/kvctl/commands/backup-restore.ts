@@ -3,9 +3,10 @@
 import { fullId } from '../../../src/backup/repository/names.js';
 import { type BackupTarget, type OpenedBackup, openBackup } from '../../../src/backup/repository/restore-point.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
-import { asBackupExit, type BackupSourceFlags, openRepository, wantsJson } from '../backup-target.js';
+import { asBackupExit, type BackupSourceFlags, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
+import { printsJson } from '../plain-output.js';
 import { formatTime, timeFlag } from '../point-in-time.js';
 import { write, writeError } from '../text.js';
 import { type RestoreFlags, restoreFrom } from './snapshot-restore.js';
@@ -46,7 +47,7 @@ function checkRepeatable(flags: Flags, target: BackupTarget, { range }: OpenedBa
 
 export const restore: Run = async (context, args) => {
   const location = onlyArgument(args, 'backup restore expects one argument: a directory or s3://BUCKET/FOLDER');
-  const isJson = wantsJson(context);
+  const isJson = printsJson(context);
   const flags = context.options<Flags>();
   const target = targetOf(flags);
   const reached = { history: '', snapshot: '', time: '' };

@@ -8,9 +8,10 @@ import { ConfigError, CorruptionError, errors, RpcError } from '../../../src/err
 import { createLogger } from '../../../src/runtime/logging/logger.js';
 import { realClock, realRandom, realTimers } from '../../../src/runtime/real.js';
 import { sourceOver } from '../../changes/remote-source.js';
-import { asBackupExit, openRepository, wantsJson } from '../backup-target.js';
+import { asBackupExit, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
+import { printsJson } from '../plain-output.js';
 import { untilInterrupted } from '../signals.js';
 import { warn, write } from '../text.js';
 
@@ -38,7 +39,7 @@ async function serveMetrics(text: string, stats: BackupStats): Promise<Server> {
 
 export const run: Run = async (context, args) => {
   const location = onlyArgument(args, 'backup run expects one argument: a directory or s3://BUCKET/FOLDER');
-  const isJson = wantsJson(context);
+  const isJson = printsJson(context);
   const { fullInterval: fullIntervalMs, retention: retentionMs, listenMetricsUrl } = context.options<Flags>();
   if (fullIntervalMs < backupLimits.fullIntervalMsMin) refuse('--full-interval: write 1m or more');
   if (retentionMs < 0) refuse('--retention: write 0s or more');

@@ -2,7 +2,6 @@
 
 import { randomBytes } from 'node:crypto';
 import { KVService, MaintenanceService } from '../../../proto/gen/rpc.js';
-import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import { pause } from '../../../src/timer.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
@@ -10,7 +9,7 @@ import { Exit, ExitError, refuse, SilentExit } from '../exit.js';
 import { quote } from '../go-format.js';
 import { tlsOptions } from '../identity.js';
 import { keyRange } from '../key-range.js';
-import { httpGetter } from '../reach.js';
+import { fetchMetrics } from '../reach.js';
 import { untilInterrupted } from '../signals.js';
 import { toBytes, write } from '../text.js';
 import { parseMetrics } from '../top/sample.js';
@@ -36,7 +35,6 @@ type Load = (typeof LOADS)[number];
 const THROUGHPUT_SHARE_MIN = 0.9;
 const LATENCY_MS_MAX = 500;
 const DEVIATION_MS_MAX = 100;
-const METRICS_BYTES_MAX = 16 * 2 ** 20;
 
 interface Writes {
   readonly clients: number;
@@ -150,8 +148,7 @@ export const perf: Run = async (context) => {
 };
 
 async function residentBytes(context: Context, endpoint: string): Promise<number> {
-  const { address, tls } = parseEndpoint(endpoint, tlsOptions(context.global, [endpoint]));
-  const { body } = await httpGetter(address, tls, METRICS_BYTES_MAX)('/metrics');
+  const { body } = await fetchMetrics(endpoint, tlsOptions(context.global, [endpoint]));
   const bytes = parseMetrics(body).get('process_resident_memory_bytes');
   if (bytes === undefined) throw new ExitError(Exit.error, `${endpoint} does not report its memory in /metrics`);
   return bytes;

@@ -6,12 +6,13 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { KVService } from '../../../proto/gen/rpc.js';
 import { type TimeSample, TimeService } from '../../../proto/gen/time.js';
 import { errors } from '../../../src/errors.js';
-import { wantsJson } from '../backup-target.js';
+import { isUnimplemented } from '../../changes/etcd-client.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { onlyArgument, refuse } from '../exit.js';
+import { printsJson } from '../plain-output.js';
 import { formatTime, type Point, pointFlag } from '../point-in-time.js';
-import { isUnimplemented, revisionAt, rpcCause } from '../revision-at.js';
+import { revisionAt, rpcCause } from '../revision-at.js';
 import { escapeBytes, fromBytes, fromUtf8, hexOf, toBytes, warn, write } from '../text.js';
 
 interface Change {
@@ -73,7 +74,7 @@ function textLine({ revision, kv }: Change, time: TimeSample | undefined, isHex:
 
 export const history: Run = async (context, args) => {
   const key = toBytes(onlyArgument(args, 'history command needs one argument as key'));
-  const isJson = wantsJson(context);
+  const isJson = printsJson(context);
   const options = context.options<{ limit: number; since: string; until: string }>();
   const since: Point = options.since === '' ? { revision: 1 } : pointFlag('--since', options.since);
   const until: Point = options.until === '' ? { revision: 0 } : pointFlag('--until', options.until);

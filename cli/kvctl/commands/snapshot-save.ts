@@ -3,6 +3,7 @@ import { closeSync, fsyncSync, openSync, renameSync, statSync, unlinkSync, write
 import { dirname } from 'node:path';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
+import { syncFolder } from '../../../src/disk/os/sync.js';
 import { realRandom } from '../../../src/runtime/real.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
@@ -101,7 +102,7 @@ export const save: Run = async (context, args) => {
     fsyncSync(file);
     closeSync(file);
     renameSync(part, path);
-    syncFolder(dirname(path));
+    await syncFolder(dirname(path));
   } catch (error) {
     if (statSync(part, { throwIfNoEntry: false }) !== undefined) unlinkSync(part);
     if (signal.aborted) throw new ExitError(Exit.interrupted, 'the save was interrupted, and its file was removed');
@@ -125,13 +126,6 @@ function isDirectory(path: string): boolean {
   } catch {
     return false;
   }
-}
-
-/** Syncs a directory, which makes a rename in it durable. */
-function syncFolder(path: string): void {
-  const folder = openSync(path, 'r');
-  fsyncSync(folder);
-  closeSync(folder);
 }
 
 /** Returns the header of a saved snapshot. It serves only a warning, so an unreadable one is not an error here. */

@@ -3,7 +3,8 @@ import type { Member } from '../../../proto/gen/rpc.js';
 import { TrafficOrder, type TrafficRequestInit, type TrafficResponse, UsageService } from '../../../proto/gen/usage.js';
 import { type Client, Code, RpcError, type Watcher } from '../../../src/client/index.js';
 import { usageLimits } from '../../../src/limits/usage.js';
-import { startTimer } from '../../../src/timer.js';
+import { realTimers } from '../../../src/runtime/real.js';
+import { sleep } from '../../../src/runtime/sleep.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
@@ -58,14 +59,14 @@ export const top: Run = async (context, args) => {
   const view = new View(context, await context.client(), { ...request, windowMs: Math.round(window) });
   await view.begin();
   if (once || !process.stdout.isTTY) {
-    await pause(everyMs, untilInterrupted());
+    await sleep(realTimers, everyMs, untilInterrupted());
     return print(context, await view.look());
   }
   const stop = untilQuit();
   control(ENTER);
   try {
     for (;;) {
-      await pause(everyMs, stop);
+      await sleep(realTimers, everyMs, stop);
       if (stop.aborted) break;
       const seen = await view.look();
       const { rows = 24 } = process.stdout;
@@ -117,19 +118,6 @@ function untilQuit(): AbortSignal {
   });
   return AbortSignal.any([quit.signal, untilInterrupted()]);
 }
-
-/** Waits for `ms`, or until `signal` aborts. */
-const pause = (ms: number, signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    const end = (): void => {
-      timer.cancel();
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = startTimer(ms, end);
-    signal.addEventListener('abort', end);
-    if (signal.aborted) end();
-  });
 
 const polled = ({ ID, name, clientURLs }: Member): Polled => ({ name: name || ID.toString(16), url: clientURLs[0] });
 

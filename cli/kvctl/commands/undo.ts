@@ -5,11 +5,12 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../../src/errors.js';
 import type { KeyRange } from '../../../src/queue/candidate.js';
-import { asBackupExit, openRepository, wantsJson } from '../backup-target.js';
+import { asBackupExit, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, noArguments, refuse } from '../exit.js';
 import { keyRange } from '../key-range.js';
+import { printsJson } from '../plain-output.js';
 import { type Point, pointFlag } from '../point-in-time.js';
 import { withProgress } from '../progress.js';
 import { revisionAt, rpcCause } from '../revision-at.js';
@@ -87,7 +88,7 @@ async function openEarlier(
 
 async function previewAndApply(context: Context, point: Point | undefined, spool: Spool): Promise<void> {
   const options = context.options<UndoOptions>();
-  const isJson = wantsJson(context);
+  const isJson = printsJson(context);
   const range = keyRange(options.prefix, undefined, { prefix: true, fromKey: false }) as KeyRange;
   const earlier = await openEarlier(context, range, point, spool);
   const { header } = await context.ask(KVService.range, { ...range, countOnly: true }, 'read');

@@ -3,7 +3,6 @@
 import { DiagnosticsService, type DoctorResponse, type Finding, Severity } from '../../../proto/gen/diagnostics.js';
 import { ClusterService } from '../../../proto/gen/rpc.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
-import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import { Code, errors, statusOfError } from '../../../src/errors.js';
 import { highest } from '../../../src/observability/doctor/evidence.js';
 import { pause, startTimer } from '../../../src/timer.js';
@@ -11,7 +10,7 @@ import type { Context } from '../context.js';
 import { Exit, ExitError } from '../exit.js';
 import { tlsOptions } from '../identity.js';
 import { withProgress } from '../progress.js';
-import { diagnoseEndpoint, httpGetter } from '../reach.js';
+import { diagnoseEndpoint, fetchMetrics } from '../reach.js';
 import { errorText } from '../rpc-error.js';
 import { fromUtf8, inline } from '../text.js';
 import { diagnoseFromMetrics } from './from-metrics.js';
@@ -22,7 +21,6 @@ const GRACE_MS = 500;
 const MINORITY_GRACE_MS = 2_500;
 const SCAN_WAIT_MS_MAX = 20_000;
 const SCAN_POLL_MS = 250;
-const METRICS_BYTES_MAX = 16 * 2 ** 20;
 const NAMES_TIMEOUT_MS = 1_000;
 
 export interface Diagnosis {
@@ -96,8 +94,7 @@ async function endpointFindings(
 }
 
 async function metricsOf(context: Context, endpoint: string): Promise<[string, string][]> {
-  const { address, tls } = parseEndpoint(endpoint, tlsOptions(context.global, [endpoint]));
-  const result = await httpGetter(address, tls, METRICS_BYTES_MAX)('/metrics').catch(() => undefined);
+  const result = await fetchMetrics(endpoint, tlsOptions(context.global, [endpoint])).catch(() => undefined);
   return result?.status === 200 ? [[endpoint, result.body]] : [];
 }
 

@@ -1,8 +1,7 @@
 // Samples the members' Prometheus metrics. etcd exports most of the same metrics.
 
-import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import type { TlsOptions } from '../../../src/client/index.js';
-import { httpGetter } from '../reach.js';
+import { fetchMetrics } from '../reach.js';
 
 export interface Polled {
   readonly name: string;
@@ -17,8 +16,6 @@ export interface Sample {
   readonly atMs: number;
   readonly members: readonly { readonly name: string; readonly counters: Counters }[];
 }
-
-const METRICS_BYTES_MAX = 64 << 20;
 
 /** The TLS options for a member's URL. */
 type TlsFor = (url: string) => TlsOptions | undefined;
@@ -36,8 +33,7 @@ export function parseMetrics(text: string): ReadonlyMap<string, number> {
 async function fetchCounters(url: string | undefined, tlsFor: TlsFor): Promise<Counters> {
   if (url === undefined) return undefined;
   try {
-    const { address, tls } = parseEndpoint(url, tlsFor(url));
-    const { status, body } = await httpGetter(address, tls, METRICS_BYTES_MAX)('/metrics');
+    const { status, body } = await fetchMetrics(url, tlsFor(url));
     return status === 200 ? parseMetrics(body) : undefined;
   } catch {
     return undefined;

@@ -8,6 +8,7 @@ import { sampleOf } from '../../kv/time/lookup.js';
 import { limits } from '../../limits.js';
 import type { TimeTableView } from '../../mvcc/tables/time-table.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { Waiters } from '../../runtime/sleep.js';
 import type { WatchHub, WatchStream } from '../../watch/hub.js';
 import { eventBytes } from '../../watch/response.js';
 
@@ -40,7 +41,7 @@ export class EventQueue {
   /** Every event up to this revision is queued or taken. */
   #covered: number;
   #failure: RpcError | undefined;
-  #wake: (() => void) | undefined;
+  readonly #waiters = new Waiters();
 
   /** The caller must close the queue. */
   constructor(
@@ -81,13 +82,13 @@ export class EventQueue {
       this.#bytes += eventBytes(event);
     }
     this.#covered = Math.max(this.#covered, header?.revision ?? 0);
-    this.#wake?.();
+    this.#waiters.wake();
     return this.#bytes < limits.changeQueueBytesMax;
   }
 
   #fail(error: RpcError): void {
     this.#failure ??= error;
-    this.#wake?.();
+    this.#waiters.wake();
   }
 
   get isEmpty(): boolean {
@@ -97,14 +98,7 @@ export class EventQueue {
   /** Resolves when the watch responds or is closed, or after `ms`. Throws the error that ended the watch. */
   async wait(ms: number): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    await new Promise<void>((resolve) => {
-      const timer = this.#runtime.timers.after(ms, () => this.#wake?.());
-      this.#wake = () => {
-        timer.cancel();
-        this.#wake = undefined;
-        resolve();
-      };
-    });
+    await this.#waiters.wait(this.#runtime.timers, ms);
   }
 
   /** Asks the watch to report once it has delivered everything up to the newest revision that this member knows. */

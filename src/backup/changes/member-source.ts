@@ -2,7 +2,7 @@
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
-import { Code, errors, RpcError } from '../../errors.js';
+import { Code, errors, type RpcError } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
@@ -10,6 +10,7 @@ import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
 import { formatRule } from '../../placement/routing/routing-rules.js';
+import { isRequestFailure, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { newestRevision } from '../../txn/read-snapshots.js';
 import { VERSION } from '../../version.js';
@@ -160,18 +161,12 @@ class Follower {
     }
   }
 
-  async #retrying<T>(attempt: () => Promise<T>): Promise<T> {
-    const { clock, timers } = this.#services.runtime;
-    const deadlineMs = clock.monotonicMs() + UNAVAILABLE_MS_MAX;
-    for (;;) {
-      try {
-        return await attempt();
-      } catch (error) {
-        const isTransient = error instanceof RpcError && error.code === Code.unavailable && !errors.stopped.is(error);
-        if (!isTransient || this.#signal.aborted || clock.monotonicMs() >= deadlineMs) throw error;
-      }
-      await sleep(timers, ROUND_PAUSE_MS);
-    }
+  #retrying<T>(attempt: () => Promise<T>): Promise<T> {
+    const { runtime } = this.#services;
+    const retries = (error: unknown): boolean =>
+      isRequestFailure(error) && (error as RpcError).code === Code.unavailable && !this.#signal.aborted;
+    const deadlineMs = runtime.clock.monotonicMs() + UNAVAILABLE_MS_MAX;
+    return retry(runtime, { pauseMs: ROUND_PAUSE_MS, deadlineMs, retries }, attempt);
   }
 
   async #readRound(): Promise<Round> {

@@ -1,11 +1,11 @@
 // Copies a full snapshot to the target, with pauses that leave the member time for its clients.
 
 import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
 import { type FullName, fullKey } from '../repository/names.js';
 import type { LogTarget } from './log-writer.js';
 import { backupLimits } from './settings.js';
-import { pause } from './waiting.js';
 
 /** `onHead` is awaited before anything is written. */
 export async function copyFull(
@@ -30,7 +30,7 @@ export async function copyFull(
       for await (const block of blocks) {
         yield block;
         const pauseMs = backupLimits.fullPauseFactor * (clock.monotonicMs() - beganMs);
-        await pause(timers, Math.min(pauseMs, backupLimits.fullPauseMsMax), signal);
+        await sleep(timers, Math.min(pauseMs, backupLimits.fullPauseMsMax), signal);
         beganMs = clock.monotonicMs();
       }
       // A cancelled source may end early without an error.

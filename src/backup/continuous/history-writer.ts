@@ -2,14 +2,16 @@
 
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { ConfigError, CorruptionError, errors } from '../../errors.js';
+import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
+import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
 import { type Catalog, expired } from '../repository/catalog.js';
 import { compareRuns, epochOf, historyName, NO_RUN, type Run, type Segment } from '../repository/names.js';
 import { copyFull } from './full-snapshot.js';
 import { type LogTarget, LogWriter } from './log-writer.js';
 import { merge, mergeGroups } from './merge.js';
-import { type BackupSchedule, type BackupTask, backupLimits } from './settings.js';
-import { pause, scoped } from './waiting.js';
+import { scoped } from './scoped.js';
+import { BACKOFF, type BackupSchedule, type BackupTask, backupLimits } from './settings.js';
 
 export interface HistoryOptions extends LogTarget, BackupSchedule {
   readonly source: ChangeSource;
@@ -23,7 +25,7 @@ export type Ending = 'stopped' | 'superseded' | 'other history';
 export const progressOf = (segments: readonly Segment[]): number =>
   segments.reduce((latestMs, { toMs }) => Math.max(latestMs, toMs), 0);
 
-export class HistoryWriter {
+export class BackupWriter {
   readonly #options: HistoryOptions;
   readonly #scope: AbortController;
   #ending: Ending = 'stopped';
@@ -61,17 +63,14 @@ export class HistoryWriter {
   async #keepLogging(): Promise<void> {
     const { runtime, stats, onFailure } = this.#options;
     const { signal } = this.#scope;
-    for (let retryMs: number = backupLimits.retryMsMin; !signal.aborted; ) {
+    const attempt: Attempt<never> = async (pause) => {
       const { lastWriteMs } = stats;
-      try {
-        await scoped(signal, (scope) => this.#writeRun(scope));
-      } catch (error) {
-        if (!signal.aborted) onFailure('log', error);
-      }
-      if (stats.lastWriteMs !== lastWriteMs) retryMs = backupLimits.retryMsMin;
-      await pause(runtime.timers, retryMs, signal);
-      retryMs = Math.min(2 * retryMs, backupLimits.retryMsMax);
-    }
+      await scoped(signal, (scope) => this.#writeRun(scope)).finally(() => {
+        if (stats.lastWriteMs !== lastWriteMs) pause.ms = BACKOFF.pauseMs;
+      });
+      return AGAIN;
+    };
+    await retry(runtime, { ...BACKOFF, onRetry: (error) => onFailure('log', error) }, attempt, { signal });
   }
 
   /** Continues the log from what the target holds, until the source or the target fails. */
@@ -205,7 +204,7 @@ export class HistoryWriter {
     const { runtime, onFailure } = this.#options;
     const { signal } = this.#scope;
     for (;;) {
-      await pause(runtime.timers, backupLimits.roundMs, signal);
+      await sleep(runtime.timers, backupLimits.roundMs, signal);
       if (signal.aborted) return;
       await this.#maintain(signal).catch((error: unknown) => signal.aborted || onFailure('maintenance', error));
     }

@@ -1,11 +1,21 @@
 // Keeps a continuous backup of a cluster up to date (docs/design/continuous-backup.md).
 
+import { messageOf } from '../../errors.js';
+import { type Attempt, retry } from '../../runtime/retry.js';
+import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
 import { historyName } from '../repository/names.js';
 import type { Repository } from '../repository/repository.js';
-import { HistoryWriter, progressOf } from './history-writer.js';
-import { type BackupRuntime, type BackupSchedule, BackupStats, type BackupTask, backupLimits } from './settings.js';
-import { pause, scoped } from './waiting.js';
+import { BackupWriter, progressOf } from './history-writer.js';
+import { scoped } from './scoped.js';
+import {
+  BACKOFF,
+  type BackupRuntime,
+  type BackupSchedule,
+  BackupStats,
+  type BackupTask,
+  backupLimits,
+} from './settings.js';
 
 export interface BackupOptions extends BackupSchedule {
   readonly source: ChangeSource;
@@ -39,27 +49,20 @@ export class BackupRunner {
       this.#options.onFailure?.(error);
       if (signal.aborted) return;
       this.stats.failures[task]++;
-      runtime.logger.warn({ error: error instanceof Error ? error.message : String(error) }, FAILURE_MESSAGES[task]);
+      runtime.logger.warn({ error: messageOf(error) }, FAILURE_MESSAGES[task]);
     };
     let mustWait = isBackstop;
-    for (let retryMs: number = backupLimits.retryMsMin; !signal.aborted; ) {
-      try {
+    const attempt: Attempt<void> = async (pause) => {
+      while (!signal.aborted) {
         if (!mustWait) this.#activate();
         const { clusterId, incarnation } = await source.status(signal);
         const history = historyName(clusterId, incarnation);
-        if (mustWait) {
-          await this.#untilIdle(history, signal);
-          mustWait = false;
-        } else {
-          mustWait = await this.#write(history, onFailure, signal);
-        }
-        retryMs = backupLimits.retryMsMin;
-      } catch (error) {
-        if (!signal.aborted) onFailure('log', error);
-        await pause(runtime.timers, retryMs, signal);
-        retryMs = Math.min(2 * retryMs, backupLimits.retryMsMax);
+        if (mustWait) await this.#untilIdle(history, signal);
+        mustWait = !mustWait && (await this.#write(history, onFailure, signal));
+        pause.ms = BACKOFF.pauseMs;
       }
-    }
+    };
+    await retry(runtime, { ...BACKOFF, onRetry: (error) => onFailure('log', error) }, attempt, { signal });
     this.stats.isActive = false;
   }
 
@@ -79,7 +82,7 @@ export class BackupRunner {
     runtime.logger.info({ target: repository.store.location, history }, 'backup: writing to the target');
     this.stats.lastFullMs = 0;
     const options = { ...this.#options, history, stats: this.stats, onFailure };
-    const ending = await scoped(signal, (scope) => new HistoryWriter(options, scope).run());
+    const ending = await scoped(signal, (scope) => new BackupWriter(options, scope).run());
     if (ending !== 'superseded') return false;
     this.stats.isActive = false;
     runtime.logger.info({}, 'backup: another writer has taken over; waiting until it stops');
@@ -91,7 +94,7 @@ export class BackupRunner {
     const { repository, runtime } = this.#options;
     const progress = async (): Promise<number> => progressOf((await repository.catalog(history, signal)).segments);
     for (let before = await progress(); ; ) {
-      await pause(runtime.timers, backupLimits.roundMs, signal);
+      await sleep(runtime.timers, backupLimits.roundMs, signal);
       const now = await progress();
       if (now === before) return;
       before = now;

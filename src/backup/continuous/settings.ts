@@ -22,14 +22,15 @@ export const backupLimits = {
   unfinishedMsMax: 24 * HOUR_MS,
   /** How often a member checks whether it is the one that should write. */
   roleCheckMs: 500,
-  retryMsMin: 250,
-  retryMsMax: 30_000,
   /** A failed full snapshot is retried after `roundMs`, then after twice that, up to this maximum. */
   fullRetryMsMax: HOUR_MS / 4,
   /** The pause after a block of a full snapshot, as a multiple of the time that the block took, and its maximum. */
   fullPauseFactor: 4,
   fullPauseMsMax: 100,
 } as const;
+
+/** The pauses between attempts to copy the change log. */
+export const BACKOFF = { pauseMs: 250, pauseMsMax: 30_000 } as const;
 
 export interface BackupSchedule {
   readonly fullIntervalMs?: number | undefined;

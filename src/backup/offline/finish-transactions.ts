@@ -3,12 +3,12 @@
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { TxnDecision, TxnName, TxnOutcome, type TxnPart } from '../../../proto/gen/txn.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
-import { encodeCommand, stamp } from '../../mvcc/format/command.js';
+import { stamp, unrequestedCommand } from '../../mvcc/format/command.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { isLaterStepOf, rankOf } from '../../mvcc/tables/routing-record.js';
 import { nameIn, txnId } from '../../mvcc/tables/txn-table.js';
-import { EntryType, NO_NODE } from '../../raft/raft-types.js';
+import { EntryType } from '../../raft/raft-types.js';
 import type { GroupLog } from '../../storage/storage-types.js';
 import { outcomeFor } from '../../txn/decision-delivery.js';
 import { commandsFrom } from './stopped-replica.js';
@@ -36,8 +36,6 @@ function* decisionsOf(system: MvccStore, log: GroupLog): Generator<TxnDecision> 
   }
   yield* pending;
 }
-
-const command = (kind: CommandKind, payload: Uint8Array): Buffer => encodeCommand(kind, NO_NODE, 0, payload);
 
 type Stores = ReadonlyMap<number, MvccStore>;
 
@@ -87,10 +85,10 @@ async function finishPart(
     // the snapshot then keeps the old partition's version of those keys.
     if (decision.route !== undefined || isNewerTable(table, store.routing.table)) return false;
     const { prepared } = store.txns;
-    if (prepared !== undefined) commands.push(command(CommandKind.txnAbort, TxnName.encode(prepared.name)));
-    commands.push(command(CommandKind.txnPrepare, TxnName.encode(name)));
+    if (prepared !== undefined) commands.push(unrequestedCommand(CommandKind.txnAbort, TxnName.encode(prepared.name)));
+    commands.push(unrequestedCommand(CommandKind.txnPrepare, TxnName.encode(name)));
   }
-  commands.push(stamp(command(CommandKind.txnCommit, outcomeFor(decision, part)), decision.revision));
+  commands.push(stamp(unrequestedCommand(CommandKind.txnCommit, outcomeFor(decision, part)), decision.revision));
   const first = store.appliedIndex + 1;
   const term = store.appliedTerm;
   await store.apply(commands.map((data, i) => ({ type: EntryType.normal, index: first + i, term, data })));

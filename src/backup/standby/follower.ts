@@ -1,10 +1,10 @@
 // Copies the source for as long as this member leads the standby's partition, and retries after failures.
 
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
-import { Code, errors, RpcError } from '../../errors.js';
+import { Code, errors, messageOf, RpcError } from '../../errors.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { sleep } from '../../runtime/sleep.js';
+import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
 import type { ChangeSource } from '../changes/source.js';
 import type { Copier } from './copier.js';
 import { firstLoad } from './first-load.js';
@@ -21,8 +21,6 @@ const RETRY_MS_MIN = 200;
 const RETRY_MS_MAX = 5_000;
 /** The pause after a failure that needs the operator. An attempt may download a whole snapshot. */
 const DIVERGED_RETRY_MS = 60_000;
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 export class Follower {
   readonly copier: Copier;
@@ -69,8 +67,8 @@ export class Follower {
   async #run(signal: AbortSignal): Promise<void> {
     const { copier } = this;
     const { standby } = copier.partition.store;
-    const { timers, logger } = this.#runtime;
-    for (let pauseMs = RETRY_MS_MIN; !signal.aborted; pauseMs = Math.min(2 * pauseMs, RETRY_MS_MAX)) {
+    const { logger } = this.#runtime;
+    const attempt: Attempt<undefined> = async (pause) => {
       try {
         await copier.alignSystem();
         if (!standby.isReadOnly) return;
@@ -83,7 +81,7 @@ export class Follower {
           }
           for await (const batch of this.changes(source, signal)) {
             await this.copy(batch);
-            pauseMs = RETRY_MS_MIN;
+            pause.ms = RETRY_MS_MIN;
           }
         });
       } catch (error) {
@@ -91,10 +89,11 @@ export class Follower {
         if (this.problem !== messageOf(error))
           logger.warn({ error: messageOf(error) }, 'standby: copying the source failed; retrying');
         this.problem = messageOf(error);
-        if (error instanceof RpcError && error.code === Code.dataLoss) pauseMs = DIVERGED_RETRY_MS;
+        if (error instanceof RpcError && error.code === Code.dataLoss) pause.ms = DIVERGED_RETRY_MS;
       }
-      await sleep(timers, pauseMs);
-    }
+      return AGAIN;
+    };
+    await retry(this.#runtime, { pauseMs: RETRY_MS_MIN, pauseMsMax: RETRY_MS_MAX }, attempt, { signal });
   }
 
   /** Connects to the source, checks its identity, and runs `use` with the source's current revision. */

@@ -4,12 +4,12 @@ import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType } from '../../../proto/gen/kv.js';
 import type { StandbyPromoteRequest, StandbyPromoteResponseInit } from '../../../proto/gen/standby.js';
 import { toName } from '../../bytes.js';
-import { errors } from '../../errors.js';
+import { errors, messageOf } from '../../errors.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
-import { type Follower, messageOf } from './follower.js';
+import type { Follower } from './follower.js';
 
 const TIMEOUT_MS_DEFAULT = 30_000;
 const TIMEOUT_MS_MAX = 3_600_000;

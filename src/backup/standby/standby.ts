@@ -8,14 +8,14 @@ import {
   StandbyStatus,
   type StandbyStatusInit,
 } from '../../../proto/gen/standby.js';
-import { Code, ConfigError, errors, RpcError } from '../../errors.js';
+import { Code, ConfigError, errors, messageOf, type RpcError } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
 import { encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
-import { sleep } from '../../runtime/sleep.js';
+import { AGAIN, isRequestFailure, retry } from '../../runtime/retry.js';
 import { Copier, proposeTo, type StandbyServices } from './copier.js';
 import { Follower, type StandbySource } from './follower.js';
 import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion.js';
@@ -76,25 +76,25 @@ export class Standby {
   async begin(): Promise<void> {
     const { router, runtime } = this.#services;
     const { system } = router;
-    for (; !this.#isClosed; await sleep(runtime.timers, RETRY_MS)) {
-      try {
-        await system.readIndex();
-        const { standby, users, limits } = system.store;
-        if (standby.phase !== StandbyPhase.none) return;
-        // Check the system group first, so that a refusal leaves the partition writable.
-        if (users.revision > 1 || limits.revision > 0 || system.store.revision > 1) throw errors.standbyHasData();
-        if (!isEnabled(system.store, features.standby)) {
-          if (this.#partition.store.revision > 1) throw errors.standbyHasData();
-          continue;
-        }
-        for (const group of new Set([this.#partition, system]))
-          await proposeTo(group, CommandKind.standbyBegin, encodeSource(0n));
-        return;
-      } catch (error) {
-        if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
-        if (error.code === Code.failedPrecondition) throw new ConfigError(`--standby-of: ${error.message}`);
-      }
-    }
+    const attempt = async () => {
+      await system.readIndex();
+      const { standby, users, limits } = system.store;
+      if (standby.phase !== StandbyPhase.none) return undefined;
+      // Check the system group first, so that a refusal leaves the partition writable.
+      if (users.revision > 1 || limits.revision > 0 || system.store.revision > 1) throw errors.standbyHasData();
+      if (!isEnabled(system.store, features.standby))
+        return this.#partition.store.revision > 1 ? Promise.reject(errors.standbyHasData()) : AGAIN;
+      for (const group of new Set([this.#partition, system]))
+        await proposeTo(group, CommandKind.standbyBegin, encodeSource(0n));
+      return undefined;
+    };
+    const onRetry = (error: unknown): void => {
+      if ((error as RpcError).code === Code.failedPrecondition)
+        throw new ConfigError(`--standby-of: ${messageOf(error)}`);
+    };
+    await retry(runtime, { pauseMs: RETRY_MS, retries: isRequestFailure, onRetry }, attempt, {
+      until: () => this.#isClosed,
+    });
   }
 
   #status(follower: Follower): StandbyStatusInit {

@@ -3,7 +3,7 @@
 import { clientErrors } from '../../errors.js';
 import type { CancellableCall, Channel, ChannelSettings, ClientEnvironment, TlsOptions } from './environment.js';
 import { Pipeline } from './pipeline.js';
-import { backoffMs, whenAborted } from './timing.js';
+import { backoffMs, untilWoken } from './timing.js';
 
 /** How long an endpoint is avoided after its first failure, and the upper limit for repeated failures. */
 const BACKOFF_MS_MIN = 50;
@@ -137,26 +137,9 @@ export class Endpoints {
   }
 
   /** Resolves when a connection state changes or after `timeoutMs`. Rejects if `signal` aborts. */
-  #change(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted === true) {
-        reject(clientErrors.canceled());
-        return;
-      }
-      const settle = (how: () => void) => (): void => {
-        timer.cancel();
-        this.#waiting.delete(changed);
-        stopListening();
-        how();
-      };
-      const changed = settle(resolve);
-      const timer = this.#environment.after(timeoutMs, changed);
-      this.#waiting.add(changed);
-      const stopListening = whenAborted(
-        signal,
-        settle(() => reject(clientErrors.canceled())),
-      );
-    });
+  async #change(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+    if (!signal?.aborted) await untilWoken(this.#environment, this.#waiting, timeoutMs, signal);
+    if (signal?.aborted) throw clientErrors.canceled();
   }
 
   #changed(): void {

@@ -39,6 +39,26 @@ export function pause(environment: ClientEnvironment, ms: number, signal?: Abort
   });
 }
 
+/** Resolves after `ms`, when `signal` aborts, or when the function that it keeps in `waiting` meanwhile is called. */
+export function untilWoken(
+  environment: ClientEnvironment,
+  waiting: Set<() => void>,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  return new Promise((resolve) => {
+    const wake = (): void => {
+      waiting.delete(wake);
+      timer.cancel();
+      stopListening();
+      resolve();
+    };
+    waiting.add(wake);
+    const timer = environment.after(ms, wake);
+    const stopListening = whenAborted(signal, wake);
+  });
+}
+
 const RETRY_MS_MIN = 50;
 const RETRY_MS_MAX = 1_000;
 

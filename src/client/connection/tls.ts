@@ -5,7 +5,7 @@ import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tl
 import * as grpc from '@grpc/grpc-js';
 import { connectVerified } from '../../x509/connect.js';
 import { chainIn, privateKeyIn } from '../../x509/pem.js';
-import { systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
+import { type Environment, systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
 import { TrustStore } from '../../x509/trust-store.js';
 import type { TlsOptions } from './environment.js';
 
@@ -35,8 +35,6 @@ function trustOf({ ca }: TlsOptions): TrustStore | undefined {
   if (trust.isEmpty) throw new TypeError(`tls.ca: it holds no certificate in PEM${hintFor(ca)}`);
   return trust;
 }
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The cipher suites that gRPC's environment variable selects. Undefined selects Node's defaults. */
 const grpcCiphers = (env: Environment = process.env): string | undefined => env['GRPC_SSL_CIPHER_SUITES'];

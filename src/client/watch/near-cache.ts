@@ -17,7 +17,7 @@ import { callSafely, reporterOf } from '../callbacks.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { backoffMs, isTransient, pause, whenAborted } from '../connection/timing.js';
+import { backoffMs, isTransient, pause, untilWoken, whenAborted } from '../connection/timing.js';
 import type { Kv } from '../kv.js';
 import { readPages } from '../paged-range.js';
 import type { Watches } from './watch.js';
@@ -168,23 +168,8 @@ export class NearCache implements Disposable {
       if (leftMs <= 0) throw clientErrors.cacheBehind(revision);
       // Writes outside the prefix produce no events, so the cache requests a progress notification.
       this.#watch?.requestProgress();
-      await this.#nextResponse(Math.min(PROGRESS_RETRY_MS, leftMs), signal);
+      await untilWoken(this.#connection.environment, this.#waiting, Math.min(PROGRESS_RETRY_MS, leftMs), signal);
     }
-  }
-
-  /** Resolves when a watch response has been applied, after `waitMsMax`, or when `signal` aborts. */
-  #nextResponse(waitMsMax: number, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        this.#waiting.delete(wake);
-        timer.cancel();
-        stopListening();
-        resolve();
-      };
-      this.#waiting.add(wake);
-      const timer = this.#connection.environment.after(waitMsMax, wake);
-      const stopListening = whenAborted(signal, wake);
-    });
   }
 
   /**

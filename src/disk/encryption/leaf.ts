@@ -3,6 +3,7 @@
 // An entry is [key length u32, top bit set if the value is stored separately][key][value or reference].
 
 import { asBuffer } from '../../bytes.js';
+import { firstIndex } from '../../collections.js';
 
 export interface Change {
   readonly key: Buffer;
@@ -71,14 +72,7 @@ export class Leaf {
 
   /** The first index at or after `from` whose key is >= `key`, or > `key` if `after` is set. */
   search(key: Uint8Array, after = false, from = 0): number {
-    let [low, high] = [from, this.count];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      const order = this.compare(middle, key);
-      if (order < 0 || (after && order === 0)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstIndex(from, this.count, (at) => this.compare(at, key) > (after ? 0 : -1));
   }
 }
 

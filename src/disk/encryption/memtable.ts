@@ -2,6 +2,7 @@
 // versions. Entries are never removed, so a reader of an earlier version still finds the values of that version.
 
 import { toName } from '../../bytes.js';
+import { firstIndex } from '../../collections.js';
 import type { KeyRange } from '../../runtime/ports.js';
 import { search } from '../sorted-names.js';
 import { ListedChange } from './changes.js';
@@ -56,13 +57,7 @@ export class Table {
 
   /** Index of the last row whose first key is <= `name`, or -1 if there is none. */
   #rowOf(name: string): number {
-    let [low, high] = [0, this.#rows.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#rows[middle]?.[0] as string) <= name) low = middle + 1;
-      else high = middle;
-    }
-    return low - 1;
+    return firstIndex(0, this.#rows.length, (at) => (this.#rows[at]?.[0] as string) > name) - 1;
   }
 
   /** The key's latest change at or before `version`, or undefined if this table has none. */

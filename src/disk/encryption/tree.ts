@@ -2,6 +2,7 @@
 // point-in-time view of the store.
 
 import { asBuffer } from '../../bytes.js';
+import { firstIndex } from '../../collections.js';
 import { type Change, changeLeaf, cut, joinLeaves, Leaf, referredBy, sizeOf } from './leaf.js';
 
 export type Node = Leaf | Inner;
@@ -44,13 +45,8 @@ export class Inner {
 
   /** Index of the child whose key range covers `key`. */
   search(key: Uint8Array): number {
-    let [low, high] = [0, this.children.length - 1];
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if (Buffer.compare((this.children[middle] as Child).key, key) <= 0) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    const { children } = this;
+    return firstIndex(1, children.length, (at) => Buffer.compare((children[at] as Child).key, key) > 0) - 1;
   }
 }
 
@@ -108,13 +104,7 @@ const JOINED = 3 / 4;
 
 /** Index of the first change at or after `from` whose key is >= `key`. */
 function firstFrom(changes: readonly Change[], key: Buffer, from: number): number {
-  let [low, high] = [from, changes.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (Buffer.compare((changes[middle] as Change).key, key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstIndex(from, changes.length, (at) => Buffer.compare((changes[at] as Change).key, key) >= 0);
 }
 
 /** Distributes changes [from, to) over the children: yields each affected child with its range of changes. */

@@ -1,10 +1,10 @@
 import { ClassicLevel } from 'classic-level';
 import { afterEach, expect, it, vi } from 'vitest';
 import type { OrderedStore } from '../../runtime/ports.js';
+import { Lane } from '../../runtime/serial.js';
 import { cutsOf } from '../leveldb/defragment.js';
 import { openLevel } from '../leveldb/level-store.js';
 import { removeFolder, temporaryFolder } from './temporary-folder.js';
-import { Lane } from './thread-pool.js';
 
 const FIRST = Buffer.from([0]);
 const LAST = Buffer.from([0xff]);

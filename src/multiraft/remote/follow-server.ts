@@ -6,6 +6,7 @@ import { limits } from '../../limits.js';
 import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { Timers } from '../../runtime/ports.js';
+import { Waiters } from '../../runtime/sleep.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { historyOf, wireHistory } from './history-response.js';
 import { RecentEvents } from './recent-events.js';
@@ -20,8 +21,8 @@ export interface FollowServerOptions {
 
 export class FollowServer {
   readonly #options: FollowServerOptions;
-  /** For each feed ID with a waiting poll, the function that ends the wait. */
-  readonly #waiting = new Map<number, () => void>();
+  /** The polls that wait for an event, by feed ID. A feed's next poll ends its last one. */
+  readonly #polls = new Waiters<number>();
   readonly #recent: RecentEvents;
 
   constructor(options: FollowServerOptions) {
@@ -31,18 +32,18 @@ export class FollowServer {
     group.store.onEvents((batch) => {
       if (batch.isPart) return;
       this.#recent.add(batch);
-      if (this.#waiting.size > 0) this.#wakeAll();
+      this.#polls.wakeAll();
     });
     group.store.onMassDeletion(() => {
       this.#recent.clear(group.store.revision);
-      this.#wakeAll();
+      this.#polls.wakeAll();
     });
     group.store.onReset(() => this.#recent.clear(group.store.revision));
     group.onLeadership(({ isLeader }) => {
       if (isLeader) return;
       this.#recent.release(group.store.revision);
       // End the waiting polls, so that their senders find the next leader.
-      this.#wakeAll();
+      this.#polls.wakeAll();
     });
     group.setLeaderHandler(PeerMethod.follow, async (body) =>
       Followed.encode(await atLeader(group, () => this.#follow(Follow.decode(body)))),
@@ -50,14 +51,14 @@ export class FollowServer {
   }
 
   async #follow({ feed, from, want, begin, omitsLarge }: Follow): Promise<FollowedInit> {
-    const { group, closedRevision } = this.#options;
+    const { group, closedRevision, timers } = this.#options;
     this.#recent.keepFor(feed, begin ? group.store.revision : from);
-    this.#waiting.get(feed)?.();
+    this.#polls.wake(feed);
     if (begin) return this.#responseWith(await closedRevision(0), []);
     let closed = group.store.revision;
     if (closed <= from && want > from) closed = await closedRevision(want);
     if (closed <= from) {
-      await this.#waitForChange(feed);
+      await this.#polls.wait(timers, limits.remoteFollowMs, feed);
       closed = Math.max(from, group.store.revision);
     }
     const recent = this.#recent.between(from, closed);
@@ -72,22 +73,5 @@ export class FollowServer {
   #response(history: HistoryInit): FollowedInit {
     const { compactRevision, routing } = this.#options.group.store;
     return { history, compactRevision: Math.max(0, compactRevision), rulesRank: rankOf(routing.table) };
-  }
-
-  /** Resolves on a new event, on a loss of leadership, at the poll timeout, or when the same feed polls again. */
-  #waitForChange(feed: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.#options.timers.after(limits.remoteFollowMs, () => end());
-      const end = (): void => {
-        timer.cancel();
-        if (this.#waiting.get(feed) === end) this.#waiting.delete(feed);
-        resolve();
-      };
-      this.#waiting.set(feed, end);
-    });
-  }
-
-  #wakeAll(): void {
-    for (const end of [...this.#waiting.values()]) end();
   }
 }

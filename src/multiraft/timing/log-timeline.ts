@@ -1,6 +1,8 @@
 // When a replica appended, synced, committed and applied its recent log entries. Times are recorded once per batch, and
 // looked up only for requests that are slow or traced.
 
+import { firstIndex } from '../../collections.js';
+
 /** Batches remembered for each event. */
 export const BATCHES_MAX = 256;
 
@@ -77,13 +79,7 @@ class Advances {
 
   /** The first batch whose value is at least `wanted`, or `#end`. */
   #search(values: Float64Array, wanted: number): number {
-    let [low, high] = [this.#first, this.#end];
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if ((values[middle % BATCHES_MAX] as number) >= wanted) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstIndex(this.#first, this.#end, (at) => (values[at % BATCHES_MAX] as number) >= wanted);
   }
 }
 

@@ -14,6 +14,10 @@ const COMMAND_HEAD_BYTES = 17;
 const STAMPED = 0x80;
 const FENCED = 0x40;
 
+/** A command that no member has proposed, and that no request waits for. */
+export const unrequestedCommand = (kind: CommandKind, payload: Uint8Array): Buffer =>
+  encodeCommand(kind, 0n, 0, payload);
+
 export function encodeCommand(
   kind: CommandKind,
   origin: NodeId,

@@ -1,6 +1,7 @@
 // etcd's key ranges: an empty end is the single key, an end of one zero byte is "to the last key".
 
 import { fromName, toName } from '../../bytes.js';
+import { firstIndex } from '../../collections.js';
 
 export const isSingle = (end: Uint8Array): boolean => end.length === 0;
 export const isToLast = (end: Uint8Array): boolean => end.length === 1 && end[0] === 0;
@@ -54,15 +55,20 @@ export interface Interval {
 
 export const intervalOf = ({ key, end }: KeySpan): Interval => ({ start: key, end: end ?? `${key}\0` });
 
+/** Sorts the intervals and merges those that overlap or are adjacent. */
+export function mergeIntervals(intervals: readonly Interval[]): Interval[] {
+  const union: { start: string; end: string }[] = [];
+  for (const { start, end } of intervals.toSorted((a, b) => (a.start < b.start ? -1 : 1))) {
+    const last = union.at(-1);
+    if (last === undefined || start > last.end) union.push({ start, end });
+    else if (end > last.end) last.end = end;
+  }
+  return union;
+}
+
 /** Whether [start, end) lies in one of `intervals`, which are sorted and disjoint. */
 export function isWithin(intervals: readonly Interval[], start: string, end: string): boolean {
-  let [low, high] = [0, intervals.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((intervals[middle] as Interval).start <= start) low = middle + 1;
-    else high = middle;
-  }
-  const found = intervals[low - 1];
+  const found = intervals[firstIndex(0, intervals.length, (at) => (intervals[at] as Interval).start > start) - 1];
   return found !== undefined && start < found.end && end <= found.end;
 }
 

@@ -73,22 +73,9 @@ export async function readChange(view: StateSnapshot, revision: number, sub: num
 }
 
 /**
- * The keys of [key, end) as they were at `revision`, in order. `revision` must not be below the compaction revision.
- */
-export async function rangeAt(
-  view: StateSnapshot,
-  key: Uint8Array,
-  end: Uint8Array,
-  revision: number,
-): Promise<KeyValue[]> {
-  const kvs: KeyValue[] = [];
-  for await (const batch of scanAt(view, key, end, revision)) for (const kv of batch) kvs.push(kv);
-  return kvs;
-}
-
-/**
- * Like `rangeAt`, but in batches. At least the first `wanted` versions are read in full. Later ones are only for
- * counting, and only their `key` is reliable.
+ * The keys of [key, end) as they were at `revision`, in order and in batches. `revision` must not be below the compaction
+ * revision. At least the first `wanted` versions are read in full. Later ones are only for counting, and only their `key`
+ * is reliable.
  */
 export async function* scanAt(
   view: StateSnapshot,

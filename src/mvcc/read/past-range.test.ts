@@ -8,9 +8,15 @@ import { RandomCommands } from '../../../test/fakes/random-commands.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, takesRevision } from '../format/command.js';
-import { rangeAt } from '../format/scan.js';
+import { scanAt } from '../format/scan.js';
 import { keyLogLimits } from '../state/key-log.js';
 import { CommandKind } from '../state-machine-types.js';
+
+async function rangeAt(...range: Parameters<typeof scanAt>): Promise<KeyValue[]> {
+  const kvs: KeyValue[] = [];
+  for await (const batch of scanAt(...range)) kvs.push(...batch);
+  return kvs;
+}
 
 const keyOf = (i: number): Buffer => Buffer.from(`k${String(i).padStart(5, '0')}`);
 const put = (i: number, value = 'old'): RequestOpInit => ({ requestPut: { key: keyOf(i), value: Buffer.from(value) } });

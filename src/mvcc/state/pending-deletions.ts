@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
-import { type Interval, NO_END } from '../format/key-range.js';
+import { type Interval, mergeIntervals, NO_END } from '../format/key-range.js';
 import type { LeaseKeys } from '../tables/lease-keys.js';
 
 /** Up to this many leases are searched for a key or a range. With more, each search would be too slow for a read. */
@@ -56,13 +56,7 @@ export class PendingDeletions {
 
   /** The union of `intervals` and the deleted ranges, sorted and disjoint. */
   withRanges(intervals: readonly Interval[]): Interval[] {
-    const union: { start: string; end: string }[] = [];
-    for (const { start, end } of [...intervals, ...this.#ranges].sort((a, b) => (a.start < b.start ? -1 : 1))) {
-      const last = union.at(-1);
-      if (last === undefined || last.end < start) union.push({ start, end });
-      else if (last.end < end) last.end = end;
-    }
-    return union;
+    return mergeIntervals([...intervals, ...this.#ranges]);
   }
 
   /** Whether a key in [start, end) may be hidden. */

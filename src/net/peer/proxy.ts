@@ -3,9 +3,8 @@
 
 import { request } from 'node:http';
 import { BlockList, isIP, type Socket } from 'node:net';
+import type { Environment } from '../../x509/system-store.js';
 import type { Attempt } from './outbound.js';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Whether `host` bypasses the proxy. An entry matches by suffix, or as a CIDR range such as `10.0.0.0/8`. */
 function isExcepted(host: string, exceptions: string): boolean {

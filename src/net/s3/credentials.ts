@@ -3,14 +3,13 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigError } from '../../errors.js';
+import type { Environment } from '../../x509/system-store.js';
 
 export interface S3Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken?: string;
 }
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 function checked(from: string, id = '', secret = '', token = ''): S3Credentials {
   if (id === '' || secret === '') throw new ConfigError(`${from}: both an access key ID and a secret key are needed`);

@@ -5,6 +5,7 @@ import type * as Api from '@opentelemetry/api';
 import type { BasicTracerProvider, SpanExporter } from '@opentelemetry/sdk-trace-base';
 import type { Span, SpanAttributes, TraceContext, Tracer } from '../../rpc/tracer.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { within } from '../../runtime/within.js';
 import { type Parent, parseTraceparent } from './trace-context.js';
 
 export interface TracingSettings {
@@ -193,13 +194,6 @@ class OtlpTracer implements OpenTracer {
 
   close(): Promise<void> {
     if (this.#exporter.isFailing) return Promise.resolve();
-    return new Promise((resolve) => {
-      const timer = this.#runtime.timers.after(FLUSH_MS_MAX, resolve);
-      const done = (): void => {
-        timer.cancel();
-        resolve();
-      };
-      this.#provider.shutdown().then(done, done);
-    });
+    return within(this.#provider.shutdown(), FLUSH_MS_MAX, this.#runtime.timers).catch(() => {});
   }
 }

@@ -2,6 +2,7 @@
 
 import { errors } from '../../errors.js';
 import type { Logger, ProcessInspector, Timers } from '../../runtime/ports.js';
+import { sleep } from '../../runtime/sleep.js';
 
 const DURATION_MS_DEFAULT = 10_000;
 export const PROFILE_MS_MAX = 60_000;
@@ -25,18 +26,15 @@ export class Profiler {
     if (this.#inspector === undefined) throw errors.profileUnsupported();
     if (this.#stop !== undefined) throw errors.profileRunning();
     const durationMs = requestedMs || DURATION_MS_DEFAULT;
-    let stop!: () => void;
-    const stopped = new Promise<void>((resolve) => {
-      stop = resolve;
-    });
+    const cancel = new AbortController();
+    const stop = (): void => cancel.abort();
     this.#stop = stop;
     onCancel(stop);
     this.#logger.info({ durationMs }, 'recording a CPU profile');
-    const timer = this.#timers.after(durationMs, stop);
     try {
-      return await this.#inspector.profileCpu(stopped);
+      return await this.#inspector.profileCpu(sleep(this.#timers, durationMs, cancel.signal));
     } finally {
-      timer.cancel();
+      stop();
       this.#stop = undefined;
     }
   }

@@ -8,13 +8,13 @@ import { limits } from '../../limits.js';
 import { isWithin, type KeySpan } from '../../mvcc/format/key-range.js';
 import type { CallRecord } from '../../rpc/call-record.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { Lane } from '../../runtime/serial.js';
 import { nextTick } from '../../runtime/sleep.js';
 import type { MethodInfo } from '../../server/method-info.js';
 import type { RequestObserver } from '../../server/request-observer.js';
 import type { StreamClient, StreamObserver, WatchClient } from '../../server/usage-reports.js';
 import { type Span, spanOf, spanOfNames } from './key-span.js';
 import { PrioritySample, type Sampled } from './priority-sample.js';
-import { SerialQueue } from './serial-queue.js';
 import { type Activity, type Origin, TrafficTable } from './traffic-table.js';
 import { readableBy, type Viewer } from './viewer.js';
 
@@ -54,8 +54,8 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
   #sweepAtMs = 0;
   readonly #watchClients = new Set<WatchClient>();
   /** Separate queues, so that a user who floods the member with reports cannot keep root from seeing that. */
-  readonly #rootReports = new SerialQueue();
-  readonly #userReports = new SerialQueue();
+  readonly #rootReports = new Lane(1);
+  readonly #userReports = new Lane(1);
 
   /** Members need different seeds, or their errors would not be independent. */
   constructor(runtime: Pick<Runtime, 'clock' | 'timers'>, seed: number) {

@@ -6,17 +6,17 @@ import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { atLeader, localOrRemote, ReplicaView } from '../../multiraft/remote/replica-view.js';
+import { Lane } from '../../runtime/serial.js';
 import { sleep } from '../../runtime/sleep.js';
 import { countVersions } from './count-versions.js';
 import { PrefixTree } from './prefix-tree.js';
-import { SerialQueue } from './serial-queue.js';
 import { type ScanControl, SharedScan } from './shared-scan.js';
 import { readableBelow } from './viewer.js';
 
 export class PartitionScans {
   readonly #runtime: NodeServices['runtime'];
   /** A member scans one replica at a time, so that the pauses bound the load however many scans are wanted. */
-  readonly #queue = new SerialQueue();
+  readonly #queue = new Lane(1);
   /** Scans for other members, by partition and scan ID. */
   readonly #served = new Map<string, SharedScan<PrefixNode>>();
 

@@ -1,14 +1,6 @@
-// The largest prefixes and the heaviest callers, for findings that name a cause. Both see all keys and all callers.
+// The largest prefixes of all keys, for findings that name a cause.
 
-import {
-  type StoredPrefix,
-  StoredRequest,
-  StoredResponse,
-  StoredSize,
-  TrafficCounts,
-  TrafficRequest,
-  TrafficResponse,
-} from '../../../proto/gen/usage.js';
+import { type StoredPrefix, StoredRequest, StoredResponse, StoredSize } from '../../../proto/gen/usage.js';
 import { limits } from '../../limits.js';
 import type { UsageReports } from '../../server/usage-reports.js';
 
@@ -16,18 +8,6 @@ export interface LargePrefix extends StoredSize {
   readonly prefix: Uint8Array;
   readonly isKey: boolean;
   /** Its fraction of all stored bytes. */
-  readonly share: number;
-}
-
-export interface HeavyCaller extends TrafficCounts {
-  readonly name: string;
-  /** `host:port` of its heaviest connection. */
-  readonly address: string;
-  /** The prefix with most of its load. */
-  readonly prefix: Uint8Array;
-  /** The time that the counts cover. */
-  readonly windowMs: number;
-  /** Its fraction of the load of all callers. */
   readonly share: number;
 }
 
@@ -59,19 +39,5 @@ export async function largestPrefixes(
     prefix: entry.prefix,
     isKey: entry.isKey,
     share: bytesOf(entry) / Math.max(1, bytesOf(root)),
-  }));
-}
-
-/** The callers with the most load in the last minute, over all members that respond. */
-export async function heaviestCallers(usage: Pick<UsageReports, 'traffic'>, count: number): Promise<HeavyCaller[]> {
-  const report = await usage.traffic({ ...TrafficRequest.empty(), limit: count }, undefined);
-  const { callers, total, windowMs } = TrafficResponse.decode(TrafficResponse.encode(report));
-  return callers.map(({ name, address, prefix, counts = TrafficCounts.empty() }) => ({
-    ...counts,
-    name,
-    address,
-    prefix,
-    windowMs,
-    share: counts.load / Math.max(1, total?.load ?? 0),
   }));
 }

@@ -10,6 +10,7 @@ import {
   type TrafficResponse,
 } from '../../../proto/gen/usage.js';
 import { fromName, toName } from '../../bytes.js';
+import { getOrAdd } from '../../collections.js';
 import { groupOf, type Span } from './key-span.js';
 
 export type TrafficLists = Pick<TrafficResponse, 'total' | 'callers' | 'prefixes' | 'hotKeys'>;
@@ -110,12 +111,7 @@ class Rows {
 
   of(kind: number, name: string): Row {
     const id = `${kind}${name}`;
-    let row = this.#rows.get(id);
-    if (row === undefined) {
-      row = new Row();
-      this.#rows.set(id, row);
-    }
-    return row;
+    return getOrAdd(this.#rows, id, () => new Row());
   }
 
   largest(order: TrafficOrder, limit: number): { kind: number; name: string; row: Row }[] {

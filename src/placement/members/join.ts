@@ -3,7 +3,7 @@
 import type { MemberAnswer } from '../../../proto/gen/peer.js';
 import { Member } from '../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../config.js';
-import { ConfigError, errors, RpcError } from '../../errors.js';
+import { ConfigError, messageOf } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { Group } from '../../multiraft/replica/group.js';
@@ -13,6 +13,7 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeMemberChange, MemberAction } from '../../mvcc/tables/member-table.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { AGAIN, isRequestFailure, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 
 const PAUSE_MS = 500;
@@ -105,31 +106,24 @@ export async function publishSelf(
     isLearner: false,
   };
   const { zone = '' } = config;
-  for (;;) {
-    try {
-      await group.readIndex();
-      const { members, zones } = group.store.memberTable;
-      if (!isEnabled(group.store, features.incarnation) && needsIncarnation()) {
-        await sleep(runtime.timers, PUBLISH_PAUSE_MS);
-        continue;
-      }
-      const known = members.get(self);
-      const commands: [CommandKind, Uint8Array][] = [];
-      if (known === undefined || !sameMember(known, wanted))
-        commands.push([CommandKind.publishMember, Member.encode(wanted)]);
-      if ((zones.get(self) ?? '') !== zone)
-        commands.push([CommandKind.changeMember, encodeMemberChange(MemberAction.zone, { ID: self }, { zone })]);
-      for (const [kind, payload] of commands) {
-        const { error } = await group.propose(kind, payload);
-        if (error !== undefined) throw error;
-      }
-      return;
-    } catch (error) {
-      if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
-      runtime.logger.warn({ error: error.message }, 'not yet joined to the cluster; waiting for a leader');
-      await sleep(runtime.timers, PUBLISH_PAUSE_MS);
+  const onRetry = (error: unknown): void =>
+    runtime.logger.warn({ error: messageOf(error) }, 'not yet joined to the cluster; waiting for a leader');
+  await retry(runtime, { pauseMs: PUBLISH_PAUSE_MS, retries: isRequestFailure, onRetry }, async () => {
+    await group.readIndex();
+    const { members, zones } = group.store.memberTable;
+    if (!isEnabled(group.store, features.incarnation) && needsIncarnation()) return AGAIN;
+    const known = members.get(self);
+    const commands: [CommandKind, Uint8Array][] = [];
+    if (known === undefined || !sameMember(known, wanted))
+      commands.push([CommandKind.publishMember, Member.encode(wanted)]);
+    if ((zones.get(self) ?? '') !== zone)
+      commands.push([CommandKind.changeMember, encodeMemberChange(MemberAction.zone, { ID: self }, { zone })]);
+    for (const [kind, payload] of commands) {
+      const { error } = await group.propose(kind, payload);
+      if (error !== undefined) throw error;
     }
-  }
+    return undefined;
+  });
 }
 
 /**

@@ -12,11 +12,10 @@ import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import type { MultiRaft } from '../../multiraft/host.js';
 import type { Group } from '../../multiraft/replica/group.js';
-import { encodeCommand, stamp } from '../../mvcc/format/command.js';
+import { stamp, unrequestedCommand } from '../../mvcc/format/command.js';
 import { clearingPayloads } from '../../mvcc/format/lease-checkpoints.js';
 import { encodeStep } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
-import { NO_NODE } from '../../raft/raft-types.js';
 import type { Placement } from '../placement.js';
 
 export interface LocalRecoveryOptions {
@@ -26,8 +25,6 @@ export interface LocalRecoveryOptions {
   readonly system: Group;
   readonly placement: Pick<Placement, 'lifecycle' | 'existing'>;
 }
-
-const command = (kind: CommandKind, payload: Uint8Array): Buffer => encodeCommand(kind, NO_NODE, 0, payload);
 
 export class LocalRecovery {
   readonly #options: LocalRecoveryOptions;
@@ -93,16 +90,17 @@ export class LocalRecovery {
     if (store.txns.prepared !== undefined) await forced.commit(term, this.#outcome(group, store.txns.prepared.name));
     // The cluster was a standby, and the lost entries include its promotion.
     for (const kind of [CommandKind.standbyLoaded, CommandKind.standbyPromote])
-      if (store.standby.isReadOnly) await forced.commit(term, command(kind, encodeStep(store.standby.step, 0)));
+      if (store.standby.isReadOnly)
+        await forced.commit(term, unrequestedCommand(kind, encodeStep(store.standby.step, 0)));
     // I11: the lost entries may include the one with which the partition stopped assigning revisions.
     const { routing } = this.#options.system.store;
     if (store.routing.numbersItself && !routing.numbersItself)
-      await forced.commit(term, command(CommandKind.route, RoutingTable.encode(routing.table)));
+      await forced.commit(term, unrequestedCommand(CommandKind.route, RoutingTable.encode(routing.table)));
     // F8: the lost entries may have cleared a checkpoint for a keep-alive that was then acknowledged.
     for (const payload of clearingPayloads(store.leases(), limits.leaseCheckpointsPerEntryMax))
-      await forced.commit(term, command(CommandKind.leaseCheckpoint, payload));
+      await forced.commit(term, unrequestedCommand(CommandKind.leaseCheckpoint, payload));
     // Clients may have seen lost writes. The compaction makes them list again, and no revision is used twice.
-    const compaction = command(CommandKind.compact, CompactionRequest.encode({ revision }));
+    const compaction = unrequestedCommand(CommandKind.compact, CompactionRequest.encode({ revision }));
     await forced.commit(term, store.revision < revision ? stamp(compaction, revision) : compaction);
     await forced.removeOthers(term);
     await forced.sync();
@@ -113,12 +111,12 @@ export class LocalRecovery {
   /** The entry that ends a prepared transaction: its commit if the system group still has the decision, or else an abort. */
   #outcome(group: Group, name: TxnName): Uint8Array {
     const decision = this.#options.system.store.txns.decision(name);
-    if (decision === undefined) return command(CommandKind.txnAbort, TxnName.encode(name));
+    if (decision === undefined) return unrequestedCommand(CommandKind.txnAbort, TxnName.encode(name));
     const { revision, leases, route } = decision;
     const changes = decision.parts.find((part) => part.group === group.id)?.changes ?? [];
     const copied = group.store.answers.withoutUserConflicts(decision.copied);
     const outcome = TxnOutcome.encode({ name, state: TxnState.COMMITTED, revision, changes, leases, route, copied });
-    return stamp(command(CommandKind.txnCommit, outcome), revision);
+    return stamp(unrequestedCommand(CommandKind.txnCommit, outcome), revision);
   }
 
   /** P4: discards a replica from before the recovery. The partition's new leader sends a snapshot if it is still wanted. */

@@ -1,13 +1,13 @@
 // Records a member's `--region` in the member table.
 
-import { ConfigError, errors, RpcError } from '../../errors.js';
+import { ConfigError, errors } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import type { Group } from '../../multiraft/replica/group.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeRegion } from '../../mvcc/tables/member-table.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { sleep } from '../../runtime/sleep.js';
+import { isRequestFailure, retry } from '../../runtime/retry.js';
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,62}$/;
 const RETRY_MS = 500;
@@ -33,27 +33,21 @@ export async function publishRegion(
   system: Group,
   self: NodeId,
   region = '',
-  runtime: Pick<Runtime, 'timers'>,
+  runtime: Pick<Runtime, 'clock' | 'timers'>,
   fail: (error: unknown) => void,
 ): Promise<void> {
   const recorded = (): string => system.store.memberTable.regions.get(self) ?? '';
   const isUpgraded = (): boolean => isEnabled(system.store, features.regions);
-  const publish = async (): Promise<void> => {
-    while (recorded() !== region) {
-      const error = await system.propose(CommandKind.changeMember, encodeRegion(self, region)).then(
-        (result) => result.error,
-        (reason: unknown) => reason,
-      );
-      if (error === undefined || errors.memberNotFound.is(error)) return;
-      if (errors.regionFixed.is(error)) {
-        throw new ConfigError(
-          `--region: this member is in region "${recorded()}" and may store keys that placement rules keep there: start it with --region=${recorded()}, or remove it and add a member with an empty data directory`,
-        );
-      }
-      if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
-      await sleep(runtime.timers, RETRY_MS);
-    }
+  const attempt = async (): Promise<void> => {
+    if (recorded() === region) return;
+    const { error } = await system.propose(CommandKind.changeMember, encodeRegion(self, region));
+    if (error === undefined || errors.memberNotFound.is(error)) return;
+    if (!errors.regionFixed.is(error)) throw error;
+    throw new ConfigError(
+      `--region: this member is in region "${recorded()}" and may store keys that placement rules keep there: start it with --region=${recorded()}, or remove it and add a member with an empty data directory`,
+    );
   };
+  const publish = (): Promise<void> => retry(runtime, { pauseMs: RETRY_MS, retries: isRequestFailure }, attempt);
   if (isUpgraded() || recorded() === region) return publish();
   let hasStarted = false;
   system.onVisible(() => {

@@ -2,6 +2,7 @@
 // if there is none, from the partition's leader.
 
 import { Standing, StandingQuery, type StandingQueryInit } from '../../../proto/gen/remote.js';
+import { getOrAdd } from '../../collections.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
@@ -76,11 +77,12 @@ export class PartitionStatusCache {
   /** Call periodically to refresh the cache. `moving`: the configuration may be changing, so refresh more often. */
   poll(group: GroupHandle, moving: boolean): void {
     if (group.isHere) return void this.#cache.delete(group.id);
-    let cached = this.#cache.get(group.id);
-    if (cached === undefined) {
-      cached = { conf: NO_CONF, leader: 0n, atMs: Number.NEGATIVE_INFINITY, isQuerying: false };
-      this.#cache.set(group.id, cached);
-    }
+    const cached = getOrAdd(this.#cache, group.id, () => ({
+      conf: NO_CONF,
+      leader: 0n,
+      atMs: Number.NEGATIVE_INFINITY,
+      isQuerying: false,
+    }));
     const age = this.#clock.monotonicMs() - cached.atMs;
     if (cached.isQuerying || age < (moving ? limits.partitionStatusChangingTtlMs : limits.partitionStatusTtlMs)) return;
     this.#query(group, cached);

@@ -4,10 +4,11 @@
 
 import { createHash } from 'node:crypto';
 import type { PartitionReplicasInit, PlacementInit } from '../../../proto/gen/placement.js';
+import { firstIndex, getOrAdd } from '../../collections.js';
 import { limits } from '../../limits.js';
 import { mayHold } from '../../mvcc/tables/region-checks.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
-import { isJoint } from '../../raft/conf-change.js';
+import { isJoint, sortedIds } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 
 /** A member that may hold replicas. */
@@ -221,8 +222,7 @@ class Assignment {
     for (const partition of this.#held.keys()) this.#shrink(partition);
     for (const partition of this.#held.keys()) this.#spread(partition);
     while (this.#balance());
-    const ascending = (ids: Iterable<NodeId>): NodeId[] => [...ids].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
-    return new Map([...this.#held].map(([partition, ids]) => [partition, ascending(ids)]));
+    return new Map([...this.#held].map(([partition, ids]) => [partition, sortedIds(ids)]));
   }
 
   #assign(partition: number, id: NodeId): void {
@@ -372,12 +372,7 @@ class SharedPartitions {
   readonly #counts = new Map<NodeId, Map<NodeId, number>>();
 
   #of(id: NodeId): Map<NodeId, number> {
-    let counts = this.#counts.get(id);
-    if (counts === undefined) {
-      counts = new Map();
-      this.#counts.set(id, counts);
-    }
-    return counts;
+    return getOrAdd(this.#counts, id, () => new Map());
   }
 
   /** Records that `id` shares one partition more, or one fewer, with each of `others`. */
@@ -466,12 +461,6 @@ export class Ring {
   }
 
   #firstAt(position: number): number {
-    let [low, high] = [0, this.points.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.points[middle] as RingPoint).at < position) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstIndex(0, this.points.length, (i) => (this.points[i] as RingPoint).at >= position);
   }
 }

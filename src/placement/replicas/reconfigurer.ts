@@ -9,7 +9,7 @@
 import { errors, invariant } from '../../errors.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { MemberTableView } from '../../mvcc/tables/member-table.js';
-import { changeConf, encodeConfChange, isJoint, membersOf } from '../../raft/conf-change.js';
+import { changeConf, encodeConfChange, isJoint, membersOf, sortedIds } from '../../raft/conf-change.js';
 import type { ConfChange, ConfState, NodeId, ProposeResult, RaftStatus } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 
@@ -191,13 +191,12 @@ export type Step =
 const DONE: Step = { kind: 'done' };
 const WAIT: Step = { kind: 'wait' };
 const change = (...changes: ConfChange[]): Step => ({ kind: 'change', changes });
-const ascending = (ids: Iterable<NodeId>): NodeId[] => [...ids].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 
 export function nextStep(replicas: Replicas, wanted: Wanted): Step {
   const { conf } = replicas;
   if (isJoint(conf)) return { kind: 'leaveJoint' };
   const present = membersOf(conf);
-  const missing = ascending([...wanted.voters, ...wanted.learners]).find((id) => !present.has(id));
+  const missing = sortedIds([...wanted.voters, ...wanted.learners]).find((id) => !present.has(id));
   if (missing !== undefined) return change({ type: 'addLearner', node: missing });
   const idle = conf.learners.find((id) => !wanted.voters.has(id) && !wanted.learners.has(id));
   if (idle !== undefined) return change({ type: 'remove', node: idle });
@@ -206,7 +205,7 @@ export function nextStep(replicas: Replicas, wanted: Wanted): Step {
 
 function voters(replicas: Replicas, wanted: Wanted): Step {
   const { self, conf, caughtUp, active } = replicas;
-  const toPromote = ascending(wanted.voters).filter((id) => !conf.voters.includes(id));
+  const toPromote = sortedIds(wanted.voters).filter((id) => !conf.voters.includes(id));
   const surplus = conf.voters.filter((id) => !wanted.voters.has(id));
   if (toPromote.length === 0 && surplus.length === 0) return DONE;
   const ready = toPromote.find((id) => caughtUp(id) && active(id));

@@ -3,11 +3,11 @@
 
 import type { RoutingRule } from '../../../proto/gen/hexkeep.js';
 import { RoutingEdit, RoutingEdited, type RoutingTable } from '../../../proto/gen/routing.js';
-import { Code, ConfigError, errors, RpcError } from '../../errors.js';
+import { Code, ConfigError, errors, messageOf } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { sleep } from '../../runtime/sleep.js';
+import { isRequestFailure, retry } from '../../runtime/retry.js';
 
 const RULE = /^(.*\/) \+(\d+)$/s;
 
@@ -146,7 +146,7 @@ export interface StartRulesOptions {
   readonly given: readonly RoutingRule[];
   /** The node is a founding member and was bootstrapped with rules. */
   readonly founds: boolean;
-  readonly runtime: Pick<Runtime, 'timers' | 'logger'>;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
 }
 
 /**
@@ -155,31 +155,22 @@ export interface StartRulesOptions {
  */
 export async function agreeOnRules({ system, given, founds, runtime }: StartRulesOptions): Promise<void> {
   const { routing } = system.store;
-  await withRetries(runtime, () => system.readIndex());
+  // Startup cannot continue until the groups have leaders.
+  const onRetry = (error: unknown): void =>
+    runtime.logger.warn({ error: messageOf(error) }, 'checking the routing rules with the cluster failed; retrying');
+  const policy = { pauseMs: RETRY_MS, retries: isRequestFailure, onRetry };
+  await retry(runtime, policy, () => system.readIndex());
   if (founds && isUndecided(routing.table)) {
     const edit = RoutingEdit.encode({ first: true, rules: given });
     const call = (): Promise<Uint8Array> => system.callLeader(PeerMethod.routingChange, edit);
-    const { keys, example } = RoutingEdited.decode(await withRetries(runtime, call));
+    const { keys, example } = RoutingEdited.decode(await retry(runtime, policy, call));
     if (keys > 0) {
       throw new ConfigError(
         `--routing-rules: other members were started without these rules, which would move ${keys} existing keys, such as "${Buffer.from(example)}": start this node without --routing-rules, or recreate the cluster with the same rules on all members`,
       );
     }
-    await withRetries(runtime, () => system.readIndex());
+    await retry(runtime, policy, () => system.readIndex());
   }
   const why = mismatch(routing.table, given.map(formatRule));
   if (why !== undefined) throw new ConfigError(why);
-}
-
-/** Retries on any RpcError until the node stops. Startup cannot continue until the groups have leaders. */
-async function withRetries<T>(runtime: StartRulesOptions['runtime'], attempt: () => Promise<T>): Promise<T> {
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
-      runtime.logger.warn({ error: error.message }, 'checking the routing rules with the cluster failed; retrying');
-      await sleep(runtime.timers, RETRY_MS);
-    }
-  }
 }

@@ -1,7 +1,7 @@
 // Runs one saga while its job is claimed. Each step commits with the saga's record, fenced by the claim.
 
 import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
-import { jsonText, nameOf } from '../../bytes.js';
+import { jsonCopy, nameOf } from '../../bytes.js';
 import { persistently } from '../../connection/timing.js';
 import { atomically, type StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
@@ -57,7 +57,7 @@ const abort = (reason: string): never => {
 /** A copy of a step's result. If it is not JSON, the step fails at once, because another attempt would end the same way. */
 function storable(result: unknown): unknown {
   try {
-    return result === undefined ? undefined : JSON.parse(jsonText('the result of the step', result));
+    return jsonCopy('the result of the step', result);
   } catch (error) {
     return abort(describeError(error));
   }

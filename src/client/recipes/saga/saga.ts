@@ -6,7 +6,7 @@
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import { callback, check, checkOptions, type Fields, flag, nonEmptyText, signal } from '../../arguments.js';
-import { jsonText } from '../../bytes.js';
+import { jsonCopy } from '../../bytes.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
@@ -97,9 +97,15 @@ export class Saga<Input = unknown> {
 
   #prepare(id: string, input: Input): (options: CallOptions) => Promise<RequestOpInit> {
     const key = this.#key(id);
-    const copy = input === undefined ? input : (JSON.parse(jsonText('input', input)) as Input);
     const steps = [...this.#definition.steps.keys()];
-    const progress = { state: 'running', input: copy, steps, at: 0, results: {}, spent: 0 } as const;
+    const progress = {
+      state: 'running',
+      input: jsonCopy('input', input),
+      steps,
+      at: 0,
+      results: {},
+      spent: 0,
+    } as const;
     return async (options) =>
       op.txn({ compare: [when.missing(key)], success: await this.#runOps(id, progress, options) });
   }
