@@ -9,8 +9,14 @@ import { usageLimits } from './limits/usage.js';
 export const limits = {
   /** Default of --max-request-bytes, as in etcd. A larger request is rejected with `request is too large`. */
   requestBytesMax: 1.5 * MiB,
-  /** Bytes that one transaction may read. A read-only transaction may read more if the member stores more than this. */
+  /** Bytes that a transaction with an idempotency key may read while its record must hold the whole response. */
   txnReadBytesMax: 512 * MiB,
+  /**
+   * What a command reads for its response while it is applied; the rest is read afterwards. Replicas must agree on these
+   * values, because they decide what an idempotency record holds.
+   */
+  applyReadKeysMax: 1_000,
+  applyReadBytesMax: 1 * MiB,
   /** How long all members must have run this release before the upgrade finishes by itself. */
   upgradeFinishAfterMsDefault: 86_400_000,
   /** Upper bound for the default of --memory-budget-bytes, which is derived from the memory available to the process. */
@@ -19,6 +25,8 @@ export const limits = {
   memoryBudgetBytesMin: 16 * MiB,
   /** Requests that wait for memory are rejected when their caller's queue has made no progress for this long. */
   memoryStallMs: 2_000,
+  /** Replaces `memoryStallMs` while the requests wait for another caller's response to be sent. */
+  memoryTurnStallMs: 30_000,
   /** The retry delay for a request that the memory budget rejected. */
   memoryRetryMs: 500,
   /** Pause after a failed attempt to enable authentication at startup. */
@@ -309,12 +317,11 @@ export const limits = {
   /** Keys that a range request reads from disk per batch. */
   rangeBatchKeys: 1_000,
 
-  watchesPerStreamMax: 10_000,
   /** Bytes of undelivered watch responses on one stream; beyond this, its watches catch up from history instead. */
   watchStreamBufferBytesMax: 4 * MiB,
   /** Replaces `watchStreamBufferBytesMax` while the transport applies backpressure. */
   watchBlockedStreamBufferBytesMax: 256 * KiB,
-  /** Queued watch responses without events on one stream; beyond this, the stream is closed. */
+  /** Queued watch responses without events on one stream, besides two for each watch; beyond this, the stream is closed. */
   watchStreamControlsMax: 20_000,
   /** A watch response with more events than this is encoded in slices of this many, one per event-loop tick. */
   watchSliceEvents: 5_000,

@@ -91,6 +91,26 @@ describe('headers of linearizable reads and writes', () => {
     },
   );
 
+  it('of a revocation in a single partition name the revision of its deletion, also while others write', async () => {
+    const cluster = new SimCluster(1, 1, { partitions: 0, grows: true });
+    await cluster.startAll();
+    const wait = <T>(promise: Promise<T>): Promise<T> => cluster.world.wait(promise, 5_000);
+    const client = cluster.client('c');
+    for (let round = 0; round < 10; round++) {
+      const { id } = await wait(client.lease.grant(600));
+      await wait(client.kv.put('owner', '', { lease: id }));
+      const others = Array.from({ length: 4 }, async () => {
+        for (let i = 0; i < 3; i++) await client.kv.put('other', '');
+      });
+      const { header } = await wait(client.call(LeaseService.leaseRevoke, { ID: id }, 'write'));
+      await wait(Promise.all(others));
+      const at = (revision: number) => wait(client.kv.getText('owner', { revision }));
+      const revision = header?.revision ?? 0;
+      expect([await at(revision - 1), await at(revision)]).toEqual(['', undefined]);
+    }
+    cluster.closeClients();
+  });
+
   it("C5: let a client mirror all keys by listing at a header's revision and watching from the next", async () => {
     const cluster = await started(5);
     const { world, names } = cluster;

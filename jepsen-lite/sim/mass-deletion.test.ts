@@ -93,10 +93,6 @@ describe.each([
     const { wait, client, watch, finish } = await scene(size, partitions);
     Object.assign(limits, { memoryBudgetBytesDefaultMax: 5_000 });
     const watchers = watch();
-    const withKeys = { ...JOBS, prevKv: true };
-    await expect(wait(client.call(KVService.deleteRange, withKeys, 'once'))).rejects.toThrow('without prev_kv');
-    const txn = { success: [{ requestDeleteRange: withKeys }] };
-    await expect(wait(client.call(KVService.txn, txn, 'once'))).rejects.toThrow('without prev_kv');
     const { header, deleted } = await wait(client.call(KVService.deleteRange, JOBS, 'once'));
     expect(deleted).toBe(KEYS.length);
     const revision = header?.revision ?? 0;

@@ -3,6 +3,7 @@ import { backup } from './backup.js';
 import { bank } from './bank.js';
 import { counter, mergeableCounter, rateLimiter } from './counters.js';
 import { election } from './election.js';
+import { headers } from './headers.js';
 import { lease } from './lease.js';
 import { leaseCheckpoints } from './lease-checkpoints.js';
 import { lock, lockService, sessionLock, sharedLock, sharedLockService, unfencedLock } from './lock.js';
@@ -45,6 +46,7 @@ export const LATER_WORKLOADS: readonly Workload[] = [
   repeat,
   sharedLockService,
   past,
+  headers,
 ];
 
 /** The workloads of the client recipes. Only the `recipes` profile chooses them. */

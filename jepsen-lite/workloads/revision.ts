@@ -1,6 +1,7 @@
 import { checkRevisions } from '../checkers/revisions.js';
 import type { FaultKind } from '../nemesis/types.js';
 import { operate, workload } from './operate.js';
+import type { World } from './types.js';
 
 const KEYS = 12;
 /**
@@ -23,12 +24,14 @@ const CALM: ReadonlySet<FaultKind> = new Set([
   'reroute',
 ]);
 
+export const reachesSequencer = ({ faults }: World): boolean => [...faults].every((kind) => CALM.has(kind));
+
 export const revision = workload(
   'revision',
   'writes and reads of many keys: revisions are unique and follow real time, whatever the key',
   5,
   (world) => {
-    const isCalm = [...world.faults].every((kind) => CALM.has(kind));
+    const isCalm = reachesSequencer(world);
     return {
       step(worker, { kv }) {
         const key = `k${world.random.below(KEYS)}`;

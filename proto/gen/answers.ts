@@ -72,6 +72,7 @@ export interface OnceWrite {
   id: WriteId | undefined;
   kind: number;
   request: Uint8Array;
+  defersReads: boolean;
 }
 
 /** OnceWrite as input to the encoder: omitted fields have their zero value. */
@@ -79,18 +80,20 @@ export interface OnceWriteInit {
   id?: WriteIdInit | undefined;
   kind?: number | undefined;
   request?: Uint8Array | undefined;
+  defersReads?: boolean | undefined;
 }
 
 export const OnceWrite: Codec<OnceWrite, OnceWriteInit> = {
   name: 'hexkeep.answers.v1.OnceWrite',
-  fields: { id: () => WriteId, kind: 'number', request: 'bytes' },
+  fields: { id: () => WriteId, kind: 'number', request: 'bytes', defersReads: 'bool' },
   empty(): OnceWrite {
-    return { id: undefined, kind: 0, request: EMPTY };
+    return { id: undefined, kind: 0, request: EMPTY, defersReads: false };
   },
   encodeTo(m: OnceWriteInit, w: Writer): Writer {
     if (m.id !== undefined) WriteId.encodeTo(m.id, w.uint32(10).fork()).ldelim();
     if (m.kind !== undefined && m.kind !== 0) w.uint32(16).uint32(m.kind);
     if (m.request !== undefined && m.request.length > 0) w.uint32(26).bytes(m.request);
+    if (m.defersReads === true) w.uint32(32).bool(m.defersReads);
     return w;
   },
   encode(m: OnceWriteInit): Uint8Array {
@@ -114,8 +117,11 @@ export const OnceWrite: Codec<OnceWrite, OnceWriteInit> = {
         case 26:
           m.request = r.bytes();
           break;
+        case 32:
+          m.defersReads = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.answers.v1.OnceWrite');

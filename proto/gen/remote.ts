@@ -10,6 +10,7 @@ export interface Submit {
   waitMs: number;
   fence: number;
   trace: PeerTrace | undefined;
+  servesDeferredReads: boolean;
 }
 
 /** Submit as input to the encoder: omitted fields have their zero value. */
@@ -19,13 +20,14 @@ export interface SubmitInit {
   waitMs?: number | undefined;
   fence?: number | undefined;
   trace?: PeerTraceInit | undefined;
+  servesDeferredReads?: boolean | undefined;
 }
 
 export const Submit: Codec<Submit, SubmitInit> = {
   name: 'hexkeep.remote.v1.Submit',
-  fields: { kind: 'number', payload: 'bytes', waitMs: 'number', fence: 'number', trace: () => PeerTrace },
+  fields: { kind: 'number', payload: 'bytes', waitMs: 'number', fence: 'number', trace: () => PeerTrace, servesDeferredReads: 'bool' },
   empty(): Submit {
-    return { kind: 0, payload: EMPTY, waitMs: 0, fence: 0, trace: undefined };
+    return { kind: 0, payload: EMPTY, waitMs: 0, fence: 0, trace: undefined, servesDeferredReads: false };
   },
   encodeTo(m: SubmitInit, w: Writer): Writer {
     if (m.kind !== undefined && m.kind !== 0) w.uint32(8).uint32(m.kind);
@@ -33,6 +35,7 @@ export const Submit: Codec<Submit, SubmitInit> = {
     if (m.waitMs !== undefined && m.waitMs !== 0) writeNumber(w.uint32(24), m.waitMs);
     if (m.fence !== undefined && m.fence !== 0) writeNumber(w.uint32(32), m.fence);
     if (m.trace !== undefined) PeerTrace.encodeTo(m.trace, w.uint32(42).fork()).ldelim();
+    if (m.servesDeferredReads === true) w.uint32(48).bool(m.servesDeferredReads);
     return w;
   },
   encode(m: SubmitInit): Uint8Array {
@@ -62,8 +65,11 @@ export const Submit: Codec<Submit, SubmitInit> = {
         case 42:
           m.trace = PeerTrace.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 48:
+          m.servesDeferredReads = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.Submit');
@@ -430,6 +436,7 @@ export interface ReadRange {
   at: number;
   known: number;
   cursor: number;
+  streams: boolean;
 }
 
 /** ReadRange as input to the encoder: omitted fields have their zero value. */
@@ -438,19 +445,21 @@ export interface ReadRangeInit {
   at?: number | undefined;
   known?: number | undefined;
   cursor?: number | undefined;
+  streams?: boolean | undefined;
 }
 
 export const ReadRange: Codec<ReadRange, ReadRangeInit> = {
   name: 'hexkeep.remote.v1.ReadRange',
-  fields: { request: () => RangeRequest, at: 'number', known: 'number', cursor: 'number' },
+  fields: { request: () => RangeRequest, at: 'number', known: 'number', cursor: 'number', streams: 'bool' },
   empty(): ReadRange {
-    return { request: undefined, at: 0, known: 0, cursor: 0 };
+    return { request: undefined, at: 0, known: 0, cursor: 0, streams: false };
   },
   encodeTo(m: ReadRangeInit, w: Writer): Writer {
     if (m.request !== undefined) RangeRequest.encodeTo(m.request, w.uint32(10).fork()).ldelim();
     if (m.at !== undefined && m.at !== 0) writeNumber(w.uint32(16), m.at);
     if (m.known !== undefined && m.known !== 0) writeNumber(w.uint32(24), m.known);
     if (m.cursor !== undefined && m.cursor !== 0) writeNumber(w.uint32(32), m.cursor);
+    if (m.streams === true) w.uint32(40).bool(m.streams);
     return w;
   },
   encode(m: ReadRangeInit): Uint8Array {
@@ -477,8 +486,11 @@ export const ReadRange: Codec<ReadRange, ReadRangeInit> = {
         case 32:
           m.cursor = readUint64(r);
           break;
+        case 40:
+          m.streams = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.ReadRange');

@@ -579,6 +579,7 @@ export interface TxnFrozen {
   revision: number;
   compactRevision: number;
   answers: DecidedAnswer[];
+  count: number;
 }
 
 /** TxnFrozen as input to the encoder: omitted fields have their zero value. */
@@ -588,13 +589,14 @@ export interface TxnFrozenInit {
   revision?: number | undefined;
   compactRevision?: number | undefined;
   answers?: readonly DecidedAnswerInit[] | undefined;
+  count?: number | undefined;
 }
 
 export const TxnFrozen: Codec<TxnFrozen, TxnFrozenInit> = {
   name: 'hexkeep.txn.v1.TxnFrozen',
-  fields: { kvs: [() => KeyValue], leases: ['bigint'], revision: 'number', compactRevision: 'number', answers: [() => DecidedAnswer] },
+  fields: { kvs: [() => KeyValue], leases: ['bigint'], revision: 'number', compactRevision: 'number', answers: [() => DecidedAnswer], count: 'number' },
   empty(): TxnFrozen {
-    return { kvs: [], leases: [], revision: 0, compactRevision: 0, answers: [] };
+    return { kvs: [], leases: [], revision: 0, compactRevision: 0, answers: [], count: 0 };
   },
   encodeTo(m: TxnFrozenInit, w: Writer): Writer {
     if (m.kvs !== undefined) for (const v of m.kvs) KeyValue.encodeTo(v, w.uint32(10).fork()).ldelim();
@@ -606,6 +608,7 @@ export const TxnFrozen: Codec<TxnFrozen, TxnFrozenInit> = {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(24), m.revision);
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(32), m.compactRevision);
     if (m.answers !== undefined) for (const v of m.answers) DecidedAnswer.encodeTo(v, w.uint32(42).fork()).ldelim();
+    if (m.count !== undefined && m.count !== 0) writeNumber(w.uint32(48), m.count);
     return w;
   },
   encode(m: TxnFrozenInit): Uint8Array {
@@ -640,8 +643,11 @@ export const TxnFrozen: Codec<TxnFrozen, TxnFrozenInit> = {
         case 42:
           m.answers.push(DecidedAnswer.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 48:
+          m.count = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnFrozen');

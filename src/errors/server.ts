@@ -176,7 +176,7 @@ export const errors = {
   ),
   readsTooMuch: define(
     Code.resourceExhausted,
-    'hexkeep: the transaction reads too much data because it reads the same keys repeatedly: split the transaction',
+    'hexkeep: the keys that the transaction returns would not fit in one response: limit its ranges, delete without prev_kv, or split the transaction',
   ),
   rangeStreamSorted: define(Code.unimplemented, 'RangeStream does not support custom sort orders'),
   rangeStreamFiltered: define(Code.unimplemented, 'RangeStream does not support revision filters'),
@@ -213,6 +213,11 @@ export const errors = {
     Code.alreadyExists,
     'hexkeep: the write with this idempotency key has taken effect, but its response was too large to store for a retry',
   ),
+  responseIncomplete: (reason: string): RpcError =>
+    new RpcError(
+      Code.alreadyExists,
+      `hexkeep: the write has taken effect, but its response cannot be returned because ${reason}`,
+    ),
   tooManyIdempotencyRecords: define(
     Code.resourceExhausted,
     'hexkeep: the partition stores too many idempotency records: retry in a minute, or write without an idempotency key',

@@ -1,6 +1,8 @@
 // Evaluates read-only transactions against a snapshot at one revision.
 
+import type { KeyValue } from '../../proto/gen/kv.js';
 import {
+  type Compare,
   CompareTarget,
   RangeRequest,
   type RangeResponse,
@@ -9,7 +11,10 @@ import {
   type TxnResponse,
 } from '../../proto/gen/rpc.js';
 import { errors, InvariantViolation } from '../errors.js';
-import { evaluateTxn, finish, type TxnSource } from '../mvcc/eval/evaluate.js';
+import { evaluateTxn, finish, keepIfDeciding, type TxnSource } from '../mvcc/eval/evaluate.js';
+import { isSingle } from '../mvcc/format/key-range.js';
+import { visitAll } from '../mvcc/read/command-reads.js';
+import { pulled } from '../mvcc/read/range-streams.js';
 import type { ReadSnapshot } from '../txn/read-snapshots.js';
 
 /** Whether no branch contains a put, an add or a delete. */
@@ -31,6 +36,20 @@ export function isSerializable(request: TxnRequest): boolean {
 /** How often a read is attempted if compactions keep invalidating its snapshot. */
 const ATTEMPTS_MAX = 3;
 
+/** How often a range is read if the leader that streams it keeps changing. */
+const REREADS_MAX = 5;
+
+/** Runs a read again, from its start, if the member that held the rest of its keys has gone. */
+export async function rereading<T>(read: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await read();
+    } catch (error) {
+      if (!errors.rangeCursorGone.is(error) || attempt === REREADS_MAX) throw error;
+    }
+  }
+}
+
 /** Runs `read` on a snapshot. Retries with a new snapshot if the revision is compacted during the read. */
 export async function readAt<T>(
   snapshot: () => ReadSnapshot | Promise<ReadSnapshot>,
@@ -39,27 +58,48 @@ export async function readAt<T>(
   for (let attempt = 1; ; attempt++) {
     const now = await snapshot();
     try {
-      return { response: await read(now), revision: now.revision };
+      return { response: await rereading(() => read(now)), revision: now.revision };
     } catch (error) {
       if (!errors.compacted.is(error) || attempt === ATTEMPTS_MAX) throw error;
     }
   }
 }
 
-/** Evaluates a read-only transaction. Throws RpcError as Range does. */
-export function evaluateReads(snapshot: ReadSnapshot, request: TxnRequest): Promise<TxnResponse> {
-  const evaluation = evaluateTxn(readsAt(snapshot.revision), request);
-  return finish(evaluation, evaluation.next(), (range) => snapshot.range(range));
+type Read = () => Promise<RangeResponse>;
+
+/** Evaluates a read-only transaction. `read` serves its range operations from `snapshot`. Throws RpcError as Range does. */
+export function evaluateReads(
+  snapshot: ReadSnapshot,
+  request: TxnRequest,
+  read: (range: RangeRequest) => Promise<RangeResponse>,
+): Promise<TxnResponse> {
+  const evaluation = evaluateTxn(readsAt(snapshot, read), request);
+  return finish(evaluation, evaluation.next(), (next) => next());
 }
 
-const readsAt = (readRevision: number): TxnSource<RangeRequest, RangeResponse> => ({
-  readRevision,
-  *compared({ key, rangeEnd, target }) {
-    const keysOnly = target !== CompareTarget.VALUE;
-    return (yield { ...RangeRequest.empty(), key, rangeEnd, keysOnly }).kvs;
+/** Reads the keys that decide a compare, without retaining the others. */
+async function decidingKeys(snapshot: ReadSnapshot, compare: Compare): Promise<RangeResponse> {
+  const { key, rangeEnd, target } = compare;
+  const request = { ...RangeRequest.empty(), key, rangeEnd, keysOnly: target !== CompareTarget.VALUE };
+  if (isSingle(rangeEnd)) return snapshot.range(request);
+  const kvs: KeyValue[] = [];
+  await visitAll(
+    pulled((take) => snapshot.range(request, take)),
+    (kv) => keepIfDeciding(compare, kv, kvs),
+  );
+  return { header: undefined, kvs, more: false, count: kvs.length };
+}
+
+const readsAt = (
+  snapshot: ReadSnapshot,
+  read: (range: RangeRequest) => Promise<RangeResponse>,
+): TxnSource<Read, RangeResponse> => ({
+  readRevision: snapshot.revision,
+  *compared(compare) {
+    return (yield () => decidingKeys(snapshot, compare)).kvs;
   },
   *range(request) {
-    return yield request;
+    return yield () => read(request);
   },
   put: refuse,
   add: refuse,

@@ -48,7 +48,7 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
   };
   const answers = {
     range: (_: unknown, __: unknown, revision: number) => revision,
-    encode: (...given: unknown[]) => given.at(-1),
+    txn: (...given: unknown[]) => given.at(-1),
   };
   const reads = new Reads(services as unknown as NodeServices, answers as unknown as ResponseEncoder);
   const rangeOf = (key: string) => ({ ...RangeRequest.empty(), key: Buffer.from(key), serializable: true });

@@ -1,7 +1,7 @@
 // Serves ranges and read-only transactions: validates the request, routes it, reads all its partitions at one revision,
 // and encodes the response.
 
-import { type RangeRequest, type RangeResponse, type TxnRequest, TxnResponse } from '../../proto/gen/rpc.js';
+import { RangeRequest, type RangeResponse, type TxnRequest } from '../../proto/gen/rpc.js';
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
@@ -10,6 +10,10 @@ import type { ReadAnswer } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { hasFilters, isInKeyOrder } from '../mvcc/eval/range-response.js';
 import { checkRange, checkTxn } from '../mvcc/eval/request-checks.js';
+import { isSingle } from '../mvcc/format/key-range.js';
+import type { LongRange } from '../mvcc/format/long-responses.js';
+import type { RangeSource } from '../mvcc/read/range-streams.js';
+import type { TakeKeys } from '../mvcc/state-machine-types.js';
 import { areClosedRevisionsUsable, groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import type { CallContext } from '../rpc/handlers.js';
@@ -17,12 +21,12 @@ import { nextTick } from '../runtime/sleep.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
 import type { NodeServices } from './node-services.js';
-import { evaluateReads, isSerializable, readAt } from './read-txn.js';
+import { bytesOf, RangeEncoder } from './range-encoder.js';
+import { evaluateReads, isSerializable, readAt, rereading } from './read-txn.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
 import { lacksLeader, type ReadLimitOptions, rangeBytesMax, UnsizedReadLimiter } from './response-bounds.js';
 import type { Encoded, ResponseEncoder } from './responses.js';
 import { type GroupsBy, ShownRevisions } from './shown-revisions.js';
-import { bounded, bytesOf, rangesOf } from './txn-reads.js';
 
 const shownBy = ({ revision }: ReadAnswer): number => revision;
 
@@ -33,10 +37,33 @@ const shownBy = ({ revision }: ReadAnswer): number => revision;
 const STREAMED_SCANS = 16;
 
 /** Records the keys that a scan has read if the size of the response does not show them, for the usage report. */
-function scanned(request: RangeRequest, response: RangeResponse, { record }: CallContext): RangeResponse {
+function scanned(request: RangeRequest, response: LongRange, { record }: CallContext): LongRange {
   if (record !== undefined && (request.countOnly || hasFilters(request) || !isInKeyOrder(request)))
     record.scannedKeys = response.count;
   return response;
+}
+
+/** All ranges that a transaction may read: those of its compares and of both branches. */
+const rangesOf = ({ compare, success, failure }: TxnRequest): RangeRequest[] => [
+  ...compare.map(({ key, rangeEnd }) => ({ ...RangeRequest.empty(), key, rangeEnd })),
+  ...[...success, ...failure].flatMap(({ requestRange, requestTxn }) =>
+    requestTxn ? rangesOf(requestTxn) : (requestRange ?? []),
+  ),
+];
+
+/** Reads a range of `groups`, and encodes and charges its keys as they come unless they are few. */
+function readRange(
+  encoder: RangeEncoder,
+  groups: readonly GroupHandle[],
+  request: RangeRequest,
+  source: (request: RangeRequest, take?: TakeKeys) => Promise<RangeResponse>,
+): Promise<LongRange> {
+  if (request.countOnly || isSingle(request.rangeEnd)) return source(request);
+  // Let the partitions pick the first keys of a sorted range, so that the others do not cross the network.
+  const isFew = !isInKeyOrder(request) && request.limit > 0 && request.limit <= limits.rangeBatchKeys;
+  return isFew && groups.some(({ isHere }) => !isHere)
+    ? encoder.encode(() => source(request))
+    : encoder.read(request, source);
 }
 
 /** The read handlers. Each rejects with misrouted if the routing rules change during the read. */
@@ -81,15 +108,30 @@ export class Reads {
     const groupsBy: GroupsBy = (by) => by.forRange(request.key, request.rangeEnd, request.revision);
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, request.revision, groupsBy);
     const read = (now: ReadSnapshot) =>
-      this.#withMemoryLimit(context, [request], async () =>
-        this.#encodeRange(scanned(request, await now.range(request), context), group, now.revision, context),
-      );
+      this.#withMemoryLimit(context, [request], async () => {
+        const response = await readRange(this.#encoder(context), groups, request, now.range);
+        return this.#encodeRange(scanned(request, response, context), group, now.revision, context);
+      });
     return readAt(snapshot, read).then(({ response }) => response);
   };
 
+  /** Reads at the revision that the request names, from the partitions that had the keys then. */
+  readonly history: RangeSource = async (request, take) => {
+    const { router, rerouting } = this.#services;
+    const groupsBy: GroupsBy = (by) => by.forRange(request.key, request.rangeEnd, request.revision);
+    const snapshot = await rerouting.run(async () =>
+      this.#snapshot(router.routes, groupsBy(router.routes), LINEARIZABLE, request.revision, groupsBy),
+    );
+    return snapshot.range(request, take);
+  };
+
+  #encoder(context: CallContext): RangeEncoder {
+    return new RangeEncoder(this.#services.runtime.timers, context);
+  }
+
   /**
-   * Runs `read`, limiting its concurrency if the result can be large. `read` holds all of `ranges` in memory before
-   * they are charged to the budget, and then their encoding too.
+   * Runs `read`, limiting its concurrency if the result can be large. Each read holds a batch of keys that is not charged
+   * yet, and too many partial responses would wait for each other's memory.
    */
   #withMemoryLimit<T>(
     context: CallContext,
@@ -109,7 +151,7 @@ export class Reads {
    * Encodes a range response. A single large key-value is charged to the memory budget here; a large response with
    * several is charged piece by piece during encoding.
    */
-  #encodeRange(response: RangeResponse, group: GroupHandle, revision: number, context: CallContext): Encoded {
+  #encodeRange(response: LongRange, group: GroupHandle, revision: number, context: CallContext): Encoded {
     const respond = (): Encoded => this.#responses.range(response, group, revision, context);
     const bytes = response.kvs.length === 1 ? bytesOf(response) : 0;
     return (bytes > limits.largeMessageBytes ? context.memory?.grow(bytes)?.then(respond) : undefined) ?? respond();
@@ -185,12 +227,9 @@ export class Reads {
       if (hasWaited && replica?.isGone !== false) throw errors.misrouted();
       const cached = hasWaited || isQueued ? store.rangeFast(request) : fast;
       if (cached !== undefined) return this.#encodeRange(cached, group, Math.max(revision, store.revision), context);
-      return this.#responses.rangeFrom(
-        async (take) => scanned(request, await store.range(request, take), context),
-        group,
-        revision,
-        context,
-      );
+      const found = await this.#encoder(context).read(request, (one, take) => store.range(one, take));
+      const shown = Math.max(found.header?.revision ?? 0, revision);
+      return this.#responses.range(scanned(request, found, context), group, shown, context);
     };
     const response = isInKeyOrder(request)
       ? this.#withMemoryLimit(context, [request], scan, { concurrentMin: STREAMED_SCANS })
@@ -228,7 +267,19 @@ export class Reads {
 
   /** Forwards the read to the partition's leader, because this member has no replica. */
   #forwardToLeader(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
-    const read = () => group.reader.range(request);
+    const encoder = this.#encoder(context);
+    const read = (): Promise<ReadAnswer> =>
+      rereading(async () => {
+        // `atNewest` may read twice.
+        encoder.discard();
+        let revision = 0;
+        const response = await readRange(encoder, [group], request, async (one, take) => {
+          const answer = await group.reader.range(one, take);
+          revision = answer.revision;
+          return answer.response;
+        });
+        return { response, revision };
+      });
     const forward = async () => {
       const { response, revision } = await atNewest(this.#sequencerFor(ageMsMax), read, shownBy);
       this.#checkRoutes(routes);
@@ -247,7 +298,7 @@ export class Reads {
   }
 
   /** Serves a read-only transaction. It needs no log entry, and no quorum if it is serializable. */
-  async txn(request: TxnRequest, context: CallContext): Promise<Uint8Array> {
+  async txn(request: TxnRequest, context: CallContext): Promise<Awaited<Encoded>> {
     const { config, router } = this.#services;
     checkTxn(request, config.maxTxnOps);
     const { routes } = router;
@@ -257,10 +308,15 @@ export class Reads {
     if (catchingUp !== undefined) await catchingUp;
     const groupsBy: GroupsBy = (by) => groupsOf(by, request, false);
     const snapshot = () => this.#snapshot(routes, groups, ageMsMax, highestRequestedRevision(request), groupsBy);
+    const encoder = this.#encoder(context);
     const read = (now: ReadSnapshot) =>
       this.#withMemoryLimit(context, rangesOf(request), async () => {
-        const response = await evaluateReads(bounded(router, now, context.memory), request);
-        return this.#responses.encode(TxnResponse, response, groups[0] as GroupHandle, now.revision);
+        // An earlier attempt may have left ranges behind.
+        encoder.discard();
+        const response = await evaluateReads(now, request, async (range) =>
+          encoder.keep(await readRange(encoder, groups, range, now.range)),
+        );
+        return this.#responses.txn(response, groups[0] as GroupHandle, now.revision);
       });
     return (await readAt(snapshot, read)).response;
   }

@@ -1,113 +1,116 @@
-// Limits how much a transaction reads, since it can name the same range many times. Applying it blocks the replica
-// until all ranges are read, and with an idempotency key every replica stores the response. A logged entry must always
-// be applied, so the check happens before the proposal.
+// Refuses a write whose response would not fit in the memory budget. Its reads are served after it has taken effect, when
+// it is too late to refuse it.
 
-import type { KeyValue } from '../../proto/gen/kv.js';
-import { RangeRequest, type TxnRequest } from '../../proto/gen/rpc.js';
+import { RangeRequest, type RequestOp, type TxnRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
-import { errors } from '../errors.js';
-import { limits } from '../limits.js';
+import { errors, type RpcError } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { type Span, spansOf } from '../mvcc/eval/request-checks.js';
+import { fetchesAll, inKeyOrder, isInKeyOrder } from '../mvcc/eval/range-response.js';
+import { previousKeysOf } from '../mvcc/eval/response-reads.js';
 import { isSingle } from '../mvcc/format/key-range.js';
-import type { TakeKeys } from '../mvcc/state-machine-types.js';
+import { pulled } from '../mvcc/read/range-streams.js';
 import type { Router } from '../placement/routing/router-types.js';
-import type { MemoryHold } from '../rpc/memory-budget.js';
-import type { ReadSnapshot } from '../txn/read-snapshots.js';
+import type { CallContext } from '../rpc/handlers.js';
+import { bytesOf } from './range-encoder.js';
 
-/**
- * Thresholds for skipping the slow measurement of what a write transaction reads. More than UNMEASURED_KEYS_MAX reads
- * are always measured. Otherwise measuring is skipped if the ranges cannot exceed the size limit even when each covers
- * all stored data, or if there are at most UNMEASURED_RANGES_MAX ranges and the request has no idempotency key.
- */
-const UNMEASURED_RANGES_MAX = 8;
-const UNMEASURED_KEYS_MAX = 400;
-/** The fixed cost charged for each read, even an empty one. */
-const READ_BYTES = 1_024;
+/** The encoding of a typical key-value, besides its key and value. */
+const KV_OVERHEAD_BYTES = 24;
+/** The memory that sorting takes for a key-value, besides a second copy of it. */
+const SORT_OVERHEAD_BYTES = 64;
 
-/** Memory overhead of the objects for one key-value. */
-const KV_BYTES = 300;
-
-export const bytesOf = ({ kvs }: { readonly kvs: readonly KeyValue[] }): number =>
-  kvs.reduce((sum, { key, value }) => sum + key.length + value.length, READ_BYTES);
-
-/** All ranges that a transaction may read: those of its compares and of both branches. */
-export const rangesOf = ({ compare, success, failure }: TxnRequest): RangeRequest[] => [
-  ...compare.map(({ key, rangeEnd }) => ({ ...RangeRequest.empty(), key, rangeEnd })),
-  ...[...success, ...failure].flatMap(({ requestRange, requestTxn }) =>
-    requestTxn ? rangesOf(requestTxn) : (requestRange ?? []),
-  ),
-];
-
-/** Total size of this member's partition replicas. */
-const storedBytes = ({ groups }: Pick<Router, 'groups'>): number =>
-  groups.reduce((sum, { isHere, store }) => sum + (isHere ? store.sizeBytes : 0), 0);
-
-/**
- * Limits how much a write transaction reads: to the size of this member's data (capped at `txnReadBytesMax` if
- * `isKept`), but at least `txnResponseBytesMax`. Returns undefined if no measurement is needed; otherwise a promise
- * that rejects with readsTooMuch above the limit. `isKept`: the response will be stored as an idempotency record.
- */
-export function checkReads(router: Router, request: TxnRequest, isKept: boolean): Promise<void> | undefined {
-  const reads = spansOf(request).filter(({ isPut }) => !isPut);
-  const ranges = reads.filter(({ rangeEnd }) => !isSingle(rangeEnd)).length;
-  if (ranges === 0 && reads.length <= UNMEASURED_KEYS_MAX) return undefined;
-  const stored = storedBytes(router);
-  const bytesMax = Math.max(limits.txnResponseBytesMax, isKept ? Math.min(stored, limits.txnReadBytesMax) : stored);
-  const isShort = ranges * stored <= bytesMax || (ranges <= UNMEASURED_RANGES_MAX && !isKept);
-  return isShort && reads.length <= UNMEASURED_KEYS_MAX ? undefined : measure(router, reads, bytesMax);
+export interface ResponseLimit {
+  readonly bytesMax: number;
+  /** The largest key-value that a request can have written. */
+  readonly kvBytesMax: number;
+  refusal(): RpcError;
 }
 
-async function measure({ routes }: Router, reads: readonly Span[], bytesMax: number): Promise<void> {
-  const known = new Map<string, number>();
-  let bytes = 0;
-  for (const { key, rangeEnd, revision, isPlainDeletion } of reads) {
-    const name = [toName(key), toName(rangeEnd), revision].join('\uffff');
-    // A large range is deleted in slices and only once, however often it is named. Measuring would load all of it.
-    let size = isPlainDeletion && !isSingle(rangeEnd) ? READ_BYTES : known.get(name);
-    if (size === undefined) {
-      const range = { ...RangeRequest.empty(), key, rangeEnd, revision };
-      const found = await Promise.all(routes.forRange(key, rangeEnd, revision).map((group) => lengthIn(group, range)));
-      size = found.reduce((sum, one) => sum + one, 0);
-      known.set(name, size);
-    }
-    bytes += size;
-    if (bytes > bytesMax) throw errors.readsTooMuch();
-  }
-}
-
-/** Returns the size of a range in one partition. Read errors are ignored; the transaction itself reports them. */
-async function lengthIn({ isHere, store, reader }: GroupHandle, range: RangeRequest): Promise<number> {
-  try {
-    if (!isHere) return bytesOf((await reader.range(range)).response);
-    // Add up a long range while it is read, because it may not fit in memory.
-    let bytes = 0;
-    const take: TakeKeys = (kvs) => {
-      bytes += bytesOf({ kvs }) - READ_BYTES;
-      return undefined;
-    };
-    const rest = store.rangeFast(range) ?? (await store.range(range, take));
-    return bytes + bytesOf(rest);
-  } catch {
-    return READ_BYTES;
-  }
-}
-
-/**
- * Wraps the snapshot of a read-only transaction so that it throws readsTooMuch if the response grows too large.
- * `memory` is charged for the data and for its encoding.
- */
-export function bounded(router: Router, snapshot: ReadSnapshot, memory?: MemoryHold): ReadSnapshot {
-  let left = Math.max(limits.txnReadBytesMax, storedBytes(router));
-  return {
-    revision: snapshot.revision,
-    async range(request) {
-      const found = await snapshot.range(request);
-      const bytes = bytesOf(found);
-      left -= bytes;
-      if (left < 0) throw errors.readsTooMuch();
-      await memory?.grow(2 * bytes + KV_BYTES * found.kvs.length);
-      return found;
-    },
+/** The size of the largest response that any choice of branches gives. */
+function largest({ success, failure }: TxnRequest, sizeOf: (range: RangeRequest) => number): number {
+  const ofOp = ({ requestRange, requestDeleteRange, requestTxn }: RequestOp): number => {
+    if (requestRange !== undefined) return requestRange.countOnly ? 0 : sizeOf(requestRange);
+    if (requestDeleteRange?.prevKv) return sizeOf(previousKeysOf(requestDeleteRange));
+    return requestTxn === undefined ? 0 : largest(requestTxn, sizeOf);
   };
+  const ofBranch = (ops: readonly RequestOp[]): number => ops.reduce((sum, op) => sum + ofOp(op), 0);
+  return Math.max(ofBranch(success), ofBranch(failure));
+}
+
+/** The memory for a range, given the number and the total size of the versions that are held for it. */
+const memoryOf = (range: RangeRequest, keys: number, bytes: number): number =>
+  isInKeyOrder(range)
+    ? bytes + keys * KV_OVERHEAD_BYTES
+    : 2 * (bytes + keys * KV_OVERHEAD_BYTES) + keys * SORT_OVERHEAD_BYTES;
+
+/** An upper bound that needs no read. */
+function boundIn({ store }: GroupHandle, range: RangeRequest, kvBytesMax: number): number {
+  const { key, rangeEnd, revision, limit } = range;
+  const stored = revision > 0 ? store.sizeBytes : store.sizeInUseBytes;
+  let keys = isSingle(rangeEnd) ? 1 : limit;
+  if (keys <= 0 && revision > 0) keys = stored / KV_OVERHEAD_BYTES;
+  else if (keys <= 0)
+    keys = store.rangeFast({ ...RangeRequest.empty(), key, rangeEnd, countOnly: true })?.count ?? store.keyCount;
+  return memoryOf(range, Math.min(keys, stored), Math.min(stored, keys * kvBytesMax));
+}
+
+/** Reads a range until it is known to exceed `bytesMax`. Errors are ignored; the transaction itself reports them. */
+async function sizeIn({ store }: GroupHandle, range: RangeRequest, bytesMax: number): Promise<number> {
+  const request = isInKeyOrder(range) ? range : inKeyOrder(range);
+  // Which keys a sort will keep is unknown, so those are assumed to have the average size.
+  const keptMax = range.limit > 0 && fetchesAll(range) ? range.limit : Number.POSITIVE_INFINITY;
+  let [keys, bytes, size] = [0, 0, 0];
+  try {
+    for await (const kvs of pulled((take) => store.range(request, take, true))) {
+      keys += kvs.length;
+      bytes += bytesOf({ kvs });
+      size = memoryOf(range, keys, bytes) * Math.min(1, keptMax / keys);
+      if (size > bytesMax) break;
+    }
+    return size;
+  } catch {
+    return 0;
+  }
+}
+
+/**
+ * Returns undefined if the response cannot exceed the limit. Otherwise measures its reads, and rejects if it does. Only
+ * local replicas are considered.
+ */
+export function checkResponseSize(
+  { routes }: Pick<Router, 'routes'>,
+  request: TxnRequest,
+  { bytesMax, kvBytesMax, refusal }: ResponseLimit,
+  context: Pick<CallContext, 'onCancel'>,
+): Promise<void> | undefined {
+  const groupsOf = ({ key, rangeEnd, revision }: RangeRequest): GroupHandle[] =>
+    routes.forRange(key, rangeEnd, revision).filter(({ isHere }) => isHere);
+  const boundOf = (range: RangeRequest): number =>
+    groupsOf(range).reduce((sum, group) => sum + boundIn(group, range, kvBytesMax), 0);
+  if (largest(request, boundOf) <= bytesMax) return undefined;
+
+  const nameOf = (range: RangeRequest): string => toName(RangeRequest.encode(range));
+  const reads = new Map<string, { readonly range: RangeRequest; readonly groups: GroupHandle[]; size: number }>();
+  largest(request, (range) => {
+    reads.set(nameOf(range), { range, groups: groupsOf(range), size: 0 });
+    return 0;
+  });
+  const isTooLarge = (): boolean => largest(request, (range) => reads.get(nameOf(range))?.size ?? 0) > bytesMax;
+  let isCancelled = false;
+  context.onCancel(() => {
+    isCancelled = true;
+  });
+  const measure = async (): Promise<void> => {
+    let uncheckedBytes = 0;
+    for (const read of reads.values()) {
+      for (const group of read.groups) read.size += await sizeIn(group, read.range, bytesMax);
+      if (isCancelled) throw errors.contextCanceled();
+      // A check walks the whole request, so it is made only after enough has been read.
+      uncheckedBytes += read.size;
+      if (uncheckedBytes < bytesMax) continue;
+      if (isTooLarge()) throw refusal();
+      uncheckedBytes = 0;
+    }
+    if (isTooLarge()) throw refusal();
+  };
+  return measure();
 }

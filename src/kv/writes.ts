@@ -7,11 +7,9 @@ import {
   AlarmRequest,
   AlarmType,
   type DeleteRangeRequest,
-  DeleteRangeResponse,
   type PutRequest,
   PutResponse,
   TxnRequest,
-  TxnResponse,
 } from '../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../proto/metadata.js';
 import { errors, invariant, type RpcError } from '../errors.js';
@@ -31,22 +29,25 @@ import {
   putsOf,
   spansOf,
 } from '../mvcc/eval/request-checks.js';
-import { type ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
+import { responseOfDeletion } from '../mvcc/format/long-responses.js';
+import { txnOfDeletion } from '../mvcc/read/deferred-reads.js';
+import { type ApplyResult, CommandKind, hasDeferredReads } from '../mvcc/state-machine-types.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
 import type { NodeServices } from './node-services.js';
-import { checkPreviousKeys, deletionsOf } from './previous-keys.js';
 import { isReadOnly } from './read-txn.js';
 import type { Reads } from './reads.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
 import type { Encoded, ResponseEncoder } from './responses.js';
-import { checkReads } from './txn-reads.js';
+import { WriteReads, type Written } from './write-reads.js';
 
 /** Bytes that a lease counts against the space quota, as in etcd. */
 export const LEASE_COST_BYTES = 64;
+
+type Proposal = readonly [kind: CommandKind, payload: Uint8Array];
 
 /**
  * The write handlers. `leftMs` is the remaining time; it is passed on a retry, and otherwise derived from the caller's
@@ -57,14 +58,16 @@ export class Writes {
   readonly #responses: ResponseEncoder;
   /** Serves read-only transactions. */
   readonly #reads: Pick<Reads, 'txn'>;
+  readonly #writeReads: WriteReads;
   /** The system group and all partitions. */
   readonly #groups: readonly GroupHandle[];
   #raising: Promise<void> | undefined;
 
-  constructor(services: NodeServices, answers: ResponseEncoder, reads: Pick<Reads, 'txn'>) {
+  constructor(services: NodeServices, answers: ResponseEncoder, reads: Pick<Reads, 'txn' | 'history'>) {
     this.#services = services;
     this.#responses = answers;
     this.#reads = reads;
+    this.#writeReads = new WriteReads(services, reads.history);
     const { groups, system } = services.router;
     this.#groups = [...new Set([system, ...groups])];
   }
@@ -82,7 +85,7 @@ export class Writes {
     const { routes } = this.#services.router;
     if (routes.view.table.throttled) this.#throttle([request]);
     const group = routes.forPut(request.key);
-    const command = commandOf(CommandKind.put, context, group, this.#isolatesUsers);
+    const command = this.#commandOf(CommandKind.put, context, group);
     return this.#propose(group, command, leasesOfPut(request), context, leftMs).then((result) => {
       if (result.error !== undefined) return this.#failed(result.error);
       const { response } = result;
@@ -98,7 +101,7 @@ export class Writes {
    */
   #propose(
     group: GroupHandle,
-    [kind, payload]: ReturnType<typeof commandOf>,
+    [kind, payload]: Proposal,
     leases: readonly bigint[],
     context: CallContext,
     leftMs: number,
@@ -121,7 +124,9 @@ export class Writes {
 
   readonly deleteRange = (request: DeleteRangeRequest, context: CallContext, leftMs = timeLeft(context)): Encoded => {
     checkDelete(request);
-    const wait = request.prevKv ? checkPreviousKeys(this.#services, [request]) : undefined;
+    const wait = request.prevKv
+      ? this.#writeReads.check(txnOfDeletion(request), context, errors.deletesTooMuch)
+      : undefined;
     return wait === undefined
       ? this.#deleteRange(request, context, leftMs)
       : wait.then(() => resumed(context, () => this.#deleteRange(request, context, leftMs)));
@@ -132,28 +137,28 @@ export class Writes {
     invariant(group !== undefined, 'no partition owns the range');
     this.#checkSize(context);
     this.#throttle([request]);
-    if (others.length > 0) return this.#deleteAcrossPartitions([group, ...others], request, context, leftMs);
-    const command = commandOf(CommandKind.deleteRange, context, group, this.#isolatesUsers);
-    return this.#propose(group, command, NO_LEASES, context, leftMs).then((result) => {
-      if (result.error !== undefined) throw result.error;
-      const { response } = result;
-      invariant(response.kind === 'deleteRange', 'a delete returned a response of the wrong kind');
-      return this.#responses.encode(DeleteRangeResponse, response.deleteRange, group, result.revision);
+    const txn = txnOfDeletion(request);
+    const inOnePartition = (): Promise<Written> =>
+      this.#propose(group, this.#commandOf(CommandKind.deleteRange, context, group), NO_LEASES, context, leftMs).then(
+        ({ error, response, revision }) => {
+          if (error !== undefined) throw error;
+          invariant(response.kind === 'deleteRange', 'a delete returned a response of the wrong kind');
+          return {
+            response: responseOfDeletion(response.deleteRange),
+            revision,
+            isDeferredHere: hasDeferredReads(response),
+          };
+        },
+      );
+    // A cross-partition delete runs as a transaction with one operation.
+    const acrossPartitions = (): Promise<Written> =>
+      this.#execute([group, ...others], TxnRequest.encode(txn), context, leftMs);
+    const written = this.#writeReads.run(group, txn, context, others.length > 0 ? acrossPartitions : inOnePartition);
+    return written.then(({ response, revision }) => {
+      const deleted = response.responses[0]?.responseDeleteRange;
+      invariant(deleted !== undefined, 'a delete returned a response of the wrong kind');
+      return this.#responses.deletion(deleted, group, revision);
     });
-  }
-
-  /** Runs a cross-partition delete as a transaction with one operation. */
-  async #deleteAcrossPartitions(
-    groups: readonly GroupHandle[],
-    requestDeleteRange: DeleteRangeRequest,
-    context: CallContext,
-    leftMs: number,
-  ): Promise<Uint8Array> {
-    const request = TxnRequest.encode({ success: [{ requestDeleteRange }] });
-    const { response, revision } = await this.#execute(groups, request, context, leftMs);
-    const deleted = response.responses[0]?.responseDeleteRange;
-    invariant(deleted !== undefined, 'a delete returned a response of the wrong kind');
-    return this.#responses.encode(DeleteRangeResponse, deleted, groups[0] as GroupHandle, revision);
   }
 
   readonly txn = (request: TxnRequest, context: CallContext, leftMs?: number): Encoded => {
@@ -164,20 +169,28 @@ export class Writes {
     this.#checkSize(context);
     if (router.routes.view.table.throttled) this.#throttle(spansOf(request));
     const space = hasPut(request) ? this.admit(context.raw.length) : undefined;
-    const reads = checkReads(router, request, context.metadata.has(IDEMPOTENCY_KEY));
-    const previous = checkPreviousKeys(this.#services, deletionsOf(request));
+    const reads = this.#writeReads.check(request, context, errors.readsTooMuch);
     const adds = isEnabled(router.system.store, features.atomicAdd) || !hasAdd(request) ? undefined : this.#awaitAdds();
-    return space === undefined && reads === undefined && previous === undefined && adds === undefined
+    return space === undefined && reads === undefined && adds === undefined
       ? this.#txn(groups, request, context, leftMs)
-      : Promise.all([space, reads, previous, adds]).then(() =>
+      : Promise.all([space, reads, adds]).then(() =>
           resumed(context, () => this.#txn(groups, request, context, leftMs)),
         );
   };
 
   #txn(groups: readonly GroupHandle[], request: TxnRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
-    const [group, ...others] = groups as [GroupHandle, ...GroupHandle[]];
-    if (others.length > 0) return this.#txnAcrossPartitions(groups, request, context, leftMs);
-    const command = commandOf(CommandKind.txn, context, group, this.#isolatesUsers);
+    const group = groups[0] as GroupHandle;
+    const write = (): Promise<Written> =>
+      groups.length > 1
+        ? this.#txnAcrossPartitions(groups, request, context, leftMs)
+        : this.#txnIn(group, request, context, leftMs);
+    return this.#writeReads
+      .run(group, request, context, write)
+      .then(({ response, revision }) => this.#responses.txn(response, group, revision));
+  }
+
+  #txnIn(group: GroupHandle, request: TxnRequest, context: CallContext, leftMs: number): Promise<Written> {
+    const command = this.#commandOf(CommandKind.txn, context, group);
     const propose = (timeoutMs: number) => this.#propose(group, command, leasesOf(request), context, timeoutMs);
     const { transactions } = this.#services;
     const mayBeBehind = transactions !== undefined && highestRequestedRevision(request) > 0;
@@ -185,7 +198,7 @@ export class Writes {
       if (result.error !== undefined) return this.#failed(result.error);
       const { response } = result;
       invariant(response.kind === 'txn', 'a txn returned a response of the wrong kind');
-      return this.#responses.encode(TxnResponse, response.txn, group, result.revision);
+      return { response: response.txn, revision: result.revision, isDeferredHere: hasDeferredReads(response) };
     });
   }
 
@@ -206,7 +219,7 @@ export class Writes {
     request: TxnRequest,
     context: CallContext,
     leftMs: number,
-  ): Promise<Uint8Array> {
+  ): Promise<Written> {
     const { router, lessor } = this.#services;
     const { routes } = router;
     const wanted = groups.map((group) => ({ group, leases: leasesOf(request, (key) => mayOwn(routes, group, key)) }));
@@ -224,14 +237,34 @@ export class Writes {
     const isWithLeases = wanted.some(({ leases }) => leases.length > 0);
     const { answer, error } = await (isWithLeases ? lessor.attempt(wanted, leftMs, execute) : execute(leftMs));
     if (answer === undefined) throw error;
-    return this.#responses.encode(TxnResponse, answer.response, groups[0] as GroupHandle, answer.revision);
+    return answer;
   }
 
-  #execute(groups: readonly GroupHandle[], request: Uint8Array, context: CallContext, timeoutMs: number, rank = 0) {
+  #execute(
+    groups: readonly GroupHandle[],
+    request: Uint8Array,
+    context: CallContext,
+    timeoutMs: number,
+    rank = 0,
+  ): Promise<Written> {
     const { transactions } = this.#services;
     invariant(transactions !== undefined, 'a cross-partition write has no transaction coordinator');
     const id = writeIdOf(context, this.#isolatesUsers);
-    return transactions.execute(groups, request, timeoutMs, id, rank, this.#fenceFor(context));
+    return transactions
+      .execute(groups, request, timeoutMs, id, rank, this.#fenceFor(context))
+      .then((answer) => ({ ...answer, isDeferredHere: false }));
+  }
+
+  /**
+   * Builds the log entry of a write from the client's raw request. Throws tooManyIdempotencyRecords if the partition cannot
+   * store another idempotency record.
+   */
+  #commandOf(kind: CommandKind, context: CallContext, { store }: GroupHandle): Proposal {
+    const id = writeIdOf(context, this.#isolatesUsers);
+    if (id === undefined) return [kind, context.raw];
+    store.answers.checkCapacityFor(id);
+    const defersReads = kind !== CommandKind.put && this.#writeReads.areDeferredInRecords;
+    return [CommandKind.once, OnceWrite.encode({ id, kind, request: context.raw, defersReads })];
   }
 
   /** Clients recognise this error, unlike that of `awaitFeature`, and fall back to compare-and-set. */
@@ -395,20 +428,4 @@ export function writeIdOf(
     throw errors.badIdempotencyKey();
   }
   return { name: `.${name}`, number: Number(number), settled: Number(settled), user, isolated };
-}
-
-/**
- * Builds the log entry of a write from the client's raw request. Throws tooManyIdempotencyRecords if the partition cannot store
- * another idempotency record.
- */
-function commandOf(
-  kind: CommandKind,
-  context: CallContext,
-  { store }: GroupHandle,
-  isolated: boolean,
-): readonly [kind: CommandKind, payload: Uint8Array] {
-  const id = writeIdOf(context, isolated);
-  if (id === undefined) return [kind, context.raw];
-  store.answers.checkCapacityFor(id);
-  return [CommandKind.once, OnceWrite.encode({ id, kind, request: context.raw })];
 }

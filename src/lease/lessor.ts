@@ -251,7 +251,7 @@ class NodeLessor {
     const revisions = this.#revisions;
     if (revisions === undefined) return revision;
     // The revocation has succeeded, so fall back to the highest known revision rather than fail.
-    return newestRevision(this.#router.inUse, revisions).catch(() => revisions.known);
+    return newestRevision(this.#router.inUse, revisions).catch(() => Math.max(revision, revisions.known));
   }
 
   /**

@@ -168,8 +168,8 @@ export interface ApplyResult {
   readonly error: RpcError | undefined;
   readonly response:
     | { readonly kind: 'put'; readonly put: PutResponse }
-    | { readonly kind: 'deleteRange'; readonly deleteRange: DeleteRangeResponse }
-    | { readonly kind: 'txn'; readonly txn: TxnResponse }
+    | { readonly kind: 'deleteRange'; readonly deleteRange: DeleteRangeResponse; readonly hasDeferredReads?: true }
+    | { readonly kind: 'txn'; readonly txn: TxnResponse; readonly hasDeferredReads?: true }
     | { readonly kind: 'compact'; readonly physical: Promise<void> }
     | { readonly kind: 'leaseGrant'; readonly id: bigint; readonly ttlSeconds: number }
     | {
@@ -183,6 +183,12 @@ export interface ApplyResult {
     | { readonly kind: 'alarm'; readonly alarms: AlarmMember[] }
     | { readonly kind: 'none' };
 }
+
+/**
+ * Whether this replica has just executed the command and deferred reads of it. The response to a retry, or from another
+ * member, may lack reads too, but their history need not be here.
+ */
+export const hasDeferredReads = (response: ApplyResult['response']): boolean => 'hasDeferredReads' in response;
 
 /** The result of executing a command, from which its `ApplyResult` is built. */
 export interface Outcome {

@@ -317,6 +317,7 @@ export class MvccStore extends MvccReads {
   }
 
   async close(): Promise<void> {
+    this.memory.pins.releaseAll();
     await this.writes.close();
     this.memory.versions.dropKeyIndex();
     await this.#indexBuild;

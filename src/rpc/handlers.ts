@@ -58,14 +58,17 @@ export interface ClientStream<Req> {
 
 /** A large encoded message, held in pieces so that it need not be copied into one buffer. */
 export class LongMessage {
-  /** Concatenated, the pieces form the message. Each holds whole protobuf fields, in field-number order. */
+  /** Concatenated, the pieces form the message. */
   readonly pieces: readonly Uint8Array[];
+  /** Whether each piece holds whole protobuf fields, in field-number order. */
+  readonly hasWholeFields: boolean;
   readonly bytes: number;
   /** The recipient must call this once the message is sent or discarded. It is idempotent. */
   readonly release: () => void;
 
-  constructor(pieces: readonly Uint8Array[], bytes: number, release: () => void) {
+  constructor(pieces: readonly Uint8Array[], bytes: number, release: () => void, hasWholeFields = true) {
     this.pieces = pieces;
+    this.hasWholeFields = hasWholeFields;
     this.bytes = bytes;
     this.release = release;
   }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Code } from '../errors.js';
+import { limits } from '../limits.js';
 import { defaultBudgetBytes, MemoryBudget, type MemoryHold } from './memory-budget.js';
 
 const MiB = 1024 * 1024;
@@ -130,4 +131,25 @@ it('requests wait for as long as a large write of their caller is being committe
   first.account.writing--;
   tick();
   await expect(granted).rejects.toMatchObject({ code: Code.resourceExhausted });
+});
+
+it('a response waits for its turn while another caller slowly receives a larger one than its share', async () => {
+  const { budget, tick } = setUp();
+  const [first, slow] = [budget.forUser('slow'), budget.forUser('slow')];
+  first.add(160 * MiB);
+  expect(slow.grow(100 * MiB)).toBeUndefined();
+  const granted = budget.forUser('other').grow(100 * MiB);
+  const periods = limits.memoryTurnStallMs / limits.memoryStallMs;
+  for (let i = 0; i < 3 * periods; i++) {
+    if (i % (periods - 1) === 0) slow.progressed();
+    tick();
+  }
+  expect([budget.delayed, budget.refused]).toEqual([1, 0]);
+  slow.close();
+  await granted;
+
+  // Now `other` has the overdraft, and never reads.
+  const refused = budget.forUser('third').grow(100 * MiB);
+  for (let i = 0; i < periods; i++) tick();
+  await expect(refused).rejects.toMatchObject({ code: Code.resourceExhausted, retryAfterMs: 500 });
 });

@@ -56,10 +56,10 @@ export class Account {
   readonly growing = new Set<Waiter>();
   readonly arriving = new Set<Waiter>();
   /**
-   * Whether the account has made progress since the stall timer was set: a waiting request got its memory, or a large
-   * message was being transferred or was freed.
+   * Increases whenever the account makes progress: a waiting request gets its memory, or a large message is being
+   * transferred or is freed.
    */
-  hasProgressed = false;
+  progress = 0;
   /** Number of large requests that have been granted memory and are being received. */
   receiving = 0;
   /**
@@ -167,13 +167,13 @@ export class MemoryBudget {
       const part = Math.max(bytes, -this.#overdraftBytes);
       this.#overdraftBytes += part;
       rest -= part;
-      account.hasProgressed = true;
+      account.progress++;
       if (this.#overdraftBytes === 0) this.#overdrawn = undefined;
     }
     const countedMax = Math.floor(this.bytesMax * COUNTED_PART);
     this.#countedBytes += Math.min(account.bytes + rest, countedMax) - Math.min(account.bytes, countedMax);
     account.bytes += rest;
-    if (bytes < -limits.smallCallBytes) account.hasProgressed = true;
+    if (bytes < -limits.smallCallBytes) account.progress++;
     if (bytes < 0 && this.#waiting.size > 0) this.#wake();
   }
 
@@ -246,7 +246,7 @@ export class MemoryBudget {
   #serve(queue: Set<Waiter>, isArrival: boolean): boolean {
     for (const waiter of queue) {
       if (!this.#grant(waiter.hold, waiter.bytes, isArrival)) return false;
-      waiter.hold.account.hasProgressed = true;
+      waiter.hold.account.progress++;
       this.#remove(waiter);
       waiter.resolve();
     }
@@ -266,14 +266,23 @@ export class MemoryBudget {
 
   /**
    * Starts the stall timer, which rejects the account's waiting requests if it makes no progress for `memoryStallMs`.
-   * The memory is then in long-term use, so waiting would not help.
+   * The memory is then in long-term use, so waiting would not help. `stalledMs` have passed without progress already.
    */
-  #watch(account: Account): void {
-    account.hasProgressed = false;
+  #watch(account: Account, stalledMs = 0): void {
+    const { progress } = account;
+    const ahead = this.#overdrawn?.account;
+    const progressAhead = ahead?.progress;
     account.stallTimer = this.#timers.after(limits.memoryStallMs, () => {
       // A large write in flight will free memory, so keep waiting, unless a running call (possibly that write) is
       // itself waiting for memory.
-      if (account.hasProgressed || (account.writing > 0 && account.growing.size === 0)) return this.#watch(account);
+      if (account.progress !== progress || (account.writing > 0 && account.growing.size === 0))
+        return this.#watch(account);
+      // A caller is not refused because another one has the overdraft and receives its response slowly.
+      if (this.#overdrawn !== undefined && this.#overdrawn.account !== account) {
+        const hasMoved = this.#overdrawn.account !== ahead || ahead.progress !== progressAhead;
+        const waitedMs = hasMoved ? 0 : stalledMs + limits.memoryStallMs;
+        if (waitedMs < limits.memoryTurnStallMs) return this.#watch(account, waitedMs);
+      }
       for (const waiter of [...account.growing, ...account.arriving]) {
         this.#remove(waiter);
         waiter.reject(this.refusal());
@@ -334,7 +343,7 @@ export class MemoryHold {
   takeWhileWaiting(bytes: number): boolean {
     // This data competes for bandwidth with the caller's large requests that are being received, so count it as
     // progress to avoid a false stall.
-    if (this.account.receiving > 0) this.account.hasProgressed = true;
+    if (this.account.receiving > 0) this.account.progress++;
     return this.#take(bytes, Share.waiting);
   }
 
@@ -376,7 +385,7 @@ export class MemoryHold {
    * the caller's requests that wait for memory are not rejected as stalled.
    */
   progressed(): void {
-    if (this.bytes > limits.smallCallBytes) this.account.hasProgressed = true;
+    if (this.bytes > limits.smallCallBytes) this.account.progress++;
   }
 
   /** A large value was read synchronously for this call. */

@@ -236,7 +236,8 @@ describe('Maintenance', () => {
   it('transfers leadership to another voter', async () => {
     const bad = '9 etcdserver: bad leader transferee';
     expect(await call.refusal(`${M}/MoveLeader`, { targetID: 77n })).toBe(bad);
-    expect(await call.refusal(`${M}/MoveLeader`, { targetID: MEMBER })).toBe(bad);
+    await call.unary(`${M}/MoveLeader`, { targetID: MEMBER });
+    expect(node.transfers).toEqual([]);
     await call.unary(`${M}/MoveLeader`, { targetID: 2n });
     expect(node.transfers).toEqual([2n]);
     node.lead(2n);

@@ -4,7 +4,7 @@
 // commit point; until it is appended, all state here is in memory only.
 
 import type { DecidedAnswer, WriteId } from '../../proto/gen/answers.js';
-import { TxnResponse } from '../../proto/gen/rpc.js';
+import type { TxnResponse } from '../../proto/gen/rpc.js';
 import {
   TxnAnswer,
   TxnDecision,
@@ -24,6 +24,7 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { spansOf } from '../mvcc/eval/request-checks.js';
 import { decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { decodeTxn } from '../mvcc/format/long-responses.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
@@ -114,7 +115,7 @@ export class Transactions {
       { request, groups: groups.map(({ id }) => id), waitMs, once, routingRank, fence },
       timeoutMs,
     );
-    return { response: TxnResponse.decode(answer.response), revision: answer.revision };
+    return { response: decodeTxn(answer.response), revision: answer.revision };
   }
 
   /**

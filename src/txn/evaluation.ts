@@ -3,7 +3,13 @@
 // cannot change. The coordinator reads from local replicas where it can, and otherwise from the participants' leaders.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { RangeRequest, type RangeResponse, type RequestOp, type TxnRequest, TxnResponse } from '../../proto/gen/rpc.js';
+import {
+  RangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  type TxnRequest,
+  type TxnResponse,
+} from '../../proto/gen/rpc.js';
 import {
   type TxnAnswer,
   TxnChange,
@@ -18,11 +24,19 @@ import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { evaluateTxn, finish } from '../mvcc/eval/evaluate.js';
+import { CappedRanges } from '../mvcc/eval/range-collector.js';
 import { leasesOfPut, putsOf, spansOf } from '../mvcc/eval/request-checks.js';
-import { type BaseState, type Scan, WriteTxn } from '../mvcc/eval/write-txn.js';
+import { ResponseReads } from '../mvcc/eval/response-reads.js';
+import { type Changed, Overlay, type Scan, type Visit } from '../mvcc/eval/scan.js';
+import { type BaseState, WriteTxn } from '../mvcc/eval/write-txn.js';
+import { keyAfter } from '../mvcc/format/feed.js';
+import { rangeContains } from '../mvcc/format/key-range.js';
+import { encodeTxn } from '../mvcc/format/long-responses.js';
 import type { Current } from '../mvcc/format/state-records.js';
+import { visitAll } from '../mvcc/read/command-reads.js';
+import { merged as mergedScan } from '../mvcc/read/range-streams.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
-import { CommandKind } from '../mvcc/state-machine-types.js';
+import { CommandKind, type TakeKeys } from '../mvcc/state-machine-types.js';
 import { IdempotencyTable, type IdempotencyTableView } from '../mvcc/tables/idempotency-table.js';
 import { nameIn } from '../mvcc/tables/txn-table.js';
 import { groupsOf } from '../placement/routing/router.js';
@@ -54,6 +68,9 @@ export interface Evaluated {
 
 /** What a change counts toward `txnChangesBytesMax`, without its key and value. */
 const CHANGE_BYTES = 24;
+
+/** Keys that the coordinator reads from a partition's leader at a time. */
+const PAGE_KEYS = 10_000;
 
 /** The revision to pass in order to read the latest state. */
 export const NEWEST = Number.MAX_SAFE_INTEGER;
@@ -95,8 +112,11 @@ export class Evaluation {
    */
   async run(request: TxnRequest, revision: number): Promise<Evaluated> {
     const txn = new WriteTxn(this.#base, revision);
+    // The response is sent in one message and may be logged with the decision, so no read is deferred.
+    txn.reads = new ResponseReads(new CappedRanges(limits.txnResponseBytesMax, 4 * limits.txnResponseBytesMax));
     const evaluation = evaluateTxn(txn, request);
     const response = await finish(evaluation, evaluation.next(), (scan) => this.#scan(scan));
+    if (txn.reads.hasDeferred) throw errors.txnTooLarge();
     return { response, changes: this.#changesOf(txn), txn };
   }
 
@@ -107,18 +127,49 @@ export class Evaluation {
     for (const { type, name, kv, sub } of txn.changes) this.#latest.set(name, type === 'put' ? { kv, sub } : null);
   }
 
-  async #scan({ key, end, revision, consume }: Scan): Promise<KeyValue[]> {
+  async #scan(scan: Scan): Promise<void> {
+    const { key, end, revision } = scan;
     const request = { ...RangeRequest.empty(), key, rangeEnd: end };
     const states = this.#partitions.forRange(key, end, revision);
-    // Refuse a deletion that cannot fit in the log entry before its keys are read into memory.
-    if (consume !== undefined) {
-      const keys = states.reduce((sum, { store }) => sum + (store.count?.(request) ?? 0), 0);
-      if (keys * (CHANGE_BYTES + 1) > limits.txnChangesBytesMax) throw errors.txnTooLarge();
+    if (scan.kind === 'visit') return this.#visit(states, request, revision, scan.wanted, scan.visit);
+    if (scan.kind === 'count') {
+      const counts = states.map(({ store }) => store.rangeAt({ ...request, countOnly: true }, revision || NEWEST));
+      const added = revision > 0 ? 0 : this.#txns.reduce((sum, txn) => sum + txn.addedTo(request), 0);
+      return scan.counted((await Promise.all(counts)).reduce((sum, { count }) => sum + count, added));
     }
-    const answers = await Promise.all(states.map(({ store }) => store.rangeAt(request, revision || NEWEST)));
-    const before = answers.flatMap(({ kvs }) => kvs).sort((a, b) => Buffer.compare(a.key, b.key));
-    if (revision > 0) return before;
-    return this.#txns.reduce((kvs, txn) => txn.overlay(kvs, key, end), before);
+    // Refuse a deletion that cannot fit in the log entry before its keys are read into memory.
+    const keys = states.reduce((sum, { store }) => sum + (store.count?.(request) ?? 0), 0);
+    if (keys * (CHANGE_BYTES + 1) > limits.txnChangesBytesMax) throw errors.txnTooLarge();
+    let bytes = 0;
+    await this.#visit(states, request, 0, Number.POSITIVE_INFINITY, (kv) => {
+      bytes += kv.key.length + CHANGE_BYTES;
+      if (bytes > limits.txnChangesBytesMax) throw errors.txnTooLarge();
+      scan.consume(toName(kv.key), { kv, sub: 0 });
+      return true;
+    });
+  }
+
+  async #visit(
+    states: readonly PartitionState[],
+    range: RangeRequest,
+    revision: number,
+    wanted: number,
+    visit: Visit,
+  ): Promise<void> {
+    const changes: Changed[] = [];
+    for (const [name, current] of revision > 0 ? [] : this.#latest) {
+      if (rangeContains(range.key, range.rangeEnd, fromName(name))) changes.push([name, current?.kv]);
+    }
+    // Each change can remove one of the first keys.
+    const request = { ...range, limit: Number.isSafeInteger(wanted + changes.length) ? wanted + changes.length : 0 };
+    const reads = states.map(
+      ({ store }) =>
+        (take: TakeKeys) =>
+          store.rangeAt(request, revision || NEWEST, take),
+    );
+    const overlay = new Overlay(changes, visit);
+    await visitAll(mergedScan(reads), overlay.visit);
+    overlay.end();
   }
 
   #changesOf(txn: WriteTxn): Map<number, TxnChange[]> {
@@ -208,7 +259,7 @@ export async function evaluateBatch(
       }
       const evaluated = await evaluation.run(txn.request, first + effects.length);
       checkPlacedWrites(evaluated.changes, routes.view, groups.length);
-      const response = TxnResponse.encode(evaluated.response);
+      const response = encodeTxn(evaluated.response);
       const size = bytesOf(evaluated.changes);
       if (size > limits.txnChangesBytesMax || response.length > limits.txnResponseBytesMax) throw errors.txnTooLarge();
       bytes.changes += size;
@@ -315,7 +366,7 @@ const localState = (replica: ReplicaView): PartitionState['store'] => ({
   current: (name) => replica.store.current(name),
   acceptsLease: (id) => replica.store.acceptsLease(id),
   count: (range) => replica.store.rangeFast({ ...range, countOnly: true })?.count,
-  rangeAt: (range, revision) => replica.read((store) => store.rangeAt(range, revision)),
+  rangeAt: (range, revision, take) => replica.read((store) => store.rangeAt(range, revision, take)),
 });
 
 /**
@@ -350,7 +401,7 @@ class RemoteState {
     const fetched = await this.#fetch({ keys: [...names].map(fromName), leases: [...leases], writes });
     this.answers.storeCopied(fetched.answers, 0);
     for (const name of names) this.#current.set(name, null);
-    this.#remember(fetched.kvs);
+    for (const kv of fetched.kvs) this.#current.set(toName(kv.key), { kv, sub: 0 });
     this.#leases = new Set(fetched.leases);
     this.revision = fetched.revision;
     this.compactRevision = fetched.compactRevision;
@@ -359,10 +410,6 @@ class RemoteState {
   async #fetch(what: Partial<TxnRead>): Promise<TxnFrozen> {
     const body = TxnRead.encode({ name: this.#name, ...what });
     return TxnFrozen.decode(await this.#group.callLeader(PeerMethod.txnRead, body, limits.txnPrepareTimeoutMs));
-  }
-
-  #remember(kvs: readonly KeyValue[]): void {
-    for (const kv of kvs) this.#current.set(toName(kv.key), { kv, sub: 0 });
   }
 
   current(name: string): Current | null {
@@ -375,12 +422,24 @@ class RemoteState {
     return this.#leases.has(id);
   }
 
-  async rangeAt(range: RangeRequest, revision: number): Promise<RangeResponse> {
-    const isNewest = revision === NEWEST;
-    const { kvs } = await this.#fetch({ range, at: isNewest ? 0 : revision });
-    // Cache the keys, because the transaction may delete them next.
-    if (isNewest) this.#remember(kvs);
-    return { header: undefined, kvs, more: false, count: kvs.length };
+  /** Reads in pages, in key order. Sets `count` only for `countOnly`, and never sets `more`. */
+  async rangeAt(range: RangeRequest, revision: number, take?: TakeKeys): Promise<RangeResponse> {
+    const at = revision === NEWEST ? 0 : revision;
+    const page = { ...range, countOnly: false, keysOnly: range.countOnly };
+    const response: RangeResponse = { header: undefined, kvs: [], more: false, count: 0 };
+    let left = range.limit > 0 && !range.countOnly ? range.limit : Number.POSITIVE_INFINITY;
+    for (let limit = range.countOnly ? 1 : Math.min(left, PAGE_KEYS); limit > 0; limit = Math.min(left, PAGE_KEYS)) {
+      const { kvs, count } = await this.#fetch({ range: { ...page, limit }, at });
+      // A leader of an earlier release sends no count, so its keys are counted here.
+      if (range.countOnly && count > 0) return { ...response, count: response.count + count };
+      if (range.countOnly) response.count += kvs.length;
+      else if (take === undefined) response.kvs.push(...kvs);
+      else await take(kvs);
+      if (kvs.length < limit || range.rangeEnd.length === 0) break;
+      page.key = keyAfter((kvs.at(-1) as KeyValue).key);
+      left -= limit;
+    }
+    return response;
   }
 }
 
@@ -401,13 +460,19 @@ export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Prom
     const answers = read.writes.flatMap((id) => store.answers.known(id) ?? []);
     return { kvs, leases: [...named].filter((id) => store.acceptsLease(id)), revision, compactRevision, answers };
   }
-  const count = at === 0 ? (store.rangeFast({ ...range, countOnly: true })?.count ?? 0) : 0;
-  if (count * CHANGE_BYTES > limits.txnResponseBytesMax) throw errors.txnTooLarge();
-  const { kvs } = await store.rangeAt(range, at === 0 ? NEWEST : at);
+  const kvs: KeyValue[] = [];
+  let bytes = 0;
+  const take: TakeKeys = (batch) => {
+    for (const kv of batch) {
+      bytes += kv.key.length + kv.value.length + CHANGE_BYTES;
+      kvs.push(kv);
+    }
+    if (bytes > limits.txnResponseBytesMax) throw errors.txnTooLarge();
+    return undefined;
+  };
+  const response = await store.rangeAt(range, at === 0 ? NEWEST : at, take);
+  take(response.kvs);
   // The transaction may have committed or aborted during the read.
   if (!isPrepared()) throw errors.txnEnded();
-  if (kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 0) > limits.txnResponseBytesMax) {
-    throw errors.txnTooLarge();
-  }
-  return { kvs, revision, compactRevision };
+  return { kvs, revision, compactRevision, count: response.count };
 }

@@ -6,7 +6,9 @@ import { type RangeRequest, type RangeResponse, SortOrder, SortTarget } from '..
 import { Code, errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { fetchesAll, shapeRange } from '../mvcc/eval/range-response.js';
+import { fetchesAll, isInKeyOrder, shapeRange } from '../mvcc/eval/range-response.js';
+import { LimitedKeys, merged } from '../mvcc/read/range-streams.js';
+import type { TakeKeys } from '../mvcc/state-machine-types.js';
 import { carried } from '../rpc/call-record.js';
 import type { Clock } from '../runtime/ports.js';
 import type { Revisions } from '../sequencer/sequencer.js';
@@ -18,11 +20,12 @@ export type CurrentRevision = Pick<Revisions, 'current' | 'hasSequencer' | 'know
 /** A view of some partitions at one revision, up to which they have applied all writes. */
 export interface ReadSnapshot {
   readonly revision: number;
-  range(request: RangeRequest): Promise<RangeResponse>;
+  /** See GroupReader.range for `take`. A sorted range is collected as a whole. */
+  range(request: RangeRequest, take?: TakeKeys): Promise<RangeResponse>;
 }
 
 export function snapshotAt(groups: readonly GroupHandle[], revision: number): ReadSnapshot {
-  return { revision, range: (request) => rangeOver(groups, request, revision) };
+  return { revision, range: (request, take) => rangeOver(groups, request, revision, take) };
 }
 
 interface Newest {
@@ -145,23 +148,40 @@ export async function checkRequestedRevision(
   if (newest === undefined && revision > (await highestHeader(groups, revisions))) throw errors.noLeader();
 }
 
-async function rangeOver(groups: readonly GroupHandle[], request: RangeRequest, now: number): Promise<RangeResponse> {
+async function rangeOver(
+  groups: readonly GroupHandle[],
+  request: RangeRequest,
+  now: number,
+  take: TakeKeys | undefined,
+): Promise<RangeResponse> {
   if (request.revision > now) throw errors.futureRevision();
   const revision = request.revision > 0 ? request.revision : now;
-  const part = partOf(request, groups.length);
+  const [only] = groups;
+  if (only !== undefined && groups.length === 1) return only.reader.rangeAt(request, revision, take);
+  const part = partOf(request);
+  if (take !== undefined && isInKeyOrder(request)) {
+    const keys = new LimitedKeys(request, take);
+    const reads = groups.map(
+      ({ reader }) =>
+        (one: TakeKeys) =>
+          reader.rangeAt(part, revision, one),
+    );
+    const counted = (count: number): void => {
+      keys.count += count;
+    };
+    for await (const batch of merged(reads, counted)) await keys.take(batch);
+    return keys.response;
+  }
   const responses = await Promise.all(groups.map((group) => group.reader.rangeAt(part, revision)));
-  const [only] = responses;
-  if (only !== undefined && responses.length === 1) return only;
   const count = responses.reduce((sum, response) => sum + response.count, 0);
-  return shapeRange(request, merged(responses.map((response) => response.kvs)), count);
+  return shapeRange(request, sortedByKey(responses.map((response) => response.kvs)), count);
 }
 
 /**
  * The request to send to each partition. The first keys of the whole range, in any order, are among the first keys of
  * its parts, so each partition filters, sorts and limits its own part. `shapeRange` then does so for the merged result.
  */
-function partOf(request: RangeRequest, groups: number): RangeRequest {
-  if (groups === 1) return request;
+function partOf(request: RangeRequest): RangeRequest {
   const { limit, keysOnly, sortTarget } = request;
   return {
     ...request,
@@ -174,7 +194,7 @@ function partOf(request: RangeRequest, groups: number): RangeRequest {
 }
 
 /** Merges lists into one that is sorted by key. */
-function merged(lists: readonly (readonly KeyValue[])[]): KeyValue[] {
+function sortedByKey(lists: readonly (readonly KeyValue[])[]): KeyValue[] {
   return lists.flat().sort((a, b) => Buffer.compare(a.key, b.key));
 }
 

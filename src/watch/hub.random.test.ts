@@ -8,7 +8,6 @@ import { seeded, turn } from '../../test/fakes/scheduler.js';
 import type { FakeStore } from '../../test/fakes/store.js';
 import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/fakes/watch-check.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
-import { limits } from '../limits.js';
 import type { Random } from '../runtime/ports.js';
 import { createWatchHub } from './hub.js';
 
@@ -123,6 +122,5 @@ describe('every watch gets the history of its range', () => {
     for (let i = 0; i < 30; i++) run.write();
     await run.cluster.scheduler.advance(100);
     for (const { client, watches } of run.clients) for (const w of watches) checkWatch(run.store, w, client.received);
-    expect(limits.watchesPerStreamMax).toBeGreaterThan(3_000);
   });
 });

@@ -98,18 +98,21 @@ describe('refusals and cancels', () => {
     expect(await taken()).toEqual(['0@1 created', '0@2 +a=1', '0@2 canceled']);
   });
 
-  it('limits the number of watches per stream', async () => {
-    for (let i = 0; i < limits.watchesPerStreamMax; i++) client.create('a');
-    await taken();
-    client.create('a');
-    expect(await taken()).toEqual(['-1@1 created canceled (etcdserver: too many requests)']);
+  it('has any number of watches, also if they are created and cancelled faster than the client reads', async () => {
+    const count = limits.watchStreamControlsMax + 2_000;
+    client.room = 1;
+    for (let i = 0; i < count; i++) client.create(`cell/${i}`);
+    await settle();
+    expect([client.failure, hub.watchers]).toEqual([undefined, count]);
+    for (let i = 0; i < count; i++) client.cancel(i);
+    expect([client.failure, hub.streams, hub.watchers]).toEqual([undefined, 1, 0]);
   });
 
   it('ends a stream whose client sends requests without reading responses', async () => {
     client.room = 1;
     client.create('a');
     await settle();
-    for (let i = 0; i <= limits.watchStreamControlsMax; i++) client.create('b', { end: 'a' });
+    for (let i = 0; i <= limits.watchStreamControlsMax + 2; i++) client.create('b', { end: 'a' });
     expect(client.failure?.message).toBe('etcdserver: too many requests');
     expect([hub.streams, hub.watchers]).toEqual([0, 0]);
   });

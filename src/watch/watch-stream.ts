@@ -60,6 +60,8 @@ export class Stream implements Receiver {
   readonly #byId = new Map<number, Watch>();
   readonly #byWatcher = new Map<Watcher, Watch>();
   #nextId = 0;
+  /** The most watches that were open at once since no response without events was queued. */
+  #sizeMax = 0;
   /**
    * The revision that all watches must reach, synced, before the pending progress request gets its response; undefined
    * if none is pending. Several requests share one response.
@@ -95,7 +97,9 @@ export class Stream implements Receiver {
   }
 
   #requested(): void {
-    if (this.#outbox.controls > limits.watchStreamControlsMax) this.#giveUp();
+    // A client may create and cancel any number of watches faster than it reads the responses.
+    this.#sizeMax = Math.max(this.#sizeMax, this.size);
+    if (this.#outbox.controls > limits.watchStreamControlsMax + 2 * this.#sizeMax) this.#giveUp();
     else this.#schedule();
   }
 
@@ -185,6 +189,7 @@ export class Stream implements Receiver {
       const watch = this.#byWatcher.get(watcher);
       if (watch !== undefined) watch.lastSentMs = now;
     });
+    if (this.#outbox.controls === 0) this.#sizeMax = this.size;
     if (this.lagging > 0 && this.hasRoom) this.#resume();
   }
 
@@ -222,7 +227,6 @@ export class Stream implements Receiver {
     if (request.watchId !== 0 && this.#byId.has(request.watchId)) {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     }
-    if (this.#byId.size >= limits.watchesPerStreamMax) return this.#refuse(errors.tooManyRequests().message);
     const { memory } = this.#sink;
     // The range bounds are stored both as bytes and as strings.
     const heldBytes = limits.watchOverheadBytes + 3 * (request.key.length + request.rangeEnd.length);

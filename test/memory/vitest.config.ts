@@ -1,3 +1,5 @@
 import { defineConfig } from 'vitest/config';
 
-export default defineConfig({ test: { include: ['test/memory/*.suite.ts'], testTimeout: 120_000 } });
+export default defineConfig({
+  test: { include: ['test/memory/*.suite.ts'], fileParallelism: false, testTimeout: 120_000 },
+});

@@ -2,7 +2,7 @@
 
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import type { Interval } from '../../mvcc/format/key-range.js';
-import type { HashResult, LeaseOwner } from '../../mvcc/state-machine-types.js';
+import type { HashResult, LeaseOwner, TakeKeys } from '../../mvcc/state-machine-types.js';
 
 export interface ReadAnswer {
   readonly response: RangeResponse;
@@ -32,10 +32,13 @@ export interface GroupReader {
    * highest revision that this node had seen at the time of the call.
    */
   closedRevision(): Promise<number>;
-  /** A linearizable range read. Throws RpcError. */
-  range(request: RangeRequest): Promise<ReadAnswer>;
-  /** Like MvccStore.rangeAt. The group must have applied all its writes at or below `revision`. */
-  rangeAt(request: RangeRequest, revision: number): Promise<RangeResponse>;
+  /**
+   * A linearizable range read. Throws RpcError. With `take`, the first keys may be passed to it instead of being returned;
+   * after rangeCursorGone the caller must then discard them and read again.
+   */
+  range(request: RangeRequest, take?: TakeKeys): Promise<ReadAnswer>;
+  /** Like `range`, at `revision`. The group must have applied all its writes at or below `revision`. */
+  rangeAt(request: RangeRequest, revision: number, take?: TakeKeys): Promise<RangeResponse>;
   /** Like MvccStore.hashKv. The group must have applied all its writes at or below `revision`. */
   hashKv(revision: number): Promise<HashResult>;
   /**

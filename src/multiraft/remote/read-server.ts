@@ -15,6 +15,8 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { decodeCheck } from '../../mvcc/apply/authorization.js';
 import { encodeLeaseIds } from '../../mvcc/format/command.js';
+import { pulled } from '../../mvcc/read/range-streams.js';
+import type { TakeKeys } from '../../mvcc/state-machine-types.js';
 import { stateAt } from '../../mvcc/state-transfer.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { NodeId } from '../../raft/raft-types.js';
@@ -37,19 +39,24 @@ export interface ReadServerOptions {
   readonly groups: () => Iterable<GroupHandle>;
 }
 
+/** Yields the parts of a response, and returns the last one. */
+type RangeParts = AsyncGenerator<RangePartInit, RangePartInit, void>;
+
+const abandon = (parts: RangeParts): void => void parts.return({}).catch(() => {});
+
 /** Create it together with the group. It serves requests while this node is the leader. */
 export class ReadServer {
   readonly #group: GroupHandle;
   readonly #seen: SeenRevision;
   readonly #self: NodeId;
   /** The unfetched remainders of responses that are too large for one message. */
-  readonly #remainders: Cursors<KeyValue[]>;
+  readonly #remainders: Cursors<RangeParts>;
 
   constructor({ group, self, seen, runtime, groups }: ReadServerOptions) {
     this.#group = group;
     this.#seen = seen;
     this.#self = self;
-    this.#remainders = new Cursors(runtime);
+    this.#remainders = new Cursors(runtime, abandon);
     serveSubmitted(group, groups);
     new FollowServer({ group, timers: runtime.timers, closedRevision: (revision) => this.#closedRevision(revision) });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
@@ -110,37 +117,57 @@ export class ReadServer {
   }
 
   async #range(body: Uint8Array): Promise<RangePartInit> {
-    const { request = RangeRequest.empty(), at, known, cursor } = ReadRange.decode(body);
-    if (cursor !== 0) return this.#rest(cursor);
+    const read = ReadRange.decode(body);
+    const parts = read.cursor === 0 ? this.#partsOf(read) : this.#remainders.take(read.cursor);
+    if (parts === undefined) throw errors.rangeCursorGone();
+    const { done, value } = await parts.next();
+    if (done === true) return value;
+    try {
+      if (read.cursor === 0) this.#remainders.refuseWhenFull();
+    } catch (error) {
+      abandon(parts);
+      throw error;
+    }
+    return { ...value, cursor: this.#remainders.keep(parts), memberId: this.#self };
+  }
+
+  /**
+   * Divides a response into parts that each fit in one message. If the requester `streams`, the read advances only as they
+   * are fetched. One of an earlier release needs the count with the first part, so its range is read at once.
+   */
+  async *#partsOf({ request = RangeRequest.empty(), at, known, streams }: ReadRange): RangeParts {
     this.#seen.learn(known);
-    const { response, revision } = await atLeader(this.#group, () => this.#read(request, at));
-    const { kvs, count, more } = response;
-    const rulesRank = rankOf(this.#group.store.routing.table);
-    return { revision, count, more, rulesRank, ...this.#first(kvs) };
-  }
-
-  /** Returns as many key-values as fit in one message, with a cursor for the rest. */
-  #first(kvs: KeyValue[]): RangePartInit {
-    let bytes = 0;
-    const end = kvs.findIndex((kv, i) => {
-      bytes += sizeOf(kv);
-      return i > 0 && bytes > limits.remoteResponseBytesMax;
+    let summary: RangePartInit = {};
+    const scan = pulled(async (take) => {
+      const { response, revision } = await atLeader(this.#group, () =>
+        this.#read(request, at, streams ? take : undefined),
+      );
+      summary = {
+        revision,
+        count: response.count,
+        more: response.more,
+        rulesRank: rankOf(this.#group.store.routing.table),
+      };
+      return response;
     });
-    if (end < 0) return { kvs, cursor: 0 };
-    this.#remainders.refuseWhenFull();
-    return { kvs: kvs.slice(0, end), cursor: this.#remainders.keep(kvs.slice(end)), memberId: this.#self };
+    let [kvs, bytes]: [KeyValue[], number] = [[], 0];
+    for await (const batch of scan) {
+      for (const kv of batch) {
+        if (kvs.length > 0 && bytes + sizeOf(kv) > limits.remoteResponseBytesMax) {
+          yield { ...summary, kvs };
+          [kvs, bytes] = [[], 0];
+        }
+        kvs.push(kv);
+        bytes += sizeOf(kv);
+      }
+    }
+    return { ...summary, kvs };
   }
 
-  #rest(cursor: number): RangePartInit {
-    const rest = this.#remainders.take(cursor);
-    if (rest === undefined) throw errors.rangeCursorGone();
-    return this.#first(rest);
-  }
-
-  async #read(request: RangeRequest, at: number) {
-    if (at === 0) return readNow(this.#group, request, await this.#closedRevision(0));
+  async #read(request: RangeRequest, at: number, take: TakeKeys | undefined) {
+    if (at === 0) return readNow(this.#group, request, await this.#closedRevision(0), take);
     await this.#reach(at);
-    return { response: await this.#group.store.rangeAt(request, at), revision: at };
+    return { response: await this.#group.store.rangeAt(request, at, take), revision: at };
   }
 }
 

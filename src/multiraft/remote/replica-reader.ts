@@ -1,6 +1,6 @@
 // Reads a partition for the node's services: from the local replica if there is one, otherwise from the leader.
 
-import { EventType } from '../../../proto/gen/kv.js';
+import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import {
   History,
   LeaseKeys,
@@ -22,6 +22,7 @@ import {
   ownerOf,
   type RevisionEvents,
   type RevisionPage,
+  type TakeKeys,
 } from '../../mvcc/state-machine-types.js';
 import { versionOf } from '../../mvcc/tables/lease-table.js';
 import type { NodeId } from '../../raft/raft-types.js';
@@ -36,6 +37,24 @@ export type { LeaseAttachments, ReadAnswer };
 const NOTHING = Buffer.alloc(0);
 /** Attempts for a multi-part response, since the leader may change several times while it is being fetched. */
 const ATTEMPTS_MAX = 5;
+
+/** Remembers whether a caller has received keys, after which its read cannot start over. */
+interface Sink {
+  hasKeys: boolean;
+  readonly take: TakeKeys;
+}
+
+function sinkOf(take: TakeKeys | undefined): Sink | undefined {
+  if (take === undefined) return undefined;
+  const sink: Sink = {
+    hasKeys: false,
+    take(kvs) {
+      sink.hasKeys = true;
+      return take(kvs);
+    },
+  };
+  return sink;
+}
 
 export class ReplicaReader implements GroupReader {
   readonly #group: GroupHandle;
@@ -61,10 +80,11 @@ export class ReplicaReader implements GroupReader {
     );
   }
 
-  range(request: RangeRequest): Promise<ReadAnswer> {
+  range(request: RangeRequest, take?: TakeKeys): Promise<ReadAnswer> {
+    const sink = sinkOf(take);
     return this.#either(
-      (closed) => readNow(this.#group, request, closed),
-      () => this.#rangeAtLeader(request, 0),
+      (closed) => readNow(this.#group, request, closed, sink?.take),
+      () => this.#rangeAtLeader(request, 0, sink),
     );
   }
 
@@ -84,18 +104,20 @@ export class ReplicaReader implements GroupReader {
     return group.isHere && group.closed.revision >= revision ? ReplicaView.of(group) : undefined;
   }
 
-  async rangeAt(request: RangeRequest, revision: number): Promise<RangeResponse> {
+  async rangeAt(request: RangeRequest, revision: number, take?: TakeKeys): Promise<RangeResponse> {
+    const sink = sinkOf(take);
     return localOrRemote(
       this.#replicaAt(revision),
-      (store) => store.rangeAt(request, revision),
-      async () => (await this.#rangeAtLeader(request, revision)).response,
+      (store) => store.rangeAt(request, revision, sink?.take),
+      async () => (await this.#rangeAtLeader(request, revision, sink)).response,
     );
   }
 
-  async #rangeAtLeader(request: RangeRequest, at: number): Promise<ReadAnswer> {
+  async #rangeAtLeader(request: RangeRequest, at: number, sink: Sink | undefined): Promise<ReadAnswer> {
     for (let attempt = 1; ; attempt++) {
+      if (sink?.hasKeys) throw errors.rangeCursorGone();
       try {
-        return await this.#fetchRange(request, at);
+        return await this.#fetchRange(request, at, sink?.take);
       } catch (error) {
         // The node that held the rest of the response restarted or is unreachable. Start over, because parts of
         // different responses cannot be combined.
@@ -104,20 +126,23 @@ export class ReplicaReader implements GroupReader {
     }
   }
 
-  async #fetchRange(request: RangeRequest, at: number): Promise<ReadAnswer> {
+  async #fetchRange(request: RangeRequest, at: number, take: TakeKeys | undefined): Promise<ReadAnswer> {
     const call = async (body: Uint8Array, keeper?: NodeId): Promise<RangePart> =>
       RangePart.decode(await this.#group.callLeader(PeerMethod.readRange, body, undefined, false, keeper));
-    const first = await call(ReadRange.encode({ request, at, known: this.#seen.revision }));
-    this.#seen.learn(first.revision);
-    this.#seen.learnRules(first.rulesRank);
-    const kvs = [...first.kvs];
-    for (let { cursor, memberId } = first; cursor !== 0; ) {
-      const next = await call(ReadRange.encode({ cursor }), memberId);
-      for (const kv of next.kvs) kvs.push(kv);
-      cursor = next.cursor;
+    const kvs: KeyValue[] = [];
+    let [revision, count, more] = [0, 0, false];
+    let part = await call(ReadRange.encode({ request, at, known: this.#seen.revision, streams: true }));
+    const { memberId } = part;
+    for (;;) {
+      // A leader of an earlier release sends these with the first part.
+      this.#seen.learn(part.revision);
+      this.#seen.learnRules(part.rulesRank);
+      [revision, count, more] = [revision || part.revision, count || part.count, more || part.more];
+      if (take !== undefined && part.cursor !== 0) await take(part.kvs);
+      else for (const kv of part.kvs) kvs.push(kv);
+      if (part.cursor === 0) return { revision, response: { header: undefined, kvs, more, count } };
+      part = await call(ReadRange.encode({ cursor: part.cursor }), memberId);
     }
-    const { revision, count, more } = first;
-    return { revision, response: { header: undefined, kvs, more, count } };
   }
 
   async hashKv(revision: number): Promise<HashResult> {
@@ -167,11 +192,16 @@ export class ReplicaReader implements GroupReader {
  * Reads the current state of the local replica. `closed` is a revision up to which all of this partition's writes are
  * applied.
  */
-export async function readNow(group: GroupHandle, request: RangeRequest, closed: number): Promise<ReadAnswer> {
+export async function readNow(
+  group: GroupHandle,
+  request: RangeRequest,
+  closed: number,
+  take?: TakeKeys,
+): Promise<ReadAnswer> {
   const { store } = group;
   // Take the revision before reading, so that the response reflects everything at or below it.
   const revision = Math.max(closed, store.revision);
-  const response = await store.range(request);
+  const response = await store.range(request, take, true);
   return { response, revision: Math.max(response.header?.revision ?? 0, revision) };
 }
 

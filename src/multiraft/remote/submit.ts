@@ -10,16 +10,19 @@ import {
   type SubmittedInit,
   SubmittedMany,
 } from '../../../proto/gen/remote.js';
-import { TxnRequest } from '../../../proto/gen/rpc.js';
+import { DeleteRangeResponse, TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
 import { decodePeerError, errors, peerErrorName, type RpcError, statusOfError } from '../../errors.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { quotaOf } from '../../mvcc/format/command-table.js';
+import { encodeDeletion, encodeTxn, isLongTxn, type LongDeletion } from '../../mvcc/format/long-responses.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
+import { withWholeResponse } from './whole-response.js';
 
 /** Registers the leader's handlers. The client side is in replica/propose.ts. */
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
-  const propose = ({ kind, payload, waitMs, fence, trace }: Submit, bytesLeft: number): Promise<ApplyResult> => {
+  const propose = (command: Submit, bytesLeft: number): Promise<ApplyResult> => {
+    const { kind, payload, waitMs, fence, trace } = command;
     const { store } = group;
     try {
       // Check the quota here, because the node that serves the client does not know how full the partition's members
@@ -33,7 +36,8 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
     } catch (error) {
       return Promise.reject(error);
     }
-    return group.propose(kind as CommandKind, payload, waitMs, 0, { fence, trace });
+    const run = (): Promise<ApplyResult> => group.propose(kind as CommandKind, payload, waitMs, 0, { fence, trace });
+    return command.servesDeferredReads ? run() : withWholeResponse(store, command, run);
   };
   group.setLeaderHandler(PeerMethod.submit, async (body) =>
     Submitted.encode(toWire(await propose(Submit.decode(body), quotaBytesLeft(all())))),
@@ -52,7 +56,8 @@ function outcomeOf(settled: PromiseSettledResult<ApplyResult>): SubmitOutcomeIni
 }
 
 /** Encodes one request for a batch of commands. The response has an outcome for each. */
-export function submitted(commands: readonly SubmitInit[]): readonly [method: PeerMethod, body: Uint8Array] {
+export function submitted(batch: readonly SubmitInit[]): readonly [method: PeerMethod, body: Uint8Array] {
+  const commands = batch.map((command) => ({ ...command, servesDeferredReads: true }));
   const [first, ...others] = commands;
   if (first !== undefined && others.length === 0) return [PeerMethod.submit, Submit.encode(first)];
   return [PeerMethod.submitMany, SubmitMany.encode({ commands })];
@@ -88,10 +93,12 @@ function wireOf(response: ApplyResult['response']): Partial<Submitted> {
   switch (response.kind) {
     case 'put':
       return { put: response.put };
-    case 'deleteRange':
-      return { deleteRange: response.deleteRange };
+    case 'deleteRange': {
+      const deletion: LongDeletion = response.deleteRange;
+      return { deleteRange: deletion.encoded ? DeleteRangeResponse.decode(encodeDeletion(deletion)) : deletion };
+    }
     case 'txn':
-      return { txn: response.txn };
+      return { txn: isLongTxn(response.txn) ? TxnResponse.decode(encodeTxn(response.txn)) : response.txn };
     case 'leaseGrant':
       return { granted: { lease: response.id, ttlSeconds: response.ttlSeconds } };
     case 'leaseRevoke': {

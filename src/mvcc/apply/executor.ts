@@ -1,7 +1,6 @@
 // Executes committed commands against the state, in log order. Each command takes effect atomically, even if it has to
 // read from disk first.
 
-import type { KeyValue } from '../../../proto/gen/kv.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
 import {
   AlarmRequest,
@@ -19,14 +18,17 @@ import type { NodeId } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import { evaluateTxn, finish } from '../eval/evaluate.js';
 import { hasOverlappingWrites, hasPut, type Span, spansOf } from '../eval/request-checks.js';
-import { type Evaluation, type Scan, WriteTxn } from '../eval/write-txn.js';
+import { ResponseReads } from '../eval/response-reads.js';
+import type { Evaluation, Scan } from '../eval/scan.js';
+import { WriteTxn } from '../eval/write-txn.js';
 import { decodeGrant, type Grant } from '../format/command.js';
 import { isAdministrative, isFenced, isNumbered } from '../format/command-table.js';
 import { isSingle } from '../format/key-range.js';
+import { readKnown } from '../read/command-reads.js';
 import { cachedBytes } from '../state/cache.js';
 import type { Memory } from '../state/memory.js';
 import { type ApplyResult, type Command, CommandKind, nextVersion, type Outcome } from '../state-machine-types.js';
-import { once } from '../tables/idempotency-table.js';
+import { once } from '../tables/idempotent-write.js';
 import { checkStamp } from '../tables/routing-stamp.js';
 import { nameIn } from '../tables/txn-table.js';
 import { type Changes, type CommitHost, Commits } from './commits.js';
@@ -60,13 +62,16 @@ export class DiskReadNeeded {
   }
 }
 
+const marked = (txn: WriteTxn, response: Response & { kind: 'txn' | 'deleteRange' }): Response =>
+  txn.reads?.hasDeferred ? { ...response, hasDeferredReads: true } : response;
+
 export interface ExecutorHost extends CommitHost {
   readonly self: NodeId;
   /** True if commands carry revisions from the sequencer. Other groups may then have newer revisions. */
   readonly sequenced: boolean;
   readonly logger: Logger | undefined;
   /** Reads a range from disk, including all changes that are visible but not yet flushed. */
-  read(scan: Scan): Promise<KeyValue[]>;
+  read(scan: Scan): Promise<void>;
   /** Resolves when everything visible is on disk. */
   flush(): Promise<void>;
   /** Reports a compaction. Resolves when the compacted history has been removed from disk. */
@@ -102,8 +107,11 @@ export class Executor {
     };
   }
 
-  /** Executes one command. If a disk read is needed, throws `DiskReadNeeded` before changing anything. */
-  execute(command: Command): Outcome {
+  /**
+   * Executes one command. If a disk read is needed, throws `DiskReadNeeded` before changing anything. `reads` is given if
+   * the response is stored, so that every replica must compute it.
+   */
+  execute(command: Command, reads?: ResponseReads): Outcome {
     try {
       const { counters, txns, registry } = this.#memory;
       const { revision } = command;
@@ -120,11 +128,9 @@ export class Executor {
       if ((command.fence ?? 0) < registry.users.fence && isFenced(command.kind)) throw errors.authRevisionOld();
       if (isAdministrative(command.kind)) registry.checkCaller(command);
       if (command.kind === CommandKind.once) {
-        // Every replica stores the response for retries, so each must compute it in full, as if it had proposed the
-        // command itself.
-        return once(this.#memory, command, (inner) => this.execute({ ...inner, origin: this.#host.self }));
+        return once(this.#memory, command, (inner, stored) => this.execute(inner, stored));
       }
-      return { error: undefined, response: this.#run(command) };
+      return { error: undefined, response: this.#run(command, reads) };
     } catch (error) {
       // Only an RpcError is a valid outcome. Any other error means that this replica's state cannot be trusted.
       if (error instanceof RpcError) return { error, response: NONE };
@@ -132,7 +138,7 @@ export class Executor {
     }
   }
 
-  #run(command: Command): Response {
+  #run(command: Command, reads: ResponseReads | undefined): Response {
     const { payload, revision } = command;
     const { batch, registry, txns, answers, counters } = this.#memory;
     switch (command.kind) {
@@ -141,7 +147,7 @@ export class Executor {
       case CommandKind.deleteRange:
       case CommandKind.txn:
         return this.#write(revision, (txn) => {
-          txn.isHeard = command.origin === this.#host.self;
+          txn.reads = reads ?? (command.origin === this.#host.self ? new ResponseReads() : undefined);
           return command.kind === CommandKind.txn ? this.#txn(txn, payload) : this.#delete(txn, payload);
         });
       case CommandKind.expireIdempotencyRecords:
@@ -293,7 +299,7 @@ export class Executor {
     const request = this.#memory.registry.routing.admitDelete(DeleteRangeRequest.decode(payload));
     if (this.#shouldPrefetch) this.#prefetchUncached([request]);
     txn.shouldDefer = this.#commits.shouldDefer;
-    return { kind: 'deleteRange', deleteRange: yield* txn.delete(request) };
+    return marked(txn, { kind: 'deleteRange', deleteRange: yield* txn.delete(request) });
   }
 
   *#txn(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
@@ -301,7 +307,7 @@ export class Executor {
     if (hasPut(request)) this.#checkAlarms();
     if (this.#shouldPrefetch) this.#prefetchUncached(spansOf(request));
     txn.shouldDefer = (changes) => this.#commits.shouldDefer(changes) && !hasOverlappingWrites(request);
-    return { kind: 'txn', txn: yield* evaluateTxn(txn, request) };
+    return marked(txn, { kind: 'txn', txn: yield* evaluateTxn(txn, request) });
   }
 
   #checkAlarms(): void {
@@ -322,24 +328,14 @@ export class Executor {
     const evaluation = evaluate(txn);
     let step = evaluation.next();
     while (step.done !== true) {
-      const known = this.#known(step.value);
-      if (known === undefined) {
+      if (!readKnown(this.#memory.versions, step.value)) {
         const unread = step;
         throw new DiskReadNeeded(() => this.#evaluate(txn, evaluation, unread));
       }
-      step = evaluation.next(known);
+      step = evaluation.next();
     }
     this.#commit(txn);
     return step.value;
-  }
-
-  /** Serves a scan from memory. Returns undefined if it needs the disk. */
-  #known({ key, end, revision, counted }: Scan): KeyValue[] | undefined {
-    const { versions } = this.#memory;
-    if (counted === undefined) return revision > 0 ? undefined : versions.known(key, end);
-    const count = versions.count(key, end);
-    if (count !== undefined) counted(count);
-    return count === undefined ? undefined : [];
   }
 
   /** Finishes an evaluation that needs disk reads. The command must then be executed again to commit the result. */

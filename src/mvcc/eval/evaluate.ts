@@ -135,8 +135,18 @@ function* runOp<Ask, Found>(
 const compareHolds = (c: Compare, kvs: readonly KeyValue[]): boolean =>
   kvs.length > 0 ? kvs.every((kv) => compareOne(c, kv)) : c.target !== CompareTarget.VALUE && compareOne(c, undefined);
 
+/**
+ * Reduces the range of a compare to the keys that decide it: the first one, and the first one that fails. Returns whether
+ * later keys still matter.
+ */
+export function keepIfDeciding(c: Compare, kv: KeyValue, kept: KeyValue[]): boolean {
+  const holds = compareOne(c, kv);
+  if (!holds || kept.length === 0) kept.push(kv);
+  return holds;
+}
+
 /** Whether one key satisfies `c`. `kv` is undefined for a missing key, which is not allowed for a VALUE compare. */
-export function compareOne(c: Compare, kv: KeyValue | undefined): boolean {
+function compareOne(c: Compare, kv: KeyValue | undefined): boolean {
   // As in etcd, a compare with an unknown operator is always true.
   if (c.result < CompareResult.EQUAL || c.result > CompareResult.NOT_EQUAL) return true;
   switch (order(c, kv)) {

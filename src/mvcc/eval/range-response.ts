@@ -40,12 +40,21 @@ export function shapeRange(r: RangeRequest, kvs: KeyValue[], count: number): Ran
 export const isInKeyOrder = (r: RangeRequest): boolean =>
   r.sortTarget === SortTarget.KEY && r.sortOrder !== SortOrder.DESCEND;
 
-const withoutValue = (kv: KeyValue): KeyValue => ({ ...kv, value: EMPTY });
+/** The request for the versions that `r` sorts, in key order. */
+export const inKeyOrder = (r: RangeRequest): RangeRequest => ({
+  ...r,
+  sortOrder: SortOrder.NONE,
+  sortTarget: SortTarget.KEY,
+  limit: fetchesAll(r) ? 0 : Math.min(r.limit + 1, Number.MAX_SAFE_INTEGER),
+  keysOnly: r.keysOnly && r.sortTarget !== SortTarget.VALUE,
+});
+
+export const withoutValue = (kv: KeyValue): KeyValue => ({ ...kv, value: EMPTY });
 
 /**
  * Builds the response from a scan of the range in key order, retaining only what the response needs. With `take`, keys
  * are passed to it and left out of the response. Keys beyond the limit are only counted, or not read at all if `count`
- * is given.
+ * is given. A sorted range is held as objects, so one that can be large belongs in a `RangeCollector`.
  */
 export async function shapeScan(
   scan: AsyncIterable<readonly KeyValue[]>,
@@ -103,7 +112,7 @@ async function rangeSorted(
   return shapeRange(r, kvs, known ?? count);
 }
 
-function passes(r: RangeRequest, kv: KeyValue): boolean {
+export function passes(r: RangeRequest, kv: KeyValue): boolean {
   if (r.maxModRevision !== 0 && kv.modRevision > r.maxModRevision) return false;
   if (r.minModRevision !== 0 && kv.modRevision < r.minModRevision) return false;
   if (r.maxCreateRevision !== 0 && kv.createRevision > r.maxCreateRevision) return false;

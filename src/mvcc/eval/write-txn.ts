@@ -22,28 +22,9 @@ import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { type Interval, isEmptyRange, isSingle, isToLast, NO_END, rangeContains } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import { nextVersion, own } from '../state-machine-types.js';
-import { compareOne, type TxnSource } from './evaluate.js';
-import { shapeRange, versionsRead } from './range-response.js';
-
-/** A request to read [key, end) as it was before the transaction, at `revision` (0 for the newest). */
-export interface Scan {
-  readonly key: Uint8Array;
-  readonly end: Uint8Array;
-  readonly revision: number;
-  /**
-   * Only for reads at the newest revision. The reader may pass all versions to this callback, in key order, and then
-   * returns an empty list.
-   */
-  readonly consume?: (name: string, current: Current) => void;
-  /** If set, the reader passes only the number of keys to this callback, and returns an empty list. */
-  readonly counted?: (count: number) => void;
-  /** Only for reads at the newest revision. The reader may leave out the versions for which this returns false. */
-  readonly keeps?: (kv: KeyValue) => boolean;
-  /** The reader may return only the first `wanted` versions, and then passes the number of all keys to `total`. */
-  readonly first?: { readonly wanted: number; total(count: number): void };
-}
-
-export type Evaluation<T> = Generator<Scan, T, KeyValue[]>;
+import { keepIfDeciding, type TxnSource } from './evaluate.js';
+import type { ResponseReads, VisibleKeys } from './response-reads.js';
+import { type Bounds, type Changed, type Evaluation, Overlay, type Scan, type Visit } from './scan.js';
 
 /** The state before the transaction. */
 export interface BaseState {
@@ -89,13 +70,13 @@ const boundsOf = (key: Uint8Array, end: Uint8Array): Interval => ({
   end: isToLast(end) ? NO_END : toName(end),
 });
 
-const scanOf = ({ start, end }: Interval): Scan => ({
+const scanOf = ({ start, end }: Interval): Pick<Scan, 'key' | 'end' | 'revision'> => ({
   key: fromName(start),
   end: end === NO_END ? TO_LAST : fromName(end),
   revision: 0,
 });
 
-export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
+export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   readonly #base: BaseState;
   /** Revision of its changes. */
   readonly revision: number;
@@ -106,8 +87,8 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
   /** The most recently read key, and its version before the transaction. Most keys are read more than once. */
   #lastReadName: string | undefined;
   #lastRead: Current | null = null;
-  /** False if this replica does not need the response. Range operations then skip their reads. */
-  isHeard = true;
+  /** Undefined if this replica does not need the response, so that nothing is read for it. */
+  reads: ResponseReads | undefined;
   /**
    * Decides whether a range deletion that brings the transaction to this many changes is deferred. It must not be if the
    * transaction puts a key in a range that it deletes. If undefined, none is.
@@ -173,113 +154,103 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     return this.#lastRead;
   }
 
-  *#read(key: Uint8Array, end: Uint8Array): Evaluation<KeyValue[]> {
+  /** The latest change of each key in a range. */
+  #changesIn({ key, rangeEnd }: Bounds): Changed[] {
+    const changes: Changed[] = [];
+    for (const { type, name, kv } of this.#latest?.values() ?? this.changes) {
+      if (rangeContains(key, rangeEnd, kv.key)) changes.push([name, type === 'put' ? kv : undefined]);
+    }
+    return changes;
+  }
+
+  *visit(bounds: Bounds, revision: number, wanted: number, visit: Visit): Evaluation<void> {
+    const { key, rangeEnd: end } = bounds;
+    if (isEmptyRange(key, end)) return;
+    if (revision > 0) return yield { kind: 'visit', key, end, revision, wanted, visit };
     if (isSingle(end)) {
       const kv = this.get(toName(key));
-      return kv === undefined ? [] : [kv];
+      if (kv !== undefined) visit(kv);
+      return;
     }
-    if (isEmptyRange(key, end)) return [];
-    if (this.deferred.length === 0) return this.overlay(yield { key, end, revision: 0 }, key, end);
-    const parts: KeyValue[][] = [];
-    for (const part of this.#undeleted(key, end)) parts.push(yield scanOf(part));
-    return this.overlay(parts.flat(), key, end);
-  }
-
-  compared(c: Compare): Evaluation<KeyValue[]> {
-    const { key, rangeEnd } = c;
-    const isPlainRange = !isSingle(rangeEnd) && !isEmptyRange(key, rangeEnd) && this.readRevision !== this.revision;
-    return isPlainRange ? this.#deciding(c) : this.#read(key, rangeEnd);
-  }
-
-  /** Every replica evaluates a compare, so a large range is reduced to its first key and the first one that fails. */
-  *#deciding(c: Compare): Evaluation<KeyValue[]> {
-    let [isFirst, hasFailed] = [true, false];
-    const keeps = (kv: KeyValue): boolean => {
-      if (hasFailed) return false;
-      hasFailed = !compareOne(c, kv);
-      const isKept = isFirst || hasFailed;
-      isFirst = false;
-      return isKept;
-    };
-    return yield { key: c.key, end: c.rangeEnd, revision: 0, keeps };
-  }
-
-  *range(r: RangeRequest): Evaluation<RangeResponse> {
-    const { key, rangeEnd, revision } = r;
-    if (revision > this.readRevision) throw errors.futureRevision();
-    if (revision > 0 && revision < this.#base.compactRevision) throw errors.compacted();
-    if (!this.isHeard) return { header: undefined, kvs: [], more: false, count: 0 };
-    const isPast = revision > 0 && revision < this.readRevision;
-    const isPartial = versionsRead(r) < Number.POSITIVE_INFINITY && !isSingle(rangeEnd) && !isEmptyRange(key, rangeEnd);
-    if (isPartial && (isPast || this.deferred.length === 0)) return yield* this.#firstKeys(r, isPast ? revision : 0);
-    const kvs = isPast ? yield { key, end: rangeEnd, revision } : yield* this.#read(key, rangeEnd);
-    return shapeRange(r, kvs, kvs.length);
-  }
-
-  /** Serves a range with a limit, or a count, without reading the other keys. */
-  *#firstKeys(r: RangeRequest, revision: number): Evaluation<RangeResponse> {
-    const { key, rangeEnd: end } = r;
-    const changes = revision > 0 ? [] : this.changes.filter(({ kv }) => rangeContains(key, end, kv.key));
-    let before: number | undefined;
-    const total = (count: number): void => {
-      before = count;
-    };
-    // Each change can remove one of the first keys.
-    const kvs = yield { key, end, revision, first: { wanted: versionsRead(r) + changes.length, total } };
-    const added = changes.reduce((sum, { type, old }) => sum + Number(type === 'put') - Number(old !== null), 0);
-    return shapeRange(r, changes.length > 0 ? this.overlay(kvs, key, end) : kvs, (before ?? kvs.length) + added);
-  }
-
-  *delete(r: DeleteRangeRequest): Evaluation<DeleteRangeResponse> {
-    const first = this.changes.length;
-    if (isSingle(r.rangeEnd)) {
-      this.deleteKey(toName(r.key));
-    } else if (!isEmptyRange(r.key, r.rangeEnd)) {
-      if (this.shouldDefer !== undefined) {
-        const deleted = yield* this.#count(r.key, r.rangeEnd);
-        if (deleted > 0 && this.shouldDefer(first + deleted)) return yield* this.#defer(r, deleted);
-      }
-      for (const kv of yield* this.#readToDelete(r.key, r.rangeEnd)) this.deleteKey(toName(kv.key));
+    const changes = this.#changesIn(bounds);
+    const overlay = new Overlay(changes, visit);
+    for (const part of this.#undeleted(key, end)) {
+      // Each change can remove one of the first keys.
+      if (overlay.isOpen)
+        yield { kind: 'visit', ...scanOf(part), wanted: wanted + changes.length, visit: overlay.visit };
     }
-    const prevKvs = r.prevKv ? this.changes.slice(first).map(({ old }) => (old as Current).kv) : [];
-    return { header: undefined, deleted: this.changes.length - first, prevKvs };
+    overlay.end();
   }
 
-  /** Counts the keys in [key, end). Exact only if the transaction has put none of them. */
-  *#count(key: Uint8Array, end: Uint8Array): Evaluation<number> {
+  *count(bounds: Bounds, revision: number): Evaluation<number> {
+    const { key, rangeEnd: end } = bounds;
+    if (isEmptyRange(key, end)) return 0;
+    if (revision === 0 && isSingle(end)) return Number(this.get(toName(key)) !== undefined);
     let count = 0;
     const counted = (found: number): void => {
       count += found;
     };
-    for (const part of this.#undeleted(key, end)) yield { ...scanOf(part), counted };
-    for (const { type, name, kv } of this.changes) {
-      if (type === 'delete' && rangeContains(key, end, kv.key) && !this.#isDeferred(name)) count--;
-    }
-    return count;
+    if (revision > 0) yield { kind: 'count', key, end, revision, counted };
+    else for (const part of this.#undeleted(key, end)) yield { kind: 'count', ...scanOf(part), counted };
+    return revision > 0 ? count : count + this.addedTo(bounds);
   }
 
-  *#defer({ key, rangeEnd, prevKv }: DeleteRangeRequest, deleted: number): Evaluation<DeleteRangeResponse> {
-    const prevKvs = prevKv && this.isHeard ? yield* this.#read(key, rangeEnd) : [];
+  /** How many keys the transaction has added to a range, less those that it has deleted one by one. */
+  addedTo({ key, rangeEnd }: Bounds): number {
+    let added = 0;
+    for (const { type, name, kv, old } of this.changes) {
+      if (rangeContains(key, rangeEnd, kv.key) && !this.#isDeferred(name))
+        added += Number(type === 'put') - Number(old !== null);
+    }
+    return added;
+  }
+
+  *compared(c: Compare): Evaluation<KeyValue[]> {
+    const kvs: KeyValue[] = [];
+    yield* this.visit(c, 0, Number.POSITIVE_INFINITY, (kv) => keepIfDeciding(c, kv, kvs));
+    return kvs;
+  }
+
+  *range(r: RangeRequest): Evaluation<RangeResponse> {
+    const { revision } = r;
+    if (revision > this.readRevision) throw errors.futureRevision();
+    if (revision > 0 && revision < this.#base.compactRevision) throw errors.compacted();
+    if (this.reads === undefined) return { header: undefined, kvs: [], more: false, count: 0 };
+    return yield* this.reads.range(this, r, revision > 0 && revision < this.readRevision ? revision : 0);
+  }
+
+  *delete(r: DeleteRangeRequest): Evaluation<DeleteRangeResponse> {
+    const previous = r.prevKv && this.reads !== undefined ? yield* this.reads.previous(this, r) : { prevKvs: [] };
+    const firstSub = this.#nextSub;
+    if (isSingle(r.rangeEnd)) {
+      this.deleteKey(toName(r.key));
+    } else if (!isEmptyRange(r.key, r.rangeEnd)) {
+      const count = this.shouldDefer === undefined ? 0 : yield* this.count(r, 0);
+      if (count > 0 && this.shouldDefer?.(this.changes.length + count)) this.#defer(r, count);
+      else yield* this.#deleteEach(r);
+    }
+    return { header: undefined, deleted: this.#nextSub - firstSub, ...previous };
+  }
+
+  #defer({ key, rangeEnd }: Bounds, count: number): void {
     const deletion = { revision: this.revision, sub: this.#nextSub, ...boundsOf(key, rangeEnd), leases: [] };
     this.deferred = [...this.deferred, deletion];
-    this.#nextSub += deleted;
-    return { header: undefined, deleted, prevKvs };
+    this.#nextSub += count;
   }
 
-  /**
-   * Returns the keys that still have to be deleted. A large range is deleted while it is read, because collecting it
-   * first would read each version twice and keep both copies. A member that runs out of memory here would do so again
-   * on every restart.
-   */
-  *#readToDelete(key: Uint8Array, end: Uint8Array): Evaluation<KeyValue[]> {
-    if (this.deferred.length > 0) return yield* this.#read(key, end);
-    if (this.changes.some(({ kv }) => rangeContains(key, end, kv.key))) return yield* this.#read(key, end);
+  /** Deletes a range in key order while it is read. Collecting it first would read each version twice. */
+  *#deleteEach(bounds: Bounds): Evaluation<void> {
+    // Only logs of earlier releases have transactions that delete a key after they have put it. The lowest is last.
+    const puts = this.#changesIn(bounds).flatMap(([name, kv]) => (kv === undefined ? [] : [name]));
+    puts.sort().reverse();
     const consume = (name: string, current: Current): void => {
+      while (puts.length > 0 && (puts.at(-1) as string) < name) this.deleteKey(puts.pop() as string);
       this.#lastReadName = name;
       this.#lastRead = current;
-      this.#add('delete', name, this.#tombstone(current.kv.key));
+      this.deleteKey(name);
     };
-    return yield { key, end, revision: 0, consume };
+    for (const part of this.#undeleted(bounds.key, bounds.rangeEnd)) yield { kind: 'delete', ...scanOf(part), consume };
+    for (const name of puts.reverse()) this.deleteKey(name);
   }
 
   /** Throws leaseNotFound, keyNotFound. */
@@ -352,19 +323,5 @@ export class WriteTxn implements TxnSource<Scan, KeyValue[]> {
     if (this.changes.length === 1) return;
     this.#latest ??= new Map(this.changes.map((one) => [one.name, one]));
     this.#latest.set(name, change);
-  }
-
-  /** Merges this transaction's changes into `kvs`, the contents of [key, end) before the transaction. */
-  overlay(kvs: readonly KeyValue[], key: Uint8Array, end: Uint8Array): KeyValue[] {
-    if (this.changes.length === 0) return kvs.slice();
-    const merged = new Map<string, KeyValue>();
-    for (const kv of kvs) merged.set(toName(kv.key), kv);
-    for (const change of this.#latest?.values() ?? this.changes) {
-      const { name } = change;
-      if (!rangeContains(key, end, change.kv.key)) continue;
-      if (change.type === 'put') merged.set(name, change.kv);
-      else merged.delete(name);
-    }
-    return [...merged.keys()].sort().map((name) => merged.get(name) as KeyValue);
   }
 }

@@ -1,48 +1,59 @@
 // Reads ranges for the command being applied. The state cannot change meanwhile. Later commands wait, so no more is read
-// or retained than the command needs.
+// than the command needs.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
+import { toName } from '../../bytes.js';
 import type { StateSnapshot } from '../../storage/storage-types.js';
-import type { Scan } from '../eval/write-txn.js';
-import { isEmptyRange, isSingle } from '../format/key-range.js';
+import type { Scan, Visit } from '../eval/scan.js';
+import { isSingle } from '../format/key-range.js';
 import { scanAt } from '../format/scan.js';
+import type { Current } from '../format/state-records.js';
 import type { Versions } from '../state/versions.js';
 import { scanPast } from './past-range.js';
 
-const ALL = Number.POSITIVE_INFINITY;
+/** Serves a scan synchronously from the key index, if it can. Otherwise returns false without any effect. */
+export function readKnown(versions: Versions, scan: Scan): boolean {
+  const { key, end, revision } = scan;
+  if (revision > 0) return false;
+  if (scan.kind === 'count') {
+    const count = versions.count(key, end);
+    if (count !== undefined) scan.counted(count);
+    return count !== undefined;
+  }
+  const known = versions.known(key, end, scan.kind === 'visit' ? scan.wanted : undefined);
+  if (known === undefined) return false;
+  if (scan.kind === 'visit') known.every(scan.visit);
+  else for (const name of known.map((kv) => toName(kv.key))) scan.consume(name, versions.replaced(name) as Current);
+  return true;
+}
 
-export async function readNewest(versions: Versions, scan: Scan): Promise<KeyValue[]> {
-  const { key, end, first } = scan;
-  const count = versions.count(key, end);
+export async function readNewest(versions: Versions, scan: Scan): Promise<void> {
   // Prefer the key index: a scan of the disk steps over the records of deleted keys until LevelDB has compacted them.
-  const known = versions.known(key, end, first?.wanted);
-  return collect(known === undefined ? versions.scan(key, end) : [known], scan, count);
+  if (readKnown(versions, scan)) return;
+  const { key, end } = scan;
+  if (scan.kind === 'count') scan.counted(await versions.counted(key, end));
+  else if (scan.kind === 'delete') await versions.each(key, end, scan.consume);
+  else await visitAll(versions.scan(key, end, undefined, scan.wanted), scan.visit);
 }
 
 /** `view` must contain the changes of all earlier commands. */
-export function readPast(versions: Versions, view: StateSnapshot, scan: Scan): Promise<KeyValue[]> {
+export async function readPast(versions: Versions, view: StateSnapshot, scan: Scan): Promise<void> {
   const { key, end, revision } = scan;
-  const wanted = scan.first?.wanted ?? ALL;
-  const count = isSingle(end) || isEmptyRange(key, end) ? undefined : versions.countAt(revision, key, end);
-  if (count === undefined) return collect(scanAt(view, key, end, revision, wanted), scan, count);
-  const namesFrom = (from: string) => versions.namesAt(revision, from, end);
-  return collect(scanPast(view, { key, end, revision, wanted: Math.min(wanted, count), namesFrom }), scan, count);
+  const count = isSingle(end) ? undefined : versions.countAt(revision, key, end);
+  if (scan.kind === 'count') {
+    let seen = 0;
+    if (count === undefined) for await (const { length } of scanAt(view, key, end, revision, 0)) seen += length;
+    scan.counted(count ?? seen);
+  } else if (scan.kind === 'visit') {
+    const namesFrom = (from: string) => versions.namesAt(revision, from, end);
+    const batches =
+      count === undefined
+        ? scanAt(view, key, end, revision, scan.wanted)
+        : scanPast(view, { key, end, revision, wanted: Math.min(scan.wanted, count), namesFrom });
+    await visitAll(batches, scan.visit);
+  }
 }
 
-/** Without `count`, `batches` must have all keys of the range. */
-async function collect(
-  batches: AsyncIterable<readonly KeyValue[]> | Iterable<readonly KeyValue[]>,
-  { first, keeps }: Scan,
-  count: number | undefined,
-): Promise<KeyValue[]> {
-  const wanted = first?.wanted ?? ALL;
-  const kvs: KeyValue[] = [];
-  let seen = 0;
-  for await (const batch of batches) {
-    seen += batch.length;
-    for (const kv of batch) if (kvs.length < wanted && keeps?.(kv) !== false) kvs.push(kv);
-    if (count !== undefined && kvs.length === wanted) break;
-  }
-  first?.total(count ?? seen);
-  return kvs;
+export async function visitAll(batches: AsyncIterable<readonly KeyValue[]>, visit: Visit): Promise<void> {
+  for await (const batch of batches) if (!batch.every(visit)) return;
 }

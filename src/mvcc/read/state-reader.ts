@@ -10,10 +10,9 @@ import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { Logger, Timers } from '../../runtime/ports.js';
 import type { GroupState } from '../../storage/storage-types.js';
 import { hasFilters, shapeRange, shapeScan, versionsRead, withRevision } from '../eval/range-response.js';
-import type { Scan } from '../eval/write-txn.js';
+import type { Scan } from '../eval/scan.js';
 import type { Interval } from '../format/key-range.js';
 import { isEmptyRange, isSingle, isToLast, NO_END } from '../format/key-range.js';
-import { scanAt } from '../format/scan.js';
 import type { Current } from '../format/state-records.js';
 import { Memory } from '../state/memory.js';
 import type { PendingDeletions } from '../state/pending-deletions.js';
@@ -38,7 +37,7 @@ import type { UserTableView } from '../tables/user-table.js';
 import { readNewest, readPast } from './command-reads.js';
 import { hashState, readHistory } from './history.js';
 import { PageCounts } from './page-counts.js';
-import { scanPast } from './past-range.js';
+import { HistoryPin, rangeIn } from './pinned-history.js';
 import { readRevisionPage } from './revision-page.js';
 
 export interface MvccOptions {
@@ -316,12 +315,12 @@ export class MvccReads {
 
   /**
    * Reads a range consistently at one revision: the requested one, or else the current one. Throws RpcError. With
-   * `take`, keys are streamed to it and the response contains none; this is for ranges that `rangeFast` cannot serve.
+   * `take`, keys are streamed to it and the response contains none, unless `triesFast` is set and `rangeFast` serves it.
    */
-  async range(request: RangeRequest, take?: TakeKeys): Promise<RangeResponse> {
+  async range(request: RangeRequest, take?: TakeKeys, triesFast = take === undefined): Promise<RangeResponse> {
     this.#checkRevision(request.revision);
     const { revision } = this;
-    const fast = take === undefined ? this.rangeFast(request) : undefined;
+    const fast = triesFast ? this.rangeFast(request) : undefined;
     if (fast !== undefined) return withRevision(fast, revision);
     const r = request.revision === revision ? { ...request, revision: 0 } : request;
     if (isEmptyRange(r.key, r.rangeEnd)) return withRevision(shapeRange(r, [], 0), revision);
@@ -351,31 +350,29 @@ export class MvccReads {
    * removes. However, if the client requested the revision, a compacted one is rejected, whichever partition has the
    * keys.
    */
-  async rangeAt(request: RangeRequest, revision: number): Promise<RangeResponse> {
+  async rangeAt(request: RangeRequest, revision: number, take?: TakeKeys): Promise<RangeResponse> {
     if (request.revision > 0 && revision < this.compactRevision) throw errors.compacted();
-    return this.range({ ...request, revision: revision < this.revision ? revision : 0 });
+    return this.range({ ...request, revision: revision < this.revision ? revision : 0 }, take, true);
   }
 
   async #rangePast(r: RangeRequest, take: TakeKeys | undefined): Promise<RangeResponse> {
-    const { versions, counters } = this.memory;
-    const { key, rangeEnd: end } = r;
+    const { memory } = this;
+    const state = { memory, counters: memory.counters, pages: this.#pages };
     const { view, revision, compactRevision } = await this.wholeView();
     try {
       if (r.revision > 0 && r.revision < compactRevision) throw errors.compacted();
-      const [at, wanted] = [r.revision || revision, versionsRead(r)];
-      // The key index describes the view's history only until a snapshot replaces the state.
-      const isSameState = (): boolean => counters === this.memory.counters;
-      const count = !isSingle(end) && isSameState() ? versions.countAt(at, key, end) : undefined;
-      const namesFrom = (from: string) => (isSameState() ? versions.namesAt(at, from, end) : undefined);
-      const scan =
-        count === undefined
-          ? scanAt(view, key, end, at, wanted)
-          : scanPast(view, { key, end, revision: at, wanted: Math.min(wanted, count), namesFrom });
-      const pages = isSameState() ? this.#pages : new PageCounts();
-      return withRevision(await pages.shape(scan, r, at, take, count), revision);
+      return withRevision(
+        await rangeIn({ ...state, view }, { ...r, revision: r.revision || revision }, take),
+        revision,
+      );
     } finally {
       await view.close();
     }
+  }
+
+  /** Call it before proposing a write that may defer reads. */
+  pinHistory(): HistoryPin {
+    return new HistoryPin(this.memory, this.writes);
   }
 
   #checkRevision(revision: number): void {
@@ -384,19 +381,13 @@ export class MvccReads {
   }
 
   /** Reads a range for the command being applied. */
-  protected async scan(scan: Scan): Promise<KeyValue[]> {
-    const { key, end, revision, consume, counted } = scan;
-    if (counted !== undefined) {
-      counted(this.memory.versions.count(key, end) ?? (await this.memory.versions.counted(key, end)));
-      return [];
-    }
-    if (consume !== undefined) return this.memory.versions.each(key, end, consume).then(() => []);
-    if (revision === 0) return readNewest(this.memory.versions, scan);
+  protected async scan(scan: Scan): Promise<void> {
+    if (scan.revision === 0) return readNewest(this.memory.versions, scan);
     // Historical reads use only the disk, so the changes of earlier commands must be flushed first.
     await this.writes.settle();
     const view = this.state.snapshot();
     try {
-      return await readPast(this.memory.versions, view, scan);
+      await readPast(this.memory.versions, view, scan);
     } finally {
       await view.close();
     }

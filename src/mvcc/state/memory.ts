@@ -26,6 +26,7 @@ import { LeaseTable } from '../tables/lease-table.js';
 import { Registry } from '../tables/registry.js';
 import type { KeyOwnershipOf } from '../tables/routing-record.js';
 import { TxnTable } from '../tables/txn-table.js';
+import { HistoryPins } from './history-pins.js';
 import { PendingDeletions } from './pending-deletions.js';
 import { Versions } from './versions.js';
 
@@ -36,6 +37,7 @@ export class Memory implements BaseState {
   readonly leases = new LeaseTable();
   readonly txns = new TxnTable();
   readonly answers = new IdempotencyTable();
+  readonly pins = new HistoryPins();
   counters = newCounters();
   appliedIndex = 0;
   appliedTerm = 0;

@@ -9,14 +9,12 @@
 // `WriteId.isolated`, share one more. A write is stored in one namespace, but looked up in all that may hold an earlier
 // attempt.
 
-import { type Answer, CallerAnswers, type DecidedAnswer, OnceWrite, type WriteId } from '../../../proto/gen/answers.js';
-import { DeleteRangeResponse, PutResponse, TxnResponse } from '../../../proto/gen/rpc.js';
-import { EMPTY } from '../../../proto/wire.js';
+import { type Answer, CallerAnswers, type DecidedAnswer, type WriteId } from '../../../proto/gen/answers.js';
 import { errors, invariant, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StateBatch } from '../../storage/storage-types.js';
 import { idempotencyRecordKey } from '../format/state-records.js';
-import { type Command, CommandKind, type Outcome } from '../state-machine-types.js';
+import type { CommandKind } from '../state-machine-types.js';
 import {
   belongsToOther,
   type Caller,
@@ -404,55 +402,4 @@ export class IdempotencyTable {
       this.#count(caller, answer.response.length, 1);
     }
   }
-}
-
-const idOf = ({ id }: OnceWrite): WriteId => {
-  invariant(id !== undefined, 'an idempotent write has no ID');
-  return id;
-};
-
-interface Applying {
-  readonly answers: IdempotencyTable;
-  readonly appliedIndex: number;
-  readonly revision: number;
-}
-
-/**
- * Applies a OnceWrite command: executes the write inside it, or returns the stored response if it was applied before.
- */
-export function once(store: Applying, command: Command, execute: (inner: Command) => Outcome): Outcome {
-  const write = OnceWrite.decode(command.payload);
-  const table = store.answers;
-  const id = idOf(write);
-  const { request } = write;
-  const kind = write.kind as CommandKind;
-  const known = table.find(id, kind, request);
-  if (known !== undefined) return { error: undefined, response: responseOf(known), revision: known.revision };
-  table.admit(id);
-  const keep = (outcome: Outcome): Outcome => {
-    // A rejected write changed nothing, so it gets no record and a retry is executed again.
-    if (outcome.error !== undefined) return outcome;
-    const fingerprint = fingerprintOf(kind, request);
-    const response = encodeResponse(outcome.response);
-    // A write that changes nothing still takes its sequencer revision.
-    const revision = Math.max(command.revision, store.revision);
-    const answer = { number: id.number, fingerprint, kind, revision, response, copied: 0, responseDropped: false };
-    table.keep(id, answer, store.appliedIndex + 1, table.exemptionOf(kind, request));
-    return outcome;
-  };
-  return keep(execute({ ...command, kind, payload: request }));
-}
-
-function encodeResponse(response: Outcome['response']): Uint8Array {
-  if (response.kind === 'put') return response.put.prevKv === undefined ? EMPTY : PutResponse.encode(response.put);
-  if (response.kind === 'deleteRange') return DeleteRangeResponse.encode(response.deleteRange);
-  invariant(response.kind === 'txn', 'only puts, deletes and transactions can be idempotent writes');
-  return TxnResponse.encode(response.txn);
-}
-
-function responseOf({ kind, response }: Answer): Outcome['response'] {
-  if (kind === CommandKind.put) return { kind: 'put', put: PutResponse.decode(response) };
-  if (kind === CommandKind.deleteRange)
-    return { kind: 'deleteRange', deleteRange: DeleteRangeResponse.decode(response) };
-  return { kind: 'txn', txn: TxnResponse.decode(response) };
 }

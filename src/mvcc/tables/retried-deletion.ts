@@ -2,7 +2,8 @@
 // find its idempotency record in the other form (deletion or transaction), and must recognize it as the same write.
 
 import type { Answer } from '../../../proto/gen/answers.js';
-import { DeleteRangeRequest, DeleteRangeResponse, TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
+import { DeleteRangeRequest, DeleteRangeResponse, TxnRequest } from '../../../proto/gen/rpc.js';
+import { decodeDeletion, decodeTxn, encodeDeletion, encodeTxn, responseOfDeletion } from '../format/long-responses.js';
 import { CommandKind } from '../state-machine-types.js';
 
 interface OtherForm {
@@ -20,8 +21,8 @@ export function otherFormOf(kind: number, request: Uint8Array): OtherForm | unde
       kind: CommandKind.txn,
       request: TxnRequest.encode({ success: [{ requestDeleteRange }] }),
       translate: (answer) => {
-        const deleted = TxnResponse.decode(answer.response).responses[0]?.responseDeleteRange ?? {};
-        return { ...answer, kind, response: DeleteRangeResponse.encode(deleted) };
+        const deleted = decodeTxn(answer.response).responses[0]?.responseDeleteRange ?? DeleteRangeResponse.empty();
+        return { ...answer, kind, response: encodeDeletion(deleted) };
       },
     };
   }
@@ -32,10 +33,10 @@ export function otherFormOf(kind: number, request: Uint8Array): OtherForm | unde
   return {
     kind: CommandKind.deleteRange,
     request: DeleteRangeRequest.encode(deletion),
-    translate: (answer) => {
-      const responseDeleteRange = DeleteRangeResponse.decode(answer.response);
-      const response = TxnResponse.encode({ succeeded: true, responses: [{ responseDeleteRange }] });
-      return { ...answer, kind, response };
-    },
+    translate: (answer) => ({
+      ...answer,
+      kind,
+      response: encodeTxn(responseOfDeletion(decodeDeletion(answer.response))),
+    }),
   };
 }

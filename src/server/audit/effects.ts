@@ -1,8 +1,9 @@
 // Extracts from a response what a successful request changed.
 
 import { SessionGrantResponse } from '../../../proto/gen/hexkeep.js';
-import { DeleteRangeResponse, LeaseGrantResponse, type TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
+import { LeaseGrantResponse, type TxnRequest, type TxnResponse } from '../../../proto/gen/rpc.js';
 import { type Codec, EMPTY } from '../../../proto/wire.js';
+import { decodeDeletion, decodeTxn } from '../../mvcc/format/long-responses.js';
 import { LongMessage } from '../../rpc/handlers.js';
 import type { Deletion, Effects, Span } from './record.js';
 
@@ -29,13 +30,13 @@ function addExecuted(request: TxnRequest, response: TxnResponse, puts: Span[], d
 }
 
 export function effectsOfDeletion(request: Span, response: unknown): Effects {
-  const { header, deleted } = decoded(DeleteRangeResponse, response);
+  const { header, deleted } = decoded({ decode: decodeDeletion }, response);
   return { revision: header?.revision, deleted: deletionOf(request, deleted) };
 }
 
 /** Do not call it for read-only transactions, whose responses may be huge. */
 export function effectsOfTxn(request: TxnRequest, response: unknown): Effects {
-  const txn = decoded(TxnResponse, response);
+  const txn = decoded({ decode: decodeTxn }, response);
   const [puts, deleted]: [Span[], Deletion[]] = [[], []];
   addExecuted(request, txn, puts, deleted);
   return { revision: txn.header?.revision, succeeded: txn.succeeded, puts, deleted };

@@ -238,7 +238,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     if (response instanceof LongMessage) {
       this.#shared.observer?.sent(response.bytes);
       this.record?.handled(Code.ok, this.#nowMs, this.raw.length, response.bytes);
-      return jsonOfPieces(type, response.pieces);
+      return jsonOfPieces(type, response.hasWholeFields ? response.pieces : [Buffer.concat(response.pieces)]);
     }
     const encoded = encodeRpcResponse(method, response);
     // The response of a write was not charged in advance.

@@ -85,8 +85,8 @@ export class Metering {
   }
 
   /**
-   * Limits writes that may return large responses. Such a response is built when the write is applied, and cannot wait
-   * for memory then.
+   * Limits writes that may return large responses. Previous values and small reads are collected when the write is
+   * applied, and cannot wait for memory then.
    */
   #bounded(info: MethodInfo<never>, handler: Handler): Handler {
     const isTxn = info.memory === 'txn';

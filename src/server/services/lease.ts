@@ -26,7 +26,7 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
     }),
     interceptor.unary(LeaseService.leaseRevoke, async (request, context) => {
       const { revision } = await lessor.revoke(request.ID, auth.requesterOf(context));
-      return { header: answers.header(home, answers.newest(revision)) };
+      return { header: answers.header(home, revision) };
     }),
     interceptor.bidi(LeaseService.leaseKeepAlive, (input, out) => {
       const unanswered = new PendingResponses(input, out);

@@ -161,8 +161,9 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     interceptor.unary(MaintenanceService.moveLeader, async (request) => {
       const { main } = router;
       if (!main.leadership.isLeader) throw errors.notLeader();
+      if (request.targetID === memberId) return { header: answers.headerNow() };
       const { voters } = main.store.confState;
-      if (request.targetID === memberId || !voters.includes(request.targetID)) throw errors.badLeaderTransferee();
+      if (!voters.includes(request.targetID)) throw errors.badLeaderTransferee();
       await main.transferLeadership(request.targetID);
       // The operator wants this member to lead no group, so transfer the others too. Leaders are rebalanced over time,
       // so a failed transfer is not an error.

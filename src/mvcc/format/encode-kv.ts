@@ -1,6 +1,6 @@
 // A specialized protobuf encoder for KeyValue, for speed: a large range has hundreds of thousands of them.
 
-import type { KeyValue } from '../../proto/gen/kv.js';
+import type { KeyValue } from '../../../proto/gen/kv.js';
 
 /** Writes a number in [0, 2^53) as a varint. Returns the offset after it. */
 export function writeVarint(out: Buffer, start: number, value: number): number {
@@ -18,7 +18,7 @@ export function writeVarint(out: Buffer, start: number, value: number): number {
   return at;
 }
 
-export function varintBytes(value: number): number {
+function varintBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 128)) bytes++;
   return bytes;
@@ -29,7 +29,7 @@ const numberBytes = (value: number): number => (value === 0 ? 0 : 1 + varintByte
 const bytesBytes = ({ length }: Uint8Array): number => (length === 0 ? 0 : 1 + varintBytes(length) + length);
 
 /** Encoded size of the lease field: a tag, and the ID's two's complement at seven bits per byte. */
-function leaseBytes(lease: bigint): number {
+export function leaseBytes(lease: bigint): number {
   if (lease === 0n) return 0;
   let bytes = 2;
   for (let rest = BigInt.asUintN(64, lease) >> 7n; rest > 0n; rest >>= 7n) bytes++;
@@ -69,8 +69,8 @@ export const kvBytes = (kv: KeyValue): number =>
   bytesBytes(kv.value) +
   leaseBytes(kv.lease);
 
-/** Maximum size of the tag and length prefix of an embedded message. */
-export const FIELD_HEAD_BYTES_MAX = 1 + 5;
+/** Size of an embedded message of `bytes`, with its tag and length prefix. */
+export const fieldBytes = (bytes: number): number => 1 + varintBytes(bytes) + bytes;
 
 /** Writes `kv` as a field with `tag`. `bytes` must be `kvBytes(kv)`. Returns the offset after the field. */
 export function writeKv(out: Buffer, start: number, tag: number, kv: KeyValue, bytes: number): number {
@@ -82,4 +82,55 @@ export function writeKv(out: Buffer, start: number, tag: number, kv: KeyValue, b
   at = writeNumber(out, at, 0x20, kv.version);
   at = writeBytes(out, at, 0x2a, kv.value);
   return writeLease(out, at, kv.lease);
+}
+
+/** The tags of `RangeResponse.kvs` and `DeleteRangeResponse.prev_kvs`. */
+export const KvsTag = { range: 0x12, deletion: 0x1a } as const;
+
+/** Key-values as the repeated field of a response. Each piece holds whole fields. */
+export interface EncodedKvs {
+  readonly pieces: readonly Uint8Array[];
+  readonly bytes: number;
+}
+
+/** Size of the first buffer of a `PieceWriter`. Each further one is twice as large, up to PIECE_BYTES_MAX. */
+const PIECE_BYTES_MIN = 4 * 1024;
+const PIECE_BYTES_MAX = 256 * 1024;
+
+/** Appends records to a list of buffers, which are outside the JavaScript heap and are never copied to grow. */
+export class PieceWriter implements EncodedKvs {
+  /** The buffer with the newest record. */
+  last: Buffer = Buffer.alloc(0);
+  bytes = 0;
+  allocatedBytes = 0;
+  readonly #full: Buffer[] = [];
+  #end = 0;
+  #nextBytes = PIECE_BYTES_MIN;
+
+  /** Returns the offset in `last` at which the caller must write `bytes`. */
+  append(bytes: number): number {
+    if (this.#end + bytes > this.last.length) {
+      if (this.#end > 0) this.#full.push(this.last.subarray(0, this.#end));
+      this.last = Buffer.allocUnsafeSlow(Math.max(bytes, this.#nextBytes));
+      this.allocatedBytes += this.last.length;
+      this.#nextBytes = Math.min(PIECE_BYTES_MAX, 2 * this.#nextBytes);
+      this.#end = 0;
+    }
+    this.#end += bytes;
+    this.bytes += bytes;
+    return this.#end - bytes;
+  }
+
+  /** The number of the piece that `last` is. */
+  get lastNumber(): number {
+    return this.#full.length;
+  }
+
+  piece(number: number): Buffer {
+    return this.#full[number] ?? this.last;
+  }
+
+  get pieces(): Buffer[] {
+    return this.#end === 0 ? [] : [...this.#full, this.last.subarray(0, this.#end)];
+  }
 }

@@ -1,13 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { RangeResponse } from '../../proto/gen/rpc.js';
+import { RangeRequest, RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
 import { FakeContext } from '../../test/fakes/call.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import { shapeRange } from '../mvcc/eval/range-response.js';
+import { piecesOfRange } from '../mvcc/format/long-responses.js';
+import type { RangeSource } from '../mvcc/read/range-streams.js';
 import { LongMessage } from '../rpc/handlers.js';
 import { MemoryBudget } from '../rpc/memory-budget.js';
+import type { Timers } from '../runtime/ports.js';
 import { realTimers } from '../runtime/real.js';
 import { messagesOf } from '../server/gateway/message-types.js';
 import { jsonOf, jsonOfPieces } from '../server/gateway/message-writer.js';
-import { RangeEncoder, type RangeEncoderDeps } from './responses.js';
+import type { NodeServices } from './node-services.js';
+import { RangeEncoder } from './range-encoder.js';
+import { ResponseEncoder } from './responses.js';
 
 const HEADER = RangeResponse.encode({ header: { clusterId: 5n, revision: 7 } }) as Buffer;
 const context = (budget = new MemoryBudget(2 ** 30, realTimers)) =>
@@ -24,15 +31,13 @@ function kvs(count: number, valueBytes: number): KeyValue[] {
   }));
 }
 
-function encode(
-  shared: RangeEncoderDeps,
+async function encode(
+  runtime: { timers: Timers },
   response: RangeResponse,
   caller = context(),
 ): Promise<Uint8Array | LongMessage> {
-  return new RangeEncoder(shared, caller).from(
-    () => response,
-    () => HEADER,
-  );
+  const responses = new ResponseEncoder({ clusterId: 5n, memberId: 0n, runtime } as NodeServices);
+  return responses.range(response, { leadership: { term: 0 } } as GroupHandle, 7, caller);
 }
 
 describe('a range response', () => {
@@ -82,5 +87,51 @@ describe('a range response', () => {
     caller.cancel();
     await expect(encoded).rejects.toThrow('context canceled');
     expect(caller.memory.bytes).toBe(0);
+  });
+});
+
+describe('a sorted range', () => {
+  const all = kvs(3_000, 0)
+    .map((kv, i) => ({ ...kv, version: i % 3, modRevision: (i * 7) % 500, value: Buffer.from(`${(i * 31) % 97}`) }))
+    .sort((a, b) => Buffer.compare(a.key, b.key));
+  const sourceOf =
+    (stored: KeyValue[], afterBatch = (): void => {}): RangeSource =>
+    async (request, take) => {
+      const response = shapeRange(request, stored, stored.length);
+      for (let at = 0; at < response.kvs.length; at += 100) {
+        await take(response.kvs.slice(at, at + 100));
+        afterBatch();
+      }
+      return { ...response, kvs: [] };
+    };
+
+  it.each(Object.entries(SortTarget))('by %s equals the range that is sorted as objects', async (_, sortTarget) => {
+    for (const sortOrder of Object.values(SortOrder)) {
+      for (const more of [
+        {},
+        { limit: 1 },
+        { limit: 700, keysOnly: true },
+        { limit: 3_000 },
+        { limit: 5, minModRevision: 9 },
+      ]) {
+        const request = { ...RangeRequest.empty(), sortTarget, sortOrder, ...more };
+        const found = await new RangeEncoder(realTimers, context()).read(request, sourceOf(all));
+        const expected = RangeResponse.encode(shapeRange(request, all, all.length));
+        expect(Buffer.concat(piecesOfRange(found)).equals(expected), JSON.stringify([sortOrder, more])).toBe(true);
+      }
+    }
+  });
+
+  it('is charged while it is read, and refused before it is complete if it can never fit', async () => {
+    const caller = context(new MemoryBudget(2_000_000, realTimers));
+    const request = { ...RangeRequest.empty(), sortOrder: SortOrder.DESCEND };
+    const held: number[] = [];
+    const source = sourceOf(kvs(2_000, 5_000), () => held.push(caller.memory.bytes));
+    await expect(new RangeEncoder(realTimers, caller).read(request, source)).rejects.toThrow('memory budget');
+    expect(held.length).toBeLessThan(8);
+    expect(held.every((bytes, batch) => bytes >= (batch + 1) * 500_000)).toBe(true);
+    expect(caller.memory.bytes).toBe(0);
+    // With a limit, the other keys are dropped on the way.
+    expect((await new RangeEncoder(realTimers, caller).read({ ...request, limit: 2 }, source)).more).toBe(true);
   });
 });

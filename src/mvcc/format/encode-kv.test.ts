@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { KeyValue } from '../../proto/gen/kv.js';
-import { RangeResponse } from '../../proto/gen/rpc.js';
-import { FIELD_HEAD_BYTES_MAX, kvBytes, writeKv } from './encode-kv.js';
+import { KeyValue } from '../../../proto/gen/kv.js';
+import { RangeResponse } from '../../../proto/gen/rpc.js';
+import { fieldBytes, kvBytes, writeKv } from './encode-kv.js';
 
 const NUMBERS = [0, 1, 127, 128, 300, 2 ** 31 - 1, 2 ** 31, 2 ** 32, 2 ** 40 + 5, Number.MAX_SAFE_INTEGER];
 const LEASES = [0n, 1n, 127n, 128n, 7_587_862_094_592_417_813n, 2n ** 63n - 1n, -1n, -(2n ** 63n)];
@@ -15,7 +15,7 @@ it('encodes key-values to the same bytes as the generated codec', () => {
       const whole = { ...KeyValue.empty(), ...kv } as KeyValue;
       const bytes = kvBytes(whole);
       expect(bytes).toBe(KeyValue.encode(whole).length);
-      const out = Buffer.alloc(bytes + FIELD_HEAD_BYTES_MAX);
+      const out = Buffer.alloc(fieldBytes(bytes));
       const end = writeKv(out, 0, 0x12, whole, bytes);
       expect(out.subarray(0, end).equals(RangeResponse.encode({ kvs: [whole] }))).toBe(true);
     }

@@ -1,0 +1,181 @@
+// Reads that are deferred until after apply, through one member's API.
+
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { SimRandom } from '../../jepsen-lite/runtime/random.js';
+import { CompactionRequest, KVService, type RequestOpInit, SortOrder, TxnRequest } from '../../proto/gen/rpc.js';
+import { IDEMPOTENCY_KEY } from '../../proto/metadata.js';
+import { FakeCaller } from '../../test/fakes/call.js';
+import { setClusterVersion } from '../../test/fakes/cluster-version.js';
+import { FakeNode, MEMBER } from '../../test/fakes/node.js';
+import { numberedKey, RequestShapes } from '../../test/fakes/request-shapes.js';
+import { features } from '../features.js';
+import { limits } from '../limits.js';
+import { encodeCommand } from '../mvcc/format/command.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
+import { EntryType } from '../raft/raft-types.js';
+import { realTimers } from '../runtime/real.js';
+import { createApi } from '../server/api.js';
+import { createMethods } from '../server/methods.js';
+
+const TXN = KVService.txn.path;
+const ALL = { key: numberedKey(0), rangeEnd: Buffer.from('k0') };
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
+
+const put = (number: number, bytes = 1): RequestOpInit => ({
+  requestPut: { key: numberedKey(number), value: Buffer.alloc(bytes, 'v') },
+});
+const once = (key: string) => ({ [IDEMPOTENCY_KEY]: key });
+
+async function member(keys: number, { version = features.deferredReads.since as number, bytes = 1 } = {}) {
+  const node = await FakeNode.create({ maxRequestBytes: 100_000 });
+  setClusterVersion(node.store, version);
+  const call = new FakeCaller(
+    createMethods(
+      createApi({
+        ...node.services,
+        runtime: { ...node.services.runtime, timers: { ...node.services.runtime.timers, defer: realTimers.defer } },
+      }),
+    ),
+  );
+  for (let number = 0; number < keys; number++) await call.unary(TXN, { success: [put(number, bytes)] });
+  const recordOf = (key: string) =>
+    node.store.answers.known({ name: `=${key}`, number: 0, settled: 0, user: '', isolated: true })?.answer;
+  return { node, call, recordOf };
+}
+
+describe.each([
+  ['before', features.deferredReads.since - 1],
+  ['after', features.deferredReads.since],
+])('%s the upgrade is finished', (when, version) => {
+  it.each([1, 2])('deferred reads return what reads during apply do, also to a retry (seed %i)', async (seed) => {
+    const random = new SimRandom(seed);
+    const shapes = new RequestShapes(random, 16, 5);
+    const [inline, deferring] = [await member(16, { version }), await member(16, { version })];
+    const retries: (() => Promise<void>)[] = [];
+    for (let i = 0; i < 150; i++) {
+      const [path, request] =
+        random.float() < 0.1
+          ? [KVService.deleteRange.path, shapes.deletion()]
+          : [TXN, shapes.txn(inline.node.store.revision)];
+      const metadata = i % 3 === 0 ? {} : once(`${i}`);
+      Object.assign(limits, usual);
+      const expected = await inline.call.unary(path, request, metadata);
+      Object.assign(limits, {
+        applyReadKeysMax: random.below(6),
+        massDeletionKeys: random.below(6),
+        massDeletionSliceKeys: 2,
+      });
+      const check = async (): Promise<void> =>
+        expect(await deferring.call.unary(path, request, metadata), `request ${i}`).toEqual(expected);
+      await check();
+      await deferring.node.store.massDeletion;
+      await new Promise(setImmediate);
+      if (inline.recordOf(`${i}`) !== undefined) retries.push(check);
+      // Members of the previous release store the whole response.
+      const stored = [inline, deferring].map(({ recordOf }) =>
+        Buffer.from(recordOf(`${i}`)?.response ?? []).toString('hex'),
+      );
+      if (when === 'before') expect(stored[1]).toBe(stored[0]);
+    }
+    expect(retries.length).toBeGreaterThan(50);
+    for (const retry of retries) await retry();
+  });
+});
+
+it('a read between two writes sees the first and not the second, even if a compaction follows at once', async () => {
+  const { node, call } = await member(4);
+  Object.assign(limits, { applyReadKeysMax: 0 });
+  const { store } = node;
+  const apply = store.apply.bind(store);
+  let physical: Promise<void> | undefined;
+  store.onApplied((_, { response }) => {
+    if (response.kind === 'compact') physical = response.physical;
+  });
+  const compaction = encodeCommand(
+    CommandKind.compact,
+    MEMBER,
+    0,
+    CompactionRequest.encode({ revision: store.revision + 1 }),
+  );
+  vi.spyOn(store, 'apply').mockImplementationOnce((entries) =>
+    apply([...entries, { term: 7, index: store.appliedIndex + 2, type: EntryType.normal, data: compaction }]),
+  );
+  // Delay the response, so that the history would be removed before it is read.
+  const { propose } = node.group;
+  vi.spyOn(node.group, 'propose').mockImplementationOnce(async (...command) => {
+    const result = await propose(...command);
+    for (let i = 0; i < 20; i++) await new Promise(setImmediate);
+    return result;
+  });
+  const success = [
+    put(0),
+    { requestRange: ALL },
+    put(1),
+    { requestDeleteRange: { key: numberedKey(2), prevKv: true } },
+  ];
+  const { responses } = await call.unary(TXN, { success });
+  expect(responses[1].responseRange.kvs.map(({ version }: { version: number }) => version)).toEqual([2, 1, 1, 1]);
+  expect(responses[3].responseDeleteRange.prevKvs).toMatchObject([{ key: numberedKey(2) }]);
+  expect(store.compactRevision).toBe(store.revision);
+  await physical;
+});
+
+it('a retry after a compaction gets small reads, and is told that the write took effect if they were large', async () => {
+  const { node, call } = await member(4);
+  Object.assign(limits, { applyReadKeysMax: 3 });
+  const requests = [1, 0].map((limit) => ({ success: [put(0), { requestRange: { ...ALL, limit } }] }));
+  const first = await call.unary(TXN, requests[0], once('small'));
+  await call.unary(TXN, requests[1], once('large'));
+  await call.unary(TXN, { success: [put(0)] });
+  const { revision } = node.store;
+  await call.unary(KVService.compact.path, { revision });
+  expect(await call.unary(TXN, requests[0], once('small'))).toEqual(first);
+  expect(await call.refusal(TXN, requests[1], once('large'))).toMatch(/^6 .* has taken effect.* has been compacted/);
+  expect(node.store.revision).toBe(revision);
+});
+
+describe('the size check of a write', () => {
+  const setUp = async () => {
+    const started = await member(100, { bytes: 1_000 });
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 150_000 });
+    return started;
+  };
+  const ranges = (count: number, more: object = {}): RequestOpInit[] =>
+    Array(count).fill({ requestRange: { ...ALL, ...more } });
+
+  it.each([
+    ['all data in each branch', { success: [put(0), ...ranges(1)], failure: ranges(1) }],
+    ['ranges with a limit', { success: [put(0), ...ranges(20, { limit: 1 })] }],
+    ['sorted ranges with a limit', { success: [put(0), ...ranges(20, { limit: 1, sortOrder: SortOrder.DESCEND })] }],
+    ['key names', { success: [put(0), ...ranges(20, { keysOnly: true })] }],
+    ['counts', { success: [put(0), ...ranges(20, { countOnly: true })] }],
+  ])('admits %s', async (_, request) => {
+    const { call } = await setUp();
+    const { responses } = await call.unary(TXN, request, once('a'));
+    expect(responses.at(-1).responseRange.count).toBe(100);
+  });
+
+  it('refuses a response that cannot fit before the write is logged', async () => {
+    const { node, call } = await setUp();
+    const { appliedIndex } = node.store;
+    const nested = { success: [put(0), ...ranges(1), { requestTxn: { failure: ranges(1) } }] };
+    expect(await call.refusal(TXN, nested)).toContain('split the transaction');
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 50_000 });
+    const requestDeleteRange = { ...ALL, prevKv: true };
+    expect(await call.refusal(KVService.deleteRange.path, requestDeleteRange)).toContain('without prev_kv');
+    expect(await call.refusal(TXN, { success: [{ requestDeleteRange }] })).toContain('without prev_kv');
+    expect(node.store.appliedIndex).toBe(appliedIndex);
+  });
+
+  it('reads nothing for a queue claim, whatever the backlog and the other data', async () => {
+    const { node, call } = await member(100, { bytes: 1_000 });
+    const scans = vi.spyOn(node.store, 'range');
+    const claim = TxnRequest.decode(
+      TxnRequest.encode({ success: [put(0), ...ranges(2, { limit: 1 }), ...ranges(3, { countOnly: true })] }),
+    );
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 201_000 });
+    await call.unary(TXN, claim, once('a'));
+    expect(scans).not.toHaveBeenCalled();
+  });
+});

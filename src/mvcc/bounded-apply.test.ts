@@ -1,0 +1,84 @@
+// The invariant that no log entry needs unbounded memory to apply, measured by what a replica reads and returns.
+
+import { afterEach, expect, it } from 'vitest';
+import { SimRandom } from '../../jepsen-lite/runtime/random.js';
+import { OnceWrite } from '../../proto/gen/answers.js';
+import { type RequestOpInit, TxnRequest, type TxnResponse } from '../../proto/gen/rpc.js';
+import { CountingState } from '../../test/fakes/counting-state.js';
+import { Replica } from '../../test/fakes/replica.js';
+import { numberedKey, RequestShapes } from '../../test/fakes/request-shapes.js';
+import { errors } from '../errors.js';
+import { limits } from '../limits.js';
+import { type ApplyResult, CommandKind } from './state-machine-types.js';
+
+const KEYS = 6_000;
+const ALL = { key: numberedKey(0), rangeEnd: numberedKey(KEYS) };
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
+
+const put = (number: number): RequestOpInit => ({ requestPut: { key: numberedKey(number), value: Buffer.from('v') } });
+/** The request that made every member run out of heap, again at every start. */
+const PUT_AND_LISTS = TxnRequest.encode({ success: [put(0), ...Array(8).fill({ requestRange: ALL })] });
+const idOf = (name: string) => ({ name, number: 0, settled: 0, user: '', isolated: true });
+const onceOf = (name: string, request: Uint8Array, defersReads: boolean): Uint8Array =>
+  OnceWrite.encode({ id: idOf(name), kind: CommandKind.txn, request, defersReads });
+
+async function filled() {
+  const state = new CountingState();
+  const replica = await Replica.on(state);
+  for (let at = 0; at < KEYS; at += 1_000) {
+    await replica.run(
+      CommandKind.txn,
+      TxnRequest.encode({ success: Array.from({ length: 1_000 }, (_, i) => put(at + i)) }),
+    );
+  }
+  state.resetReads();
+  return { state, replica };
+}
+
+const objectsIn = ({ responses }: TxnResponse): number =>
+  responses.reduce(
+    (sum, { responseRange, responseDeleteRange, responseTxn }) =>
+      sum + (responseTxn ? objectsIn(responseTxn) : (responseRange?.kvs ?? responseDeleteRange?.prevKvs ?? []).length),
+    0,
+  );
+const objectsOf = ({ response }: ApplyResult): number =>
+  response.kind === 'txn' ? objectsIn(response.txn) : Number.NaN;
+
+it.each([
+  ['without an idempotency key', CommandKind.txn, PUT_AND_LISTS],
+  ['with an idempotency key', CommandKind.once, onceOf('a', PUT_AND_LISTS, true)],
+])('a put with large ranges reads a fixed number of keys %s', async (_, kind, payload) => {
+  const { state, replica } = await filled();
+  expect(objectsOf(await replica.run(kind, payload))).toBe(0);
+  // One more key shows that the range is larger, and one more is read because the put might have replaced it.
+  expect(state.reads.records).toBe(limits.applyReadKeysMax + 2);
+  expect(replica.store.answers.known(idOf('a'))?.answer?.response.length ?? 0).toBeLessThan(200);
+});
+
+it('no request shape returns more key-values from apply than the limit', async () => {
+  const { replica } = await filled();
+  const shapes = new RequestShapes(new SimRandom(1), KEYS, 100);
+  for (let i = 0; i < 30; i++) {
+    const request = TxnRequest.encode(shapes.txn(replica.store.revision));
+    const result = await replica.run(CommandKind.once, onceOf(`${i}`, request, i % 2 === 0));
+    expect(objectsOf(result)).toBeLessThanOrEqual(limits.applyReadKeysMax);
+  }
+});
+
+it('an entry of the previous release keeps its whole response encoded, also for a retry', async () => {
+  const { replica } = await filled();
+  const payload = onceOf('a', PUT_AND_LISTS, false);
+  for (const _attempt of ['first', 'retry']) expect(objectsOf(await replica.run(CommandKind.once, payload))).toBe(0);
+  expect(replica.store.answers.known(idOf('a'))?.answer?.response.length).toBeGreaterThan(8 * KEYS * 20);
+});
+
+it('an entry of the previous release stops reading once its response cannot be stored', async () => {
+  const { state, replica } = await filled();
+  Object.assign(limits, { idempotencyBytesMax: 30_000, idempotencyPerUserBytesMin: 1_000 });
+  const payload = onceOf('a', PUT_AND_LISTS, false);
+  const { error, revision } = await replica.run(CommandKind.once, payload);
+  expect([error, state.reads.records < KEYS]).toEqual([undefined, true]);
+  expect((await replica.run(CommandKind.once, payload)).error?.message).toBe(errors.responseNotKept().message);
+  expect(replica.store.revision).toBe(revision);
+});

@@ -1,0 +1,165 @@
+// Serves the reads that a write has deferred (eval/response-reads.ts), from its request, its response and history.
+//
+// A transaction at revision R changes each key at most once. An operation therefore sees a key as it is at R if an earlier
+// operation has changed it, and otherwise as it was at R - 1. Nothing else is needed, so any member can do this, also for a
+// retry.
+
+import {
+  type DeleteRangeRequest,
+  type RangeRequest,
+  RequestOp,
+  type TxnRequest,
+  type TxnResponse,
+} from '../../../proto/gen/rpc.js';
+import { toName } from '../../bytes.js';
+import { invariant } from '../../errors.js';
+import { isDeferredRange, lacksPreviousKeys, previousKeysOf } from '../eval/response-reads.js';
+import type { Bounds } from '../eval/scan.js';
+import { KvsTag } from '../format/encode-kv.js';
+import { type Interval, intervalOf, isSingle, rangeOf, watchSpan } from '../format/key-range.js';
+import type { LongDeletion, LongRange } from '../format/long-responses.js';
+import type { TakeKeys } from '../state-machine-types.js';
+import { LimitedKeys, type RangeSource } from './range-streams.js';
+
+/** Reads a range from `source`, and encodes its key-values, if at all, as fields with `tag`. */
+export type ReadRange = (request: RangeRequest, source: RangeSource, tag: number) => Promise<LongRange>;
+
+interface Written extends Interval {
+  readonly isDeletion: boolean;
+}
+
+interface Deferred {
+  readonly request: RangeRequest;
+  /** The old revision that the request names; 0 if it reads the transaction's own state. */
+  readonly past: number;
+  /** The number of writes before it. */
+  readonly position: number;
+  readonly tag: number;
+  complete(found: LongRange): void;
+}
+
+/** A deletion as a transaction with that one operation. */
+export const txnOfDeletion = (requestDeleteRange: DeleteRangeRequest): TxnRequest => ({
+  compare: [],
+  success: [{ ...RequestOp.empty(), requestDeleteRange }],
+  failure: [],
+});
+
+/** Whether the request can have deferred reads: all can, except the first read of a single key. */
+export function mayDeferReads(request: TxnRequest): boolean {
+  const weigh = ({ success, failure }: TxnRequest): number => Math.max(weighOps(success), weighOps(failure));
+  const weighOps = (ops: readonly RequestOp[]): number => {
+    let weight = 0;
+    for (const { requestRange, requestDeleteRange, requestTxn } of ops) {
+      const read = requestRange ?? (requestDeleteRange?.prevKv ? requestDeleteRange : undefined);
+      if (read !== undefined) weight += isSingle(read.rangeEnd) ? 1 : 2;
+      else if (requestTxn !== undefined) weight += weigh(requestTxn);
+    }
+    return weight;
+  };
+  return weigh(request) > 1;
+}
+
+const NO_KEYS: Interval = { start: '', end: '' };
+
+function intervalIn({ key, rangeEnd }: Bounds): Interval {
+  const span = watchSpan(key, rangeEnd);
+  return span === undefined ? NO_KEYS : intervalOf(span);
+}
+
+export class DeferredReads {
+  readonly #revision: number;
+  /** The operations that changed keys, in the order in which they ran. */
+  readonly #writes: Written[] = [];
+  readonly #reads: Deferred[] = [];
+
+  /** `revision` is that of the response's header. */
+  constructor(request: TxnRequest, response: TxnResponse, revision: number) {
+    this.#revision = revision;
+    this.#find(request, response);
+  }
+
+  get isEmpty(): boolean {
+    return this.#reads.length === 0;
+  }
+
+  #find({ success, failure }: TxnRequest, { succeeded, responses }: TxnResponse): void {
+    for (const [i, op] of (succeeded ? success : failure).entries()) {
+      const response = responses[i];
+      invariant(response !== undefined, 'the response of a transaction lacks an operation');
+      const { responseRange, responseDeleteRange, responseTxn } = response;
+      if (op.requestRange && responseRange) this.#findInRange(op.requestRange, responseRange);
+      else if (op.requestDeleteRange && responseDeleteRange)
+        this.#findInDeletion(op.requestDeleteRange, responseDeleteRange);
+      else if (op.requestTxn && responseTxn) this.#find(op.requestTxn, responseTxn);
+      else {
+        const put = op.requestPut ?? op.requestAdd;
+        invariant(put !== undefined, 'the response of a transaction does not match its request');
+        this.#writes.push({ ...intervalOf({ key: toName(put.key), end: undefined }), isDeletion: false });
+      }
+    }
+  }
+
+  #findInRange(request: RangeRequest, response: LongRange): void {
+    if (!isDeferredRange(response)) return;
+    const { header } = response;
+    const past = request.revision > 0 && request.revision < (header?.revision ?? 0) ? request.revision : 0;
+    const complete = (found: LongRange): void => void Object.assign(response, found, { header });
+    this.#reads.push({ request, past, position: this.#writes.length, tag: KvsTag.range, complete });
+  }
+
+  #findInDeletion(request: DeleteRangeRequest, response: LongDeletion): void {
+    if (lacksPreviousKeys(request, response)) {
+      const complete = ({ kvs, encoded }: LongRange): void =>
+        void Object.assign(response, { prevKvs: kvs }, encoded && { encoded });
+      const position = this.#writes.length;
+      this.#reads.push({ request: previousKeysOf(request), past: 0, position, tag: KvsTag.deletion, complete });
+    }
+    if (response.deleted > 0) this.#writes.push({ ...intervalIn(request), isDeletion: true });
+  }
+
+  /** Completes the response in place. `history` must serve each request at the revision that it names. */
+  async serve(history: RangeSource, read: ReadRange): Promise<void> {
+    for (const deferred of this.#reads) {
+      const source: RangeSource = (request, take) =>
+        deferred.past > 0 ? history(request, take) : this.#readParts(history, request, deferred.position, take);
+      deferred.complete(await read(deferred.request, source, deferred.tag));
+    }
+  }
+
+  async #readParts(history: RangeSource, request: RangeRequest, position: number, take: TakeKeys): Promise<LongRange> {
+    const keys = new LimitedKeys(request, take);
+    for (const { start, end, revision } of this.#partsOf(intervalIn(request), position)) {
+      const bounds = rangeOf({ key: start, end: end === `${start}\0` ? undefined : end });
+      const countOnly = request.countOnly || keys.more;
+      const { kvs, count } = await history(
+        { ...request, ...bounds, revision, limit: keys.partLimit, countOnly },
+        keys.take,
+      );
+      await keys.take(kvs);
+      keys.count += count;
+    }
+    return keys.response;
+  }
+
+  /**
+   * Divides a range by the revision at which its keys are read. Keys that the transaction has deleted are left out instead
+   * of being read at its revision, because a mass deletion may not be stored completely yet.
+   */
+  *#partsOf(range: Interval, position: number): Generator<Interval & { readonly revision: number }> {
+    const overlaps = ({ start, end }: Interval): boolean => start < range.end && range.start < end;
+    const isChangedLater = this.#writes.slice(position).some(overlaps);
+    const revision = isChangedLater ? this.#revision - 1 : this.#revision;
+    const earlier = this.#writes
+      .slice(0, position)
+      .filter((write) => overlaps(write) && (write.isDeletion || isChangedLater))
+      .sort((a, b) => (a.start < b.start ? -1 : 1));
+    let from = range.start;
+    for (const { start, end, isDeletion } of earlier) {
+      if (from < start) yield { start: from, end: start, revision };
+      if (!isDeletion) yield { start, end, revision: this.#revision };
+      if (from < end) from = end;
+    }
+    if (from < range.end) yield { start: from, end: range.end, revision };
+  }
+}

@@ -1,0 +1,84 @@
+// Reads ranges at old revisions from a frozen view.
+
+import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
+import type { StateSnapshot } from '../../storage/storage-types.js';
+import { versionsRead } from '../eval/range-response.js';
+import { isSingle } from '../format/key-range.js';
+import { scanAt } from '../format/scan.js';
+import type { Memory } from '../state/memory.js';
+import type { WriteBehind } from '../state/write-behind.js';
+import type { TakeKeys } from '../state-machine-types.js';
+import { PageCounts } from './page-counts.js';
+import { scanPast } from './past-range.js';
+import type { RangeSource } from './range-streams.js';
+
+export interface PastState {
+  readonly memory: Memory;
+  /** The counters that `memory` had before `view` was requested. They are replaced together with the state. */
+  readonly counters: object;
+  readonly view: StateSnapshot;
+  readonly pages: PageCounts;
+}
+
+/** `r.revision` must be set, and the view must have its history. */
+export function rangeIn(
+  { memory, counters, view, pages }: PastState,
+  r: RangeRequest,
+  take?: TakeKeys,
+): Promise<RangeResponse> {
+  const { versions } = memory;
+  const { key, rangeEnd: end, revision } = r;
+  const wanted = versionsRead(r);
+  // The key index describes the view's history only until a snapshot replaces the state.
+  const isSameState = (): boolean => counters === memory.counters;
+  const count = !isSingle(end) && isSameState() ? versions.countAt(revision, key, end) : undefined;
+  const namesFrom = (from: string) => (isSameState() ? versions.namesAt(revision, from, end) : undefined);
+  const scan =
+    count === undefined
+      ? scanAt(view, key, end, revision, wanted)
+      : scanPast(view, { key, end, revision, wanted: Math.min(wanted, count), namesFrom });
+  return (isSameState() ? pages : new PageCounts()).shape(scan, r, revision, take, count);
+}
+
+/** Keeps the revisions readable that are not compacted when it is created, and all later ones. It must be released. */
+export class HistoryPin {
+  readonly #memory: Memory;
+  readonly #writes: WriteBehind;
+  readonly #counters: object;
+
+  constructor(memory: Memory, writes: WriteBehind) {
+    this.#memory = memory;
+    this.#writes = writes;
+    this.#counters = memory.counters;
+    memory.pins.add(this);
+  }
+
+  get #isValid(): boolean {
+    return this.#memory.pins.has(this) && this.#counters === this.#memory.counters;
+  }
+
+  /**
+   * Runs `read` on the history that is applied now, and releases the pin. Resolves to false, without running it, if the
+   * state has been replaced. This does not wait for the sweep of a mass deletion, so `read` must not ask for keys at a
+   * revision at which one has deleted them.
+   */
+  async read(read: (history: RangeSource) => Promise<void>): Promise<boolean> {
+    if (!this.#isValid) return false;
+    const { view } = await this.#writes.frozen();
+    try {
+      if (!this.#isValid) return false;
+      // The view keeps the history from here on.
+      this.release();
+      const state = { memory: this.#memory, counters: this.#counters, view, pages: new PageCounts() };
+      await read((request, take) => rangeIn(state, request, take));
+      return true;
+    } finally {
+      await view.close();
+    }
+  }
+
+  /** Idempotent. */
+  release(): void {
+    this.#memory.pins.release(this);
+  }
+}
