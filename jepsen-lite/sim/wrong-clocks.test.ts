@@ -57,14 +57,29 @@ describe('JWTs', () => {
       expect(areRight()).toEqual(ALL.map(() => offsetMs === 0));
     }
   });
+
+  it('are renewed by a client that finds its token expired only in a second attempt', async () => {
+    await start(JWT_CONFIG);
+    const { world, network, names, nodes } = cluster;
+    const { kv } = cluster.client('c', { callTimeoutMs: 20_000 });
+    await world.wait(kv.put('k', 'v'), 20_000);
+    for (const { clock } of nodes.values()) clock.wallOffsetMs = HOUR_MS;
+    await world.advance(RENEWED_MS);
+    // The first attempt gets half of the timeout, and no response.
+    for (const name of names) network.cut('c', name);
+    world.after(11_000, () => network.healAll());
+    expect(String((await world.wait(kv.get('k'), 30_000))?.value)).toBe('v');
+  });
 });
 
-it('a simple token stays valid when a member whose clock is ahead leads', async () => {
+it('a simple token stays valid when a member whose clock is ahead leads, and when all clocks step', async () => {
   await start({});
   const { username, password } = cluster.credentials ?? { username: '', password: '' };
   const authOf = (name: string) => cluster.node(name)?.services.auth;
   const token = await cluster.world.wait(authOf('n1')?.authenticate(username, password) as Promise<string>, 5_000);
   await leadWithWrongClock(MONTH_MS);
+  for (const { clock } of cluster.nodes.values()) clock.wallOffsetMs = MONTH_MS;
+  await cluster.world.advance(RENEWED_MS);
   const users = cluster.names.map(
     (name) => authOf(name)?.identify({ metadata: new Map([['token', token]]) }).user.name,
   );

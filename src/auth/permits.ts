@@ -246,7 +246,6 @@ class PermitGranter {
     this.#waiters.wake();
     const voters = [...system.store.memberTable.members.values()].filter((m) => !m.isLearner).map((m) => m.ID);
     const wall = this.#walls.range(voters);
-    if (wall !== undefined) time.learn(wall.earliestMs);
     const comparesClocks = !voters.some((voter) => this.#withoutWall.has(voter));
     return Permit.encode({ granted, nowMs: time.nowMs, comparesClocks, wall });
   }

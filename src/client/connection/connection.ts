@@ -205,6 +205,7 @@ export class EndpointsConnection implements Connection {
     const isRepeatable = write !== undefined && this.#retryWrites;
     const mayRepeat = (): boolean => kind === 'read' || (isRepeatable && this.#can(IDEMPOTENCY_CAPABILITY));
     const login = needsToken(path) ? this.#login : undefined;
+    let hasRenewed = false;
     for (let attempt = 0; ; attempt++) {
       const identity = login === undefined ? undefined : await login.metadata();
       const preferred = allowsStale ? this.#nearestFor(key) : attempt === 0 ? this.#leaderOf(key) : undefined;
@@ -224,7 +225,10 @@ export class EndpointsConnection implements Connection {
         if (!(error instanceof RpcError)) throw error;
         failure = error;
       }
-      if (identity !== undefined && attempt === 0 && login?.isOutdated(failure, identity) === true) continue;
+      if (identity !== undefined && login?.isOutdated(failure, identity) === true && !hasRenewed) {
+        hasRenewed = true;
+        continue;
+      }
       if (!failure.retryable) {
         if (!REFUSALS.has(failure.code)) onUncertain(failure);
         if (kind === 'once') deadlineMs = Math.min(deadlineMs, sentAtMs + WRITE_RETRY_WINDOW_MS);
