@@ -1,10 +1,12 @@
 // The real clock, random numbers, password hashing and timers.
 
-import { randomBytes, scrypt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
+import { limits } from '../limits.js';
 import { startTimer } from '../timer.js';
 import { every } from './intervals.js';
 import type { Clock, HashBcrypt, Random, Scrypt, Timers, VerifyBcrypt } from './ports.js';
+import { ScryptThreads } from './scrypt-threads.js';
 
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),
@@ -17,16 +19,7 @@ export const realRandom: Random = {
   uint64: () => randomBytes(8).readBigUInt64LE(0),
 };
 
-/** Runs on libuv's thread pool. */
-export const realScrypt: Scrypt = (password, salt, { log2N, r, p }, bytes) =>
-  new Promise((resolve, reject) => {
-    const N = 2 ** log2N;
-    // Node.js refuses to exceed `maxmem`, and needs slightly more than the 128 · N · r bytes of RFC 7914.
-    scrypt(password, salt, bytes, { N, r, p, maxmem: 256 * N * r }, (error, key) => {
-      if (error === null) resolve(key);
-      else reject(error);
-    });
-  });
+export const realScrypt: Scrypt = new ScryptThreads(limits.passwordHashesMax).scrypt;
 
 /** Runs on libuv's thread pool. The addon is loaded only if a user that was imported from etcd logs in. */
 export const realVerifyBcrypt: VerifyBcrypt = async (password, hash) =>

@@ -1,0 +1,23 @@
+import { scryptSync } from 'node:crypto';
+import { expect, it } from 'vitest';
+import { ScryptThreads } from './scrypt-threads.js';
+
+const SALT = Buffer.from('salt');
+const COST = { log2N: 4, r: 8, p: 1 };
+const threads = new ScryptThreads(2);
+const hash = async (password: string, cost = COST): Promise<Buffer> =>
+  Buffer.from(await threads.scrypt(password, SALT, cost, 32));
+const expected = (password: string): Buffer => scryptSync(password, SALT, 32, { N: 16, r: 8, p: 1 });
+
+it('uses one thread for consecutive hashes, and at most its limit for concurrent ones', async () => {
+  const passwords = ['a', 'b', '', 'pässword', 'e'];
+  for (const password of passwords) expect(await hash(password)).toEqual(expected(password));
+  expect(threads.count).toBe(1);
+  expect(await Promise.all(passwords.map((password) => hash(password)))).toEqual(passwords.map(expected));
+  expect(threads.count).toBe(2);
+});
+
+it('rejects an invalid cost, and goes on', async () => {
+  await expect(hash('a', { log2N: 17, r: 1, p: 1 })).rejects.toThrow(/scrypt/i);
+  expect(await hash('a')).toEqual(expected('a'));
+});

@@ -1,0 +1,74 @@
+// Computes scrypt on a few threads of its own. glibc keeps the 16 MiB of a hash in the arena of the thread that computed
+// it, so on libuv's pool of 16 threads, logins would leave 16 such blocks behind.
+
+import { Worker } from 'node:worker_threads';
+import type { Scrypt } from './ports.js';
+
+/** Inline, so that it also works in the CommonJS build and in bundles. */
+const SOURCE = `
+  const { scryptSync } = require('node:crypto');
+  const { parentPort } = require('node:worker_threads');
+  parentPort.on('message', (args) => {
+    try {
+      parentPort.postMessage(scryptSync(...args));
+    } catch (error) {
+      parentPort.postMessage(error.message);
+    }
+  });`;
+
+interface Pending {
+  resolve(key: Uint8Array): void;
+  reject(error: Error): void;
+}
+
+interface Thread {
+  readonly worker: Worker;
+  /** Oldest first. The thread keeps the process alive only while this is not empty. */
+  readonly pending: Pending[];
+}
+
+export class ScryptThreads {
+  readonly #countMax: number;
+  /** Idle threads are kept: a new thread may get another arena, and would leave another block there. */
+  readonly #threads = new Set<Thread>();
+
+  constructor(countMax: number) {
+    this.#countMax = countMax;
+  }
+
+  get count(): number {
+    return this.#threads.size;
+  }
+
+  readonly scrypt: Scrypt = (password, salt, { log2N, r, p }, bytes) =>
+    new Promise((resolve, reject) => {
+      const N = 2 ** log2N;
+      const { worker, pending } = this.#leastBusy();
+      // Node.js refuses to exceed `maxmem`, and needs slightly more than the 128 · N · r bytes of RFC 7914.
+      worker.postMessage([password, salt, bytes, { N, r, p, maxmem: 256 * N * r }]);
+      pending.push({ resolve, reject });
+      worker.ref();
+    });
+
+  #leastBusy(): Thread {
+    const [best] = [...this.#threads].sort((a, b) => a.pending.length - b.pending.length);
+    return best !== undefined && (best.pending.length === 0 || this.count >= this.#countMax) ? best : this.#start();
+  }
+
+  #start(): Thread {
+    const worker = new Worker(SOURCE, { eval: true, execArgv: [] });
+    const thread: Thread = { worker, pending: [] };
+    worker.on('message', (result: Uint8Array | string) => {
+      const request = thread.pending.shift();
+      if (thread.pending.length === 0) worker.unref();
+      if (typeof result === 'string') request?.reject(new Error(result));
+      else request?.resolve(result);
+    });
+    worker.on('error', (error: Error) => {
+      this.#threads.delete(thread);
+      for (const request of thread.pending.splice(0)) request.reject(error);
+    });
+    this.#threads.add(thread);
+    return thread;
+  }
+}
