@@ -28,7 +28,9 @@ class Pair {
       removed = () => {},
     }: ProcessOptions = {},
   ): Transport {
-    const warn = (fields: object): void => void this.refusals.push(String((fields as { reason: string }).reason));
+    const warn = (fields: object, message: string): void => {
+      if (message !== 'a peer has not connected') this.refusals.push(String((fields as { reason: string }).reason));
+    };
     const node = new SimNode(machine, this.world, this.#network);
     this.machines.set(machine, node);
     const runtime = node.runtime(self === 2n ? { ...QUIET, warn } : QUIET);

@@ -17,6 +17,7 @@ import type { Link, Listener, Runtime, Timer } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
 import type { Admission } from './admission.js';
 import { Inbox } from './inbox.js';
+import { OutageLog } from './outage-log.js';
 import { Peer, type PeerEvents } from './peer.js';
 import { decodeFrame } from './wire.js';
 
@@ -95,10 +96,13 @@ export class Transport {
   /** Removed members, which are refused with that reason. Invariant: none of them is in `peers`. */
   #removed: ReadonlySet<NodeId> = new Set();
   readonly #links = new Map<NodeId, Link>();
+  readonly #outages: OutageLog;
   readonly #startedMs: number;
   readonly #features: number;
   /** Streams on which a refusal or removal notice was sent, with the timers that close them. */
   readonly #lingering = new Map<Link, Timer>();
+  /** Why this side closed a link before the greeting was complete. */
+  readonly #abandoned = new WeakMap<Link, string>();
   /** Links with a probe in flight. */
   readonly #probed = new Set<Link>();
   /** When each refusal was last logged. */
@@ -118,6 +122,7 @@ export class Transport {
     this.#runtime = runtime;
     this.#silentTicksMax = silentTicksMax;
     this.#events = events;
+    this.#outages = new OutageLog(self, runtime);
     this.#features = ACCEPTS_BATCHES | (keepsPromises === true ? KEEPS_PROMISES : 0);
     this.#startedMs = Math.trunc(runtime.clock.wallMs());
   }
@@ -173,7 +178,9 @@ export class Transport {
 
   /** Adds a member as a peer. The other side does the same, and the node with the smaller ID dials. */
   add(target: PeerAddress): void {
-    if (target.id === this.#self || this.peers.has(target.id)) return;
+    if (target.id === this.#self) return;
+    if (!this.#closed) this.#outages.track(target.id, target.addresses);
+    if (this.peers.has(target.id)) return;
     this.peers.set(target.id, new Peer(target.id, this.#self, this.#silentTicksMax, this.#events));
     if (this.#self < target.id) {
       const dialer: Dialer = { target, attempt: 0, timer: undefined };
@@ -191,13 +198,14 @@ export class Transport {
       const dialer = this.#dialers.get(target.id);
       // An open stream is left alone. The new address is used when it is next redialed.
       if (dialer !== undefined) dialer.target = target;
-      else this.add(target);
+      this.add(target);
     }
   }
 
   #drop(id: NodeId): void {
     this.#dialers.get(id)?.timer?.cancel();
     this.#dialers.delete(id);
+    this.#outages.forget(id);
     const link = this.#links.get(id);
     const peer = this.peers.get(id);
     peer?.flush();
@@ -223,6 +231,7 @@ export class Transport {
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#outages.close();
     for (const dialer of this.#dialers.values()) dialer.timer?.cancel();
     for (const peer of this.peers.values()) {
       peer.flush();
@@ -252,6 +261,7 @@ export class Transport {
     link.onClose((reason) => {
       greeting.cancel();
       this.#lost(target.id, link, reason);
+      this.#outages.failed(target.id, address, this.#abandoned.get(link) ?? reason);
       if (this.#closed) return;
       const cap = Math.min(REDIAL_MAX_MS, REDIAL_MIN_MS * 2 ** Math.min(dialer.attempt, 8));
       dialer.attempt++;
@@ -293,7 +303,7 @@ export class Transport {
   /** Waits for the other side's Hello, then attaches the link to its Peer. */
   #greet(link: Link, expected: NodeId | undefined, accepted: (from: NodeId) => boolean): Timer {
     let inbox: Inbox | undefined;
-    const timer = this.#runtime.timers.after(GREETING_TIMEOUT_MS, () => link.close());
+    const timer = this.#runtime.timers.after(GREETING_TIMEOUT_MS, () => this.#abandon(link, 'no response'));
     link.onFrame((bytes) => {
       if (this.#lingering.has(link)) return;
       let frame: Frame;
@@ -318,9 +328,14 @@ export class Transport {
     return timer;
   }
 
+  #abandon(link: Link, reason: string): void {
+    this.#abandoned.set(link, reason);
+    link.close();
+  }
+
   #wasRefused(link: Link, { refused, lineage }: Frame): void {
     this.#warn(refused, 'a peer refused this node');
-    link.close();
+    this.#abandon(link, `refused: ${refused}`);
     if (lineage !== undefined) this.#admission?.examine(lineage);
     // Ignore a removal notice from another bootstrap of the cluster, which may have removed a different member with
     // this ID.
@@ -397,6 +412,7 @@ export class Transport {
       this.#events.down(peer.id);
     }
     peer.attach(link);
+    this.#outages.up(peer.id);
     peer.upSinceMs = this.#runtime.clock.monotonicMs();
     this.#events.up(peer.id);
     for (const listener of this.#peerListeners) listener();
@@ -406,6 +422,7 @@ export class Transport {
     if (this.#links.get(id) !== link) return;
     this.#links.delete(id);
     this.peers.get(id)?.detach();
+    this.#outages.down(id);
     if (!this.#closed) this.#runtime.logger.info({ peer: id.toString(16), reason }, 'lost the stream to a peer');
     this.#events.down(id);
     for (const listener of this.#peerListeners) listener();

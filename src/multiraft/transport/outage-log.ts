@@ -1,0 +1,85 @@
+// Logs the peers to which there is no stream, with the address and the reason of the last attempt.
+
+import type { NodeId } from '../../raft/raft-types.js';
+import type { Runtime, Timer } from '../../runtime/ports.js';
+
+/** Members that start together, or restart quickly, connect within this time and cause no warning. */
+const FIRST_WARNING_MS = 3_000;
+const REPEATED_WARNING_MS = 60_000;
+
+interface Outage {
+  readonly sinceMs: number;
+  /** The outcome of the latest attempt at each address. Empty if the peer is the side that dials. */
+  readonly reasons: Map<string, string>;
+  timer: Timer;
+  isLogged: boolean;
+}
+
+export class OutageLog {
+  readonly #runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  readonly #self: NodeId;
+  readonly #addresses = new Map<NodeId, readonly string[]>();
+  /** Invariant: every key is also in `#addresses`. */
+  readonly #outages = new Map<NodeId, Outage>();
+
+  constructor(self: NodeId, runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>) {
+    this.#self = self;
+    this.#runtime = runtime;
+  }
+
+  /** Records a peer's addresses. A new peer counts as down. */
+  track(id: NodeId, addresses: readonly string[]): void {
+    const isNew = !this.#addresses.has(id);
+    this.#addresses.set(id, addresses);
+    if (isNew) this.down(id);
+  }
+
+  down(id: NodeId): void {
+    if (!this.#addresses.has(id) || this.#outages.has(id)) return;
+    const { clock, timers } = this.#runtime;
+    const timer = timers.after(FIRST_WARNING_MS, () => this.#warn(id, outage));
+    const outage: Outage = { sinceMs: clock.monotonicMs(), reasons: new Map(), timer, isLogged: false };
+    this.#outages.set(id, outage);
+  }
+
+  /** Records why a connection to one of the peer's addresses has ended. */
+  failed(id: NodeId, address: string, reason: string): void {
+    this.#outages.get(id)?.reasons.set(address, reason);
+  }
+
+  up(id: NodeId): void {
+    if (this.#outages.get(id)?.isLogged) this.#runtime.logger.info({ peer: id.toString(16) }, 'connected to a peer');
+    this.#end(id);
+  }
+
+  forget(id: NodeId): void {
+    this.#end(id);
+    this.#addresses.delete(id);
+  }
+
+  close(): void {
+    for (const id of [...this.#addresses.keys()]) this.forget(id);
+  }
+
+  #end(id: NodeId): void {
+    this.#outages.get(id)?.timer.cancel();
+    this.#outages.delete(id);
+  }
+
+  #warn(id: NodeId, outage: Outage): void {
+    const { clock, timers, logger } = this.#runtime;
+    const addresses = this.#addresses.get(id) ?? [];
+    const fields = { peer: id.toString(16), downSeconds: Math.round((clock.monotonicMs() - outage.sinceMs) / 1_000) };
+    if (this.#self < id) {
+      for (const address of addresses) {
+        const reason = outage.reasons.get(address) ?? 'no response';
+        logger.warn({ ...fields, address, reason }, 'cannot connect to a peer');
+      }
+    } else {
+      const reason = "that peer opens the connection: check that it runs, its log, and this member's peer URLs";
+      logger.warn({ ...fields, address: addresses.join(), reason }, 'a peer has not connected');
+    }
+    outage.isLogged = true;
+    outage.timer = timers.after(REPEATED_WARNING_MS, () => this.#warn(id, outage));
+  }
+}
