@@ -256,10 +256,10 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
   ],
   ['a full store of unknown usage', { store: { sizeBytes: 97 * MiB } }, ['critical quota'], 'kvctl du'],
   [
-    'a store full of compacted history',
+    'a store full of history, before the scan has finished',
     { store: { sizeBytes: 85 * MiB, inUseBytes: MiB } },
     ['warning quota'],
-    'the rest is compacted history',
+    'the rest is history that has not been compacted',
   ],
   ['a large store without a quota', { store: { sizeBytes: 900 * MiB, quotaBytes: 0 } }, []],
   [

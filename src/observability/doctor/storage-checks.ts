@@ -23,7 +23,9 @@ const BACKUP_LAG_MS_CRITICAL = HOUR_MS;
 const CERTIFICATE_MS_WARNING = 30 * DAY_MS;
 const CERTIFICATE_MS_CRITICAL = 7 * DAY_MS;
 
-const COMPACT = 'Run "kvctl compaction <revision>" and "kvctl defrag --cluster".';
+/** A compaction frees the quota by itself. A defragmentation does not change the size that counts against it. */
+const COMPACT = 'Run "kvctl compaction <revision>".';
+const SHORTEN_HISTORY = `${COMPACT} Set --auto-compaction-retention, or shorten it.`;
 
 const quotaShare = (store: StoreReport | undefined): number =>
   store === undefined || store.quotaBytes === 0 ? 0 : store.sizeBytes / store.quotaBytes;
@@ -39,12 +41,12 @@ export function needsStoredUsage(reports: readonly MemberReport[]): boolean {
 /** Says what takes the space, and how to free it. */
 function explainSpace({ stored }: Evidence, store: StoreReport): Pick<Problem, 'cause' | 'action'> {
   const raise = 'or raise --quota-backend-bytes.';
-  if (store.inUseBytes < store.sizeBytes / 2) {
-    const cause = `Only ${bytesText(store.inUseBytes)} are in use; the rest is compacted history.`;
-    return { cause, action: 'Run "kvctl defrag --cluster".' };
+  if (stored === undefined && store.inUseBytes < store.sizeBytes / 2) {
+    const cause = `Only ${bytesText(store.inUseBytes)} are current data; the rest is history that has not been compacted.`;
+    return { cause, action: SHORTEN_HISTORY };
   }
   if (stored === undefined) {
-    const action = `"kvctl du" shows what takes the space. Delete keys, compact and defragment, ${raise}`;
+    const action = `"kvctl du" shows what takes the space. Delete keys and compact, ${raise}`;
     return {
       cause: `It holds ${countText(store.keys, 'key')}. The scan for the largest prefixes has not finished.`,
       action,
@@ -58,10 +60,10 @@ function explainSpace({ stored }: Evidence, store: StoreReport): Pick<Problem, '
       ? 'No prefix stands out; the store has'
       : `The prefix ${keyText(largest.prefix)} takes ${percentText(share)} of it:`;
   const cause = `${subject} ${bytesText(liveBytes)} in ${countText(keys, 'key')}, and ${bytesText(historyBytes)} of history.`;
-  if (historyBytes > liveBytes) return { cause, action: `${COMPACT} Set --auto-compaction-retention, or shorten it.` };
+  if (historyBytes > liveBytes) return { cause, action: SHORTEN_HISTORY };
   return {
     cause,
-    action: `Delete keys that are not needed, compact and defragment, ${raise} "kvctl limit set" gives a prefix its own quota.`,
+    action: `Delete keys that are not needed and compact, ${raise} "kvctl limit set" gives a prefix its own quota.`,
   };
 }
 
