@@ -50,6 +50,13 @@ export interface TlsConfig {
   readonly ciphers?: readonly string[];
 }
 
+export interface Keepalive {
+  /** A connection is pinged after this much silence, but after a second at the earliest. */
+  readonly intervalMs: number;
+  /** It is closed if nothing arrives for this long after the ping. */
+  readonly timeoutMs: number;
+}
+
 /** Signs and verifies JSON Web Tokens. */
 export interface JwtSigner {
   /** An algorithm name from RFC 7518, such as RS256. */
@@ -111,6 +118,8 @@ export interface NodeConfig {
    * limits.callsPerConnectionMax.
    */
   readonly callsPerConnectionMax?: number | undefined;
+  /** Pings on silent gRPC connections of clients. Default: none; kvd's default is etcd's. */
+  readonly grpcKeepalive?: Keepalive | undefined;
   /** The etcd version that is reported to clients. Default ETCD_VERSION. */
   readonly reportedVersion?: string;
   /**

@@ -28,6 +28,7 @@ describe('toNodeConfig', () => {
       listenMetricsUrls: [],
       jsonGateway: true,
       callsPerConnectionMax: undefined,
+      grpcKeepalive: { intervalMs: 7_200_000, timeoutMs: 20_000 },
       reportedVersion: '3.5.24',
       heartbeatMs: 100,
       electionMs: 1000,
@@ -89,6 +90,10 @@ describe('toNodeConfig', () => {
   });
 
   it.each([
+    ['--grpc-keepalive-interval=30s', { grpcKeepalive: { intervalMs: 30_000, timeoutMs: 20_000 } }],
+    ['--grpc-keepalive-interval=0', { grpcKeepalive: undefined }],
+    ['--grpc-keepalive-timeout=-1s', { grpcKeepalive: undefined }],
+    ['--grpc-keepalive-timeout=soon', { grpcKeepalive: undefined }],
     ['--max-concurrent-streams=7', { callsPerConnectionMax: 7 }],
     ['--max-concurrent-streams=0', { callsPerConnectionMax: undefined }],
     ['--max-concurrent-streams=4294967295', { callsPerConnectionMax: undefined }],

@@ -14,6 +14,7 @@ import { corruptionCheckOf, flagOrGate } from './corruption-check.js';
 import { durationFlagMs, durationOrNeverMs } from './duration.js';
 import { encryptionOf, encryptionWarnings } from './encryption-key.js';
 import { flagByName } from './flags.js';
+import { keepaliveOf } from './keepalive.js';
 import { parseLogOutputs, parseLogRotation } from './log-settings.js';
 import { checkOwnUrls } from './own-urls.js';
 import { noWarnings, type Settings, type Warn } from './settings.js';
@@ -152,6 +153,7 @@ export function toNodeConfig(
     corsOrigins: allowList(read, 'cors', (origin) => origin.replace(/\/$/, '')),
     hostWhitelist: allowList(read, 'host-whitelist', (host) => whitelisted(read, host)),
     callsPerConnectionMax: callsMax(read),
+    grpcKeepalive: keepaliveOf(read),
     reportedVersion: release(read.text('reported-version')),
     ...timing(read),
     preVote: read.bool('pre-vote'),

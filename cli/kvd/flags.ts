@@ -111,6 +111,18 @@ export const FLAGS: readonly Flag[] = [
       'Limit of concurrent requests per client connection. JSON gateway requests share one such limit, and queue when it is reached.',
     ],
     [
+      'grpc-keepalive-interval',
+      'duration',
+      '2h',
+      'Ping a gRPC client after this much silence, so that proxies keep idle watches open. 0 disables the pings.',
+    ],
+    [
+      'grpc-keepalive-timeout',
+      'duration',
+      '20s',
+      'Close a connection that stays silent this long after such a ping. 0 disables the pings.',
+    ],
+    [
       'reported-version',
       'string',
       ETCD_VERSION,

@@ -17,8 +17,6 @@ export const NO_OP_FLAGS = [
   ['bootstrap-defrag-threshold-megabytes', 'int', '0', 'Disk space is reclaimed while the server runs.'],
   ['memory-mlock', 'bool', 'false', 'No file is mapped into memory.'],
   ['grpc-keepalive-min-time', 'duration', '5s', 'Clients are not disconnected for pinging too often.'],
-  ['grpc-keepalive-interval', 'duration', '2h', 'TCP detects dead connections.'],
-  ['grpc-keepalive-timeout', 'duration', '20s', 'TCP detects dead connections.'],
   ['socket-reuse-port', 'bool', 'false', 'Only one process can listen on a port.'],
   ['socket-reuse-address', 'bool', 'false', 'Addresses in TIME_WAIT can always be reused.'],
   ['raft-read-timeout', 'duration', '5s', '--election-timeout detects unresponsive members.'],

@@ -4,6 +4,7 @@ import { lstat, stat, unlink } from 'node:fs/promises';
 import { connect, type Server } from 'node:net';
 import { dirname } from 'node:path';
 import { ConfigError } from '../errors.js';
+import { LISTEN_BACKLOG } from './listen-queue.js';
 
 /** The size of `sun_path` without its final zero. Node 20 silently cuts a longer path off. */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103;
@@ -47,7 +48,7 @@ export async function listenOnUnixSocket(server: Server, path: string): Promise<
     await new Promise<void>((resolve, reject) => {
       // This error listener stays attached, so that a failed accept does not end the process.
       server.on('error', reject);
-      server.listen({ path: name }, resolve);
+      server.listen({ path: name, backlog: LISTEN_BACKLOG }, resolve);
     });
   } catch (cause) {
     throw new ConfigError(`cannot listen on Unix socket ${path}: ${(cause as Error).message}`, { cause });

@@ -33,6 +33,7 @@ export async function whileServingProbes<T>(
   const { listenClientUrls, listenClientHttpUrls = [], listenMetricsUrls, clientTls: tls } = config;
   const front: RpcListener = await createFront({
     listen: [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls].map(addressOf),
+    probeAddresses: listenMetricsUrls.map(addressOf),
     tls,
     logger,
     methods: [],

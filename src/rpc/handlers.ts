@@ -2,7 +2,7 @@
 // handlers to their own transport.
 
 import type { Codec } from '../../proto/wire.js';
-import type { TlsConfig } from '../config.js';
+import type { Keepalive, TlsConfig } from '../config.js';
 import { errors } from '../errors.js';
 import type { Logger } from '../runtime/ports.js';
 import type { CallRecord } from './call-record.js';
@@ -254,6 +254,10 @@ export interface RpcListenerOptions {
    * `limits.callsPerConnectionMax`, is enforced but not advertised.
    */
   readonly callsPerConnectionMax?: number | undefined;
+  /** Pings on silent HTTP/2 connections. Default: none. */
+  readonly keepalive?: Keepalive | undefined;
+  /** Those of `listen` that serve metrics and probes. They accept a few connections beyond the connection limit. */
+  readonly probeAddresses?: readonly string[];
   readonly observer?: CallObserver;
   /** The memory budget that all listeners of a member share. By default the listener creates its own. */
   readonly budget?: MemoryBudget;

@@ -15,6 +15,7 @@ import { createGatewayRoutes } from './gateway/routes.js';
 import { Health } from './health.js';
 import { createHttpRoutes, createPageRoutes, type MetricsText } from './http.js';
 import { createMethods } from './methods.js';
+import { createOptionsRoute } from './options-route.js';
 import { withOriginPolicy } from './origin-policy.js';
 import type { RequestObserver } from './request-observer.js';
 import type { UsageReports } from './usage-reports.js';
@@ -74,7 +75,7 @@ export async function startServer(
   const budget = new MemoryBudget(config.memoryBudgetBytes ?? defaultBudgetBytes(runtime.memory), runtime.timers);
   observer.memory?.(budget);
   const methods = createMethods(api, observer, budget);
-  const plain = createHttpRoutes(api, metrics);
+  const plain = new Map([...createHttpRoutes(api, metrics), ...createOptionsRoute(health)]);
   const gateway = createGatewayRoutes(methods, { runtime, receiveBytesMax, observer, budget });
   const served = jsonGateway ? heldRoutes(boundedRoutes(gateway, callsPerConnectionMax), health) : [];
   const http = withOriginPolicy(new Map([...plain, ...served, ...createPageRoutes(api, pages)]), config);
@@ -84,10 +85,7 @@ export async function startServer(
     await Promise.all(fronts.map((front) => front.close(graceMs)));
     audit?.close();
   };
-  const listen = async (
-    urls: readonly string[],
-    options: Pick<RpcListenerOptions, 'methods' | 'http' | 'callsPerConnectionMax' | 'observer' | 'grpcAfter'>,
-  ) => {
+  const listen = async (urls: readonly string[], options: Omit<RpcListenerOptions, 'listen' | 'receiveBytesMax'>) => {
     const { logger } = runtime;
     const front = await createFront({ ...options, listen: urls.map(addressOf), tls, logger, receiveBytesMax, budget });
     fronts.push(front);
@@ -98,11 +96,13 @@ export async function startServer(
       methods,
       http: listenClientHttpUrls.length === 0 ? http : new Map(),
       callsPerConnectionMax,
+      keepalive: config.grpcKeepalive,
       observer,
       grpcAfter: health.hasJoined ? undefined : new Promise((resolve) => health.onJoined(resolve)),
     });
     if (listenClientHttpUrls.length > 0) await listen(listenClientHttpUrls, { methods: [], http });
-    if (listenMetricsUrls.length > 0) await listen(listenMetricsUrls, { methods: [], http: plain });
+    if (listenMetricsUrls.length > 0)
+      await listen(listenMetricsUrls, { methods: [], http: plain, probeAddresses: listenMetricsUrls.map(addressOf) });
     return { clients, close };
   } catch (error) {
     await close(0);

@@ -6,6 +6,7 @@ import { FakeCaller } from '../../test/fakes/call.js';
 import { FakeNode, MEMBER } from '../../test/fakes/node.js';
 import { turn } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
+import { Exchange, httpHandlerFor } from '../net/listener/exchange.js';
 import { createMetrics } from '../observability/metrics.js';
 import type { HttpResponse, RpcListenerOptions } from '../rpc/handlers.js';
 import { Health } from './health.js';
@@ -50,6 +51,27 @@ describe('a member that has not joined', () => {
     expect(all.map(({ status }) => status)).toEqual([200, 200, 200, 503, 503]);
     expect(all[2]?.body).toMatch(/^etcd_server_has_leader 0$/m);
     expect(all[3]?.body).toBe('{"health":"false","reason":"RAFT NO LEADER"}');
+  });
+
+  it.each([0, 1])(
+    'responds to OPTIONS on any path with 503, and with 200 once it has joined (listener %i)',
+    async (front) => {
+      const handle = httpHandlerFor(fronts[front]?.http ?? new Map());
+      const statuses = (): Promise<number[]> =>
+        Promise.all(
+          ['/health', '/readyz', '/', '*', '/v3/kv/put'].map(async (target) => {
+            const line = { target, method: 'OPTIONS', headers: {}, peer: 'x:1', body: Readable.from([]) };
+            return (await handle(line, new Exchange({ fail: () => {} }))).status;
+          }),
+        );
+      expect(await statuses()).toEqual([503, 503, 503, 503, 503]);
+      health.joined();
+      expect(await statuses()).toEqual([200, 200, 200, 200, 200]);
+    },
+  );
+
+  it('reserves connections for the metrics listener only', () => {
+    expect(fronts.map(({ probeAddresses }) => probeAddresses)).toEqual([undefined, ['a:2']]);
   });
 
   it('handles no RPC, not even a serializable read', async () => {

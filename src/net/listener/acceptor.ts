@@ -8,6 +8,7 @@ import { ReadScheduler } from './backlog.js';
 import { httpHandlerFor, plain } from './exchange.js';
 import { Connection } from './http2-connection.js';
 import { SendScheduler } from './http2-stream.js';
+import { SilentConnections } from './keepalive.js';
 import type { ListenerContext } from './listener-context.js';
 import type { Acceptor } from './protocol-acceptor.js';
 
@@ -28,7 +29,12 @@ export function createGrpcAcceptor(options: RpcListenerOptions, budget: MemoryBu
     reading: new ReadScheduler(),
   };
   const connections = new Set<Connection>();
-  let expiry: Timer | undefined;
+  const silent = options.keepalive && new SilentConnections(options.keepalive);
+  /** They run only while there are connections. */
+  let timers: Timer[] = [];
+  const expire = (): void => {
+    for (const connection of connections) connection.expire();
+  };
   return {
     accept(socket, head, { commonName, refusal } = {}) {
       const served =
@@ -38,16 +44,19 @@ export function createGrpcAcceptor(options: RpcListenerOptions, budget: MemoryBu
         served,
         () => {
           connections.delete(connection);
+          silent?.delete(socket);
           if (connections.size > 0) return;
-          expiry?.cancel();
-          expiry = undefined;
+          for (const timer of timers) timer.cancel();
+          timers = [];
         },
         commonName,
       );
       connections.add(connection);
-      expiry ??= realTimers.every(EXPIRE_INTERVAL_MS, () => {
-        for (const each of connections) each.expire();
-      });
+      silent?.add(socket, () => connection.backlog.ping());
+      if (timers.length === 0) {
+        timers.push(realTimers.every(EXPIRE_INTERVAL_MS, expire));
+        if (silent !== undefined) timers.push(realTimers.every(silent.checkMs, () => silent.check()));
+      }
       connection.receive(head);
       socket.resume();
     },

@@ -109,11 +109,14 @@ export class Backlog {
     this.#sinceMs ??= nowMs;
     this.waitedMs = nowMs - Math.max(this.#pings[0] ?? nowMs, this.#sinceMs);
     const last = this.#pings.at(-1) ?? Number.NEGATIVE_INFINITY;
-    if (this.#pings.length < PINGS_MAX && nowMs - last >= PING_EVERY_MS) {
-      this.#pings.push(nowMs);
-      this.#ping();
-    }
+    if (this.#pings.length < PINGS_MAX && nowMs - last >= PING_EVERY_MS) this.ping();
     this.#scheduler.take(this.#socket, nowMs);
+  }
+
+  /** Every PING of the connection is sent here, because acknowledgements are matched by their order. */
+  ping(): void {
+    this.#pings.push(this.#now());
+    this.#ping();
   }
 
   pinged(): void {

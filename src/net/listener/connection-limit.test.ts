@@ -2,7 +2,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { CallObserver, ConnectionCounts, RpcListener } from '../../rpc/handlers.js';
-import { Connections, connectionsFor } from './connection-limit.js';
+import { Connections, connectionsFor, PROBE_CONNECTIONS } from './connection-limit.js';
 import { createFront } from './listener.js';
 
 let front: RpcListener | undefined;
@@ -17,7 +17,7 @@ describe('client connections', () => {
   let counts: ConnectionCounts | undefined;
   const port = (): number => Number(front?.addresses[0]?.split(':')[1]);
 
-  async function serve(max: number): Promise<void> {
+  async function serve(max: number, probeAddresses: string[] = []): Promise<void> {
     const observer: CallObserver = {
       started() {},
       finished() {},
@@ -29,7 +29,7 @@ describe('client connections', () => {
     };
     const http = new Map([['/x', async () => ({ status: 200, headers: {}, body: 'here' })]]);
     front = await createFront(
-      { listen: ['127.0.0.1:0'], methods: [], http, receiveBytesMax: 1_000, observer },
+      { listen: ['127.0.0.1:0'], methods: [], http, receiveBytesMax: 1_000, observer, probeAddresses },
       new Connections(max),
     );
   }
@@ -60,6 +60,12 @@ describe('client connections', () => {
     first?.destroy();
     while (counts?.open === 2) await new Promise(setImmediate);
     expect(await ask()).toContain('200 OK');
+  });
+
+  it('are accepted a little beyond the limit on an address for probes', async () => {
+    await serve(2, ['127.0.0.1:0']);
+    for (let i = 0; i < 2 + PROBE_CONNECTIONS; i++) expect(await ask()).toContain('200 OK');
+    expect(await ask()).toContain('503 Service Unavailable');
   });
 
   it('leave file descriptors for the stores', () => {

@@ -9,10 +9,12 @@ import { openFilesMax } from '../../runtime/open-file-limit.js';
 /** Fraction of the descriptor limit that LevelDB uses for table files (see its env_posix.cc). */
 const TABLES_SHARE = 1 / 5;
 /**
- * Descriptors reserved for everything else: logs, files being written, peers, listeners, connections being rejected and
- * Node itself. etcd reserves the same number.
+ * Descriptors reserved for everything else: logs, files being written, peers, listeners, probes, connections being
+ * rejected and Node itself. etcd reserves the same number.
  */
 const RESERVED = 150;
+/** Connections that the metrics listeners accept beyond the limit, so that clients cannot make the probes fail. */
+export const PROBE_CONNECTIONS = 16;
 const OPEN_FILES_MIN = 256;
 
 /** The connection limit for a given open-file limit. Throws ConfigError if the open-file limit is too low. */
@@ -37,8 +39,8 @@ export class Connections implements ConnectionCounts {
   }
 
   /** Counts the connection until it closes. Returns false if the limit is reached. */
-  admit(socket: Socket): boolean {
-    if (this.open >= this.max) {
+  admit(socket: Socket, isProbe = false): boolean {
+    if (this.open >= this.max + (isProbe ? PROBE_CONNECTIONS : 0)) {
       this.refused++;
       return false;
     }

@@ -73,13 +73,16 @@ export interface RequestLine extends Pick<HttpRequest, 'method' | 'headers' | 'p
 /** Produces the response to a request. Rejects if the route's handler rejects. */
 export type HttpHandler = (request: RequestLine, exchange: Exchange) => Promise<HttpResponse>;
 
+/** The key of a route that gets every OPTIONS request. No request has this path. */
+export const OPTIONS_OF_ANY_PATH = '*';
+
 export const httpHandlerFor =
   (routes: HttpRoutes): HttpHandler =>
   async ({ target, ...request }, exchange) => {
     // The base URL is needed only to parse a bare path and is otherwise unused.
     const url = URL.canParse(target, 'http://localhost') ? new URL(target, 'http://localhost') : undefined;
     if (url === undefined) return plain(400, '400 Bad Request\n');
-    const route = routes.get(url.pathname);
+    const route = (request.method === 'OPTIONS' && routes.get(OPTIONS_OF_ANY_PATH)) || routes.get(url.pathname);
     if (route === undefined) return plain(404, '404 page not found\n');
     return route({
       ...request,

@@ -10,6 +10,7 @@ import { defaultBudgetBytes, MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Timer } from '../../runtime/ports.js';
 import { processMemory } from '../../runtime/process-memory.js';
 import { realTimers } from '../../runtime/real.js';
+import { LISTEN_BACKLOG } from '../listen-queue.js';
 import { TlsIdentity } from '../tls/credentials.js';
 import { createTlsAcceptor, type TlsAcceptor } from '../tls/tls-acceptor.js';
 import { listenOnUnixSocket } from '../unix-socket.js';
@@ -87,7 +88,7 @@ function listen(server: Server, address: string): Promise<string> {
     server.on('error', (error: NodeJS.ErrnoException) => {
       reject(new ConfigError(listenError(address, error), { cause: error }));
     });
-    server.listen({ host: host === '' ? '::' : host, port }, () => {
+    server.listen({ host: host === '' ? '::' : host, port, backlog: LISTEN_BACKLOG }, () => {
       const bound = server.address();
       const actual = bound !== null && typeof bound === 'object' ? bound.port : port;
       resolve(`${host.includes(':') ? `[${host}]` : host}:${actual}`);
@@ -198,7 +199,8 @@ export async function createFront(
   try {
     for (const address of options.listen) {
       const server = createServer({ noDelay: true, pauseOnConnect: false }, (socket) => {
-        if (connections.admit(socket)) (isSecure(address) ? acceptTls : accept)(socket);
+        if (connections.admit(socket, options.probeAddresses?.includes(address)))
+          (isSecure(address) ? acceptTls : accept)(socket);
         // No error can be sent before the TLS handshake.
         else if (isSecure(address)) socket.destroy();
         else

@@ -9,6 +9,7 @@ import { limits } from '../../limits.js';
 import { every } from '../../runtime/intervals.js';
 import type { Link, Listener, Logger, Network, Timer } from '../../runtime/ports.js';
 import type { AssemblyBudget } from '../http2/messages.js';
+import { LISTEN_BACKLOG } from '../listen-queue.js';
 import type { TlsIdentity } from '../tls/credentials.js';
 import { secureToPeer } from '../tls/dial.js';
 import { createTlsAcceptor, RefusalLog, type TlsAcceptor } from '../tls/tls-acceptor.js';
@@ -84,7 +85,7 @@ async function listenAt(address: string, onSocket: (socket: Socket) => void): Pr
       await new Promise<void>((resolve, reject) => {
         // This error listener stays attached, so that a failed accept does not end the process.
         server.on('error', reject);
-        server.listen({ host: one, port: portOf(address) }, resolve);
+        server.listen({ host: one, port: portOf(address), backlog: LISTEN_BACKLOG }, resolve);
       });
       servers.push(server);
     } catch (error) {
@@ -98,6 +99,10 @@ async function listenAt(address: string, onSocket: (socket: Socket) => void): Pr
   if (servers.length === 0) throw missing ?? new Error(`${host} has no address`);
   return servers;
 }
+
+/** If a name has several addresses, Node reports their errors in an AggregateError that has no message of its own. */
+const whyNotConnected = (error: Error): string =>
+  error instanceof AggregateError ? error.errors.map(whyNotConnected).join('; ') : error.message;
 
 export class GrpcNetwork implements Network {
   readonly #silenceMs: number;
@@ -221,7 +226,7 @@ export class GrpcNetwork implements Network {
             noDelay: true,
             autoSelectFamilyAttemptTimeout: ATTEMPT_MS,
           });
-    socket.on('error', ({ message }) => link.fail(message));
+    socket.on('error', (error) => link.fail(whyNotConnected(error)));
     socket.once('connect', () => open(socket));
     link.await(socket);
   }

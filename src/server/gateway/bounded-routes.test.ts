@@ -75,8 +75,8 @@ it('limits concurrent requests, serves them in order, and frees a slot when a st
   await expect(answers[3]).rejects.toThrow('broken');
   await turn();
   expect(begun.at(-1)).toBe(requests[6]);
-  // CORS preflight requests need no slot.
-  const asked = new Caller('OPTIONS').request;
+  // Requests with another method than POST need no slot.
+  const asked = new Caller('GET').request;
   void bounded(asked);
   await turn();
   expect(begun.at(-1)).toBe(asked);

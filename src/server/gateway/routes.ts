@@ -8,7 +8,6 @@ import { methodNotAllowed } from '../http.js';
 import { METHODS } from '../method-info.js';
 import { GatewayCall, type GatewayMethod, type GatewayShared } from './json-call.js';
 import { messagesOf } from './message-types.js';
-import { HEADERS } from './over-http.js';
 
 const PREFIXES = ['/v3/', '/v3beta/'];
 
@@ -30,7 +29,6 @@ export function createGatewayRoutes(methods: readonly RpcMethod[], options: Gate
   for (const method of methods) {
     let served: GatewayMethod | undefined;
     const route = async (request: HttpRequest): Promise<HttpResponse> => {
-      if (request.method === 'OPTIONS') return { status: 200, headers: HEADERS, body: '' };
       if (request.method !== 'POST') return methodNotAllowed('POST');
       served ??= { method, ...messagesOf(method.path) };
       return GatewayCall.answer(shared, served, request);
