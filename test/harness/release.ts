@@ -12,6 +12,9 @@ import { ROOT } from './paths.js';
  */
 export const PREVIOUS_RELEASE = '36151dd';
 
+/** Release 0.1.0, to which a cluster can return until its upgrade is finished. */
+export const LAST_RELEASE = 'a2d589eb';
+
 const run = promisify(execFile);
 
 /** Whether the repository contains `commit`. False in a shallow clone. */

@@ -1,0 +1,110 @@
+// Upgrades a default cluster from the last release under load, rolls it back, and upgrades it again.
+
+import { execFile } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Client, op } from '../../src/client/index.js';
+import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
+import { VERSION } from '../../src/version.js';
+import { expectWritesDurable } from '../faults/checks.js';
+import { Load } from '../faults/load.js';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { Cluster } from '../harness/cluster.js';
+import type { Member } from '../harness/member.js';
+import { KVD } from '../harness/paths.js';
+import { buildRelease, hasRelease, LAST_RELEASE } from '../harness/release.js';
+import { until } from '../harness/wait.js';
+
+/** Number of acknowledged writes to wait for with each mix of releases. */
+const PROGRESS = 40;
+
+/** Runs the kvctl that belongs to the build `kvd`, and resolves to its output. */
+async function kvctlOf(kvd: string, { endpoint }: Member, ...args: string[]): Promise<string> {
+  const command = [join(kvd, '..', 'kvctl.js'), `--endpoints=${endpoint}`, ...args];
+  return (await promisify(execFile)(process.execPath, command)).stdout;
+}
+
+describe.skipIf(!hasRelease(LAST_RELEASE))(`a default cluster of release ${LAST_RELEASE}`, () => {
+  let folder: string;
+  let released: string;
+
+  beforeAll(async () => {
+    folder = temporaryFolder('released');
+    released = await buildRelease(LAST_RELEASE, folder);
+  }, 120_000);
+  afterAll(() => removeFolder(folder));
+
+  it('can be rolled back until the upgrade is finished, and from a snapshot afterwards', async () => {
+    await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released });
+    const [first, second, third] = cluster.members as [Member, Member, Member];
+    const kvctl = (...args: string[]): Promise<string> => kvctlOf(KVD, first, ...args);
+    using client = new Client({ endpoints: cluster.endpoints });
+    await client.users.add('anna', 'pw');
+    const { id: lease } = await client.lease.grant(600);
+    const load = new Load(cluster, 4);
+    let restarts = 0;
+    const restart = async (kvd: string, ...members: Member[]): Promise<void> => {
+      for (const member of members) {
+        await member.stop();
+        member.kvd = kvd;
+        await cluster.startAll();
+        const wanted = load.acks.length + PROGRESS;
+        // A transaction that reads, so that the members store an idempotency record with a response.
+        await client.kv
+          .txn()
+          .do(op.put('restarts', String(++restarts), { lease }), op.get('restarts'))
+          .commit();
+        await until(`writes with ${member.name} on ${kvd}`, () => load.acks.length >= wanted, 30_000);
+      }
+    };
+    try {
+      await restart(KVD, first);
+      await expect(kvctl('upgrade', 'finish')).rejects.toThrow(
+        'member n2 runs release 0.1.0, which supports cluster versions up to 5: upgrade it',
+      );
+      await restart(KVD, second, third);
+      expect(await kvctl('upgrade', 'status')).toMatch(
+        /^Cluster version: 5\nState: .* can be rolled back\n(Member n\d: release .*\n){3}The upgrade finishes in /,
+      );
+      await restart(released, third, second, first);
+      await restart(KVD, first, second, third);
+      await kvctl('upgrade', 'finish');
+      expect((await cluster.status(first)).details).toEqual({
+        release: VERSION,
+        clusterVersion: NEWEST_CLUSTER_VERSION,
+        newestClusterVersion: NEWEST_CLUSTER_VERSION,
+      });
+      await restart(KVD, third);
+    } catch (error) {
+      throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });
+    } finally {
+      await load.stop();
+    }
+    await expectWritesDurable(cluster, load);
+
+    const before = await client.kv.get('restarts');
+    expect(before).toMatchObject({ version: restarts, lease });
+    const file = join(cluster.folder, 'snapshot.db');
+    await kvctl('snapshot', 'save', file);
+    await Promise.all(cluster.members.map((member) => member.stop()));
+    first.kvd = released;
+    first.start();
+    expect(await first.exited).not.toBe(0);
+    expect(first.log).toContain(`has data format ${NEWEST_CLUSTER_VERSION}`);
+
+    await Promise.all(
+      cluster.members.map((member) => {
+        rmSync(member.options.dataDir, { recursive: true });
+        member.kvd = released;
+        const flags = member.args().filter((flag) => /^--(name|data-dir|initial-(?!cluster-state))/.test(flag));
+        return kvctlOf(released, member, 'snapshot', 'restore', file, ...flags);
+      }),
+    );
+    await cluster.startAll();
+    using restored = new Client({ endpoints: cluster.endpoints });
+    expect(await restored.kv.get('restarts')).toEqual(before);
+    expect([await restored.users.list(), await restored.lease.list()]).toEqual([['anna'], [lease]]);
+  }, 300_000);
+});
