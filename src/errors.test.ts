@@ -41,7 +41,6 @@ describe('errors', () => {
 // Changing one of these messages breaks clusters and clients that mix releases.
 describe('texts that other releases match', () => {
   it.each([
-    [errors.permissionsChanged, 'hexkeep: the rights of the user have changed: ask again'],
     [errors.unnumbered, 'hexkeep: that write came without its revision'],
     [errors.replicaGone, 'hexkeep: this member holds no copy of the partition: ask again'],
     [errors.rangeCursorGone, 'hexkeep: the rest of that answer is gone: read again'],
@@ -61,6 +60,7 @@ describe('texts that other releases match', () => {
   });
 
   it.each([
+    [errors.permissionsChanged, 'hexkeep: the rights of the user have changed: ask again'],
     [errors.addUnsupported, 'hexkeep: an add requires all members to run this release: finish the upgrade first'],
     [
       errors.memberCorrupt,

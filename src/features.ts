@@ -16,10 +16,10 @@ export interface Feature {
 /** A release that adds a log entry, a stored record or a peer request adds a row with the next version. */
 export const features = {
   users: { since: 1, name: 'changing users and roles' },
-  keyMoves: { since: 2, name: 'moving keys between partitions' },
+  movedKeys: { since: 2, name: 'storing moved keys' },
   limits: { since: 3, name: 'changing limits' },
   submitMany: { since: 3, name: 'forwarding commands in batches' },
-  partitionHolders: { since: 4, name: 'recording which partitions hold keys' },
+  keyMoves: { since: 4, name: 'moving keys between partitions' },
   incarnation: { since: 5, name: 'the incarnation ID' },
   atomicAdd: { since: 5, name: 'an atomic add' },
   bcryptPasswords: { since: 5, name: 'hashing passwords with bcrypt' },

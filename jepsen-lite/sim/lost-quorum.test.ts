@@ -1,5 +1,6 @@
 // Recovers simulated clusters that have lost their quorum, by --force-new-cluster and from stopped members.
 
+import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { describe, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { withStoppedMembers } from '../../src/backup/offline/stopped-members.js';
@@ -28,6 +29,7 @@ describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, l
     expect(cluster.node('n1')?.services.clusterId).toBe(clusterId);
     expect([...scene.members!.members.keys()]).toEqual([memberId]);
     expect(scene.members?.incarnation).not.toBe(incarnation);
+    expect(scene.members).toMatchObject({ clusterVersion: NEWEST_CLUSTER_VERSION });
     // Two old members are a quorum of the old cluster, and must not disturb the new one.
     for (const name of ['n2', 'n3']) await scene.start(name, false);
     await scene.wait(scene.write('second'));

@@ -82,6 +82,7 @@ export interface UpgradeStatus {
   obstacle: string;
   finishesAutomatically: boolean;
   finishesInMs: number;
+  hasLeader: boolean;
 }
 
 /** UpgradeStatus as input to the encoder: omitted fields have their zero value. */
@@ -92,13 +93,14 @@ export interface UpgradeStatusInit {
   obstacle?: string | undefined;
   finishesAutomatically?: boolean | undefined;
   finishesInMs?: number | undefined;
+  hasLeader?: boolean | undefined;
 }
 
 export const UpgradeStatus: Codec<UpgradeStatus, UpgradeStatusInit> = {
   name: 'hexkeep.upgrade.v1.UpgradeStatus',
-  fields: { clusterVersion: 'number', newestClusterVersion: 'number', members: [() => MemberRelease], obstacle: 'string', finishesAutomatically: 'bool', finishesInMs: 'number' },
+  fields: { clusterVersion: 'number', newestClusterVersion: 'number', members: [() => MemberRelease], obstacle: 'string', finishesAutomatically: 'bool', finishesInMs: 'number', hasLeader: 'bool' },
   empty(): UpgradeStatus {
-    return { clusterVersion: 0, newestClusterVersion: 0, members: [], obstacle: '', finishesAutomatically: false, finishesInMs: 0 };
+    return { clusterVersion: 0, newestClusterVersion: 0, members: [], obstacle: '', finishesAutomatically: false, finishesInMs: 0, hasLeader: false };
   },
   encodeTo(m: UpgradeStatusInit, w: Writer): Writer {
     if (m.clusterVersion !== undefined && m.clusterVersion !== 0) w.uint32(8).uint32(m.clusterVersion);
@@ -107,6 +109,7 @@ export const UpgradeStatus: Codec<UpgradeStatus, UpgradeStatusInit> = {
     if (m.obstacle !== undefined && m.obstacle.length > 0) w.uint32(34).string(m.obstacle);
     if (m.finishesAutomatically === true) w.uint32(40).bool(m.finishesAutomatically);
     if (m.finishesInMs !== undefined && m.finishesInMs !== 0) writeNumber(w.uint32(48), m.finishesInMs);
+    if (m.hasLeader === true) w.uint32(56).bool(m.hasLeader);
     return w;
   },
   encode(m: UpgradeStatusInit): Uint8Array {
@@ -139,8 +142,11 @@ export const UpgradeStatus: Codec<UpgradeStatus, UpgradeStatusInit> = {
         case 48:
           m.finishesInMs = readUint64(r);
           break;
+        case 56:
+          m.hasLeader = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.upgrade.v1.UpgradeStatus');

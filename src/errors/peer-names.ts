@@ -5,7 +5,6 @@ import { decodeError, type ErrorKind, type RpcError } from './rpc-error.js';
 import { errors } from './server.js';
 
 const NAMES: readonly (readonly [ErrorKind, string])[] = [
-  [errors.permissionsChanged, 'hexkeep: the rights of the user have changed: ask again'],
   [errors.unnumbered, 'hexkeep: that write came without its revision'],
   [errors.replicaGone, 'hexkeep: this member holds no copy of the partition: ask again'],
   [errors.rangeCursorGone, 'hexkeep: the rest of that answer is gone: read again'],

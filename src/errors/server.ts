@@ -146,8 +146,8 @@ export const errors = {
     Code.failedPrecondition,
     'hexkeep: the change stream cannot be resumed: this is another cluster, or it has been restored or recovered since',
   ),
-  /** The user's permissions changed while the request was in flight. */
-  permissionsChanged: define(Code.unavailable, 'hexkeep: the permissions of the user have changed; retry', true),
+  /** The user's permissions changed during the request. Released clients match this message: do not change it. */
+  permissionsChanged: define(Code.unavailable, 'hexkeep: the rights of the user have changed: ask again', true),
   badPasswordHash: define(
     Code.invalidArgument,
     'hexkeep: hashedPassword is not in the hash format of this server: send the plain password instead',

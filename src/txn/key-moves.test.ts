@@ -166,7 +166,7 @@ describe('a split', () => {
     setClusterVersion(cluster.system.store, 0);
     const split = cluster.edit({ slots: { from: 1, to: 3 } });
     await cluster.scheduler.settle();
-    expect(split.error).toMatch(/^hexkeep: moving keys .* requires cluster version 2, .*"kvctl upgrade finish"$/);
+    expect(split.error).toMatch(/^hexkeep: moving keys .* requires cluster version 4, .*"kvctl upgrade finish"$/);
   });
 
   it('does not start during an alarm, and is canceled if an alarm is raised before the first keys move', async () => {

@@ -56,7 +56,7 @@ export class MovingCluster {
     const [system, ...groups] = all as [FakeTxnGroup, ...FakeTxnGroup[]];
     this.scheduler = scheduler;
     this.system = system;
-    setClusterVersion(system.store, features.partitionHolders.since);
+    setClusterVersion(system.store, features.keyMoves.since);
     this.groups = groups;
     for (const group of groups) followRules(group, PARTITIONS);
     this.router = createRouter(groups, system);

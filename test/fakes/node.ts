@@ -117,7 +117,7 @@ export class FakeNode {
       transferLeadership: async (to) => void this.transfers.push(to),
       status: () => ({ term: this.leadership.term, leader: this.leadership.leader, commit: this.#index }) as RaftStatus,
     });
-    setClusterVersion(store, features.partitionHolders.since);
+    setClusterVersion(store, features.keyMoves.since);
     const router = createRouter([this.group]);
     this.services = {
       clusterId: CLUSTER,

@@ -3,11 +3,15 @@ import { durationText } from '../../../src/observability/doctor/wording.js';
 import type { Run } from '../command-spec.js';
 import { wantsJson, writeLine } from '../plain-output.js';
 
+const REVERSIBLE = 'upgrade in progress; members can be rolled back';
+const UNKNOWN = 'unknown without a leader; an earlier attempt to finish the upgrade may still take effect';
+
 const jsonOf = (status: UpgradeStatus): string =>
   JSON.stringify({
     cluster_version: status.clusterVersion,
     newest_cluster_version: status.newestClusterVersion,
     finished: status.clusterVersion >= status.newestClusterVersion,
+    has_leader: status.hasLeader,
     obstacle: status.obstacle,
     finishes_in_ms: status.finishesAutomatically ? status.finishesInMs : null,
     members: status.members.map(({ memberId, name, connected, release, newestClusterVersion }) => ({
@@ -37,7 +41,7 @@ export const status: Run = async (context, args) => {
   if (isJson) return writeLine(jsonOf(found));
   const isFinished = found.clusterVersion >= found.newestClusterVersion;
   writeLine(`Cluster version: ${found.clusterVersion}`);
-  writeLine(`State: ${isFinished ? 'no upgrade in progress' : 'upgrade in progress; members can be rolled back'}`);
+  writeLine(`State: ${isFinished ? 'no upgrade in progress' : found.hasLeader ? REVERSIBLE : UNKNOWN}`);
   for (const member of found.members) writeLine(memberText(member));
   if (!isFinished) writeLine(nextStep(found));
 };

@@ -5,7 +5,7 @@ import { Member } from '../../../proto/gen/rpc.js';
 import type { Identity } from '../../data-directory/member-identity.js';
 import { metaKey, pack, putConf } from '../../mvcc/format/state-records.js';
 import { forgetCheckpoints } from '../../mvcc/tables/lease-table.js';
-import { MemberTable } from '../../mvcc/tables/member-table.js';
+import { MemberTable, putClusterVersion } from '../../mvcc/tables/member-table.js';
 import { PlacementTable } from '../../mvcc/tables/registry.js';
 import { firstConf } from '../../raft/conf-change.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
@@ -41,6 +41,7 @@ function putTables(batch: StateBatch, old: GroupState, { memberId, members: [own
     metaKey('member-records'),
     MemberRecords.encode({ records, removed, incarnationId: lineage?.incarnation ?? 0n }),
   );
+  putClusterVersion(batch, Math.max(table.clusterVersion, lineage?.clusterVersion ?? 0));
   const { replicationFactor, factorSource } = placement;
   batch.put(metaKey('placement'), Placement.encode({ replicationFactor, factorSource }));
 }

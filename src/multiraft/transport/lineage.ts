@@ -2,7 +2,7 @@
 // it. See docs/design/incarnations.md.
 
 import type { PeerLineage } from '../../../proto/gen/peer.js';
-import { features } from '../../features.js';
+import { features, NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 export interface Lineage {
@@ -45,7 +45,8 @@ export const versionWith = (incarnation: bigint, recorded = 0): number =>
 
 export const lineageOf = (peer: PeerLineage): Lineage => ({
   incarnation: peer.incarnationId,
-  clusterVersion: versionWith(peer.incarnationId, peer.clusterVersion),
+  // A peer at a later version refuses this member, whose directory must not get a format that it cannot open.
+  clusterVersion: versionWith(peer.incarnationId, Math.min(peer.clusterVersion, NEWEST_CLUSTER_VERSION)),
   formerIncarnation: peer.downgrade?.incarnationId ?? 0n,
   legacy: peer.legacy,
   directories: new Map(peer.directories.map(({ memberId, directoryId }) => [memberId, directoryId])),

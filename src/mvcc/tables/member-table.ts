@@ -8,7 +8,7 @@ import { MemberChange, MemberRecords } from '../../../proto/gen/placement.js';
 import { Member, type MemberInit } from '../../../proto/gen/rpc.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { errors, InvariantViolation, invariant } from '../../errors.js';
-import { features, NEWEST_CLUSTER_VERSION } from '../../features.js';
+import { features, isEnabled, NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { metaKey, pack, unpack } from '../format/state-records.js';
@@ -152,7 +152,7 @@ export class MemberTable implements MemberTableView {
     this.#setIncarnation(batch, incarnationId);
     if (clusterVersion <= this.clusterVersion) return;
     this.clusterVersion = clusterVersion;
-    batch.put(CLUSTER_VERSION, ClusterVersionChange.encode({ clusterVersion }));
+    putClusterVersion(batch, clusterVersion);
   }
 
   /** Sets the cluster's random incarnation ID, unless it already has one: the first committed proposal wins. */
@@ -218,6 +218,12 @@ export class MemberTable implements MemberTableView {
       .filter((r) => r.leaving || r.zone !== '' || r.region !== '');
     batch.put(RECORDS, MemberRecords.encode({ records, removed: [...this.removed], incarnationId: this.incarnation }));
   }
+}
+
+/** Earlier versions have no record, so that the state is the same as that of a member of an earlier release. */
+export function putClusterVersion(batch: StateBatch, clusterVersion: number): void {
+  if (isEnabled({ clusterVersion }, features.storedVersion))
+    batch.put(CLUSTER_VERSION, ClusterVersionChange.encode({ clusterVersion }));
 }
 
 export const encodeMemberChange = (

@@ -148,9 +148,10 @@ export class Registry {
   get clusterVersion(): number {
     const { members, routing, limits, users } = this;
     if (members.clusterVersion > 0) return members.clusterVersion;
-    if (routing.table.holdersKnown) return features.partitionHolders.since;
-    if (limits.revision > 0) return features.limits.since;
-    if (routing.table.hasMoved) return features.keyMoves.since;
+    if (routing.table.holdersKnown) return features.keyMoves.since;
+    // Partitions on demand came with the same release as limits.
+    if (limits.revision > 0 || routing.table.leaseHomes > 0) return features.limits.since;
+    if (routing.table.hasMoved) return features.movedKeys.since;
     return users.revision > 1 ? features.users.since : 0;
   }
 

@@ -7,7 +7,7 @@ import { errors } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { Peer } from '../../multiraft/transport/peer.js';
 import { membersOf } from '../../raft/conf-change.js';
-import type { NodeId } from '../../raft/raft-types.js';
+import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
 import { newIncarnation, proposeVersion, type VersionProposerOptions } from './version-proposer.js';
@@ -35,21 +35,28 @@ export class Upgrade {
     this.#startedMs = options.runtime.clock.monotonicMs();
   }
 
-  get isFinished(): boolean {
-    return this.#options.system.store.clusterVersion >= NEWEST_CLUSTER_VERSION;
+  /** A member may learn the version from a peer before it applies it. Its data directory then has the new format. */
+  get #clusterVersion(): number {
+    const { system, lineage } = this.#options;
+    return Math.max(system.store.clusterVersion, lineage().clusterVersion);
+  }
+
+  get #isFinished(): boolean {
+    return this.#clusterVersion >= NEWEST_CLUSTER_VERSION;
   }
 
   status(): UpgradeStatus {
     const { system, runtime, peer, finishAfterMs } = this.#options;
     const members = this.#members();
     // Every member must be connected now, because a stopped one may be in the middle of its rollback.
-    const obstacle = this.isFinished ? '' : members.flatMap((member) => obstacleOf(member) ?? []).join('; ');
-    const finishesAutomatically = !this.isFinished && obstacle === '' && Number.isFinite(finishAfterMs);
+    const obstacle = this.#isFinished ? '' : members.flatMap((member) => obstacleOf(member) ?? []).join('; ');
+    const finishesAutomatically = !this.#isFinished && obstacle === '' && Number.isFinite(finishAfterMs);
     // The period begins again whenever a member starts, so all members agree on it without comparing wall clocks.
     const sinceMs = Math.max(...members.map(({ memberId }) => peer(memberId)?.firstSeenMs ?? this.#startedMs));
     const leftMs = Math.max(0, Math.ceil(sinceMs + finishAfterMs - runtime.clock.monotonicMs()));
     return {
-      clusterVersion: system.store.clusterVersion,
+      clusterVersion: this.#clusterVersion,
+      hasLeader: system.leadership.leader !== NO_NODE,
       newestClusterVersion: NEWEST_CLUSTER_VERSION,
       members,
       obstacle,
@@ -62,16 +69,16 @@ export class Upgrade {
   async finish(caller?: Caller): Promise<void> {
     const { system, runtime, lineage } = this.#options;
     await system.readIndex();
-    if (this.isFinished) return;
+    if (this.#isFinished) return;
     const { obstacle } = this.status();
     if (obstacle !== '') throw errors.upgradeBlocked(obstacle);
     await proposeVersion(system, NEWEST_CLUSTER_VERSION, newIncarnation(lineage(), runtime), { caller });
   }
 
-  async finishIfDue(): Promise<void> {
-    if (this.isFinished) return;
+  get isDue(): boolean {
+    if (this.#isFinished) return false;
     const { finishesAutomatically, finishesInMs } = this.status();
-    if (finishesAutomatically && finishesInMs === 0) await this.finish();
+    return finishesAutomatically && finishesInMs === 0;
   }
 
   #members(): MemberRelease[] {

@@ -81,7 +81,7 @@ export class VersionProposer {
 
   /**
    * Proposes what the identity file records if the up-to-date local state lacks it. That happens only after this member
-   * alone was downgraded, or after a forced new cluster rebuilt its state. Other members ignore the entry.
+   * alone was downgraded. Other members ignore the entry.
    */
   async #proposeAgain(): Promise<void> {
     const { system, lineage } = this.#options;

@@ -82,7 +82,7 @@ class World {
     this.scheduler = scheduler;
     this.system = system;
     this.groups = groups;
-    if (moves) setClusterVersion(system.store, features.partitionHolders.since);
+    if (moves) setClusterVersion(system.store, features.keyMoves.since);
     const mover = { movePage: async () => 'stuck' as const };
     this.changes = new RuleChanges({ groups, system, runtime, mover: moves ? mover : undefined });
   }

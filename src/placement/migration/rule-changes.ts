@@ -223,8 +223,7 @@ export class RuleChanges {
       await this.#write(table, pending, term, caller);
       return this.#decide(pending, term);
     }
-    const holdersKnown = isEnabled(this.#options.system.store, features.partitionHolders);
-    const begun = { ...pending, past, holdersKnown, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
+    const begun = { ...pending, past, holdersKnown: true, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
     await this.#write(table, begun, term, caller);
     this.#options.runtime.logger.info(what, 'moving keys between partitions');
     await this.#follow(begun, term);
