@@ -19,6 +19,7 @@ export const limits = {
   applyReadBytesMax: 1 * MiB,
   /** How long all members must have run this release before the upgrade finishes by itself. */
   upgradeFinishAfterMsDefault: 86_400_000,
+  upgradeCheckMs: 1_000,
   /** Upper bound for the default of --memory-budget-bytes, which is derived from the memory available to the process. */
   memoryBudgetBytesDefaultMax: 768 * MiB,
   /** The smallest allowed value of --memory-budget-bytes. */

@@ -1,10 +1,10 @@
 // Recovers simulated clusters that have lost their quorum, by --force-new-cluster and from stopped members.
 
-import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { describe, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { withStoppedMembers } from '../../src/backup/offline/stopped-members.js';
 import { op } from '../../src/client/index.js';
+import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { encodeSource, encodeStep } from '../../src/mvcc/format/standby-commands.js';
 import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../src/mvcc/tables/standby-table.js';

@@ -365,6 +365,12 @@ class RunningNode implements Node {
     const groups = [...this.#host.groups];
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
     await checks.start();
+    // Until the member serves, nobody could finish the upgrade.
+    if (this.#deps.rootPassword !== undefined && !isEnabled(system.store, features.users)) {
+      throw new ConfigError(
+        '--auth-root-password-file: the cluster cannot have users until its upgrade is finished: start all members without the flag, run "kvctl upgrade finish", and then add the flag',
+      );
+    }
     if (this.#deps.rootPassword !== undefined)
       await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, isStopping);
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);

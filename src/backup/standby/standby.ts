@@ -9,13 +9,13 @@ import {
   type StandbyStatusInit,
 } from '../../../proto/gen/standby.js';
 import { Code, ConfigError, errors, messageOf, type RpcError } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
+import { features, requireFeature } from '../../features.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
 import { encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
-import { AGAIN, isRequestFailure, retry } from '../../runtime/retry.js';
+import { isRequestFailure, retry } from '../../runtime/retry.js';
 import { Copier, proposeTo, type StandbyServices } from './copier.js';
 import { Follower, type StandbySource } from './follower.js';
 import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion.js';
@@ -82,8 +82,7 @@ export class Standby {
       if (standby.phase !== StandbyPhase.none) return undefined;
       // Check the system group first, so that a refusal leaves the partition writable.
       if (users.revision > 1 || limits.revision > 0 || system.store.revision > 1) throw errors.standbyHasData();
-      if (!isEnabled(system.store, features.standby))
-        return this.#partition.store.revision > 1 ? Promise.reject(errors.standbyHasData()) : AGAIN;
+      requireFeature(system.store, features.standby);
       for (const group of new Set([this.#partition, system]))
         await proposeTo(group, CommandKind.standbyBegin, encodeSource(0n));
       return undefined;
