@@ -8,6 +8,7 @@ import { errors } from '../../src/errors.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
 import { limits } from '../../src/limits.js';
 import { PeerMethod } from '../../src/multiraft/group-handle.js';
+import { Jobs } from '../../src/multiraft/jobs.js';
 import { followRules } from '../../src/placement/migration/follow-rules.js';
 import { RuleChanges } from '../../src/placement/migration/rule-changes.js';
 import { createRouter, Rerouting } from '../../src/placement/routing/router.js';
@@ -125,7 +126,7 @@ class RulesWorld implements PlainWorld {
       );
     const [system, ...groups] = (await Promise.all(this.#groups.map(open))) as [PlainReplica, ...PlainReplica[]];
     for (const group of groups) followRules(group, PARTITIONS);
-    new RuleChanges({ groups, system, runtime });
+    new RuleChanges({ groups, system, runtime, jobs: new Jobs(system, runtime, (error) => this.fail(String(error))) });
     const router = createRouter(groups, system);
     const plain = this;
     const revisions = {

@@ -15,7 +15,7 @@ import { encodeUserChange, UserAction, type UserTableView } from '../mvcc/tables
 import type { NodeId } from '../raft/raft-types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import type { Runtime } from '../runtime/ports.js';
-import { Fences, type Partitions } from './fences.js';
+import { followFences, type Partitions } from './fences.js';
 import { JwtTokens } from './jwt.js';
 import { Passwords, randomBytes } from './passwords.js';
 import { Principal } from './permissions.js';
@@ -61,8 +61,6 @@ export interface Reauthorizable {
   reauthorize(): Principal;
 }
 
-const NO_PARTITIONS: Partitions = { groups: [], exists: () => false };
-
 export class Auth {
   /** Whether authentication is enabled. Callers are identified and checked only if it is. */
   enabled = false;
@@ -70,7 +68,7 @@ export class Auth {
   readonly #table: UserTableView;
   readonly #passwords: Passwords;
   readonly #permits: Permits;
-  readonly #fences: Fences;
+  readonly #raiseFences: (() => Promise<void>) | undefined;
   readonly #tokens: KnownTokens;
   /** Cache by user name, filled on demand and cleared whenever the user table changes. */
   #principals = new Map<string, Principal>();
@@ -84,7 +82,7 @@ export class Auth {
     this.#table = system.store.users;
     this.#passwords = new Passwords(runtime);
     this.#permits = new Permits({ system, self, runtime, electionMs: config.electionMs });
-    this.#fences = new Fences(system, options.partitions ?? NO_PARTITIONS, runtime.timers);
+    this.#raiseFences = options.partitions && followFences(system, options.partitions);
     this.#permits.onLapse = () => {
       if (this.enabled && !this.#permits.isValid) this.#open?.lapsed();
     };
@@ -257,12 +255,11 @@ export class Auth {
     if (wasEnabled || this.enabled) await this.#permits.settle(this.#table.revision);
     // Make every partition reject writes that were authorized before this change. A retried AuthEnable changes nothing,
     // but its first attempt may have timed out before this step.
-    if (this.#table.fence > fenceBefore || action === UserAction.enable) await this.#fences.raise();
+    if (this.#table.fence > fenceBefore || action === UserAction.enable) await this.#raiseFences?.();
   }
 
   close(): void {
     this.#permits.close();
-    this.#fences.close();
   }
 }
 

@@ -6,9 +6,9 @@ import type { AlarmMember } from '../../proto/gen/rpc.js';
 import type { NodeConfig } from '../config.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
+import type { Jobs } from '../multiraft/jobs.js';
 import { WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/routing/router-types.js';
-import type { Timer } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { Comparison, type ComparisonHost } from './comparison.js';
 import { Hasher } from './hasher.js';
@@ -49,7 +49,6 @@ export class DivergenceChecker implements CheckCounters {
   readonly #hasher: Hasher;
   readonly #comparison: Comparison;
   readonly #schedules = new Map<GroupHandle, Schedule>();
-  #timer: Timer | undefined;
   /** The alarms at the last poll. The store replaces the array whenever an alarm changes. */
   #alarms: readonly AlarmMember[] = [];
   #isClosed = false;
@@ -81,16 +80,15 @@ export class DivergenceChecker implements CheckCounters {
    * Call once the member has caught up. With --experimental-initial-corrupt-check, resolves after the first
    * comparisons.
    */
-  async start(): Promise<void> {
+  async start(jobs: Jobs): Promise<void> {
     this.#alarms = this.#router.system.store.alarms;
     for (const group of this.#groups) this.#scheduleOf(group).isOwed = this.#atStart !== false;
     if (this.#atStart === true) await this.#checkBeforeServing();
-    this.#schedulePoll();
+    jobs.onEveryMember('corruption-check', limits.hashCheckPollMs, () => this.#checkDue(false));
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#timer?.cancel();
     this.#hasher.close();
   }
 
@@ -139,13 +137,6 @@ export class DivergenceChecker implements CheckCounters {
       await sleep(this.#host.runtime.timers, limits.hashCheckPollMs);
       await this.#checkDue(true);
     }
-  }
-
-  #schedulePoll(): void {
-    if (this.#isClosed) return;
-    this.#timer = this.#host.runtime.timers.after(limits.hashCheckPollMs, () => {
-      void this.#checkDue(false).then(() => this.#schedulePoll());
-    });
   }
 
   /** Runs the comparisons that are due, one group at a time. Never rejects. */

@@ -8,11 +8,10 @@ import { startCompaction } from './compaction.js';
 
 async function start(autoCompaction: AutoCompaction) {
   const node = await FakeNode.create({ autoCompaction });
-  const compaction = startCompaction(node.services);
+  startCompaction(node.services);
   const put = PutRequest.encode({ key: Buffer.from('a') });
   return {
     node,
-    compaction,
     write: async (times: number) => {
       for (let i = 0; i < times; i++) await node.group.propose(CommandKind.put, put);
     },
@@ -93,7 +92,7 @@ describe('auto-compaction that is disabled or closed', () => {
     const off = await start({ mode: 'off' });
     await off.minutes(30);
     const closed = await start({ mode: 'revision', retention: 1 });
-    closed.compaction.close();
+    closed.node.services.jobs.close();
     await closed.minutes(30);
     expect([off.node.store.compactRevision, closed.node.store.compactRevision]).toEqual([-1, -1]);
   });

@@ -5,7 +5,6 @@ import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { withGroupsInUse } from '../placement/routing/router.js';
-import type { Timer } from '../runtime/ports.js';
 import type { NodeServices } from './node-services.js';
 
 type Services = Pick<NodeServices, 'router' | 'revisions' | 'rerouting'>;
@@ -55,37 +54,23 @@ async function follow(group: GroupHandle, payload: Uint8Array): Promise<Compacte
   }
 }
 
-type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime'>;
-
-/** Starts the background tasks: auto-compaction, and the completion of interrupted compactions. */
-export function startCompaction(services: WithRuntime): { close(): void } {
-  const timers = [startAutoCompaction(services), services.revisions && followCompactions(services)];
-  return {
-    close: () => {
-      for (const timer of timers) timer?.cancel();
-    },
-  };
-}
+type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime' | 'jobs'>;
 
 const FOLLOW_MS = 1_000;
 
-/**
- * Completes a compaction whose coordinating node failed midway. Each partition leader periodically checks whether the
- * system group has a higher compaction revision than the partition.
- */
-function followCompactions({ router, runtime }: WithRuntime): Timer {
-  const following = new Set<GroupHandle>();
-  return runtime.timers.every(FOLLOW_MS, () => {
-    const revision = router.system.store.compactRevision;
-    for (const group of router.groups) {
-      if (!group.leadership.ready || group.store.compactRevision >= revision || following.has(group)) continue;
-      following.add(group);
-      follow(group, CompactionRequest.encode({ revision }))
-        .catch((error: unknown) =>
-          runtime.logger.warn({ error: String(error) }, 'partition compaction failed; retrying'),
-        )
-        .finally(() => following.delete(group));
-    }
+/** Starts auto-compaction, and the job that completes a compaction whose coordinating node failed midway. */
+export function startCompaction(services: WithRuntime): void {
+  const { router, revisions, jobs } = services;
+  const { store } = router.system;
+  startAutoCompaction(services);
+  if (revisions === undefined) return;
+  jobs.periodic({
+    name: 'partition-compaction',
+    groups: router.groups,
+    intervalMs: FOLLOW_MS,
+    runsOnStandby: true,
+    due: (group) => group.store.compactRevision < store.compactRevision && store.compactRevision,
+    run: (_, revision, group) => follow(group, CompactionRequest.encode({ revision })),
   });
 }
 
@@ -98,53 +83,43 @@ const REVISION_CHECK_MS = 5 * 60_000;
 const SAMPLES_PER_INTERVAL = 10;
 
 /** Auto-compaction by age or by number of revisions (etcd's two modes). Only the system group's leader compacts. */
-function startAutoCompaction(services: WithRuntime): Timer | undefined {
-  const { config, router, revisions, runtime } = services;
-  const { clock, timers, logger } = runtime;
-  const { system } = router;
-  const newest = (): number => revisions?.known ?? system.store.revision;
-  let isRunning = false;
-  /** Resolves to false if the compaction was skipped or failed. */
-  const compactAt = async (revision: number): Promise<boolean> => {
-    if (isRunning || !system.leadership.ready || revision <= system.store.compactRevision) return false;
-    // A standby is compacted when its source is.
-    if (system.store.standby.isReadOnly) return false;
-    isRunning = true;
-    try {
-      await compact(services, revision).catch((error: unknown) => {
-        // Ignore the error if another request has already compacted this revision.
-        if (!errors.compacted.is(error)) throw error;
-      });
-      logger.info({ revision }, 'auto-compaction: compacted');
-      return true;
-    } catch (error) {
-      logger.warn({ error: String(error) }, 'auto-compaction failed; retrying');
-      return false;
-    } finally {
-      isRunning = false;
-    }
-  };
-
+function startAutoCompaction(services: WithRuntime): void {
+  const { config, router, revisions, runtime, jobs } = services;
+  const { clock, logger } = runtime;
+  const { store } = router.system;
   const mode = config.autoCompaction;
-  if (mode.mode === 'off') return undefined;
-  if (mode.mode === 'revision') {
-    return timers.every(REVISION_CHECK_MS, () => {
-      const revision = newest() - mode.retention;
-      if (revision > 0) void compactAt(revision);
+  if (mode.mode === 'off') return;
+  const newest = (): number => revisions?.known ?? store.revision;
+  let lastMs = clock.monotonicMs();
+  const start = (intervalMs: number, target: () => number): void =>
+    jobs.periodic({
+      name: 'auto-compaction',
+      intervalMs,
+      due() {
+        const revision = target();
+        return revision > Math.max(0, store.compactRevision) && revision;
+      },
+      async run(_, revision) {
+        const beganMs = clock.monotonicMs();
+        await compact(services, revision).catch((error: unknown) => {
+          // Ignore the error if another request has already compacted this revision.
+          if (!errors.compacted.is(error)) throw error;
+        });
+        logger.info({ revision }, 'auto-compaction: compacted');
+        lastMs = beganMs;
+      },
     });
-  }
+  if (mode.mode === 'revision') return start(REVISION_CHECK_MS, () => newest() - mode.retention);
   const { retentionMs } = mode;
   const intervalMs = Math.min(retentionMs, HOUR_MS);
-  let lastMs = clock.monotonicMs();
   // Every member takes samples, so that a new leader knows the age of the history.
   const samples = [{ atMs: lastMs, revision: newest() }];
-  return timers.every(intervalMs / SAMPLES_PER_INTERVAL, async () => {
+  start(intervalMs / SAMPLES_PER_INTERVAL, () => {
     const nowMs = clock.monotonicMs();
     samples.push({ atMs: nowMs, revision: newest() });
     // Drop samples until the first is the newest one that is older than the retention period.
     while (samples[1] !== undefined && nowMs - samples[1].atMs >= retentionMs) samples.shift();
     const [old] = samples;
-    if (old === undefined || nowMs - old.atMs < retentionMs || nowMs - lastMs < intervalMs) return;
-    if (await compactAt(old.revision)) lastMs = nowMs;
+    return old === undefined || nowMs - old.atMs < retentionMs || nowMs - lastMs < intervalMs ? 0 : old.revision;
   });
 }

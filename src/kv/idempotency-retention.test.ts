@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { testJobs } from '../../test/fakes/jobs.js';
 import { Scheduler } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -13,11 +14,17 @@ import { startIdempotencyExpiry } from './idempotency-retention.js';
 function ledGroup() {
   const forgotten: number[] = [];
   const store = { appliedIndex: 0, answers: { hasIdleSince: () => true } };
-  const propose = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
+  const propose = async (kind: CommandKind, payload: Uint8Array): Promise<object> => {
     expect(kind).toBe(CommandKind.expireIdempotencyRecords);
     forgotten.push(unpackNumbers(payload, 1)[0] as number);
+    return {};
   };
-  const group = { store, propose, leadership: { ready: true, term: 1 } } as unknown as GroupHandle;
+  const group = {
+    store,
+    propose,
+    onLeadership: () => {},
+    leadership: { ready: true, term: 1 },
+  } as unknown as GroupHandle;
   return { group, store, forgotten };
 }
 
@@ -25,7 +32,7 @@ it('keeps idempotency records for a minute of clock time, even if the node was p
   const scheduler = new Scheduler();
   const host = scheduler.host();
   const { group, store, forgotten } = ledGroup();
-  startIdempotencyExpiry({ system: group, groups: [group] }, host.runtime);
+  startIdempotencyExpiry({ system: group, groups: [group] }, host.runtime.clock, testJobs(group, host.runtime));
   await scheduler.advance(limits.idempotencyRetentionMs);
   host.frozen = true;
   await scheduler.advance(2 * limits.idempotencyRetentionMs);

@@ -3,6 +3,7 @@
 import type { Auth } from '../auth/auth.js';
 import type { NodeConfig } from '../config.js';
 import type { Lessor } from '../lease/lessor.js';
+import type { Jobs } from '../multiraft/jobs.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import type { Membership } from '../placement/members/membership.js';
 import type { Upgrade } from '../placement/members/upgrade.js';
@@ -21,6 +22,7 @@ export interface NodeServices {
   readonly config: NodeConfig;
   readonly runtime: Runtime;
   readonly router: Router;
+  readonly jobs: Jobs;
   readonly rerouting: Pick<Rerouting, 'run'>;
   /** Undefined with a single partition, whose store assigns revisions itself. */
   readonly revisions: CurrentRevision | undefined;

@@ -2,6 +2,7 @@
 // home. Any other partition needs a stub (a local record of the lease) before it accepts such keys, so that is created
 // first (rule F1). This costs nothing if the target partition is the home, or its local replica already has the stub.
 
+import { getOrAdd } from '../collections.js';
 import { errors, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
@@ -9,7 +10,8 @@ import type { ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
 import type { Router } from '../placement/routing/router-types.js';
 import { carried } from '../rpc/call-record.js';
 import type { Runtime } from '../runtime/ports.js';
-import { HomeCalls, LeaderCalls, waitBeforeRetry } from './calls.js';
+import { AGAIN } from '../runtime/retry.js';
+import { HomeCalls, LeaderCalls, untilDecided } from './calls.js';
 import { ATTACHED, GONE } from './lease-messages.js';
 
 /** A group, and the leases that a write may attach its keys to. */
@@ -59,7 +61,7 @@ export class Attacher {
     if (wanted.every(({ leases }) => leases.length === 0)) return write(timeoutMs);
     const deadlineMs = this.#nowMs() + timeoutMs;
     const timedWrite = carried(write);
-    for (;;) {
+    const once = async () => {
       // Write even if a lease is missing: it may be used only in a transaction branch that is not taken, so the state
       // machine decides.
       const attached = await Promise.all(wanted.map((one) => this.#attach(one, deadlineMs)));
@@ -68,9 +70,9 @@ export class Attacher {
       // F5: the write was rejected because a lease is being revoked. Report "not found" only once the home partition
       // has deleted the lease.
       const atHome = wanted.flatMap(({ group, leases }) => leases.map((id) => this.#isGoneAtHome(group, id)));
-      if ((await Promise.all(atHome)).includes(true)) return result;
-      await waitBeforeRetry(this.#runtime, deadlineMs);
-    }
+      return (await Promise.all(atHome)).includes(true) ? result : AGAIN;
+    };
+    return untilDecided<T>(this.#runtime, once, deadlineMs);
   };
 
   async #isGoneAtHome(group: GroupHandle, id: bigint): Promise<boolean> {
@@ -86,28 +88,20 @@ export class Attacher {
     return !found.includes(false);
   }
 
-  async #attachOne(group: GroupHandle, id: bigint, deadlineMs: number): Promise<boolean> {
-    let home = this.#router.forLease(id);
-    // Loop until the partition has a stub (its record of a lease that is stored elsewhere). The stub may be removed
-    // right after this check. That is safe, because the write is checked again when it is applied.
-    while (home !== group && (!group.isHere || !group.store.acceptsLease(id))) {
+  #attachOne(group: GroupHandle, id: bigint, deadlineMs: number): Promise<boolean> {
+    const once = async () => {
+      const home = this.#router.forLease(id);
+      // The stub may be removed right after this check. That is safe: the write is checked again when it is applied.
+      if (home === group || (group.isHere && group.store.acceptsLease(id))) return true;
       const status = await this.#callsOf(group).ask(home, id);
-      if (status === ATTACHED) return true;
-      if (status === GONE) return false;
-      await waitBeforeRetry(this.#runtime, deadlineMs);
-      home = this.#router.forLease(id);
-    }
-    return true;
+      return status === ATTACHED || status === GONE ? status === ATTACHED : AGAIN;
+    };
+    return untilDecided(this.#runtime, once, deadlineMs);
   }
 
   #callsOf(group: GroupHandle): HomeCalls {
-    let calls = this.#calls.get(group);
-    if (calls === undefined) {
-      const { timers } = this.#runtime;
-      calls = new HomeCalls(() => new LeaderCalls(group, PeerMethod.leaseAttach, 1, timers));
-      this.#calls.set(group, calls);
-    }
-    return calls;
+    const create = (): LeaderCalls => new LeaderCalls(group, PeerMethod.leaseAttach, 1, this.#runtime.timers);
+    return getOrAdd(this.#calls, group, () => new HomeCalls(create));
   }
 
   #nowMs(): number {

@@ -1,5 +1,6 @@
 // Batches lease requests to group leaders: all requests of one event-loop tick share a message.
 
+import { getOrAdd } from '../collections.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
@@ -7,7 +8,7 @@ import { unpackNumbers } from '../multiraft/transport/wire.js';
 import { encodeLeaseIds } from '../mvcc/format/command.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
-import { sleep } from '../runtime/sleep.js';
+import { type Attempt, retry } from '../runtime/retry.js';
 
 /** Collects items and sends them in batches, with up to `inFlightMax` batches in flight. */
 export class Batches<T> {
@@ -105,12 +106,7 @@ export class HomeCalls {
   }
 
   async ask(home: GroupHandle, id: bigint): Promise<number> {
-    let calls = this.#byHome.get(home);
-    if (calls === undefined) {
-      calls = this.#callsOf(home);
-      this.#byHome.set(home, calls);
-    }
-    const [figure] = await calls.ask(id);
+    const [figure] = await getOrAdd(this.#byHome, home, () => this.#callsOf(home)).ask(id);
     return figure as number;
   }
 }
@@ -121,20 +117,16 @@ export function byHome<T extends { readonly id: bigint }>(
   leases: Iterable<T>,
 ): Map<GroupHandle, T[]> {
   const homes = new Map<GroupHandle, T[]>();
-  for (const lease of leases) {
-    const home = router.forLease(lease.id);
-    const list = homes.get(home);
-    if (list === undefined) homes.set(home, [lease]);
-    else list.push(lease);
-  }
+  for (const lease of leases) getOrAdd(homes, router.forLease(lease.id), (): T[] => []).push(lease);
   return homes;
 }
 
 /** Delay before retrying a request for a lease that is being revoked, or whose attachment was interrupted. */
 const RETRY_DELAY_MS = 20;
 
-/** Waits before a retry. Rejects with timeout once the deadline has passed. */
-export async function waitBeforeRetry({ clock, timers }: Pick<Runtime, 'clock' | 'timers'>, deadlineMs: number) {
-  if (clock.monotonicMs() >= deadlineMs) throw errors.timeout();
-  await sleep(timers, RETRY_DELAY_MS);
-}
+/** Repeats `attempt` while it resolves to AGAIN. Rejects with its error, or with timeout once the deadline has passed. */
+export const untilDecided = <T>(
+  runtime: Pick<Runtime, 'clock' | 'timers'>,
+  attempt: Attempt<T>,
+  deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs,
+): Promise<T> => retry(runtime, { pauseMs: RETRY_DELAY_MS, deadlineMs, retries: () => false }, attempt);

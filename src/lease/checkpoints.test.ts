@@ -1,8 +1,10 @@
 import { expect, it, vi } from 'vitest';
 import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import { FakeCluster } from '../../test/fakes/group.js';
+import { testJobs } from '../../test/fakes/jobs.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { errors } from '../errors.js';
+import { features } from '../features.js';
 import { limits } from '../limits.js';
 import { checkpointChange, encodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { decodeLease, encodeLease, leaseKey } from '../mvcc/format/state-records.js';
@@ -18,10 +20,16 @@ class Scene {
   readonly cluster = new FakeCluster(3);
   readonly lessor: Lessor;
 
-  constructor(disabled: readonly number[] = [], incarnation = 1n) {
+  constructor(disabled: readonly number[] = [], clusterVersion: number = features.leaseOwners.since) {
     const lessors = this.cluster.members.map(({ router, host, store }, i) => {
-      Object.assign(store, { memberTable: { incarnation } });
-      return createLessor({ router, runtime: host.runtime, minTtlSeconds: 2, leaseCheckpoints: !disabled.includes(i) });
+      Object.assign(store, { clusterVersion });
+      return createLessor({
+        router,
+        runtime: host.runtime,
+        jobs: testJobs(router.system, host.runtime),
+        minTtlSeconds: 2,
+        leaseCheckpoints: !disabled.includes(i),
+      });
     });
     this.lessor = lessors[2] as Lessor;
   }
@@ -183,7 +191,7 @@ it('a leader with checkpoints turned off gives a full TTL, and still clears them
 });
 
 it('writes no checkpoint while a member of an earlier release may be running', async () => {
-  const scene = await new Scene([], 0n).granted();
+  const scene = await new Scene([], features.leaseOwners.since - 1).granted();
   await scene.pass(30);
   expect(scene.entries).toBe(0);
 });

@@ -12,8 +12,9 @@ import { type ApplyResult, CommandKind, type LeaseOwner } from '../mvcc/state-ma
 import { isSameTable } from '../mvcc/tables/routing-stamp.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
+import { AGAIN } from '../runtime/retry.js';
 import type { Attacher } from './attacher.js';
-import { waitBeforeRetry } from './calls.js';
+import { untilDecided } from './calls.js';
 
 export interface Inspection {
   /** Whether all attached keys are within the permitted intervals. True for a lease that does not exist. */
@@ -73,15 +74,13 @@ export class LeasePermissions {
   }
 
   /** Returns the lease's home and its record there. Waits if this member's routing table names the wrong one (F10). */
-  async #readAtHome(id: bigint, permitted: readonly Interval[] | undefined): Promise<[GroupHandle, LeaseAttachments]> {
+  #readAtHome(id: bigint, permitted: readonly Interval[] | undefined): Promise<[GroupHandle, LeaseAttachments]> {
     const { router, runtime } = this.#parts;
-    const deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs;
-    for (;;) {
+    return untilDecided<[GroupHandle, LeaseAttachments]>(runtime, async () => {
       const home = router.forLease(id);
       const found = await home.reader.lease(id, permitted);
-      if (found.isElsewhere !== true) return [home, found];
-      await waitBeforeRetry(runtime, deadlineMs);
-    }
+      return found.isElsewhere === true ? AGAIN : [home, found];
+    });
   }
 
   /** Checks the lease's keys against `permitted`. Sees every key whose write was acknowledged before this call. */
@@ -109,21 +108,18 @@ export class LeasePermissions {
    * Revokes the lease if all its keys are within `permitted` when the revocation is applied. Resolves to the result of
    * the home partition's entry, or of the entry that rejected the revocation.
    */
-  async revoke(id: bigint, permitted: readonly Interval[], fence: number): Promise<ApplyResult> {
+  revoke(id: bigint, permitted: readonly Interval[], fence: number): Promise<ApplyResult> {
     const { runtime, partition } = this.#parts;
-    const deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs;
-    for (;;) {
+    return untilDecided<ApplyResult>(runtime, async () => {
       const [home, { incarnation = 0, version, partitions }] = await this.#readAtHome(id, permitted);
       const check = encodeCheck({ id, incarnation, version, permitted });
       const closed = await Promise.all(partitions.map((p) => this.#closeStub(partition(p), id, check, fence)));
       const refused = closed.find(({ error }) => error !== undefined && !errors.leaseNotFound.is(error));
       if (refused !== undefined) return refused;
-      if (closed.every(({ error }) => error === undefined)) {
-        const result = await home.propose(CommandKind.leaseRevokeChecked, check, undefined, 0, { fence });
-        if (!errors.leaseChanged.is(result.error)) return result;
-      }
-      await waitBeforeRetry(runtime, deadlineMs);
-    }
+      if (closed.some(({ error }) => error !== undefined)) return AGAIN;
+      const result = await home.propose(CommandKind.leaseRevokeChecked, check, undefined, 0, { fence });
+      return errors.leaseChanged.is(result.error) ? AGAIN : result;
+    });
   }
 
   /**

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { FakeCluster, type FakeMember } from '../../test/fakes/group.js';
+import { testJobs } from '../../test/fakes/jobs.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
@@ -11,7 +12,12 @@ import { createLessor, type Lessor } from './lessor.js';
 function start(size = 1): { cluster: FakeCluster; lessors: Lessor[] } {
   const cluster = new FakeCluster(size);
   const lessors = cluster.members.map((m) =>
-    createLessor({ router: m.router, runtime: m.host.runtime, minTtlSeconds: 2 }),
+    createLessor({
+      router: m.router,
+      runtime: m.host.runtime,
+      jobs: testJobs(m.router.system, m.host.runtime),
+      minTtlSeconds: 2,
+    }),
   );
   return { cluster, lessors };
 }

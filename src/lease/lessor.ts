@@ -7,16 +7,19 @@ import { errors, invariant } from '../errors.js';
 import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
+import type { Jobs } from '../multiraft/jobs.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { authorized, type Requester, SERVER } from '../multiraft/requester.js';
 import { encodeGrant, encodeOwnedGrant } from '../mvcc/format/command.js';
 import { type ApplyResult, CommandKind, type LeaseLife, type LeaseOwner } from '../mvcc/state-machine-types.js';
 import type { Router } from '../placement/routing/router-types.js';
-import type { Runtime, Timers } from '../runtime/ports.js';
+import type { Runtime } from '../runtime/ports.js';
+import { AGAIN, type Attempt } from '../runtime/retry.js';
+import { Waiters } from '../runtime/sleep.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { type CurrentRevision, newestRevision } from '../txn/read-snapshots.js';
 import { Attacher } from './attacher.js';
-import { byHome, LeaderCalls, waitBeforeRetry } from './calls.js';
+import { byHome, LeaderCalls, untilDecided } from './calls.js';
 import { LeaseHome } from './home.js';
 import {
   type Abandoned,
@@ -32,6 +35,7 @@ import { LeasePartition } from './partition.js';
 export interface LessorOptions {
   readonly router: Router;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'logger'>;
+  readonly jobs: Jobs;
   /** Shorter TTLs are raised to this value. etcd uses 1.5 election timeouts, rounded up. */
   readonly minTtlSeconds: number;
   /** Whether the remaining time of long leases survives leader changes. Default true. */
@@ -85,7 +89,8 @@ class NodeLessor {
   /** Per-group lease state, by group ID. Each lease is stored in one group, its home. */
   readonly #homes: ReadonlyMap<number, Home>;
   readonly #revisions: CurrentRevision | undefined;
-  readonly #ends: LeaseEndWaiters;
+  /** Requests that wait for a lease to be deleted, by lease ID. */
+  readonly #ends = new Waiters<bigint>();
   readonly propose: Attacher['propose'];
   readonly attempt: Attacher['attempt'];
   readonly inspect: LeasePermissions['inspect'];
@@ -98,6 +103,7 @@ class NodeLessor {
   constructor({
     router,
     runtime,
+    jobs,
     minTtlSeconds,
     transactions = NO_TRANSACTIONS,
     revisions,
@@ -109,7 +115,6 @@ class NodeLessor {
     this.#router = router;
     this.#runtime = runtime;
     this.#revisions = revisions;
-    this.#ends = new LeaseEndWaiters(timers);
     const { propose, attempt } = new Attacher(router, runtime);
     this.propose = propose;
     this.attempt = attempt;
@@ -130,10 +135,11 @@ class NodeLessor {
       timesToLive: new LeaderCalls(group, PeerMethod.leaseTimeToLive, TIME_TO_LIVE_FIGURES, timers),
     });
     this.#homes = new Map(router.groups.map((group) => [group.id, homeIn(group)]));
-    for (const group of router.groups) this.#ends.listenTo(group);
+    const [revoked, reset] = [(id: bigint) => this.#ends.wake(id), () => this.#ends.wakeAll()];
+    for (const { store } of router.groups) store.observeLeases({ granted() {}, revoking() {}, revoked, reset });
     // With a single partition, no lease has keys outside the partition that stores it, so no LeasePartition is needed.
     const others = router.groups.length > 1 ? router.groups : [];
-    this.#partitions = others.map((group) => new LeasePartition(group, router, runtime));
+    this.#partitions = others.map((group) => new LeasePartition(group, router, runtime, jobs));
   }
 
   /** Sets the listener for leases that this node has expired. It receives the time from deadline to deletion. */
@@ -184,7 +190,7 @@ class NodeLessor {
     const deadlineMs = this.#deadlineMs();
     // A lease never moves, so learn first of a rule that another member has already reported as in effect.
     if (homeKey !== undefined && !hasPlacedLeases(this.#router, homeKey)) await this.#router.system.readIndex();
-    for (;;) {
+    const attempt: Attempt<{ id: bigint; revision: number }> = async (pause) => {
       const ID = id === 0n ? pickLeaseId(this.#router, this.#runtime.random, homeKey) : id;
       const { group, home } = this.#homeOf(ID);
       if (home.count >= limits.leasesMax) throw errors.tooManyRequests();
@@ -197,10 +203,11 @@ class NodeLessor {
       );
       if (result.error === undefined) return { id: ID, revision: result.revision };
       // Another member picked the same ID a moment before.
-      if (id === 0n && errors.leaseExists.is(result.error)) continue;
+      if (id === 0n && errors.leaseExists.is(result.error)) return attempt(pause);
       if (!errors.misrouted.is(result.error)) throw result.error;
-      await waitBeforeRetry(this.#runtime, deadlineMs);
-    }
+      return AGAIN;
+    };
+    return untilDecided(this.#runtime, attempt, deadlineMs);
   }
 
   #deadlineMs(): number {
@@ -218,12 +225,9 @@ class NodeLessor {
 
   /** Rejects with permissionDenied unless the requester may write all attached keys. */
   async revoke(id: bigint, requester = SERVER): Promise<{ revision: number }> {
-    const deadlineMs = this.#deadlineMs();
-    let result = await this.#proposeRevocation(id, requester);
-    while (errors.misrouted.is(result.error)) {
-      await waitBeforeRetry(this.#runtime, deadlineMs);
-      result = await this.#proposeRevocation(id, requester);
-    }
+    const result = await untilDecided<ApplyResult>(this.#runtime, () =>
+      this.#proposeRevocation(id, requester).then((one) => (errors.misrouted.is(one.error) ? AGAIN : one)),
+    );
     if (result.error !== undefined) throw result.error;
     const { response } = result;
     invariant(response.kind === 'leaseRevoke', 'expected a leaseRevoke response');
@@ -269,7 +273,7 @@ class NodeLessor {
       if (this.#closed) throw errors.stopped();
       if (this.#runtime.clock.monotonicMs() >= deadlineMs) throw errors.timeout();
       // Wake up as soon as the lease is deleted, because other clients may already see that its keys are gone.
-      await this.#ends.wait(id, UNDECIDED_RETRY_MS);
+      await this.#ends.wait(this.#runtime.timers, UNDECIDED_RETRY_MS, id);
     }
   }
 
@@ -279,13 +283,11 @@ class NodeLessor {
   }
 
   /** Like `keepAlive`, but also returns the renewal's sequence number. */
-  async renew(id: bigint): Promise<Renewal> {
-    const deadlineMs = this.#deadlineMs();
-    for (;;) {
+  renew(id: bigint): Promise<Renewal> {
+    return untilDecided<Renewal>(this.#runtime, async () => {
       const [ttlSeconds = 0, renewal = 0] = await this.#homeOf(id).keepAlives.ask(id);
-      if (ttlSeconds !== UNDECIDED) return { ttlSeconds, renewal };
-      await waitBeforeRetry(this.#runtime, deadlineMs);
-    }
+      return ttlSeconds === UNDECIDED ? AGAIN : { ttlSeconds, renewal };
+    });
   }
 
   /**
@@ -301,13 +303,10 @@ class NodeLessor {
   }
 
   async timeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimes> {
-    const deadlineMs = this.#deadlineMs();
-    let figures = await this.#homeOf(id).timesToLive.ask(id);
-    while (figures[1] === UNDECIDED) {
-      await waitBeforeRetry(this.#runtime, deadlineMs);
-      figures = await this.#homeOf(id).timesToLive.ask(id);
-    }
-    const [left = -1, granted = 0] = figures;
+    const [left = -1, granted = 0] = await untilDecided<readonly number[]>(this.#runtime, async () => {
+      const figures = await this.#homeOf(id).timesToLive.ask(id);
+      return figures[1] === UNDECIDED ? AGAIN : figures;
+    });
     if (left < 0) return { ttlSeconds: -1, grantedTtlSeconds: 0, keys: [] };
     // Rounded down to whole seconds, as in etcd.
     const times = { ttlSeconds: Math.floor(left), grantedTtlSeconds: granted };
@@ -326,16 +325,14 @@ class NodeLessor {
     // No lease has an owner yet, and a leader of an earlier release would list all of them.
     if (owner !== undefined && !this.#knowsOwners) return [];
     const router = this.#router;
-    const deadlineMs = this.#deadlineMs();
-    for (;;) {
+    return untilDecided<bigint[]>(this.#runtime, async () => {
       const { routes, inUse } = router;
       const ids = await Promise.all(inUse.map((group) => group.reader.leaseIds(owner)));
       // F10: the first partition knows of every other home. This read tells this member if its table is older.
       const [first] = inUse;
       if (routes.view.table.leaseHomes > 0 && first?.isHere === false) await first.reader.closedRevision();
-      if (router.isCurrent(routes)) return ids.flat();
-      await waitBeforeRetry(this.#runtime, deadlineMs);
-    }
+      return router.isCurrent(routes) ? ids.flat() : AGAIN;
+    });
   }
 
   close(): void {
@@ -353,48 +350,5 @@ class NodeLessor {
     const home = this.#homes.get(id);
     invariant(home !== undefined, `leases: there is no partition ${id}`);
     return home;
-  }
-}
-
-/** Lets requests on this node wait for a lease to be deleted. */
-class LeaseEndWaiters {
-  readonly #timers: Pick<Timers, 'after'>;
-  /** Wake-up callbacks by lease ID. */
-  readonly #waiting = new Map<bigint, Set<() => void>>();
-
-  constructor(timers: Pick<Timers, 'after'>) {
-    this.#timers = timers;
-  }
-
-  /** Wakes waiters when the local replica of this group, if there is one, deletes a lease. */
-  listenTo({ store }: Pick<GroupHandle, 'store'>): void {
-    store.observeLeases({
-      granted: () => {},
-      revoking: () => {},
-      revoked: (id) => this.#notify(id),
-      reset: () => {
-        for (const id of [...this.#waiting.keys()]) this.#notify(id);
-      },
-    });
-  }
-
-  /** Resolves when the lease may have been deleted, or after `ms` at the latest. The caller must check again. */
-  wait(id: bigint, ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const waiting = this.#waiting.get(id) ?? new Set();
-      this.#waiting.set(id, waiting);
-      const done = (): void => {
-        timer.cancel();
-        waiting.delete(done);
-        if (waiting.size === 0 && this.#waiting.get(id) === waiting) this.#waiting.delete(id);
-        resolve();
-      };
-      const timer = this.#timers.after(ms, done);
-      waiting.add(done);
-    });
-  }
-
-  #notify(id: bigint): void {
-    for (const done of [...(this.#waiting.get(id) ?? [])]) done();
   }
 }

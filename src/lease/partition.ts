@@ -5,6 +5,7 @@
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
+import type { Jobs } from '../multiraft/jobs.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { encodeCheck } from '../mvcc/apply/authorization.js';
@@ -48,14 +49,12 @@ const REOPEN_PAUSE_MS = 50;
 export class LeasePartition {
   readonly #group: GroupHandle;
   readonly #router: Router;
-  readonly #runtime: Pick<Runtime, 'timers' | 'logger'>;
+  readonly #runtime: Pick<Runtime, 'timers'>;
   readonly #homes: HomeCalls;
   readonly #leading: WhileLeading<Attempts>;
-  #checking = false;
   #stubCursor: Iterator<LeaseLife> | undefined;
-  readonly #timer: { cancel(): void };
 
-  constructor(group: GroupHandle, router: Router, runtime: Pick<Runtime, 'timers' | 'logger'>) {
+  constructor(group: GroupHandle, router: Router, runtime: Pick<Runtime, 'timers'>, jobs: Jobs) {
     const { timers } = runtime;
     this.#group = group;
     this.#router = router;
@@ -72,12 +71,18 @@ export class LeasePartition {
       await this.#settle(this.#leading.get(), decodeLeaseIncarnations(body));
       return NOTHING;
     });
-    this.#timer = timers.every(limits.leaseStubCheckIntervalMs, () => void this.#checkStubs());
+    jobs.periodic({
+      name: 'lease-stub-check',
+      groups: [group],
+      intervalMs: limits.leaseStubCheckIntervalMs,
+      runsOnStandby: true,
+      due: () => this.#leading.now,
+      run: (_, attempts) => this.#checkStubs(attempts),
+    });
   }
 
   close(): void {
     this.#leading.close();
-    this.#timer.cancel();
   }
 
   // ---- attaching ----
@@ -174,20 +179,10 @@ export class LeasePartition {
 
   // ---- F9: periodic cleanup of stubs whose lease was deleted without this partition being notified ----
 
-  async #checkStubs(): Promise<void> {
-    const attempts = this.#leading.now;
-    if (attempts === undefined || this.#checking) return;
-    this.#checking = true;
+  async #checkStubs(attempts: Attempts): Promise<void> {
     const stubs = byHome(this.#router, this.#nextStubs());
     const checks = [...stubs].map(([home, lives]) => this.#checkHome(attempts, home, lives));
-    for (const outcome of await Promise.allSettled(checks)) {
-      if (outcome.status === 'fulfilled') continue;
-      this.#runtime.logger.warn(
-        { err: outcome.reason, group: this.#group.id },
-        'lease: failed to check stubs against their home partition',
-      );
-    }
-    this.#checking = false;
+    for (const outcome of await Promise.allSettled(checks)) if (outcome.status === 'rejected') throw outcome.reason;
   }
 
   /** The next stubs to check, at most one message's worth. Successive calls cycle through all stubs. */

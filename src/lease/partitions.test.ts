@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
 import type { FakeMember } from '../../test/fakes/group.js';
+import { testJobs } from '../../test/fakes/jobs.js';
 import { FakeLeaseGroups } from '../../test/fakes/lease-groups.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
@@ -27,7 +28,13 @@ beforeEach(() => build(3, 2));
 function build(partitions: number, size: number, transactions?: Pick<Transactions, 'endLeases'>): void {
   world = new FakeLeaseGroups(partitions, size);
   lessors = world.nodes.map(({ router, host }) =>
-    createLessor({ router, runtime: host.runtime, minTtlSeconds: 2, transactions }),
+    createLessor({
+      router,
+      runtime: host.runtime,
+      jobs: testJobs(router.system, host.runtime),
+      minTtlSeconds: 2,
+      transactions,
+    }),
   );
 }
 

@@ -6,13 +6,14 @@
 // that does not succeed quickly, each partition proceeds on its own, so that one unavailable partition does not keep
 // locks held in the others.
 
+import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
-import { sleep } from '../runtime/sleep.js';
+import { retry } from '../runtime/retry.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { Batches } from './calls.js';
 
@@ -20,7 +21,7 @@ export interface RevocationsOptions {
   readonly home: GroupHandle;
   /** Looks up a partition's group by ID. */
   readonly partition: (id: number) => GroupHandle;
-  readonly runtime: Pick<Runtime, 'timers' | 'logger'>;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly transactions: Pick<Transactions, 'endLeases'>;
 }
 
@@ -139,16 +140,12 @@ export class Revocations {
   }
 
   #cutsIn(partition: number): Batches<LeaseLife> {
-    let cuts = this.#cuts.get(partition);
-    if (cuts === undefined) {
-      const group = this.#options.partition(partition);
-      cuts = this.#retryingBatches(
-        (lives) => group.callLeader(PeerMethod.leaseCut, encodeLeaseIncarnations(lives)),
+    return getOrAdd(this.#cuts, partition, () =>
+      this.#retryingBatches(
+        (lives) => this.#options.partition(partition).callLeader(PeerMethod.leaseCut, encodeLeaseIncarnations(lives)),
         (lives) => this.#acknowledged(partition, lives),
-      );
-      this.#cuts.set(partition, cuts);
-    }
-    return cuts;
+      ),
+    );
   }
 
   #acknowledged(partition: number, lives: readonly LeaseLife[]): void {
@@ -177,23 +174,10 @@ export class Revocations {
   ): Batches<LeaseLife> {
     const { home, runtime } = this.#options;
     return new Batches(runtime.timers, 1, async (lives) => {
-      for (
-        let pauseMs = FIRST_PAUSE_MS;
-        !this.#term.isOver;
-        pauseMs = Math.min(pauseMs * 2, limits.leaseRetryPauseMsMax)
-      ) {
-        try {
-          await send(lives);
-          break;
-        } catch (error) {
-          if (this.#term.isOver) return;
-          runtime.logger.warn(
-            { err: error, group: home.id, leases: lives.length },
-            'lease: revocation failed; retrying',
-          );
-          await sleep(runtime.timers, pauseMs);
-        }
-      }
+      const onRetry = (err: unknown): void =>
+        runtime.logger.warn({ err, group: home.id, leases: lives.length }, 'lease: revocation failed; retrying');
+      const policy = { pauseMs: FIRST_PAUSE_MS, pauseMsMax: limits.leaseRetryPauseMsMax, onRetry };
+      await retry(runtime, policy, () => send(lives), { until: () => this.#term.isOver });
       if (!this.#term.isOver) onSuccess(lives);
     });
   }

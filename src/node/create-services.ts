@@ -9,6 +9,7 @@ import { createKeyMover } from '../lease/key-mover.js';
 import { createLessor } from '../lease/lessor.js';
 import { limits } from '../limits.js';
 import type { MultiRaft } from '../multiraft/host.js';
+import { Jobs } from '../multiraft/jobs.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { EARLIER_RELEASE, type Lineage } from '../multiraft/transport/lineage.js';
 import { hasCaughtUp, votesWhereNeeded } from '../placement/members/joining.js';
@@ -50,6 +51,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
   const { clusterId, memberId: self, grows } = data.identity;
   const fail = (error: unknown): void => host.fail(error);
   const lineage = (): Lineage => host.transport.admission?.lineage ?? EARLIER_RELEASE;
+  const jobs = register(new Jobs(system, runtime, fail));
   if (revisions !== undefined) new Sequencer({ system, seen: host.seen, fail });
   const router = createRouter(groups, system, host.seen);
   revisions?.follow(router);
@@ -67,6 +69,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     createLessor({
       router,
       runtime,
+      jobs,
       minTtlSeconds: minTtlSeconds(config),
       leaseCheckpoints: config.leaseCheckpoints,
       knownVersion: () => lineage().clusterVersion,
@@ -77,7 +80,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
   const auth = register(
     new Auth({
       system,
-      partitions: { groups, exists: (partition): boolean => placement.existing.has(partition) },
+      partitions: { groups, jobs, exists: (partition): boolean => placement.existing.has(partition) },
       self,
       clusterId,
       config,
@@ -103,9 +106,9 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     }),
   );
   const { creator } = placement;
-  register(new RuleChanges({ groups, system, runtime, mover, creator }));
+  register(new RuleChanges({ groups, system, runtime, jobs, mover, creator }));
   if (grows && config.autoSplit !== false && creator !== undefined)
-    register(new Growth({ router, creator, self, runtime, isConnected }));
+    new Growth({ router, creator, self, runtime, jobs, isConnected });
   const membership = new Membership({
     system,
     self,
@@ -120,7 +123,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     votes: (id) => votesWhereNeeded(router, id),
     kick: () => placement.kick(),
   });
-  const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch }));
+  const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch, jobs }));
   const finishAfterMs = config.upgradeFinishAfterMs ?? limits.upgradeFinishAfterMsDefault;
   const upgrade = new Upgrade({ system, self, runtime, lineage, peer: (id) => host.peer(id), finishAfterMs });
   const services: NodeServices = {
@@ -129,6 +132,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     config,
     runtime,
     router,
+    jobs,
     rerouting: new Rerouting(router, runtime),
     revisions,
     transactions,
@@ -144,6 +148,6 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     peer: (id) => host.peer(id),
     diskBytes: () => data.usedBytes(),
   };
-  if (config.recordsTimes !== false) register(startTimeRecorder(services));
+  if (config.recordsTimes !== false) startTimeRecorder(services);
   return { services, membership };
 }

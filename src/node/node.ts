@@ -364,7 +364,7 @@ class RunningNode implements Node {
     const isAwaited = (group: Group): boolean => awaited.has(group);
     const groups = [...this.#host.groups];
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
-    await checks.start();
+    await checks.start(services.jobs);
     // Until the member serves, nobody could finish the upgrade.
     if (this.#deps.rootPassword !== undefined && !isEnabled(system.store, features.users)) {
       throw new ConfigError(
@@ -378,7 +378,8 @@ class RunningNode implements Node {
     health.joined();
     this.#diagnostics?.joined();
     this.#clientAddresses = this.#server.clients.addresses;
-    this.#components.push(startCompaction(services), startIdempotencyExpiry(services.router, runtime));
+    startCompaction(services);
+    startIdempotencyExpiry(services.router, runtime.clock, services.jobs);
     if (this.#backup !== undefined) this.#components.push(this.#backup.start());
     // These log lines match etcd's, because scripts wait for them before they connect.
     const published = `published {Name:${name} ClientURLs:[${advertiseClientUrls.join(' ')}]} to cluster`;

@@ -184,6 +184,18 @@ function addAlarms(sources: Sources, { router }: NodeServices): void {
   );
 }
 
+function addJobs(sources: Sources, { jobs }: NodeServices): void {
+  sources.gauges(
+    'hexkeep_job_last_success_timestamp_seconds',
+    'When a run of a background job last succeeded on this member; 0 if never. A job runs only when it has work.',
+    'task',
+    () => Array.from(jobs.statuses, ([name, { lastSuccessMs }]) => [name, lastSuccessMs / 1_000]),
+  );
+  sources.counters('hexkeep_job_failures_total', 'Failed runs of a background job, which are retried.', 'task', () =>
+    Array.from(jobs.statuses, ([name, { failures }]) => [name, failures]),
+  );
+}
+
 function addCertificates(sources: Sources, machine: Machine): void {
   sources.gauges(
     'hexkeep_certificate_expiry_timestamp_seconds',
@@ -207,6 +219,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   addLeaders(sources, health);
   addLeaderless(sources, new Set([router.system, ...router.groups]), runtime.clock);
   addAlarms(sources, services);
+  addJobs(sources, services);
   sources.gauge('hexkeep_member_corrupt', 'Whether a CORRUPT alarm affects the clients of this member.', () =>
     Number(health.isCorrupt),
   );

@@ -8,6 +8,7 @@ import { limits } from '../../src/limits.js';
 import { Rerouting } from '../../src/placement/routing/router.js';
 import { createWatchHub } from '../../src/watch/hub.js';
 import { FakeCluster } from './group.js';
+import { testJobs } from './jobs.js';
 import type { FakeStore } from './store.js';
 
 export interface Watched<T> {
@@ -50,7 +51,7 @@ export class Coordinated {
       revisions: undefined,
       config: { maxRequestBytes: limits.requestBytesMax },
       admit: () => undefined,
-      lessor: createLessor({ router, runtime, minTtlSeconds: 2 }),
+      lessor: createLessor({ router, runtime, jobs: testJobs(router.system, runtime), minTtlSeconds: 2 }),
       watch,
     };
     this.kinds = new Locks(services);

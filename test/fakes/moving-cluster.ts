@@ -16,6 +16,7 @@ import type { Router } from '../../src/placement/routing/router-types.js';
 import { RoutingView } from '../../src/placement/routing/routing-view.js';
 import { Transactions } from '../../src/txn/coordinator.js';
 import { setClusterVersion } from './cluster-version.js';
+import { testJobs } from './jobs.js';
 import { Scheduler } from './scheduler.js';
 import { type Tracked, track } from './txn-cluster.js';
 import { FakeTxnGroup } from './txn-group.js';
@@ -68,7 +69,7 @@ export class MovingCluster {
         return this.transactions.movePage(plan);
       },
     };
-    this.changes = new RuleChanges({ groups, system, runtime, mover });
+    this.changes = new RuleChanges({ groups, system, runtime, jobs: testJobs(system, runtime), mover });
   }
 
   async take(count: number): Promise<number> {

@@ -25,6 +25,7 @@ import type { Runtime } from '../../src/runtime/ports.js';
 import { createWatchHub } from '../../src/watch/hub.js';
 import { setClusterVersion } from './cluster-version.js';
 import { here } from './here.js';
+import { testJobs } from './jobs.js';
 import { MemoryState } from './memory-state.js';
 import { type ManualHost, Scheduler } from './scheduler.js';
 
@@ -119,12 +120,14 @@ export class FakeNode {
     });
     setClusterVersion(store, features.keyMoves.since);
     const router = createRouter([this.group]);
+    const jobs = testJobs(this.group, this.host.runtime);
     this.services = {
       clusterId: CLUSTER,
       memberId: MEMBER,
       config,
       runtime: this.host.runtime as Runtime,
       router,
+      jobs,
       rerouting: new Rerouting(router, this.host.runtime),
       revisions: undefined,
       transactions: undefined,

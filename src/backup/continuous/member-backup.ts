@@ -4,7 +4,6 @@
 // watches the target and writes if it stops growing. Members may disagree for a moment, which the format tolerates.
 
 import type { NodeServices } from '../../kv/node-services.js';
-import type { Timer } from '../../runtime/ports.js';
 import { memberSource } from '../changes/member-source.js';
 import type { Repository } from '../repository/repository.js';
 import { BackupRunner } from './runner.js';
@@ -19,7 +18,7 @@ export class MemberBackup {
   readonly #services: NodeServices;
   readonly #isConnected: (id: bigint) => boolean;
   readonly #runner: BackupRunner;
-  #timer: Timer | undefined;
+  #isClosed = false;
   #role: { readonly isWriter: boolean; readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
 
   constructor(services: NodeServices, settings: MemberBackupSettings, isConnected: (id: bigint) => boolean) {
@@ -31,13 +30,13 @@ export class MemberBackup {
 
   /** Call it once the member has joined its cluster. */
   start(): this {
-    this.#timer = this.#services.runtime.timers.every(backupLimits.roleCheckMs, () => this.#checkRole());
+    this.#services.jobs.onEveryMember('backup-role', backupLimits.roleCheckMs, () => this.#checkRole());
     return this;
   }
 
   /** It does not wait for the target, which may hang. The next writer copies what is missing. */
   close(): void {
-    this.#timer?.cancel();
+    this.#isClosed = true;
     this.#role?.stop.abort();
   }
 
@@ -45,7 +44,7 @@ export class MemberBackup {
     const { router, memberId: self } = this.#services;
     const { leader } = router.system.leadership;
     // Keep the role during an election.
-    if (leader === 0n) return;
+    if (leader === 0n || this.#isClosed) return;
     const { members, leaving } = router.system.store.memberTable;
     const followers = [...members]
       .filter(([id, { isLearner }]) => id !== leader && !isLearner && !leaving.has(id))

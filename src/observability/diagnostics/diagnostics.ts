@@ -15,7 +15,7 @@ import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
-import type { Clock, Timer } from '../../runtime/ports.js';
+import type { Clock } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import type { DiagnosticsSource } from '../../server/diagnostics-source.js';
 import type { RequestObserver } from '../../server/request-observer.js';
@@ -67,7 +67,6 @@ export class Diagnostics implements DiagnosticsSource {
   readonly #profiler: Profiler;
   readonly #logsCall: MemberCall;
   readonly #logs = new Map<bigint, () => Promise<Uint8Array>>();
-  readonly #timer: Timer | undefined;
 
   constructor(services: NodeServices, sources: DiagnosticsSources) {
     const { clock, timers } = services.runtime;
@@ -77,7 +76,7 @@ export class Diagnostics implements DiagnosticsSource {
     this.#reporter = reporter;
     this.#profiler = new Profiler(sources.inspector, services.runtime);
     // A timer would change the schedules of simulated members, which have no inspector.
-    this.#timer = sources.inspector && timers.every(POLL_MS, () => reporter.poll());
+    if (sources.inspector) services.jobs.onEveryMember('diagnostics-sample', POLL_MS, () => reporter.poll());
 
     const reports = new MemberCall(services, PeerMethod.memberReport, async () =>
       MemberReport.encode(await reporter.report()),
@@ -153,7 +152,6 @@ export class Diagnostics implements DiagnosticsSource {
   }
 
   close(): void {
-    this.#timer?.cancel();
     this.#profiler.close();
   }
 

@@ -1,6 +1,7 @@
 import { Registry } from 'prom-client';
 import { expect, it } from 'vitest';
 import { FakeCluster } from '../../../test/fakes/group.js';
+import { testJobs } from '../../../test/fakes/jobs.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { createLessor } from '../../lease/lessor.js';
 import { Sources } from '../sources.js';
@@ -9,7 +10,12 @@ import { addLeaseMetrics } from './lease-metrics.js';
 it('counts an expiry as a takeover, but not a revocation', async () => {
   const cluster = new FakeCluster();
   const { router, host } = cluster.leader;
-  const lessor = createLessor({ router, runtime: host.runtime, minTtlSeconds: 2 });
+  const lessor = createLessor({
+    router,
+    runtime: host.runtime,
+    jobs: testJobs(router.system, host.runtime),
+    minTtlSeconds: 2,
+  });
   const registry = new Registry();
   addLeaseMetrics(new Sources(registry), { router, lessor } as NodeServices);
   const requests = Promise.all([lessor.grant(1n, 5), lessor.grant(2n, 5)]).then(() => lessor.revoke(2n));

@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
 import { RecoveryPhase } from '../../../proto/gen/hexkeep.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
+import { testJobs } from '../../../test/fakes/jobs.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { LeaseSpreading } from './lease-spreading.js';
+import { startLeaseSpreading } from './lease-spreading.js';
 
 const READY = { clusterVersion: 5, standby: { isReadOnly: false }, placement: { recovery: undefined } };
 
@@ -19,12 +20,16 @@ it.each([
   const routing = { table: RoutingTable.decode(RoutingTable.encode({ leaseHomes: 1, slots })) };
   const store = { ...READY, ...obstacle, routing };
   const retries: (() => void)[] = [];
-  const runtime = { timers: { after: (_ms: number, retry: () => void) => retries.push(retry) } } as unknown as Runtime;
-  new LeaseSpreading({ store } as unknown as GroupHandle, { isOver: false } as LeaderTerm, runtime, {
-    exclusively: (work) => work(),
+  const runtime = {
+    clock: { wallMs: () => 1 },
+    timers: { after: (_ms: number, retry: () => void) => retries.push(retry) },
+  } as unknown as Runtime;
+  const system = { store, leadership: { ready: true, term: 1 }, onLeadership() {} } as unknown as GroupHandle;
+  startLeaseSpreading(system, testJobs(system, runtime), {
+    exclusively: (work) => work({} as LeaderTerm),
     publish: async (_before, table) => void Object.assign(routing, { table }),
     usedPrefixes: async () => [],
-  }).wake();
+  });
   await settled();
   expect(routing.table.leaseRanges).toEqual([]);
 

@@ -4,21 +4,21 @@
 import { crc32 } from 'node:zlib';
 import type { LeaseRange, RoutingTable } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
-import { features, isEnabled } from '../../features.js';
+import { features } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
+import type { Jobs } from '../../multiraft/jobs.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { LEASE_PREFIXES, prefixOfLease } from '../../mvcc/tables/lease-ranges.js';
 import { isRecovering } from '../../mvcc/tables/recovery-step.js';
-import type { Runtime } from '../../runtime/ports.js';
-import { sleep } from '../../runtime/sleep.js';
+import { AGAIN } from '../../runtime/retry.js';
 
 /** What lease spreading needs from the driver of routing changes. */
 export interface TableChanges {
   /** Runs `work` when no other routing change is being started. */
-  exclusively(work: () => Promise<void>): Promise<void>;
+  exclusively(work: (term: LeaderTerm) => Promise<void>): Promise<void>;
   /** Logs `table` as the successor of `before`, and starts sending it to the partitions. */
-  publish(before: RoutingTable, table: RoutingTable): Promise<void>;
+  publish(before: RoutingTable, table: RoutingTable, term: LeaderTerm): Promise<void>;
   /** Has the first partition apply `table`. Resolves to the reserved prefixes that its leases use. */
   usedPrefixes(table: RoutingTable): Promise<readonly number[]>;
 }
@@ -55,67 +55,27 @@ export function usedLeasePrefixes({ store }: Pick<GroupHandle, 'store'>): number
   return [...used];
 }
 
-/** Lasts for one term of the system group's leader. */
-export class LeaseSpreading {
-  readonly #store: GroupHandle['store'];
-  readonly #term: LeaderTerm;
-  readonly #changes: TableChanges;
-  readonly #runtime: Pick<Runtime, 'timers' | 'logger'>;
-  #isRunning = false;
-
-  constructor(
-    system: GroupHandle,
-    term: LeaderTerm,
-    runtime: Pick<Runtime, 'timers' | 'logger'>,
-    changes: TableChanges,
-  ) {
-    this.#store = system.store;
-    this.#term = term;
-    this.#runtime = runtime;
-    this.#changes = changes;
-  }
-
-  /** Call when the term begins and after each change of the routing table. */
-  wake(): void {
-    if (!this.#isRunning && !isComplete(this.#store.routing.table)) void this.#run();
-  }
-
-  async #run(): Promise<void> {
-    const { timers, logger } = this.#runtime;
-    this.#isRunning = true;
-    while (!this.#term.isOver && !isComplete(this.#store.routing.table)) {
-      try {
-        if (this.#isPossible) {
-          await this.#changes.exclusively(() => this.#step());
-          continue;
-        }
-      } catch (error) {
-        if (!this.#term.isOver)
-          logger.warn({ error: String(error) }, 'failed to assign lease IDs to partitions; retrying');
-      }
-      await sleep(timers, limits.routingCheckTimeoutMs);
-    }
-    this.#isRunning = false;
-  }
-
-  /** A standby writes all its leases in the first partition. */
-  get #isPossible(): boolean {
-    const { standby, placement } = this.#store;
-    return isEnabled(this.#store, features.leaseSpreading) && !standby.isReadOnly && !isRecovering(placement.recovery);
-  }
-
+/** Returns the function to call after each change of the routing table. */
+export function startLeaseSpreading({ store }: GroupHandle, jobs: Jobs, changes: TableChanges): () => void {
   /** Activates the reserved ranges that no lease uses and drops the others, or else reserves the missing ranges. */
-  async #step(): Promise<void> {
-    const { table } = this.#store.routing;
+  const step = async (term: LeaderTerm): Promise<void> => {
+    const { table } = store.routing;
     if (isComplete(table)) return;
     let leaseRanges: LeaseRange[];
     if (table.leaseRanges.every(({ active }) => active)) {
       leaseRanges = withReservations(table, partitionsWithoutRange(table));
     } else {
-      const used = await this.#changes.usedPrefixes(table);
+      const used = await changes.usedPrefixes(table);
       const free = table.leaseRanges.filter(({ prefix, active }) => active || !used.includes(prefix));
       leaseRanges = free.map((range) => ({ ...range, active: true }));
     }
-    await this.#changes.publish(table, { ...table, version: table.version + 1, leaseRanges });
-  }
+    await changes.publish(table, { ...table, version: table.version + 1, leaseRanges }, term);
+  };
+  return jobs.onDemand({
+    name: 'lease-spreading',
+    intervalMs: limits.routingCheckTimeoutMs,
+    feature: features.leaseSpreading,
+    due: () => !isComplete(store.routing.table),
+    run: () => (isRecovering(store.placement.recovery) ? AGAIN : changes.exclusively(step)),
+  });
 }

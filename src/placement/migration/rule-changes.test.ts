@@ -12,6 +12,7 @@ import {
 import { AlarmAction, AlarmRequest, AlarmType, DeleteRangeRequest, PutRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
 import { setClusterVersion } from '../../../test/fakes/cluster-version.js';
+import { testJobs } from '../../../test/fakes/jobs.js';
 import { MovingCluster } from '../../../test/fakes/moving-cluster.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { FakeTxnGroup } from '../../../test/fakes/txn-group.js';
@@ -84,7 +85,13 @@ class World {
     this.groups = groups;
     if (moves) setClusterVersion(system.store, features.keyMoves.since);
     const mover = { movePage: async () => 'stuck' as const };
-    this.changes = new RuleChanges({ groups, system, runtime, mover: moves ? mover : undefined });
+    this.changes = new RuleChanges({
+      groups,
+      system,
+      runtime,
+      jobs: testJobs(system, runtime),
+      mover: moves ? mover : undefined,
+    });
   }
 
   edit(request: RoutingEditInit): Tracked {
@@ -356,7 +363,7 @@ it('a cluster with a fixed single partition rejects a split', async () => {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
   const only = await FakeTxnGroup.open({ id: 1, take: async () => 1, timers: runtime.timers });
-  const changes = new RuleChanges({ groups: [only], system: only, runtime });
+  const changes = new RuleChanges({ groups: [only], system: only, runtime, jobs: testJobs(only, runtime) });
   await only.lead();
   const requested = only.callLeader(PeerMethod.routingChange, RoutingEdit.encode({ slots: { from: 1, to: 2 } }));
   await expect(requested).rejects.toThrow(errors.onePartition().message);

@@ -29,6 +29,7 @@ import { errors, invariant } from '../../errors.js';
 import { features, isEnabled, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
+import type { Jobs } from '../../multiraft/jobs.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
 import { packNumbers } from '../../multiraft/transport/wire.js';
 import { callerIn, checkAdministrator, withCaller } from '../../mvcc/apply/authorization.js';
@@ -37,6 +38,7 @@ import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import { isFirstTable, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
 import { checkStamp, stampForLog, stampOf } from '../../mvcc/tables/routing-stamp.js';
 import type { LogFields, Runtime } from '../../runtime/ports.js';
+import { retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { within } from '../../runtime/within.js';
 import { checkSlotMove, PlacementChanges } from '../regions/placement-changes.js';
@@ -52,7 +54,7 @@ import {
   tableAfterChange,
   tableAfterDrop,
 } from './key-move.js';
-import { LeaseSpreading } from './lease-spreading.js';
+import { startLeaseSpreading } from './lease-spreading.js';
 import { MovePace } from './move-pace.js';
 
 export interface RuleChangesOptions {
@@ -60,6 +62,7 @@ export interface RuleChangesOptions {
   readonly groups: readonly GroupHandle[];
   readonly system: GroupHandle;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  readonly jobs: Jobs;
   /** Undefined: keys never move, and a change that would move any is rejected. */
   readonly mover?: KeyMover | undefined;
   /** Undefined: every partition has a group. */
@@ -88,7 +91,6 @@ interface PartitionsReport {
 /** Serializes the routing changes of one leader term. */
 interface ChangeQueue {
   readonly term: LeaderTerm;
-  readonly leases: LeaseSpreading;
   readonly placements: PlacementChanges;
   last: Promise<unknown>;
   waiting: number;
@@ -104,15 +106,21 @@ export class RuleChanges {
 
   constructor(options: RuleChangesOptions) {
     this.#options = options;
-    const { system } = options;
+    const { groups, system, jobs } = options;
     system.setLeaderHandler(PeerMethod.routingChange, async (body) => {
       const edit = RoutingEdit.decode(body);
       const queue = this.#leading.get();
       return RoutingEdited.encode(await this.#enqueue(queue, () => this.#change(edit, queue, callerIn(body))));
     });
     this.#leading = new WhileLeading(system, (term) => this.#begin(term));
+    const spreadLeases = startLeaseSpreading(system, jobs, {
+      exclusively: (work) => this.#enqueue(this.#leading.get(), work),
+      publish: (before, table, term) => this.#write(before, table, term).then(() => this.#broadcast(table, term)),
+      usedPrefixes: async (table) =>
+        (await this.#query({ table, checksLeases: true }, groups.slice(0, 1))).leasePrefixes,
+    });
     system.store.routing.onChange(() => {
-      this.#leading.now?.leases.wake();
+      spreadLeases();
       this.#leading.now?.placements.wake();
     });
   }
@@ -122,25 +130,18 @@ export class RuleChanges {
   }
 
   #begin(term: LeaderTerm): ChangeQueue {
-    const { groups, system, runtime } = this.#options;
-    const leases = new LeaseSpreading(system, term, runtime, {
-      exclusively: (work) => this.#enqueue(queue, work),
-      publish: (before, table) => this.#write(before, table, term).then(() => this.#broadcast(table, term)),
-      usedPrefixes: async (table) =>
-        (await this.#query({ table, checksLeases: true }, groups.slice(0, 1))).leasePrefixes,
-    });
+    const { system } = this.#options;
     const placements = new PlacementChanges(this.#options, term, {
       exclusively: (work) => this.#enqueue(queue, work),
       settle: () => this.#settle(term),
       start: (before, pending, caller, what) => this.#start(before, pending, term, caller, what),
     });
-    const queue: ChangeQueue = { term, leases, placements, last: Promise.resolve(), waiting: 0 };
+    const queue: ChangeQueue = { term, placements, last: Promise.resolve(), waiting: 0 };
     const { table } = system.store.routing;
     if (table.numbering === Numbering.passing) this.#enqueue(queue, () => this.#settle(term)).catch(() => {});
     else if (table.moving) this.#enqueue(queue, () => this.#follow(table, term)).catch(() => {});
     else if (table.pending) this.#enqueue(queue, () => this.#decide(table, term)).catch(() => {});
     else if (table.version > 0 && !isFirstTable(table)) this.#broadcast(table, term);
-    leases.wake();
     placements.wake();
     return queue;
   }
@@ -339,13 +340,9 @@ export class RuleChanges {
    * Retries the first partition, the only one with data, until it responds. The switch cannot be undone, and writes
    * wait for it.
    */
-  async #queryUntilSuccess(table: RoutingTable, term: LeaderTerm): Promise<PartitionsReport> {
-    for (;;) {
-      const report = await this.#query({ table }, this.#options.groups.slice(0, 1)).catch(() => undefined);
-      term.check();
-      if (report !== undefined) return report;
-      await sleep(this.#options.runtime.timers, limits.routingNotifyRetryMs);
-    }
+  #queryUntilSuccess(table: RoutingTable, term: LeaderTerm): Promise<PartitionsReport> {
+    const query = () => this.#query({ table }, this.#options.groups.slice(0, 1)).finally(() => term.check());
+    return retry(this.#options.runtime, { pauseMs: limits.routingNotifyRetryMs, retries: () => !term.isOver }, query);
   }
 
   /**
@@ -418,16 +415,10 @@ export class RuleChanges {
 
   /** Logs the entry, retrying under backpressure: no other node would continue the change, and writes wait for it. */
   async #log(kind: CommandKind, payload: Uint8Array, term: LeaderTerm): Promise<void> {
-    for (;;) {
-      try {
-        await term.log(kind, payload, UNTIL_TERM_ENDS);
-        return;
-      } catch (error) {
-        if (term.isOver || !errors.tooManyRequests.is(error)) throw error;
-      }
-      await sleep(this.#options.runtime.timers, limits.routingNotifyRetryMs);
-      term.check();
-    }
+    const retries = (error: unknown): boolean => !term.isOver && errors.tooManyRequests.is(error);
+    const log = () => term.log(kind, payload, UNTIL_TERM_ENDS);
+    const policy = { pauseMs: limits.routingNotifyRetryMs, retries };
+    if (!(await retry(this.#options.runtime, policy, log, { until: () => term.isOver }))) term.check();
   }
 
   /** Sends the table to the partitions, retrying until each has applied it or a newer table exists. */
@@ -436,26 +427,19 @@ export class RuleChanges {
     const body = RoutingFollow.encode({ table });
     const isNewest = (): boolean => system.store.routing.table.version === table.version;
     const notify = async (group: GroupHandle): Promise<void> => {
-      while (!term.isOver && isNewest()) {
-        const call = group.callLeader(PeerMethod.routingFollow, body, limits.routingNotifyTimeoutMs);
-        const isDelivered = await within(call, limits.routingNotifyTimeoutMs, runtime.timers).then(
-          () => true,
-          () => false,
-        );
-        if (isDelivered) {
-          if (isNewest()) this.#involved.delete(group);
-          return;
-        }
-        await sleep(runtime.timers, limits.routingNotifyRetryMs);
-      }
+      const call = group.callLeader(PeerMethod.routingFollow, body, limits.routingNotifyTimeoutMs);
+      await within(call, limits.routingNotifyTimeoutMs, runtime.timers);
+      if (isNewest()) this.#involved.delete(group);
     };
+    const until = (): boolean => term.isOver || !isNewest();
     const holders = new RoutingView(groups.length, table).holdersSince(0);
     // Skip a partition that has no keys or old revisions and already knows that it is unused, so that its idle Raft
     // group is not woken (H8).
     const staysQuiescent = (group: GroupHandle): boolean =>
       !holders.includes(group.id) && !this.#involved.has(group) && group.isHere && group.store.routing.isInReserve;
     for (const group of groups)
-      if (this.#options.creator?.has(group.id) !== false && !staysQuiescent(group)) void notify(group);
+      if (this.#options.creator?.has(group.id) !== false && !staysQuiescent(group))
+        void retry(runtime, { pauseMs: limits.routingNotifyRetryMs }, () => notify(group), { until });
   }
 }
 

@@ -16,6 +16,7 @@ import { Code, errors } from '../../errors.js';
 import { features, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
+import type { Jobs } from '../../multiraft/jobs.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
 import { packNumbers } from '../../multiraft/transport/wire.js';
 import { callerIn, withCaller } from '../../mvcc/apply/authorization.js';
@@ -23,7 +24,7 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
 import { stampOf } from '../../mvcc/tables/routing-stamp.js';
-import { sleep } from '../../runtime/sleep.js';
+import { AGAIN, retry } from '../../runtime/retry.js';
 import { RoutingView } from '../routing/routing-view.js';
 import { LocalRecovery, type LocalRecoveryOptions } from './local-recovery.js';
 import { planId, planRecovery, rankReplicas, refuse, type Survivor } from './recovery-plan.js';
@@ -32,6 +33,7 @@ export interface PartitionRecoveryOptions extends LocalRecoveryOptions {
   /** The sequencer's client. Undefined with a single partition. */
   readonly revisions: { take(count: number): Promise<number> } | undefined;
   readonly watch: { cancelBelow(partition: number, revision: number): void };
+  readonly jobs: Jobs;
 }
 
 /** The distance from the highest known term to that of a recovery. No replica campaigns this often before it is frozen. */
@@ -45,13 +47,7 @@ const NO_SYSTEM_QUORUM =
 const STANDBY =
   'a standby cannot be recovered online: start a new one, or, if its source is lost too, use "kvctl snapshot save --data-dir" on the stopped members';
 
-/** The progress of a recovery in one leader term. */
-interface Driver {
-  readonly term: LeaderTerm;
-  isRunning: boolean;
-  /** The error of the last failed step; empty after a successful one. */
-  waitingFor: string;
-}
+const JOB = 'partition-recovery';
 
 const label = ({ memberId, name }: RecoveryMember): string => name || memberId.toString(16);
 const includes = (list: readonly RecoveryMember[], { memberId }: RecoveryMember): boolean =>
@@ -59,7 +55,7 @@ const includes = (list: readonly RecoveryMember[], { memberId }: RecoveryMember)
 
 export class PartitionRecovery {
   readonly #options: PartitionRecoveryOptions;
-  readonly #leading: WhileLeading<Driver>;
+  readonly #leading: WhileLeading<LeaderTerm>;
 
   constructor(options: PartitionRecoveryOptions) {
     this.#options = options;
@@ -68,13 +64,19 @@ export class PartitionRecovery {
     system.setLeaderHandler(PeerMethod.recoverPartitions, async (body) =>
       PartitionRecoverResponse.encode(await this.#serve(PartitionRecoverRequest.decode(body), callerIn(body))),
     );
-    this.#leading = new WhileLeading(system, (term) => ({ term, isRunning: false, waitingFor: '' }));
+    this.#leading = new WhileLeading(system, (term) => term);
+    const wake = options.jobs.onDemand({
+      name: JOB,
+      intervalMs: limits.recoveryRetryMs,
+      runsOnStandby: true,
+      due: () => isRecovering(this.#recovery) && this.#recovery,
+      run: (term, recovery) => this.#step(recovery, term),
+    });
     let seen = this.#recovery?.step;
     const follow = (): void => {
       const recovery = this.#recovery;
       if (recovery === undefined) return;
-      const driver = this.#leading.now;
-      if (driver !== undefined && !driver.isRunning && isRecovering(recovery)) void this.#drive(driver);
+      wake();
       if (recovery.step === seen || isRecovering(recovery)) return;
       seen = recovery.step;
       for (const { partition } of recovery.partitions) options.watch.cancelBelow(partition, recovery.revision);
@@ -109,19 +111,22 @@ export class PartitionRecovery {
   // ---- planning ----
 
   async #serve(request: PartitionRecoverRequest, caller: Caller | undefined): Promise<PartitionRecoverResponseInit> {
-    const driver = this.#leading.get();
-    const { system, groups } = this.#options;
+    const term = this.#leading.get();
+    const { system, groups, jobs } = this.#options;
     if (groups.includes(system)) refuse('the only partition has a quorum: use "kvctl member remove" instead');
     requireFeature(system.store, features.partitionRecovery);
     // A recovery skips revisions, and a standby must have those of its source.
     if (system.store.standby.isReadOnly) refuse(STANDBY);
     const last = this.#recovery;
-    const progress = (): PartitionRecoverResponseInit => ({ ...this.#recovery, waitingFor: driver.waitingFor });
+    const progress = (): PartitionRecoverResponseInit => ({
+      ...this.#recovery,
+      waitingFor: jobs.statuses.get(JOB)?.problem ?? '',
+    });
     if (last !== undefined && request.confirm === last.plan) return progress();
     const lost = this.#resolve(request.lost);
     const isRepeated = last !== undefined && lost.every((member) => includes(last.lost, member));
     if (isRepeated && isRecovering(last) && request.confirm === '') return progress();
-    const plan = await this.#plan(lost, driver.term);
+    const plan = await this.#plan(lost, term);
     if (plan.partitions.length === 0) {
       if (isRepeated && request.confirm === '') return progress();
       if (isRepeated) throw errors.recoveryPlanChanged();
@@ -129,7 +134,7 @@ export class PartitionRecovery {
     }
     if (request.confirm === '') return { ...plan, phase: RecoveryPhase.PLANNED };
     if (request.confirm !== plan.plan) throw errors.recoveryPlanChanged();
-    await this.#log(plan, driver.term, caller);
+    await this.#log(plan, term, caller);
     const fields = { lost: lost.map(label), partitions: plan.partitions.map(({ partition }) => partition) };
     this.#options.host.runtime.logger.warn(fields, 'removed the lost members; recovering partitions without a quorum');
     return progress();
@@ -218,23 +223,9 @@ export class PartitionRecovery {
 
   // ---- driving ----
 
-  async #drive(driver: Driver): Promise<void> {
-    const { term } = driver;
-    const { timers, logger } = this.#options.host.runtime;
-    driver.isRunning = true;
-    for (let now = this.#recovery; now !== undefined && isRecovering(now) && !term.isOver; now = this.#recovery) {
-      try {
-        await (now.phase === RecoveryPhase.FENCED ? this.#choose(now, term) : this.#finish(now, term));
-        driver.waitingFor = '';
-      } catch (error) {
-        const reason = errors.recoveryNotReady.is(error) || term.isOver ? '' : (error as Error).message;
-        if (reason !== '' && reason !== driver.waitingFor)
-          logger.warn({ error: reason }, 'partition recovery cannot continue; retrying');
-        driver.waitingFor = reason;
-        await sleep(timers, limits.recoveryRetryMs);
-      }
-    }
-    driver.isRunning = false;
+  #step(recovery: Recovery, term: LeaderTerm): Promise<unknown> {
+    const step = recovery.phase === RecoveryPhase.FENCED ? this.#choose(recovery, term) : this.#finish(recovery, term);
+    return step.catch((error: unknown) => (errors.recoveryNotReady.is(error) ? AGAIN : Promise.reject(error)));
   }
 
   /** P2: once all survivors have frozen their replicas, logs which ones are kept and the revision to continue from. */
@@ -274,13 +265,7 @@ export class PartitionRecovery {
     const group = groups.find(({ id }) => id === partition);
     const { table } = system.store.routing;
     if (table.version === 0 || table.pending) return;
-    while (!term.isOver) {
-      try {
-        await group?.callLeader(PeerMethod.routingFollow, RoutingFollow.encode({ table }));
-        return;
-      } catch {
-        await sleep(host.runtime.timers, limits.routingNotifyRetryMs);
-      }
-    }
+    const send = async () => group?.callLeader(PeerMethod.routingFollow, RoutingFollow.encode({ table }));
+    await retry(host.runtime, { pauseMs: limits.routingNotifyRetryMs }, send, { until: () => term.isOver });
   }
 }

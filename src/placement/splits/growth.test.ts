@@ -3,6 +3,7 @@ import { Standing } from '../../../proto/gen/remote.js';
 import { RoutingEdit } from '../../../proto/gen/routing.js';
 import type { RangeRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
+import { testJobs } from '../../../test/fakes/jobs.js';
 import { Scheduler } from '../../../test/fakes/scheduler.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -35,7 +36,8 @@ function start({
   const alarms: unknown[] = [];
   const requested: string[] = [];
   const system = {
-    leadership: { ready: true },
+    leadership: { ready: true, term: 1 },
+    onLeadership: () => {},
     store: {
       alarms,
       quotaBytes,
@@ -74,13 +76,14 @@ function start({
     foundersFor: () => [2n, 3n, 4n],
     check: () => {},
   };
-  const growth = new Growth({ router, creator, self: 1n, runtime, isConnected: () => true });
+  const jobs = testJobs(router.system, runtime);
+  new Growth({ router, creator, self: 1n, runtime, jobs, isConnected: () => true });
   const polls = (count: number) => scheduler.advance(count * limits.growthSampleMs);
-  return { growth, alarms, requested, polls, view };
+  return { jobs, alarms, requested, polls, view };
 }
 
 it('requests a split after enough consecutive samples, and counts again from zero afterwards', async () => {
-  const { growth, alarms, requested, polls } = start();
+  const { jobs, alarms, requested, polls } = start();
   // The first sample gives no write rate yet.
   const first = 1 + limits.growthSamplesToSplit;
   await polls(first + limits.growthSamplesToSplit);
@@ -94,14 +97,14 @@ it('requests a split after enough consecutive samples, and counts again from zer
   expect(requested).toHaveLength(2);
   await polls(1);
   expect(requested).toHaveLength(3);
-  growth.close();
+  jobs.close();
 });
 
 it('never splits into the partition of a placement rule', async () => {
-  const { growth, requested, polls } = start({ regional: [2, 3] });
+  const { jobs, requested, polls } = start({ regional: [2, 3] });
   await polls(2 * limits.growthSamplesToSplit);
   expect(requested).toEqual([]);
-  growth.close();
+  jobs.close();
 });
 
 const FIRST_DECISION = 1 + limits.growthSamplesToSplit;
@@ -111,21 +114,21 @@ it.each([
   [400, 0],
 ])('checks the quota against the estimated size of the moved keys (%i bytes)', async (valueBytes, splits) => {
   // The planner assumes that half of the reported size moves, which fits.
-  const { growth, requested, polls } = start({ valueBytes, sizeBytes: 550, quotaBytes: 1_000 });
+  const { jobs, requested, polls } = start({ valueBytes, sizeBytes: 550, quotaBytes: 1_000 });
   await polls(FIRST_DECISION);
   expect(requested).toHaveLength(splits);
-  growth.close();
+  jobs.close();
 });
 
 it('waits longer after each failed attempt', async () => {
-  const { growth, requested, polls } = start({ outcome: 'rejected' });
+  const { jobs, requested, polls } = start({ outcome: 'rejected' });
   await polls(45);
   expect(requested).toEqual([4, 7, 12, 23].map((poll) => `1 to 2 after ${poll} polls`));
-  growth.close();
+  jobs.close();
 });
 
 it('reconsiders an indivisible partition as soon as an operator adds a rule', async () => {
-  const { growth, requested, polls, view } = start({ keys: ['a/x/1', 'a/x/2'] });
+  const { jobs, requested, polls, view } = start({ keys: ['a/x/1', 'a/x/2'] });
   view.table.rules = parseRules('a/ +1');
   view.slots = new SlotMap(3, view.table.rules, view.slots.runs);
   await polls(FIRST_DECISION);
@@ -134,7 +137,7 @@ it('reconsiders an indivisible partition as soon as an operator adds a rule', as
   view.slots = new SlotMap(3, view.table.rules, view.slots.runs);
   await polls(limits.growthSamplesToSplit);
   expect(requested).toHaveLength(1);
-  growth.close();
+  jobs.close();
 });
 
 it.each<[string, number, (cluster: ReturnType<typeof start>) => void]>([
@@ -150,5 +153,5 @@ it.each<[string, number, (cluster: ReturnType<typeof start>) => void]>([
   cluster.alarms.length = 0;
   await cluster.polls(1);
   expect(cluster.requested).toHaveLength(splits);
-  cluster.growth.close();
+  cluster.jobs.close();
 });

@@ -5,6 +5,8 @@ import { RoutingEdit, type RoutingEditInit, type RoutingTable } from '../../../p
 import { FIRST_PARTITION, type SlotMap } from '../../../proto/slots.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
+import type { Jobs } from '../../multiraft/jobs.js';
+import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { historyAtLeader } from '../../multiraft/remote/replica-reader.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
@@ -31,7 +33,8 @@ export interface GrowthOptions {
   readonly router: Router;
   readonly creator: Pick<GroupCreator, 'has' | 'foundersFor' | 'check'>;
   readonly self: NodeId;
-  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
+  readonly runtime: Pick<Runtime, 'clock' | 'logger'>;
+  readonly jobs: Jobs;
   readonly isConnected: (id: NodeId) => boolean;
 }
 
@@ -58,7 +61,6 @@ export class Growth {
   readonly #marks = new Map<number, Mark>();
   /** Each attempt reads all keys of a busy partition, so one that achieved nothing is not repeated at once. */
   readonly #pauses = new Map<number, Pause>();
-  readonly #timer: { cancel(): void };
   #wanted: GrowthStep | undefined;
   /** Number of consecutive load samples that called for the same split or merge. */
   #samples = 0;
@@ -67,35 +69,28 @@ export class Growth {
    * and splits only by load.
    */
   #second: { readonly cut: Cut; readonly routing: string } | undefined;
-  #isBusy = false;
+  /** The term of the last sample. */
+  #term: LeaderTerm | undefined;
 
   constructor(options: GrowthOptions) {
     this.#options = options;
-    this.#timer = options.runtime.timers.every(limits.growthSampleMs, () => void this.#sample());
+    const run = (term: LeaderTerm): Promise<void> => this.#sample(term);
+    options.jobs.periodic({ name: 'auto-split', intervalMs: limits.growthSampleMs, due: () => true, run });
   }
 
-  close(): void {
-    this.#timer.cancel();
-  }
-
-  async #sample(): Promise<void> {
-    const { system } = this.#options.router;
-    if (this.#isBusy || system.store.standby.isReadOnly) return;
-    const { routing, alarms } = system.store;
-    if (!system.leadership.ready || alarms.length > 0) this.#second = undefined;
-    if (!system.leadership.ready || routing.table.pending || alarms.length > 0) return this.#want(undefined);
-    this.#isBusy = true;
-    try {
-      const load = await this.#load();
-      if (load !== undefined && this.#second !== undefined) return await this.#cutAgain(load);
-      this.#want(load && nextGrowth(load));
-      const step = this.#wanted;
-      if (load === undefined || step === undefined || this.#samples < samplesNeeded(step)) return;
-      this.#want(undefined);
-      await this.#attempt(step, step.kind === 'merge' ? this.#merge(step) : this.#divide(step, load));
-    } finally {
-      this.#isBusy = false;
-    }
+  async #sample(term: LeaderTerm): Promise<void> {
+    const { routing, alarms } = this.#options.router.system.store;
+    if (term !== this.#term) this.#want(undefined);
+    if (term !== this.#term || alarms.length > 0) this.#second = undefined;
+    this.#term = term;
+    if (routing.table.pending || alarms.length > 0) return this.#want(undefined);
+    const load = await this.#load();
+    if (load !== undefined && this.#second !== undefined) return this.#cutAgain(load);
+    this.#want(load && nextGrowth(load));
+    const step = this.#wanted;
+    if (load === undefined || step === undefined || this.#samples < samplesNeeded(step)) return;
+    this.#want(undefined);
+    await (step.kind === 'merge' ? this.#merge(step) : this.#pauseIfFails(step, this.#divide(step, load)));
   }
 
   get #routing(): string {
@@ -211,7 +206,7 @@ export class Growth {
     const owner = this.#options.router.routes.view.slots.partitionOfSlot(cut.slot);
     const from = load.partitions.find(({ number }) => number === owner);
     const step = from && splitOf(load, from, cut.movedBytes);
-    if (step !== undefined) await this.#attempt(step, this.#split(step.from, step.to, cut));
+    if (step !== undefined) await this.#pauseIfFails(step, this.#split(step.from, step.to, cut));
   }
 
   #split(from: number, to: number, { firstSlot, endSlot }: Cut): Promise<void> {
@@ -229,16 +224,13 @@ export class Growth {
     await this.#options.router.system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(edit), undefined, true);
   }
 
-  async #attempt({ kind, from, to }: GrowthStep, work: Promise<void>): Promise<void> {
-    try {
-      await work;
-    } catch (error) {
-      // The current or next leader decides again from later samples.
-      this.#options.runtime.logger.warn({ from, to, error: String(error) }, 'automatic split or merge failed to start');
-      if (kind === 'merge') return;
+  /** After a failed split, the current or next leader decides again from later samples. */
+  #pauseIfFails({ from }: GrowthStep, split: Promise<void>): Promise<void> {
+    return split.catch((error: unknown) => {
       const failures = this.#pauseOf(from)?.failures ?? 0;
       this.#pause(from, (2 ** failures - 1) * limits.growthSamplesToSplit * limits.growthSampleMs, failures + 1);
-    }
+      throw error;
+    });
   }
 }
 
