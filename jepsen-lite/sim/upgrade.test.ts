@@ -90,6 +90,17 @@ it('a feature is refused until an operator finishes the upgrade, and then works 
   expect(await scene.after(1_000)).toEqual(FINISHED);
 });
 
+it('an upgrade finishes by itself one period after the latest start of a member, whoever leads', async () => {
+  const scene = await Scene.upgraded(PERIOD_MS);
+  expect(await scene.after(PERIOD_MS / 2)).toEqual(UNFINISHED);
+  await scene.stop(scene.cluster.names.find((name) => scene.services(name).router.system.leadership.isLeader) ?? '');
+  await scene.start();
+  for (const name of scene.cluster.names)
+    expect(scene.services(name).upgrade.status().finishesInMs).toBeGreaterThan(PERIOD_MS - 4_000);
+  expect(await scene.after(PERIOD_MS - 4_000)).toEqual(UNFINISHED);
+  expect(await scene.after(PERIOD_MS)).toEqual(FINISHED);
+});
+
 it('an upgrade is not finished while a member is stopped, or runs an earlier release', async () => {
   const scene = await Scene.upgraded(PERIOD_MS);
   const third = scene.services('n3').memberId;

@@ -126,6 +126,13 @@ export function createServices(options: ServicesOptions): { services: NodeServic
   const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch, jobs }));
   const finishAfterMs = config.upgradeFinishAfterMs ?? limits.upgradeFinishAfterMsDefault;
   const upgrade = new Upgrade({ system, self, runtime, lineage, peer: (id) => host.peer(id), finishAfterMs });
+  jobs.periodic({
+    name: 'finish-upgrade',
+    intervalMs: limits.upgradeCheckMs,
+    runsOnStandby: true,
+    due: () => upgrade.isDue,
+    run: () => upgrade.finish(),
+  });
   const services: NodeServices = {
     clusterId,
     memberId: self,

@@ -9,7 +9,7 @@
 // members after it received a snapshot from the leader.
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
@@ -28,8 +28,7 @@ const folder = temporaryFolder('formats');
 afterAll(() => removeFolder(folder));
 
 function unpacked(name: string): string {
-  const dataDir = join(folder, name);
-  mkdirSync(dataDir);
+  const dataDir = mkdtempSync(join(folder, name));
   execFileSync('tar', ['-C', dataDir, '-xzf', join(ROOT, 'test', 'formats', `${name}.tgz`)]);
   return dataDir;
 }
@@ -106,6 +105,12 @@ it('created-group: a member keeps its incarnation, and the keys, history and lea
   expect(await member.stop()).toBe(0);
   const identity = JSON.parse(readFileSync(join(member.options.dataDir, 'member', 'identity.json'), 'utf8'));
   expect(identity).toMatchObject({ format: 5, lineage: { incarnation: '9a35bce1d40d4905' } });
+});
+
+it('a member of an unfinished upgrade refuses a root password that it could never set', async () => {
+  const file = join(folder, 'password');
+  writeFileSync(file, 'secret', { mode: 0o600 });
+  await expect(started('alone', [`--auth-root-password-file=${file}`])).rejects.toThrow('kvctl upgrade finish');
 });
 
 it('a snapshot received from the leader is accepted as the starting point of the log', async () => {
