@@ -65,9 +65,12 @@ describe('JWTs', () => {
     await world.wait(kv.put('k', 'v'), 20_000);
     for (const { clock } of nodes.values()) clock.wallOffsetMs = HOUR_MS;
     await world.advance(RENEWED_MS);
-    // The first attempt gets half of the timeout, and no response.
+    // The first attempt is lost with its connection.
     for (const name of names) network.cut('c', name);
-    world.after(11_000, () => network.healAll());
+    world.after(100, () => {
+      for (const name of names) network.reset('c', name);
+      network.healAll();
+    });
     expect(String((await world.wait(kv.get('k'), 30_000))?.value)).toBe('v');
   });
 });
