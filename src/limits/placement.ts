@@ -126,4 +126,8 @@ export const placementLimits = {
   partitionStatusTimeoutMs: 1_000,
   /** The replicas of a member that is down for longer than this are recreated on other members. */
   replaceAfterMsDefault: 300_000,
+  /** How long a connection to a peer waits for a DNS lookup before it uses the previous result. */
+  peerLookupWaitMs: 500,
+  /** Host names of peers whose addresses are remembered. */
+  peerHostsKnownMax: 1_024,
 } as const;

@@ -14,6 +14,7 @@ import type { TlsIdentity } from '../tls/credentials.js';
 import { secureToPeer } from '../tls/dial.js';
 import { createTlsAcceptor, RefusalLog, type TlsAcceptor } from '../tls/tls-acceptor.js';
 import { listenOnUnixSocket, pipeName } from '../unix-socket.js';
+import { HostAddresses } from './host-addresses.js';
 import { AcceptedLink } from './inbound.js';
 import { LIVENESS_CHECK_MS, type PeerLink } from './link.js';
 import { CallingLink } from './outbound.js';
@@ -113,6 +114,7 @@ export class GrpcNetwork implements Network {
   /** Links that are still open. */
   readonly #links = new Set<PeerLink>();
   readonly #assembling: AssemblyBudget = { bytesMax: limits.peerFramesAssemblingBytesMax, bytes: 0 };
+  readonly #hosts = new HostAddresses();
   #livenessTimer: Timer | undefined;
 
   constructor({ silenceMs = SILENCE_MS_MIN, isProxied = false, tls }: NetworkOptions = {}) {
@@ -224,6 +226,7 @@ export class GrpcNetwork implements Network {
             host: ip ?? host,
             port: portOf(target),
             noDelay: true,
+            lookup: this.#hosts.lookup,
             autoSelectFamilyAttemptTimeout: ATTEMPT_MS,
           });
     socket.on('error', (error) => link.fail(whyNotConnected(error)));
