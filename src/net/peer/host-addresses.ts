@@ -4,6 +4,7 @@
 import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { limits } from '../../limits.js';
+import { startTimer } from '../../timer.js';
 
 export type Resolve = (host: string, options: LookupOptions) => Promise<LookupAddress[]>;
 
@@ -55,8 +56,9 @@ export class HostAddresses {
     const { known, lookup } = host;
     if (known === undefined) return lookup;
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => resolve(known), limits.peerLookupWaitMs).unref();
-      void lookup.then(resolve, reject).finally(() => clearTimeout(timer));
+      const timer = startTimer(limits.peerLookupWaitMs, () => resolve(known));
+      timer.unref();
+      void lookup.then(resolve, reject).finally(() => timer.cancel());
     });
   }
 
