@@ -4,6 +4,7 @@
 import { ETCD_VERSION } from '../../src/version.js';
 import { AUTH_FLAGS } from './auth-flags.js';
 import { BACKUP_FLAGS } from './backup-flags.js';
+import { ENCRYPTION_FLAGS } from './encryption-flags.js';
 import { ALIASES } from './flag-aliases.js';
 import { JOIN_FLAGS } from './join-flags.js';
 import { LOCATION_FLAGS } from './location-flags.js';
@@ -373,26 +374,7 @@ export const FLAGS: readonly Flag[] = [
       "Cipher suites for TLS 1.2, separated by commas, such as TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384. The default is Node's list.",
     ],
   ]),
-  ...used(SECURITY, [
-    [
-      'encryption-key-file',
-      'string',
-      '',
-      'Encrypt data on disk with the key in this file: 32 bytes, raw, in hex or in base64. Existing data is encrypted at startup.',
-    ],
-    [
-      'encryption-key-command',
-      'string',
-      '',
-      'Like --encryption-key-file, but the key is the output of this shell command.',
-    ],
-    [
-      'encryption-off',
-      'bool',
-      'false',
-      'Decrypt the data on disk at startup and stop encrypting. The key is still needed for this start.',
-    ],
-  ]),
+  ...used(SECURITY, ENCRYPTION_FLAGS),
   ...used(MONITORING, [
     ['log-level', 'string', 'info', 'Least severe level to log: debug, info, warn, error, panic or fatal.'],
     [

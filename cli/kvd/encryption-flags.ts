@@ -1,0 +1,22 @@
+// The flags of encryption at rest.
+
+export const ENCRYPTION_FLAGS = [
+  [
+    'encryption-key-file',
+    'string',
+    '',
+    'Encrypt data on disk with the key in this file: 32 bytes, raw, in hex or in base64. Existing data is encrypted at startup.',
+  ],
+  [
+    'encryption-key-command',
+    'string',
+    '',
+    'Like --encryption-key-file, but the key is the output of this shell command.',
+  ],
+  [
+    'encryption-off',
+    'bool',
+    'false',
+    'Decrypt the data on disk at startup and stop encrypting. The key is still needed for this start.',
+  ],
+] as const;
