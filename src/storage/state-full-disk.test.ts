@@ -2,16 +2,23 @@
 
 import { expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
+import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
+import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { openDisk } from '../disk/encryption/open-disk.js';
 import { openStateStore } from './shared-state.js';
 import type { GroupState } from './storage-types.js';
 
 const KEY = Buffer.from('a');
 
-it('after a failed state write, no group can write and the failure is reported', async () => {
+it.each([false, true])('after a failed state write, no group can write (encrypted: %s)', async (isEncrypted) => {
   const world = new SimWorld(1);
   const disk = new SimDisk(world);
-  const store = await openStateStore({ disk }, 'state');
+  const runtime = new SimNode('n1', world, new SimNetwork(world)).runtime();
+  const encryption = isEncrypted ? { keys: async () => [Buffer.alloc(32, 1)] } : undefined;
+  const options = { encryption, dataDir: '', stores: ['state'], logs: [], files: [] };
+  const opened = await world.wait(openDisk({ ...runtime, disk }, options), 1_000);
+  const store = await world.wait(openStateStore(opened, 'state'), 1_000);
   const failures: Error[] = [];
   store.onFailure((error) => failures.push(error));
   const [one, other] = [await store.openGroup(1), await store.openGroup(2)];
@@ -43,6 +50,6 @@ it('after a failed state write, no group can write and the failure is reported',
   expect(failures.map(({ message }) => message)).toEqual(['no space left on device']);
   // After a restart, the state contains only writes from before the failure.
   disk.crash();
-  const again = await openStateStore({ disk }, 'state');
+  const again = await world.wait(openStateStore(opened, 'state'), 1_000);
   for (const group of [1, 2]) expect((await again.openGroup(group)).appliedIndex).toBeLessThanOrEqual(1);
 });

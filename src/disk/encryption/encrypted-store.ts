@@ -291,6 +291,8 @@ export class EncryptedStore implements OrderedStore {
       },
       write: ({ sync }) =>
         new Promise((done, failed) => {
+          // Otherwise `#run` would end before it is stored in `#running`, and no later write would start it again.
+          if (this.#failure !== undefined) return failed(this.#failure);
           this.#queue.push({ changes, values, sync, done, failed });
           this.#running ??= this.#run();
         }),
