@@ -1,6 +1,7 @@
 // All limits and timeouts of the server, each with its unit in its name. For those that users can configure, the value here is
 // the default.
 
+import { diskLimits } from './limits/disk.js';
 import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
 import { placementLimits } from './limits/placement.js';
 import { KiB, MiB } from './limits/units.js';
@@ -281,6 +282,7 @@ export const limits = {
 
   ...placementLimits,
   ...usageLimits,
+  ...diskLimits,
   ...leaseCheckpointLimits,
 
   /** Bytes queued for one peer; beyond this, Raft messages to the peer are dropped (Raft retransmits them). */

@@ -51,6 +51,14 @@ groups:
 
   - name: hexkeep-performance
     rules:
+      # The duration histograms do not count a write that never completes.
+      - alert: HexkeepDiskStalled
+        expr: avg_over_time(hexkeep_disk_stalled[1m]) > 0.25
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Writes to the disk of {{ $labels.instance }} do not complete.
+          runbook: docs/guide/runbooks.md#hexkeepdiskstalled
       - alert: HexkeepSlowDisk
         expr: |
           histogram_quantile(0.9, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*hexkeep.*"}[5m])) > 0.128
@@ -136,6 +144,12 @@ groups:
         annotations:
           summary: The {{ $labels.directory }} disk of {{ $labels.instance }} is almost full.
           runbook: docs/guide/runbooks.md#hexkeepdiskalmostfull
+      - alert: HexkeepDiskFull
+        expr: hexkeep_disk_full == 1
+        labels: { severity: critical }
+        annotations:
+          summary: A disk of {{ $labels.instance }} is out of space or inodes.
+          runbook: docs/guide/runbooks.md#hexkeepdiskfull
 
   - name: hexkeep-data
     rules:

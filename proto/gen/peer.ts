@@ -313,6 +313,7 @@ export interface Beat {
   followsCount: number;
   followsDigest: number;
   busy: number;
+  disk: number;
 }
 
 /** Beat as input to the encoder: omitted fields have their zero value. */
@@ -324,13 +325,14 @@ export interface BeatInit {
   followsCount?: number | undefined;
   followsDigest?: number | undefined;
   busy?: number | undefined;
+  disk?: number | undefined;
 }
 
 export const Beat: Codec<Beat, BeatInit> = {
   name: 'hexkeep.peer.v1.Beat',
-  fields: { leading: 'number', leaving: 'bool', leadsCount: 'number', leadsDigest: 'number', followsCount: 'number', followsDigest: 'number', busy: 'number' },
+  fields: { leading: 'number', leaving: 'bool', leadsCount: 'number', leadsDigest: 'number', followsCount: 'number', followsDigest: 'number', busy: 'number', disk: 'number' },
   empty(): Beat {
-    return { leading: 0, leaving: false, leadsCount: 0, leadsDigest: 0, followsCount: 0, followsDigest: 0, busy: 0 };
+    return { leading: 0, leaving: false, leadsCount: 0, leadsDigest: 0, followsCount: 0, followsDigest: 0, busy: 0, disk: 0 };
   },
   encodeTo(m: BeatInit, w: Writer): Writer {
     if (m.leading !== undefined && m.leading !== 0) w.uint32(8).uint32(m.leading);
@@ -340,6 +342,7 @@ export const Beat: Codec<Beat, BeatInit> = {
     if (m.followsCount !== undefined && m.followsCount !== 0) w.uint32(40).uint32(m.followsCount);
     if (m.followsDigest !== undefined && m.followsDigest !== 0) w.uint32(48).uint32(m.followsDigest);
     if (m.busy !== undefined && m.busy !== 0) w.uint32(56).uint32(m.busy);
+    if (m.disk !== undefined && m.disk !== 0) w.uint32(64).uint32(m.disk);
     return w;
   },
   encode(m: BeatInit): Uint8Array {
@@ -375,8 +378,11 @@ export const Beat: Codec<Beat, BeatInit> = {
         case 56:
           m.busy = r.uint32();
           break;
+        case 64:
+          m.disk = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Beat');

@@ -4,7 +4,7 @@ import type { NodeConfig } from '../config.js';
 import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
 import { type KeysInUse, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import type { Disk, Logger, Runtime } from '../runtime/ports.js';
+import type { Disk, Logger, Runtime, SpaceReserve } from '../runtime/ports.js';
 import { formsOf, LockedDirectory, type Places } from '../storage/locked-directory.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
@@ -19,6 +19,8 @@ export interface DataDirectory {
   readonly keys: KeysInUse | undefined;
   readonly identity: Identity;
   readonly stores: Stores;
+  /** Undefined if the disk keeps none. */
+  readonly reserve: SpaceReserve | undefined;
   /** The hash that `kvctl reset-root-password` has left for this start, if any. */
   readonly passwordReset: string | undefined;
   /** Bytes that the member's data occupies on disk. */
@@ -44,6 +46,8 @@ export async function openDataDirectory(
       `data directory ${dataDir} belongs to etcd, whose data must be converted: save a snapshot with "etcdctl snapshot save FILE", run "kvctl snapshot restore FILE --data-dir NEW", and start with --data-dir NEW`,
     );
   }
+  // Before the lock, which needs space too.
+  const reserve = await given.disk.openReserve?.(volumesOf(config));
   const directory = await LockedDirectory.lock(config, given.disk);
   let opened: Stores | undefined;
   try {
@@ -84,9 +88,11 @@ export async function openDataDirectory(
       keys,
       identity,
       stores,
+      reserve,
       passwordReset: await readPasswordReset(dataDir, runtime, isEncrypted ? given.disk : undefined),
       usedBytes: () => usedBytes(directory, isEncrypted),
       async close(onError) {
+        await reserve?.close();
         await closeStores(stores, onError);
         // A failure here, such as a full disk, is harmless: the stamp files, which detect stale copies of the log or
         // the state, are valid at every step of their update.
@@ -100,6 +106,13 @@ export async function openDataDirectory(
     throw error;
   }
 }
+
+/** The folders that may be on file systems of their own. */
+const volumesOf = ({ dataDir, walDir }: Places): string[] => [
+  `${dataDir}/member`,
+  ...formsOf(`${dataDir}/member/state`),
+  ...(walDir === undefined ? formsOf(`${dataDir}/member/log`) : [walDir]),
+];
 
 async function closeStores({ log, state }: Stores, onError: (error: unknown) => void): Promise<void> {
   await log.close().catch(onError);

@@ -5,11 +5,21 @@ import { open, readFile, realpath, rename, rm, stat, unlink } from 'node:fs/prom
 import { dirname, join } from 'node:path';
 import { ConfigError, CorruptionError } from '../errors.js';
 import { explainIo, inUse, isMissing } from '../runtime/io-errors.js';
-import type { Disk, DiskLock, DiskLog, FolderInfo, OrderedStore, StoreOptions, Workload } from '../runtime/ports.js';
+import type {
+  Disk,
+  DiskLock,
+  DiskLog,
+  FolderInfo,
+  OrderedStore,
+  SpaceReserve,
+  StoreOptions,
+  Workload,
+} from '../runtime/ports.js';
 import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './leveldb/level-store.js';
 import { type Cut, checkLevel } from './leveldb/start-check.js';
 import { lockFolder, refuseIfLocked } from './os/file-lock.js';
 import { bytesUnder, clearFolder, folderInfo, makeFolders, namesIn } from './os/folders.js';
+import { deviceOf, type ReserveOf, Reserves } from './os/reserves.js';
 import { syncFolder } from './os/sync.js';
 import { isSegment, RealSegmentFolder } from './wal/segment-files.js';
 import { openSegmentLog } from './wal/segment-log.js';
@@ -55,14 +65,44 @@ async function cutOff(cuts: readonly Cut[]): Promise<void> {
   }
 }
 
+async function replaceFile(path: string, data: Uint8Array): Promise<void> {
+  // Replacing a symbolic link would leave the old content behind at its target.
+  const target = await realpath(path).catch(() => path);
+  const temporary = `${target}.new`;
+  const file = await open(temporary, 'w', 0o600);
+  try {
+    await file.writeFile(data);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await rename(temporary, target);
+  await syncFolder(dirname(target));
+}
+
 export class RealDisk implements Disk {
   readonly #sync: boolean;
   readonly #workload: Workload;
+  #reserves: Reserves | undefined;
 
   /** If `sync` is false, stores and logs ignore sync requests (--unsafe-no-fsync). */
   constructor(sync = true, workload: Workload = { busy: 0 }) {
     this.#sync = sync;
     this.#workload = workload;
+  }
+
+  async openReserve(folders: readonly string[]): Promise<SpaceReserve> {
+    const reserves = new Reserves(folders);
+    await reserves.prepare();
+    this.#reserves = reserves;
+    return reserves;
+  }
+
+  /** A store uses the reserve that was opened last before it. */
+  async #reserveOf(path: string): Promise<ReserveOf> {
+    const reserves = this.#reserves;
+    const device = await deviceOf(path);
+    return () => reserves?.on(device);
   }
 
   async lock(path: string, stores: readonly string[]): Promise<DiskLock> {
@@ -90,7 +130,7 @@ export class RealDisk implements Disk {
       if (await isLocked(join(path, 'LOCK'))) throw inUse(path);
       throw explain(path, error);
     }
-    return openLevel(path, options, this.#sync);
+    return openLevel(path, options, this.#sync, await this.#reserveOf(path));
   }
 
   hasStore(path: string): Promise<boolean> {
@@ -103,7 +143,7 @@ export class RealDisk implements Disk {
 
   async openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {
     await makeFolder(path);
-    const folder = new RealSegmentFolder(path, this.#sync, this.#workload);
+    const folder = new RealSegmentFolder(path, this.#sync, this.#workload, await this.#reserveOf(path));
     return explained(path, openSegmentLog(folder, randomInt(2 ** 32), replay));
   }
 
@@ -131,22 +171,9 @@ export class RealDisk implements Disk {
 
   async writeFile(path: string, data: Uint8Array): Promise<void> {
     await makeFolder(dirname(path));
-    // Replacing a symbolic link would leave the old content behind at its target.
-    const target = await realpath(path).catch(() => path);
-    const temporary = `${target}.new`;
-    try {
-      const file = await open(temporary, 'w', 0o600);
-      try {
-        await file.writeFile(data);
-        await file.sync();
-      } finally {
-        await file.close();
-      }
-      await rename(temporary, target);
-      await syncFolder(dirname(target));
-    } catch (error) {
-      throw explainIo(path, error);
-    }
+    const reserve = (await this.#reserveOf(dirname(path)))();
+    const write = (): Promise<void> => replaceFile(path, data);
+    await explained(path, reserve?.retry(data.length, write) ?? write());
   }
 
   async readFile(path: string): Promise<Uint8Array | undefined> {

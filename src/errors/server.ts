@@ -313,6 +313,12 @@ export const errors = {
     'hexkeep: corrupt cluster member: it has a CORRUPT alarm and serves no data; use another endpoint',
     true,
   ),
+  /** Unavailable, so that clients retry at the members that have space. */
+  memberDiskFull: define(
+    Code.unavailable,
+    'hexkeep: the disk of this member is full, and it has fallen behind; use another endpoint',
+    true,
+  ),
   watchRangeEmpty: define(Code.invalidArgument, 'mvcc: watcher range is empty'),
   electionNoLeader: define(Code.unknown, 'election: no leader'),
   electionNotLeader: define(Code.unknown, 'election: not leader'),

@@ -3,6 +3,7 @@
 import type { Auth } from '../auth/auth.js';
 import type { NodeConfig } from '../config.js';
 import type { Lessor } from '../lease/lessor.js';
+import type { DiskStatus } from '../multiraft/disk-policy.js';
 import type { Jobs } from '../multiraft/jobs.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import type { Membership } from '../placement/members/membership.js';
@@ -43,4 +44,6 @@ export interface NodeServices {
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
   /** Bytes that the data directory occupies on disk. */
   diskBytes(): Promise<number>;
+  /** Undefined if the member's disks are not monitored. */
+  readonly disks?: DiskStatus;
 }

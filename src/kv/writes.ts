@@ -296,8 +296,9 @@ export class Writes {
    * theirs.
    */
   admit(bytes: number): Promise<void> | undefined {
-    const { store } = this.#services.router.system;
-    if (store.alarms.length > 0 || exceedsQuota(this.#groups, bytes)) return this.#admitSlowly(bytes);
+    const { router, disks } = this.#services;
+    if (disks !== undefined && disks.alarms.length > 0) return Promise.reject(errors.noSpace());
+    if (router.system.store.alarms.length > 0 || exceedsQuota(this.#groups, bytes)) return this.#admitSlowly(bytes);
     return undefined;
   }
 

@@ -6,10 +6,12 @@ import { SYSTEM_GROUP } from '../../proto/slots.js';
 import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT } from '../config.js';
 import { errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import type { NodeId } from '../raft/raft-types.js';
+import { MessageType, type NodeId } from '../raft/raft-types.js';
 import type { Tracer } from '../rpc/tracer.js';
 import type { Random, Runtime, Timer } from '../runtime/ports.js';
+import type { DiskMonitor } from '../storage/disk-monitor.js';
 import { ClosedRevisionBroadcast } from './closed-revision-broadcast.js';
+import { DiskPolicy } from './disk-policy.js';
 import { PeerMethod } from './group-handle.js';
 import { LeaderBalancer, planHandOver } from './leadership/leader-balancer.js';
 import { logLeaders } from './leadership/leader-log.js';
@@ -34,6 +36,7 @@ export interface HostOptions {
   readonly grows: boolean;
   readonly runtime: Runtime;
   readonly config: NodeConfig;
+  readonly disk: DiskMonitor;
   /** Undefined unless tracing is enabled. */
   readonly tracer?: Tracer | undefined;
   /** Called once, on a fatal error. */
@@ -51,6 +54,7 @@ export class MultiRaft implements GroupHost<Group> {
   readonly tracer: Tracer | undefined;
   readonly seen = new SeenRevision();
   readonly rounds: WriteRounds;
+  readonly disks: DiskPolicy;
   /** The election timeout in Raft ticks. */
   readonly electionTicks: number;
   readonly #tickMs: number;
@@ -86,6 +90,7 @@ export class MultiRaft implements GroupHost<Group> {
     this.tracer = options.tracer;
     this.#options = options;
     this.rounds = new WriteRounds(options.runtime);
+    this.disks = new DiskPolicy(this, options.disk);
     this.electionTicks = electionTicks(options.config);
     this.#tickMs = options.config.heartbeatMs / TICKS_PER_HEARTBEAT;
     this.transport = new Transport(
@@ -97,7 +102,7 @@ export class MultiRaft implements GroupHost<Group> {
       {
         raft: (received) => this.#raft(received),
         call: (from, call) => this.#call(from, call),
-        selfBeat: () => ({ leading: this.leading, leaving: this.leaving, busy: this.busy }),
+        selfBeat: () => ({ leading: this.leading, leaving: this.leaving, busy: this.busy, disk: this.disks.state }),
         up: () => this.#eachGroup((group) => group.connected()),
         down: (peer) => this.#eachGroup((group) => group.peerDown(peer)),
         wantsFlush: () => this.schedule(),
@@ -123,7 +128,7 @@ export class MultiRaft implements GroupHost<Group> {
 
   /** True if this node is about to stop or must not lead. Other nodes then transfer no leadership to it. */
   get leaving(): boolean {
-    return this.#leaving || this.#declinesLeadership;
+    return this.#leaving || this.#declinesLeadership || this.disks.declinesLeadership;
   }
 
   /** Raft ticks since this node started. */
@@ -337,6 +342,7 @@ export class MultiRaft implements GroupHost<Group> {
     try {
       for (const peer of this.peers) peer.tick();
       const interval = this.#ticks % TICKS_PER_HEARTBEAT === 0;
+      if (interval) this.disks.beat();
       // Node heartbeats replace those of idle groups. A node with one group sends none: between all nodes they would
       // cost more than the group's own heartbeats.
       const beats = interval && this.hostsMany;
@@ -380,6 +386,8 @@ export class MultiRaft implements GroupHost<Group> {
 
   #raft(received: GroupMessage): void {
     if (this.#closed) return;
+    // The entries would pile up in memory. The leader sends them again once the disk has recovered.
+    if (this.disks.stall !== undefined && received.message.type === MessageType.append) return;
     try {
       this.#groups.get(received.group)?.receive(received);
     } catch (error) {

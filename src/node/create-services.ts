@@ -154,6 +154,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     failuresTolerated: () => failuresTolerated(router, (id) => id === self || isConnected(id)),
     peer: (id) => host.peer(id),
     diskBytes: () => data.usedBytes(),
+    disks: host.disks,
   };
   if (config.recordsTimes !== false) startTimeRecorder(services);
   return { services, membership };

@@ -40,12 +40,15 @@ import type { ProcessInspector, Runtime } from '../runtime/ports.js';
 import { Revisions } from '../sequencer/sequencer.js';
 import { Health } from '../server/health.js';
 import { type ListenerDeps, type Server, startServer } from '../server/server.js';
+import { DiskMonitor, ReopenError } from '../storage/disk-monitor.js';
 import { minorOf, reportedBy } from '../version.js';
 import { type BasicRuntime, completeRuntime } from './basic-runtime.js';
 import { watchMembership } from './cluster-membership.js';
 import { createServices } from './create-services.js';
+import { type Node, startReopening } from './reopening-node.js';
 
 export type { NodeConfig } from '../config.js';
+export type { Node } from './reopening-node.js';
 
 /** How long RPCs in flight may continue during a graceful stop. */
 const STOP_GRACE_MS = 1_000;
@@ -83,19 +86,6 @@ export interface JoinHooks {
   manage(services: NodeServices, host: MultiRaft, identity: Identity): MembershipManager;
 }
 
-export interface Node {
-  /** @internal */
-  readonly services: NodeServices;
-  /** Resolves when the node has joined its cluster and serves clients; rejects if it stops before that. */
-  readonly ready: Promise<void>;
-  /** Resolves when the node has stopped: to undefined after `stop`, otherwise to the fatal error. */
-  readonly stopped: Promise<Error | undefined>;
-  /** `host:port` of each client listener. Empty until the node is ready. */
-  readonly clientAddresses: readonly string[];
-  /** Transfers leaderships, lets RPCs in flight finish, and closes listeners and files. Idempotent. */
-  stop(): Promise<void>;
-}
-
 /**
  * Starts a node. Rejects with ConfigError or CorruptionError, without changing any data, if the configuration is
  * invalid, the data directory is locked or corrupt, or a port is in use.
@@ -106,6 +96,10 @@ export function startNode(config: NodeConfig, runtime: BasicRuntime, deps: NodeD
 export async function startNode(config: NodeConfig, given: Runtime | BasicRuntime, deps: NodeDeps): Promise<Node> {
   checkRegion(config.region);
   const runtime = completeRuntime(given, config);
+  return startReopening(config, runtime, (each) => openNode(each, runtime, deps));
+}
+
+async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node> {
   const { joinHooks } = deps;
   const prepare = (identity: Identity, opened: Runtime): Promise<Identity> => {
     const force = (): Promise<Identity> => forceIfRequested(config, config.forceNewCluster === true, identity, opened);
@@ -141,6 +135,7 @@ class RunningNode implements Node {
   readonly #data: DataDirectory;
   readonly #identity: Identity;
   readonly #host: MultiRaft;
+  readonly #disk: DiskMonitor;
   /** Components with timers or streams, in order of creation. They are closed in reverse order. */
   readonly #components: { close(): void }[] = [];
   #services: NodeServices | undefined;
@@ -172,7 +167,12 @@ class RunningNode implements Node {
     this.stopped = new Promise((resolve) => {
       this.#resolveStopped = resolve;
     });
-    for (const store of [stores.log, stores.state]) store.onFailure((error) => this.#failed(error));
+    const onReopen = (reason: Error): void => this.#host.fail(reason);
+    const disk = new DiskMonitor({ stores, reserve: data.reserve, config, logger: runtime.logger, onReopen });
+    this.#disk = disk;
+    stores.log.onFailure((error) => disk.hold(error) ?? this.#failed(error));
+    stores.state.holdFailedWrites((error) => disk.hold(error));
+    stores.state.onFailure((error) => this.#failed(error));
     this.#host = new MultiRaft({
       self: identity.memberId,
       clusterId: identity.clusterId,
@@ -180,6 +180,7 @@ class RunningNode implements Node {
       grows: identity.grows,
       runtime,
       config,
+      disk,
       tracer: deps.tracer,
       onFailure: (error) => this.#failed(error),
       onQuery: (query) =>
@@ -231,6 +232,7 @@ class RunningNode implements Node {
     const watcher = this.#watchMembership(system);
     this.#manager = this.#deps.joinHooks?.manage(services, this.#host, this.#identity);
     if (this.#manager !== undefined) this.#components.push(this.#manager);
+    this.#disk.start();
     await this.#host.start(this.#config.listenPeerUrls.map(addressOf), watcher.peers());
     watcher.start();
     await this.#listen(this.#services, health, checks);
@@ -394,6 +396,7 @@ class RunningNode implements Node {
   #failed(error: Error): void {
     const { logger } = this.#runtime;
     if (error instanceof RemovedError && this.#deps.joinHooks?.rejoins) logger.info({}, 'stopping the removed node');
+    else if (error instanceof ReopenError) logger.warn({}, 'the disk has free space again; reopening the stores');
     else if (error instanceof ConfigError || error instanceof RemovedError)
       logger.error(
         { error: error.message },
@@ -417,6 +420,7 @@ class RunningNode implements Node {
     const logCloseError = (error: unknown): void => {
       if (reason === undefined) this.#runtime.logger.warn({ error: String(error) }, 'error while closing the node');
     };
+    this.#disk.close();
     await this.#host.close().catch(logCloseError);
     await this.#data.close(logCloseError);
     this.#resolveStopped(reason);

@@ -6,6 +6,7 @@ import { AlarmType } from '../../proto/gen/rpc.js';
 import type { BackupStats } from '../backup/continuous/settings.js';
 import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { CheckCounters } from '../divergence/checker.js';
+import { activeAlarms } from '../kv/alarms.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { isSettled } from '../placement/replicas/planner.js';
 import type { CallObserver } from '../rpc/handlers.js';
@@ -16,7 +17,13 @@ import { minorOf, reportedBy, VERSION } from '../version.js';
 import { addBackupMetrics } from './backup-metrics.js';
 import { CallMetrics } from './call-metrics.js';
 import { addDivergenceMetrics } from './divergence-metrics.js';
-import { addDiskLatency, addDiskSpace, type StateWrites, type SyncTimes } from './metrics/disk-metrics.js';
+import {
+  addDiskLatency,
+  addDiskSpace,
+  addDiskState,
+  type StateWrites,
+  type SyncTimes,
+} from './metrics/disk-metrics.js';
 import type { Figures, Machine } from './metrics/figures.js';
 import { addLeaderless } from './metrics/leaderless.js';
 import { addLeaseMetrics } from './metrics/lease-metrics.js';
@@ -175,11 +182,11 @@ function addMvcc(sources: Sources, services: NodeServices): void {
   );
 }
 
-function addAlarms(sources: Sources, { router }: NodeServices): void {
+function addAlarms(sources: Sources, services: NodeServices): void {
   sources.gauges('hexkeep_alarm_active', 'Whether any member of the cluster has this alarm.', 'alarm', () =>
     (['NOSPACE', 'CORRUPT'] as const).map((name) => [
       name,
-      Number(router.system.store.alarms.some(({ alarm }) => alarm === AlarmType[name])),
+      Number(activeAlarms(services).some(({ alarm }) => alarm === AlarmType[name])),
     ]),
   );
 }
@@ -233,12 +240,10 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   addPartitionMetrics(sources, router, () => services.revisions?.known ?? 0);
   sources.counter('etcd_server_health_success', 'The total number of successful health checks', () => healthy);
   sources.counter('etcd_server_health_failures', 'The total number of failed health checks', () => unhealthy);
-  sources.gauge('hexkeep_data_dir_bytes', 'Bytes that the data directory occupies on disk.', () =>
-    services.diskBytes(),
-  );
+  addDiskState(sources, services);
   const disk = addDiskLatency(sources, options, runtime.clock);
   if (machine !== undefined) {
-    addDiskSpace(sources, machine);
+    addDiskSpace(sources, machine, services);
     addCertificates(sources, machine);
   }
   if (options.groups !== undefined) addGroupCounters(sources, options.groups);

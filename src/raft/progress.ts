@@ -68,6 +68,8 @@ export class FollowerProgress {
   awaitedSinceTick: number;
   /** In the probe state: an append is in flight. Wait for its response or for the next heartbeat response. */
   probeSent = false;
+  /** The follower's disk was stalled at its last heartbeat response, so it is sent only heartbeats. */
+  isStalled = false;
   pendingSnapshot = 0;
   /** Tick at which a snapshot was delivered. The follower is silent while it installs the snapshot. */
   deliveredAtTick = Number.NEGATIVE_INFINITY;

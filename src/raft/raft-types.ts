@@ -97,6 +97,7 @@ export type DropReason =
   | 'noLeader'
   | 'transferring'
   | 'uncommittedFull'
+  | 'diskStalled'
   | 'confChangePending'
   | 'readsFull'
   | 'noVoters'
@@ -156,6 +157,9 @@ export interface LogReader {
   snapshot(): SnapshotMeta;
 }
 
+/** Flags that describe a node's disks. A stalled node accepts no entries; a full one may soon be stalled. */
+export const DiskState = { sound: 0, full: 1, stalled: 2 } as const;
+
 export interface RaftConfig {
   readonly id: NodeId;
   readonly electionTicks: number;
@@ -172,6 +176,8 @@ export interface RaftConfig {
    * Default 0.
    */
   readonly heartbeatPhase?: () => number;
+  /** The DiskState flags that a node last reported, if any. Default: all disks are sound. */
+  readonly diskOf?: (id: NodeId) => number | undefined;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   readonly appendBytesMax: number;

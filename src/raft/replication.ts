@@ -8,6 +8,7 @@ import { FollowerProgress } from './progress.js';
 import { isQuorum } from './quorum.js';
 import {
   type ConfState,
+  DiskState,
   type Message,
   MessageType,
   type NodeId,
@@ -73,7 +74,9 @@ export class Replication {
    */
   get neededAfter(): number {
     let needed = Number.POSITIVE_INFINITY;
-    for (const { state, lastResponseTick, deliveredAtTick, pendingSnapshot, next, match } of this.followers.values()) {
+    for (const follower of this.followers.values()) {
+      const { state, lastResponseTick, deliveredAtTick, pendingSnapshot, next, match } = follower;
+      if (follower.isStalled) continue;
       if (state === 'snapshot') needed = Math.min(needed, pendingSnapshot);
       else if (this.#isRecent(lastResponseTick) || this.#isRecent(deliveredAtTick))
         needed = Math.min(needed, state === 'probe' ? next - 1 : match);
@@ -109,15 +112,23 @@ export class Replication {
     return this.#isRecent(this.followers.get(id)?.lastResponseTick ?? Number.NEGATIVE_INFINITY);
   }
 
-  /** The active candidate with the longest log, as the target of a leadership transfer. */
+  #diskOf(id: NodeId): number {
+    return this.#config.diskOf?.(id) ?? DiskState.sound;
+  }
+
+  /** The active candidate with the best disk and then the longest log, as the target of a leadership transfer. */
   successor(candidates: readonly NodeId[]): NodeId | undefined {
     let best: NodeId | undefined;
     for (const id of candidates) {
       // Skip inactive nodes: each transfer to one would time out, and proposals are blocked meanwhile.
       if (!this.hears(id)) continue;
-      if (best === undefined || this.reached(id) > this.reached(best)) best = id;
+      if (best === undefined || this.#isBetter(id, best)) best = id;
     }
     return best;
+  }
+
+  #isBetter(id: NodeId, than: NodeId): boolean {
+    return (this.#diskOf(than) - this.#diskOf(id) || this.reached(id) - this.reached(than)) > 0;
   }
 
   /** Whether this node and the followers that responded within an election timeout form a quorum. */
@@ -158,6 +169,7 @@ export class Replication {
   }
 
   #sendTo(to: FollowerProgress, commit: number, moreToCome: boolean): void {
+    if (to.isStalled) return;
     if (to.state === 'probe') {
       if (!to.probeSent) this.#append(to, commit, true);
       return;
@@ -271,6 +283,8 @@ export class Replication {
     const follower = this.followers.get(from);
     if (follower === undefined) return;
     follower.lastResponseTick = this.#ticks;
+    follower.isStalled = (this.#diskOf(from) & DiskState.stalled) !== 0;
+    if (follower.isStalled) return;
     if (follower.probeSent) {
       follower.probeSent = false;
       this.due = true;

@@ -1,11 +1,13 @@
 // Turns errors of LevelDB and of the operating system into one line for the operator. Errors are classified by their
 // codes. Their messages contain paths, which the operator chooses, so no decision depends on a search in a message.
 
+import { statfsSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 
 const MiB = 1024 * 1024;
+const FEW_INODES = 4;
 
 /** LevelDB reports a failed system call as `IO error: <path>: <strerror>`, and drops the errno. */
 const IO_STATUS = 'IO error: ';
@@ -44,17 +46,37 @@ export function systemCodeOf(error: unknown): string | undefined {
 export const isMissing = (error: unknown): boolean => systemCodeOf(error) === 'ENOENT';
 export const isFull = (error: unknown): boolean => systemCodeOf(error) === 'ENOSPC';
 
+export class DiskFullError extends ConfigError {
+  readonly code = 'ENOSPC';
+}
+
+/** The kernel reports exhausted inodes as ENOSPC too, although `df` shows free space. `path` need not exist. */
+function explainNoInodes(path: string): DiskFullError | undefined {
+  for (let at = path; ; at = dirname(at)) {
+    try {
+      const { files, ffree } = statfsSync(at);
+      // A failed step may have removed the few files that it had created.
+      if (files === 0 || ffree > FEW_INODES) return undefined;
+      return new DiskFullError(`${path}: the file system is out of inodes (see df -i): remove files and start again`);
+    } catch {
+      if (dirname(at) === at) return undefined;
+    }
+  }
+}
+
 /**
  * Estimates the space that opening needs: LevelDB flushes its logs to tables before it removes them, and creates a few
  * small files.
  */
 export async function explainFull(path: string): Promise<ConfigError> {
+  const noInodes = explainNoInodes(path);
+  if (noInodes !== undefined) return noInodes;
   const logs = (await readdir(path)).filter((name) => /^\d+\.log$/.test(name));
   const sizes = await Promise.all(logs.map(async (name) => (await stat(join(path, name))).size));
   const needed = Math.ceil(sizes.reduce((sum, size) => sum + size, MiB) / MiB);
   const { bavail, bsize } = await statfs(path);
   const free = Math.floor((bavail * bsize) / MiB);
-  return new ConfigError(
+  return new DiskFullError(
     `${path}: no space left on the device: ${free} MiB are free, but ${needed} are needed to start; free some and start again`,
   );
 }
@@ -107,7 +129,9 @@ function explainCode(path: string, code: string | undefined, text: string): Conf
         `${path} cannot be written (${text}): give this user write permission, or choose another --data-dir`,
       );
     case 'ENOSPC':
-      return new ConfigError(`${path}: no space left on the device: free some and start again`);
+      return (
+        explainNoInodes(path) ?? new DiskFullError(`${path}: no space left on the device: free some and start again`)
+      );
     case 'EROFS':
       return new ConfigError(`${path} is on a read-only file system: choose another --data-dir`);
     case 'ENOTDIR':

@@ -138,9 +138,9 @@ export interface DiskLog {
   /**
    * Appends a batch. With `sync`, the batch and all earlier ones are durable when `done` is called without an error.
    * The caller must wait for `done` before it reuses `data` or appends again. After a failed append all later ones fail
-   * until the log is reopened.
+   * until the log is reopened. `onStep` is called after each further disk operation that the batch has to wait for.
    */
-  append(data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void): void;
+  append(data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void, onStep?: () => void): void;
   /** Reads a batch that has been written and not released. Throws CorruptionError if it is damaged. */
   read(batch: number): Uint8Array;
   /** Declares that no batch below `batch` is needed any more. Segments that hold only such batches are reused. */
@@ -171,7 +171,22 @@ export interface FolderInfo {
   readonly isVolume: boolean;
 }
 
+/** Space that a member sets aside, so that it can go on writing for a while after its disk has filled up. */
+export interface SpaceReserve {
+  /** What a file system lacks, for the operator. Undefined if all have enough space and inodes. */
+  readonly shortage: string | undefined;
+  /** Builds up the reserve. From now on a write that the reserve cannot cover waits for space, where that is possible. */
+  start(): void;
+  /** Makes waiting writes go ahead or fail. Idempotent. The space stays set aside for the next start. */
+  close(): Promise<void>;
+}
+
 export interface Disk {
+  /**
+   * Opens the reserve of the file systems of `folders`, and releases what opening their stores needs. Folders that do
+   * not exist are ignored. A disk without this method keeps no reserve.
+   */
+  openReserve?(folders: readonly string[]): Promise<SpaceReserve>;
   /**
    * Takes the exclusive lock that is kept in the folder `path`, until it is released or the process ends. Rejects with
    * ConfigError if any process, including this one, holds the lock or has one of `stores` open.

@@ -12,7 +12,7 @@ import { dependsOnOtherRegion } from '../placement/regions/region-dependence.js'
 import { NO_NODE } from '../raft/raft-types.js';
 import { within } from '../runtime/within.js';
 
-/** Why a linearizable read would fail. */
+/** Why a linearizable read would fail, now or after the next write. */
 export interface Outage {
   /** This member knows no leader of a failing group. */
   readonly isLeaderless: boolean;
@@ -35,8 +35,10 @@ export const namePartitions = (ids: readonly number[]): string =>
 
 const knowsLeader = ({ isHere, leadership }: GroupHandle): boolean => isHere && leadership.leader !== NO_NODE;
 
+type Services = Pick<NodeServices, 'router' | 'runtime' | 'memberId' | 'disks'>;
+
 export class Health {
-  readonly #services: Pick<NodeServices, 'router' | 'runtime' | 'memberId'>;
+  readonly #services: Services;
   /** Invariant: at most one probe per group runs, however many health requests arrive. */
   readonly #probes = new Map<number, Probe>();
   readonly #joinListeners = new Set<() => void>();
@@ -44,7 +46,7 @@ export class Health {
   /** Invariant: while false, no client request is handled. The member's keys and users may be arbitrarily stale. */
   #hasJoined: boolean;
 
-  constructor(services: Pick<NodeServices, 'router' | 'runtime' | 'memberId'>, hasJoined = true) {
+  constructor(services: Services, hasJoined = true) {
     this.#services = services;
     this.#hasJoined = hasJoined;
   }
@@ -100,6 +102,8 @@ export class Health {
   async outage(): Promise<Outage | undefined> {
     await this.waitBrieflyForJoin();
     const { system, inUse } = this.#services.router;
+    const stall = this.#services.disks?.stall;
+    if (stall !== undefined) return { isLeaderless: false, partitions: [], message: `the disk is stalled: ${stall}` };
     if (!knowsLeader(system)) return { isLeaderless: true, partitions: [], message: errors.noLeader().message };
     if (!this.#hasJoined) return { isLeaderless: false, partitions: [], message: STARTING };
     if (this.isLoading) return { isLeaderless: false, partitions: [], message: errors.standbyLoading().message };

@@ -2,6 +2,7 @@
 
 import { AlarmType } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
+import { activeAlarms } from '../kv/alarms.js';
 import { plain } from '../net/listener/exchange.js';
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 import { clusterVersionOf, reportedBy } from '../version.js';
@@ -19,9 +20,9 @@ export interface MetricsText {
 
 /** Returns the reason why this member is unhealthy, or undefined if it is healthy. */
 async function problem({ services, health }: Api, request: HttpRequest): Promise<string | undefined> {
-  const { system } = services.router;
   const excluded = new Set(request.query.getAll('exclude').map((name) => name.toUpperCase()));
-  if (system.store.hasAlarm(AlarmType.NOSPACE) && !excluded.has('NOSPACE')) return 'ALARM NOSPACE';
+  const hasNoSpace = activeAlarms(services).some(({ alarm }) => alarm === AlarmType.NOSPACE);
+  if (hasNoSpace && !excluded.has('NOSPACE')) return 'ALARM NOSPACE';
   if (health.isCorrupt && !excluded.has('CORRUPT')) return 'ALARM CORRUPT';
   if (request.query.get('serializable') === 'true') return undefined;
   const outage = await health.outage();

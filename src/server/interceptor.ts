@@ -32,6 +32,10 @@ import type { RequestObserver } from './request-observer.js';
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
 
+/** Renewals are only forwarded to the leader, and the calls in a pipeline are admitted one by one. */
+const needsCurrentData = (method: MethodInfo<never>): boolean =>
+  !method.isServedInQuarantine && method.verb !== 'renew' && method.callers !== 'everybody';
+
 /**
  * Whether the member table lists this member as a learner. A member added as a voter is not one, and serves clients
  * even while it catches up as a Raft learner.
@@ -60,6 +64,8 @@ export class Interceptor {
   /** Undefined if the audit log is disabled. */
   readonly #audit: Audit | undefined;
   readonly #leaderless: LeaderlessStreams;
+  /** Streams, such as watches, that would go silent if this member stopped applying the log. */
+  readonly #dataStreams = new Set<InterceptedStream>();
   readonly #health: Health;
   readonly #observers: RequestObserver[] = [];
   /** Charges calls to the memory budget. It applies to the methods that are created after it is set. */
@@ -93,6 +99,9 @@ export class Interceptor {
     health.onQuarantined(() => {
       for (const stream of [...this.#access.streams]) if (!stream.isPublic) stream.cut(errors.memberCorrupt());
     });
+    services.disks?.onLeftBehind(() => {
+      for (const stream of [...this.#dataStreams]) stream.cut(errors.memberDiskFull());
+    });
   }
 
   identify(caller: Caller): Principal | undefined {
@@ -108,6 +117,8 @@ export class Interceptor {
    */
   admit<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
     this.#checkServes(method);
+    if (this.#services.disks?.isLeftBehind === true && needsCurrentData(method) && !method.learnerServes(request))
+      throw errors.memberDiskFull();
     if (!method.learnerServes(request) && this.isLearner) throw errors.learnerUnsupported();
     // A stream instead waits a while for a leader (see LeaderlessStreams).
     if (!method.isStream && requiresLeader(caller) && !this.#leaderless.hasLeader) throw errors.noLeader();
@@ -282,6 +293,7 @@ export class Interceptor {
     const call = new InterceptedStream(context, out, method.callers === 'everybody', this.#access, this.#forget);
     if (requiresLeader(context)) this.#leaderless.add(call);
     this.#access.streams.add(call);
+    if (needsCurrentData(method)) this.#dataStreams.add(call);
     return call;
   }
 
@@ -295,6 +307,7 @@ export class Interceptor {
 
   readonly #forget = (call: InterceptedStream): void => {
     this.#access.streams.delete(call);
+    this.#dataStreams.delete(call);
     this.#leaderless.delete(call);
   };
 }

@@ -11,7 +11,7 @@ import { type Fill, StoredGroupLog } from './group-log.js';
 import { LogCleaner } from './log-cleaner.js';
 import { takeOver } from './log-migration.js';
 import { Owner, RecordWriter } from './log-records.js';
-import type { GroupLog } from './storage-types.js';
+import type { GroupLog, WriteProgress } from './storage-types.js';
 import { StoredGroups } from './stored-groups.js';
 
 /** A batch of this size accepts no more writes, because reading one entry reads its whole batch. */
@@ -48,8 +48,9 @@ interface Queued {
   readonly done: () => void;
 }
 
-export class LogStore {
+export class LogStore implements WriteProgress {
   readonly path: string;
+  steps = 0;
   readonly #log: DiskLog;
   readonly #groups: StoredGroups;
   readonly #clock: Clock;
@@ -136,9 +137,13 @@ export class LogStore {
     this.#oldestKeyId = keyId;
   });
 
-  /** Registers the listener for a failed write, after which the node must stop. */
+  /** Registers the listener for a failed write, after which no write is acknowledged. */
   onFailure(fn: (error: Error) => void): void {
     this.#onFailure = fn;
+  }
+
+  get isWriting(): boolean {
+    return this.#writing.length > 0;
   }
 
   /** For how long the current batch has been with the disk; 0 if there is none. */
@@ -197,13 +202,19 @@ export class LogStore {
     // An empty batch is skipped unless it is synced, because a sync also makes earlier batches durable.
     if (writer.length === 0 && !sync) return queueMicrotask(() => this.#written(false));
     this.#batch = batch;
-    this.#log.append(writer.data, sync, (error) => {
+    const done = (error: Error | undefined): void => {
       if (error !== undefined) return this.#fail(error);
       this.#written(sync);
-    });
+    };
+    this.#log.append(writer.data, sync, done, this.#step);
+  };
+
+  readonly #step = (): void => {
+    this.steps++;
   };
 
   #written(sync: boolean): void {
+    this.steps++;
     if (sync) this.#onSynced?.(this.#clock.monotonicMs() - this.#startedMs);
     const written = this.#writing;
     const bytes = this.#writer.length - this.#cleanedBytes;

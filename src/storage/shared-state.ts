@@ -10,7 +10,7 @@ import { SerialQueue } from '../runtime/serial.js';
 import { KeySpace, PREFIX_BYTES, prefixOf } from './key-space.js';
 import { OpenViews } from './open-views.js';
 import { SpareMemory } from './spare-memory.js';
-import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from './storage-types.js';
+import type { GroupState, StateBatch, StateReplacement, StateSnapshot, WriteProgress } from './storage-types.js';
 
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
@@ -43,7 +43,10 @@ export async function openStateStore(
  * a gap. The node must then stop, even if the writer could continue; the data on disk is consistent, and the log holds
  * the rest. The node must also stop when a read or the scrub finds corruption, because other keys may be affected.
  */
-export class StateStore {
+export class StateStore implements WriteProgress {
+  steps = 0;
+  #writesInFlight = 0;
+  #hold: ((error: unknown) => Promise<void> | undefined) | undefined;
   readonly #store: OrderedStore;
   readonly #open: StoredGroupState[] = [];
   readonly spareCache = new SpareMemory(SPARE_CACHES * limits.mvccCacheBytesMax);
@@ -60,6 +63,18 @@ export class StateStore {
     this.#onFailure = fn;
   }
 
+  /**
+   * If `hold` returns a promise for the error of a write, that write stays pending until the promise resolves, and the
+   * failure listener is not called. The store can still be read.
+   */
+  holdFailedWrites(hold: (error: unknown) => Promise<void> | undefined): void {
+    this.#hold = hold;
+  }
+
+  get isWriting(): boolean {
+    return this.#writesInFlight > 0;
+  }
+
   /** `fn` runs as a part of every group's `compact`. */
   onCompact(fn: () => Promise<void>): void {
     this.#onCompact = fn;
@@ -72,7 +87,11 @@ export class StateStore {
 
   /** Compacts a key range, and then runs the `onCompact` listener. For use by group states. */
   async compact(gte: Uint8Array, lt: Uint8Array): Promise<void> {
-    await this.#store.compactRange(gte, lt).catch(this.readFailed);
+    await this.#store.compactRange(gte, lt).catch((error: unknown) => {
+      // The store has failed if the disk was full. The operator gets the error at once.
+      void this.#hold?.(error);
+      this.readFailed(error);
+    });
     await this.#onCompact?.();
   }
 
@@ -94,8 +113,15 @@ export class StateStore {
   write(batch: StoreBatch, options: { readonly sync: boolean }): Promise<void> {
     const written = batch.write(options);
     this.#onWrite?.(written);
+    this.#writesInFlight++;
+    written.then(this.#ended, this.#ended);
     return written.catch((error) => this.#failed(error));
   }
+
+  readonly #ended = (): void => {
+    this.#writesInFlight--;
+    this.steps++;
+  };
 
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     return this.#store.clear(gte, lt).catch((error) => this.#failed(error));
@@ -107,7 +133,9 @@ export class StateStore {
     throw error;
   };
 
-  #failed(error: unknown): never {
+  #failed(error: unknown): Promise<never> {
+    const held = this.#hold?.(error);
+    if (held !== undefined) return held.then(() => Promise.reject(error));
     this.fail(error instanceof Error ? error : new Error(String(error)));
     throw error;
   }

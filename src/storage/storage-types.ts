@@ -14,6 +14,14 @@ export interface LogPoint extends SnapshotMeta {
   readonly generation?: number | undefined;
 }
 
+/** Shows whether a store's disk makes progress. */
+export interface WriteProgress {
+  /** Whether a write is waiting for the disk. */
+  readonly isWriting: boolean;
+  /** The number of writes, and of steps of a write, that have completed. */
+  readonly steps: number;
+}
+
 /** One atomic write to a group's log. */
 export interface LogWrite {
   readonly entries: readonly Entry[];

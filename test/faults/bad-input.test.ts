@@ -1,7 +1,6 @@
 // Operator mistakes and machine failures: the server exits with a nonzero code and one line that says what is wrong and
 // what to do, and no acknowledged write is lost.
 
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -9,7 +8,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../harness/cluster.js';
 import { Member, type MemberOptions } from '../harness/member.js';
-import { sleep, until } from '../harness/wait.js';
+import { sleep } from '../harness/wait.js';
 
 const clusters: Cluster[] = [];
 const started: Member[] = [];
@@ -168,47 +167,4 @@ describe('damaged stores', () => {
     }
     expect(await refusal(member)).toMatch(new RegExp(member.options.dataDir));
   });
-});
-
-const isRoot = process.getuid?.() === 0;
-
-describe('a full disk', () => {
-  const title = 'stops the node with the reason; with space again, everything acknowledged is there';
-  it.skipIf(!isRoot)(
-    isRoot ? title : `${title} (SKIPPED: only root can mount a small file system)`,
-    async () => {
-      const { cluster, member } = await single(false);
-      const { dataDir } = member.options;
-      mkdirSync(dataDir, { recursive: true });
-      execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=24m,mode=700', 'hexkeep-test', dataDir]);
-      try {
-        await cluster.startAll();
-        let acked = 0;
-        const value = Buffer.alloc(200_000, 'v');
-        const put = (i: number): Promise<unknown> =>
-          cluster.caller(member).unary(KVService.put, { key: Buffer.from(`k${i}`), value }, 3_000);
-        await expect(
-          (async () => {
-            for (; acked < 1_000; acked++) await put(acked);
-          })(),
-        ).rejects.toThrow();
-        expect(acked).toBeGreaterThan(5);
-        expect(await reason(member)).toMatch(/no space is left on the disk of --data-dir/);
-
-        execFileSync('mount', ['-o', 'remount,size=200m', dataDir]);
-        await cluster.startAll();
-        // The gRPC channel may still be backing off after the earlier connection failures.
-        await until('the connection to come back', () => cluster.status(member).catch(() => undefined));
-        for (let i = 0; i < acked; i++) {
-          const { kvs } = await cluster.caller(member).unary(KVService.range, { key: Buffer.from(`k${i}`) });
-          expect(kvs[0]?.value.length, `k${i}`).toBe(value.length);
-        }
-        await put(acked);
-      } finally {
-        await member.kill();
-        execFileSync('umount', ['-l', dataDir]);
-      }
-    },
-    60_000,
-  );
 });

@@ -37,8 +37,8 @@ export class EncryptedLog implements DiskLog {
     return this.#sealer.keyId;
   }
 
-  append(data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void): void {
-    this.#log.append(this.#sealer.seal(associatedDataOf(this.next), [data]), sync, done);
+  append(data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void, onStep?: () => void): void {
+    this.#log.append(this.#sealer.seal(associatedDataOf(this.next), [data]), sync, done, onStep);
   }
 
   read(batch: number): Uint8Array {

@@ -51,8 +51,8 @@ export class NativeBatches {
   }
 }
 
-/** Schedules a write on the thread pool, either immediately or through a queue with limited concurrency. */
-export type Pace = (write: () => Promise<void>) => Promise<void>;
+/** Schedules a write on the thread pool, immediately or once a thread and space for its `bytes` are free. */
+export type Pace = (write: () => Promise<void>, bytes: number) => Promise<void>;
 
 export class LevelBatch implements StoreBatch {
   readonly #natives: NativeBatches;
@@ -93,7 +93,8 @@ export class LevelBatch implements StoreBatch {
     // Another batch may get the native one next, so a late `put` must not reach it.
     this.#native = undefined;
     const write = async (): Promise<void> => native && this.#natives.write(native, this.#bytes, sync);
-    if (!sync) return this.#pace(() => this.#writes.unsynced(write));
-    return this.#pace(() => this.#writes.synced(() => write().then(() => flushDriveCache(this.#natives.db.location))));
+    if (!sync) return this.#pace(() => this.#writes.unsynced(write), this.#bytes);
+    const synced = (): Promise<void> => write().then(() => flushDriveCache(this.#natives.db.location));
+    return this.#pace(() => this.#writes.synced(synced), this.#bytes);
   }
 }

@@ -16,6 +16,7 @@ import type {
   StoreOptions,
   StoreSnapshot,
 } from '../../runtime/ports.js';
+import type { ReserveOf } from '../os/reserves.js';
 import { syncFolder, syncOlderLogs } from '../os/sync.js';
 import { backgroundWrites, longWork } from '../os/thread-pool.js';
 import { LevelFiles } from './background-io.js';
@@ -54,7 +55,12 @@ export function writeBufferOf({ writeBufferBytes, staggered }: StoreOptions, cha
 }
 
 /** Opens or creates a LevelDB. Rejects with ConfigError or CorruptionError. */
-export async function openLevel(path: string, options: StoreOptions = {}, sync = true): Promise<OrderedStore> {
+export async function openLevel(
+  path: string,
+  options: StoreOptions = {},
+  sync = true,
+  reserve: ReserveOf = () => undefined,
+): Promise<OrderedStore> {
   const db: Db = new ClassicLevel(path, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
@@ -70,7 +76,7 @@ export async function openLevel(path: string, options: StoreOptions = {}, sync =
   }
   // LevelDB has synced the recovered log data and the manifest, but not the manifest's directory entry.
   if (sync) await syncFolder(path);
-  return new LevelStore(path, db, sync, options);
+  return new LevelStore(path, db, sync, options, reserve);
 }
 
 /** Files that indicate a LevelDB. LOCK and LOG do not: they may be left over from a removed database. */
@@ -119,7 +125,6 @@ const NO_KEY = Buffer.alloc(0);
 const ZERO = Buffer.alloc(1);
 
 const IMMEDIATELY: Pace = (write) => write();
-const PATIENTLY: Pace = (write) => backgroundWrites.run(write);
 
 class LevelStore implements OrderedStore {
   readonly path: string;
@@ -130,16 +135,18 @@ class LevelStore implements OrderedStore {
   readonly #files: LevelFiles;
   readonly #scrub: LevelScrub;
   readonly #isPatient: boolean;
+  readonly #reserve: ReserveOf;
   /** The `getMany` calls in flight. Their iterators keep tables on disk. */
   readonly #lookups = new Set<Promise<unknown>>();
   #closing: Promise<void> | undefined;
 
-  constructor(path: string, db: Db, sync: boolean, { patient = false, onDamage }: StoreOptions) {
+  constructor(path: string, db: Db, sync: boolean, { patient = false, onDamage }: StoreOptions, reserve: ReserveOf) {
     this.path = path;
     this.#db = db;
     this.#sync = sync;
     this.#batches = new NativeBatches(db);
     this.#isPatient = patient;
+    this.#reserve = reserve;
     this.#scrub = new LevelScrub({
       folder: path,
       liveTables: () => this.#tables(),
@@ -172,8 +179,14 @@ class LevelStore implements OrderedStore {
 
   batch(): StoreBatch {
     this.#files.written();
-    return new LevelBatch(this.#batches, this.#writes, this.#sync, this.#isPatient ? PATIENTLY : IMMEDIATELY);
+    return new LevelBatch(this.#batches, this.#writes, this.#sync, this.#pace);
   }
+
+  /** A write waits for space before LevelDB sees it, because LevelDB accepts no further write after one has failed. */
+  readonly #pace: Pace = (write, bytes) => {
+    const start = this.#isPatient ? () => backgroundWrites.run(write) : write;
+    return this.#reserve()?.admit(bytes, start) ?? start();
+  };
 
   iterate(range: KeyRange): StoreIterator {
     return withSnapshot(this.#db, (snapshot) => new LevelIterator(this.path, this.#db, range, snapshot));
@@ -225,6 +238,8 @@ class LevelStore implements OrderedStore {
 
   /** Deletes `unusedKeys`, flushes the memtable and merges [from, to] into the last level. */
   async #compact(from: Buffer, to: Buffer, unusedKeys: readonly Buffer[]): Promise<void> {
+    // On a full disk, a defragmentation is how an operator gets space back.
+    await this.#reserve()?.release(SLICE_BYTES);
     // The compaction makes LevelDB start a new log. The previous one must not be empty: start-check.ts treats an empty
     // log that is followed by another as one that has lost its records.
     await this.#delete(unusedKeys.length > 0 ? unusedKeys : [NO_KEY]);

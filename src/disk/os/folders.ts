@@ -12,6 +12,9 @@ import { syncFolder } from './sync.js';
 const DATA_FILE =
   /^(?:CURRENT|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp|damaged|segment|segment\.new))$/;
 
+/** Holds the space that a member sets aside, which is not data (volume-reserve.ts). */
+export const RESERVE_FOLDER = 'reserve';
+
 /** Avoids mkdir's `recursive` option, which loops forever on a file system that always returns ENOENT (/proc). */
 export async function makeFolders(path: string): Promise<void> {
   if (await isFolder(path)) return;
@@ -73,7 +76,7 @@ export async function bytesUnder(path: string): Promise<number> {
   let bytes = 0;
   for (const entry of await readdir(path, { withFileTypes: true }).catch(() => [])) {
     const inner = join(path, entry.name);
-    if (entry.isDirectory()) bytes += await bytesUnder(inner);
+    if (entry.isDirectory()) bytes += entry.name === RESERVE_FOLDER ? 0 : await bytesUnder(inner);
     else if (entry.isFile()) bytes += (await stat(inner).catch(() => undefined))?.size ?? 0;
   }
   return bytes;

@@ -149,7 +149,10 @@ describe('a log in files', () => {
     });
     syncBuiltinESMExports();
     const small = (): SegmentFolder =>
-      Object.assign(new RealSegmentFolder(folder, true), { lengthMin: 2 * SECTOR, lengthMax: 2 * SECTOR });
+      Object.defineProperties(new RealSegmentFolder(folder, true), {
+        lengthMin: { value: 2 * SECTOR },
+        lengthMax: { value: 2 * SECTOR },
+      });
     const batches = Array.from({ length: 40 }, (_, i) => i + 1);
     const log = await openSegmentLog(small(), 1, () => {});
     for (const batch of batches) {

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { invariant } from '../../errors.js';
 import type { Workload } from '../../runtime/ports.js';
 import { startTimer } from '../../timer.js';
+import type { ReserveOf } from '../os/reserves.js';
 import { isDsyncDurable, syncFolder } from '../os/sync.js';
 import { LoopWrites } from './inline-writes.js';
 import type { SegmentFile, SegmentFolder } from './segments.js';
@@ -33,15 +34,21 @@ type Done = (error: Error | undefined) => void;
 export class RealSegmentFolder implements SegmentFolder {
   readonly path: string;
   readonly lengthMin = MiB;
-  readonly lengthMax = 8 * MiB;
   readonly #sync: boolean;
   readonly #shared: Shared;
+  readonly #reserve: ReserveOf;
   #last = 0;
 
-  constructor(path: string, sync: boolean, workload: Workload = { busy: 0 }) {
+  constructor(path: string, sync: boolean, workload: Workload = { busy: 0 }, reserve: ReserveOf = () => undefined) {
     this.path = path;
     this.#sync = sync;
     this.#shared = { sync, loop: new LoopWrites(workload), open: new Set() };
+    this.#reserve = reserve;
+  }
+
+  /** On a full disk a large segment would take most of the reserve. */
+  get lengthMax(): number {
+    return this.#reserve()?.shortage === undefined ? 8 * MiB : this.lengthMin;
   }
 
   async open(): Promise<SegmentFile[]> {
@@ -57,7 +64,12 @@ export class RealSegmentFolder implements SegmentFolder {
     return files;
   }
 
-  async create(length: number, isAwaited: () => boolean = () => true): Promise<SegmentFile> {
+  create(length: number, isAwaited: () => boolean = () => true): Promise<SegmentFile> {
+    const create = (): Promise<SegmentFile> => this.#create(length, isAwaited);
+    return this.#reserve()?.retry(length, create) ?? create();
+  }
+
+  async #create(length: number, isAwaited: () => boolean): Promise<SegmentFile> {
     const path = join(this.path, `${String(++this.#last).padStart(6, '0')}.segment`);
     try {
       await this.#fill(path + UNFINISHED, length, isAwaited);

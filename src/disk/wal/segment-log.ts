@@ -55,6 +55,8 @@ class SegmentLog implements DiskLog {
   #spare: Promise<SegmentFile> | undefined;
   /** Whether a batch is waiting for a new segment. */
   #isSwitching = false;
+  /** Reports progress to the batch that is waiting for a new segment. */
+  #onStep: (() => void) | undefined;
   #last: number;
   #checksum: number;
   #needed: number;
@@ -84,12 +86,12 @@ class SegmentLog implements DiskLog {
     return this.#last + 1;
   }
 
-  append(data: Uint8Array, sync: boolean, done: Done): void {
+  append(data: Uint8Array, sync: boolean, done: Done, onStep?: () => void): void {
     if (this.#failure !== undefined) return done(this.#failure);
     const bytes = bytesOf(data.length);
     const segment = this.#mustRetire ? undefined : this.segments.at(-1);
     if (segment !== undefined && segment.bytes + bytes <= segment.file.length) this.#write(segment, data, sync, done);
-    else this.#switch(bytes).then((next) => this.#write(next, data, sync, done), this.#fail(done));
+    else this.#switch(bytes, onStep).then((next) => this.#write(next, data, sync, done), this.#fail(done));
   }
 
   readonly #fail =
@@ -186,11 +188,13 @@ class SegmentLog implements DiskLog {
    * Starts a new segment. The previous one is synced first, so any write to a segment proves that all earlier segments
    * are durable.
    */
-  async #switch(bytes: number): Promise<Segment> {
+  async #switch(bytes: number, onStep: (() => void) | undefined): Promise<Segment> {
     this.#isSwitching = true;
+    this.#onStep = onStep;
     const before = this.segments.at(-1);
     if (before !== undefined && this.#durable < this.#last) {
       await before.file.sync();
+      onStep?.();
       this.#markDurable(this.#last, this.#recordedNeeded);
     }
     if (this.#mustRetire) await this.#retireAll();
@@ -200,13 +204,20 @@ class SegmentLog implements DiskLog {
     this.#spare = undefined;
     if (file === undefined || file.length < bytes) {
       if (file !== undefined) this.#free.push(file);
+      onStep?.();
       file = await this.#take(bytes);
     }
     const segment = { file, first: this.next, offsets: [], bytes: 0 };
     this.segments.push(segment);
     this.#isSwitching = false;
+    onStep?.();
     return segment;
   }
+
+  readonly #isAwaited = (): boolean => {
+    if (this.#isSwitching) this.#onStep?.();
+    return this.#isSwitching;
+  };
 
   #prepare(bytes: number): void {
     this.#spare ??= this.#take(bytes);
@@ -219,7 +230,7 @@ class SegmentLog implements DiskLog {
     const used = this.segments.reduce((sum, { file }) => sum + file.length, 0);
     const length = Math.max(bytes, Math.min(lengthMax, Math.max(lengthMin, used)));
     const at = this.#free.findIndex((file) => file.length >= Math.max(bytes, length / 2));
-    return at < 0 ? this.#folder.create(length, () => this.#isSwitching) : (this.#free.splice(at, 1)[0] as SegmentFile);
+    return at < 0 ? this.#folder.create(length, this.#isAwaited) : (this.#free.splice(at, 1)[0] as SegmentFile);
   }
 
   read(batch: number): Uint8Array {

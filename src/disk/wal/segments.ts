@@ -22,7 +22,7 @@ export interface SegmentFolder {
   open(): Promise<SegmentFile[]>;
   /**
    * Creates a durable, zero-filled segment. `isAwaited` returns whether a batch is blocked waiting for it; the default
-   * is always.
+   * is always. It is called as the file grows.
    */
   create(length: number, isAwaited?: () => boolean): Promise<SegmentFile>;
 }

@@ -2,6 +2,7 @@
 // replaces the heartbeats of all quiescent groups (rules Q3 to Q5 of docs/design/rules.md).
 
 import type { Beat, BeatInit } from '../../../proto/gen/peer.js';
+import { DiskState } from '../../raft/raft-types.js';
 
 /** A local replica that relies on the peer's node heartbeats, because it or one of its followers is quiescent. */
 export interface Relying {
@@ -60,6 +61,7 @@ export class Liveness {
   #followsSilent = 0;
   #silentTicks = 0;
   #liveTicks = 0;
+  #disk: number = DiskState.sound;
   /** The number of groups that the peer leads, quiescent or not, as last reported. */
   leading = 0;
   /** Whether the peer is about to stop. */
@@ -90,6 +92,11 @@ export class Liveness {
     return this.#liveTicks;
   }
 
+  /** The peer's DiskState flags. A peer repeats them while any is set, so an old report does not count. */
+  get disk(): number {
+    return this.#silentTicks < this.#ticksMax ? this.#disk : DiskState.sound;
+  }
+
   tick(): void {
     this.#leadsSilent++;
     this.#followsSilent++;
@@ -102,8 +109,9 @@ export class Liveness {
   }
 
   /** Builds this node's heartbeat. `busy` is its recent utilization. */
-  beat(leading: number, leaving: boolean, busy?: number): BeatInit {
+  beat(leading: number, leaving: boolean, busy?: number, disk: number = DiskState.sound): BeatInit {
     return {
+      disk,
       busy: busy === undefined ? 0 : 1 + Math.round(100 * busy),
       leading,
       leaving,
@@ -122,6 +130,7 @@ export class Liveness {
     this.#silentTicks = 0;
     this.leading = beat.leading;
     this.leaving = beat.leaving;
+    this.#disk = beat.disk;
     this.busy = beat.busy === 0 ? undefined : (beat.busy - 1) / 100;
     // Q3: a heartbeat confirms a set of quiescent groups only if both sides have the same set. This detects lost
     // messages.
@@ -137,6 +146,7 @@ export class Liveness {
     this.#liveTicks = 0;
     this.leading = 0;
     this.leaving = false;
+    this.#disk = DiskState.sound;
   }
 
   /**

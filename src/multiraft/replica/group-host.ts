@@ -1,5 +1,6 @@
 // What a replica needs from the node that runs it. MultiRaft (host.ts) implements it.
 
+import type { DiskStatus } from '../disk-policy.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { SeenRevision } from '../seen-revision.js';
 import type { LeaderClientHost } from '../transport/leader-client.js';
@@ -9,6 +10,7 @@ import type { WriteRounds } from '../write-rounds.js';
 export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly seen: SeenRevision;
   readonly rounds: WriteRounds;
+  readonly disks: Pick<DiskStatus, 'stall'>;
   readonly groups: Iterable<G>;
   readonly ticks: number;
   readonly beatsPerElection: number;

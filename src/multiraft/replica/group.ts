@@ -69,7 +69,8 @@ export class Group implements GroupHandle {
   /** Whether the local replica is active and serves this node's services. */
   #here = true;
   #dormant = false;
-  #abstains = false;
+  /** The reasons for which this replica does not lead. */
+  readonly #abstains = new Set<string>();
   readonly #movedListeners: (() => void)[] = [];
   readonly #leadershipListeners: ((l: Leadership) => void)[] = [];
   readonly #visibleListeners: (() => void)[] = [];
@@ -110,6 +111,7 @@ export class Group implements GroupHandle {
     }
     const append = (term: number, data: readonly Uint8Array[]): ProposeResult => {
       if (parts.raft.term !== term) return { ok: false, reason: 'notLeader' };
+      if (host.disks.stall !== undefined) return { ok: false, reason: 'diskStalled' };
       const outcome = parts.raft.propose(data);
       if (outcome.ok) spans?.appended(data, outcome.firstIndex, term);
       // Not after a refusal: requeued commands wait for a timer, and scheduling now would cause a busy loop.
@@ -214,12 +216,12 @@ export class Group implements GroupHandle {
     return transferLeadership(this, to, this.#parts, this.#host, () => this.#closed);
   }
 
-  /** While true, this replica does not lead and sends none of its state to other members. See RaftCore.abstain. */
-  abstain(abstains: boolean): void {
-    if (this.#abstains === abstains) return;
-    this.#abstains = abstains;
+  /** While true for any reason, this replica does not lead and sends none of its state. See RaftCore.abstain. */
+  abstain(abstains: boolean, reason = 'corruption'): void {
+    if (this.#abstains.has(reason) === abstains) return;
+    this.#abstains[abstains ? 'add' : 'delete'](reason);
     this.#quiescence.wake();
-    this.#raft.abstain(abstains);
+    this.#raft.abstain(this.#abstains.size > 0);
     this.#host.schedule(this);
   }
 
@@ -379,7 +381,7 @@ export class Group implements GroupHandle {
         if (this.#dormant) return reply(errors.replicaBeingRemoved());
         return this.#installer.chunkFrom(from, call, reply);
       default:
-        if (this.#abstains && this.#raft.role === 'leader' && call.method !== PeerMethod.stateHash)
+        if (this.#abstains.size > 0 && this.#raft.role === 'leader' && call.method !== PeerMethod.stateHash)
           return reply(errors.notLeaderOfTerm());
         return this.#leader.serve(call, reply);
     }
@@ -435,7 +437,7 @@ export class Group implements GroupHandle {
   }
 
   #sendSnapshot(to: NodeId, peer: Peer | undefined): void {
-    this.#snapshots.send(this.#abstains ? undefined : peer, this.#raft.term).then(
+    this.#snapshots.send(this.#abstains.size > 0 ? undefined : peer, this.#raft.term).then(
       (ok) => {
         if (this.#closed) return;
         this.#raft.reportSnapshot(to, ok);

@@ -71,6 +71,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     electionTicks: electionTicks(config),
     heartbeatTicks: TICKS_PER_HEARTBEAT,
     heartbeatPhase: () => host.heartbeatPhase,
+    diskOf: host.disks.stateOf,
     log,
     hardState: log.hardState,
     confState: store.confState,

@@ -42,7 +42,12 @@ export interface PeerEvents {
   raft(received: GroupMessage): void;
   call(from: NodeId, call: PeerCall): void;
   /** The state that this node reports in its node heartbeats. */
-  selfBeat(): { readonly leading: number; readonly leaving: boolean; readonly busy: number | undefined };
+  selfBeat(): {
+    readonly leading: number;
+    readonly leaving: boolean;
+    readonly busy: number | undefined;
+    readonly disk?: number;
+  };
   /** Requests a flush of the queued messages at the end of the event-loop tick. */
   wantsFlush(): void;
 }
@@ -246,8 +251,8 @@ export class Peer {
   #takeBeat(): BeatInit | undefined {
     if (!this.#beatDue) return undefined;
     this.#beatDue = false;
-    const { leading, leaving, busy } = this.#events.selfBeat();
-    return this.liveness.beat(leading, leaving, busy);
+    const { leading, leaving, busy, disk } = this.#events.selfBeat();
+    return this.liveness.beat(leading, leaving, busy, disk);
   }
 
   receive(frame: Frame, bytes: number): void {

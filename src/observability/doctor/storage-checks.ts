@@ -138,7 +138,7 @@ export const diskSpace: Check = ({ reports }) =>
       severity: availableBytes < DISK_FREE_BYTES_CRITICAL ? Severity.CRITICAL : Severity.WARNING,
       summary: `The disk of ${report.name} is almost full.`,
       cause: `The file system of its ${directory} directory has ${bytesText(availableBytes)} free of ${bytesText(sizeBytes)}.`,
-      action: 'Free space or enlarge the volume. A member stops when it cannot write.',
+      action: 'Free space or enlarge the volume. A member that cannot write falls behind.',
       members: [report],
     };
   });

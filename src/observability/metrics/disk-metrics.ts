@@ -1,6 +1,8 @@
-// Metrics of disk latency and disk space.
+// Metrics of disk latency, progress and space.
 
+import type { NodeServices } from '../../kv/node-services.js';
 import type { Clock } from '../../runtime/ports.js';
+import { STORE_NAMES } from '../../storage/disk-monitor.js';
 import type { Sources } from '../sources.js';
 import { BUCKETS, Distribution } from './distribution.js';
 import type { Figures, Machine } from './figures.js';
@@ -39,9 +41,41 @@ export function addDiskLatency(
   return { logSync, backendCommit };
 }
 
-export function addDiskSpace(sources: Sources, machine: Machine): void {
+type Services = Pick<NodeServices, 'disks' | 'diskBytes'>;
+
+/** Repeats the last value while the disk is stalled: a call to its file system might hang the scrape that reports that. */
+function unlessStalled<T>({ disks }: Services, first: T, read: () => Promise<T>): () => Promise<T> {
+  let last = first;
+  return async () => {
+    if (disks?.stall === undefined || disks.isFull) last = await read();
+    return last;
+  };
+}
+
+export function addDiskState(sources: Sources, services: Services): void {
+  const { disks } = services;
+  const dataBytes = unlessStalled(services, 0, () => services.diskBytes());
+  sources.gauge('hexkeep_data_dir_bytes', 'Bytes that the data directory occupies on disk.', dataBytes);
+  sources.gauges(
+    'hexkeep_disk_write_waiting_seconds',
+    'How long a write to a store has been waiting without progress. The duration histograms count only completed writes.',
+    'store',
+    () => STORE_NAMES.map((store) => [store, (disks?.waitingMs(store) ?? 0) / 1_000]),
+  );
+  sources.gauge(
+    'hexkeep_disk_stalled',
+    'Whether the member accepts no log entries, because its writes do not complete.',
+    () => Number(disks?.stall !== undefined),
+  );
+  sources.gauge('hexkeep_disk_full', 'Whether a disk of the member is out of space or inodes.', () =>
+    Number(disks?.isFull === true),
+  );
+}
+
+export function addDiskSpace(sources: Sources, machine: Machine, services: Services): void {
+  const measure = unlessStalled(services, [], () => machine.disks());
   const each = (field: 'availableBytes' | 'sizeBytes') => async () =>
-    (await machine.disks()).map((disk) => [disk.directory, disk[field]] as const);
+    (await measure()).map((disk) => [disk.directory, disk[field]] as const);
   sources.gauges(
     'hexkeep_disk_available_bytes',
     'Bytes that this process can still write to the file system of a directory.',

@@ -31,6 +31,7 @@ export const LABELS = {
   result: { meaning: 'The outcome of a comparison.', valuesMax: 8 },
   server_id: { meaning: "This member's ID, in hexadecimal.", valuesMax: 1 },
   server_version: { meaning: 'The version of etcd that the member reports.', valuesMax: 1 },
+  store: { meaning: '`log` or `state`.', valuesMax: 2 },
   task: { meaning: 'The name of a background job, or a backup task such as `log` or `full`.', valuesMax: 32 },
   version: { meaning: 'The version of Hexkeep.', valuesMax: 1 },
 } as const satisfies Record<string, Label>;

@@ -13,6 +13,7 @@ import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { SnapshotService } from '../../backup/snapshot-stream.js';
 import { errors } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
+import { activeAlarms } from '../../kv/alarms.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
@@ -71,7 +72,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
   async function alarm(request: AlarmRequest, context: CallContext): Promise<readonly AlarmMember[]> {
     if (request.action === AlarmAction.GET) {
       await system.readIndex();
-      return system.store.alarms.filter((a) => request.alarm === AlarmType.NONE || a.alarm === request.alarm);
+      return activeAlarms(services).filter((a) => request.alarm === AlarmType.NONE || a.alarm === request.alarm);
     }
     const payload = withCaller(AlarmRequest.encode(request), services.auth.callerOf(context));
     const result = await system.propose(CommandKind.alarm, payload);
@@ -106,7 +107,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       // A member without a replica of the first partition does not follow its leader, which also leads the system group.
       const main = router.main.isHere ? router.main : system;
       const raft = main.status();
-      const problems = system.store.alarms.map(alarmText);
+      const problems = activeAlarms(services).map(alarmText);
       return {
         header: answers.headerNow(),
         version: reportedVersion,

@@ -107,3 +107,20 @@ tests:
             exp_annotations:
               summary: A watcher on a does not keep up with its events.
               runbook: docs/guide/runbooks.md#hexkeepwatcherstalled
+
+  - name: one disk stalls once, and another for good
+    interval: 15s
+    input_series:
+      - series: 'hexkeep_disk_stalled{job="hexkeep", instance="a"}'
+        values: '0x8 1x30'
+      - series: 'hexkeep_disk_stalled{job="hexkeep", instance="b"}'
+        values: '0x12 1 0x25'
+    alert_rule_test:
+      - { alertname: HexkeepDiskStalled, eval_time: 2m, exp_alerts: [] }
+      - alertname: HexkeepDiskStalled
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hexkeep, instance: a }
+            exp_annotations:
+              summary: Writes to the disk of a do not complete.
+              runbook: docs/guide/runbooks.md#hexkeepdiskstalled

@@ -82,3 +82,19 @@ tests:
             exp_annotations:
               summary: The data disk of a is almost full.
               runbook: docs/guide/runbooks.md#hexkeepdiskalmostfull
+
+  - name: a disk is full for five minutes
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_disk_full{job="hexkeep", instance="a"}'
+        values: '0x4 1x4 0x5'
+    alert_rule_test:
+      - { alertname: HexkeepDiskFull, eval_time: 4m, exp_alerts: [] }
+      - alertname: HexkeepDiskFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hexkeep, instance: a }
+            exp_annotations:
+              summary: A disk of a is out of space or inodes.
+              runbook: docs/guide/runbooks.md#hexkeepdiskfull
+      - { alertname: HexkeepDiskFull, eval_time: 12m, exp_alerts: [] }

@@ -1,0 +1,111 @@
+// The reserve on real files, with the free space of a small file system that another program shares.
+
+import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { MiB } from '../../limits/units.js';
+import { type Measure, VolumeReserve } from './volume-reserve.js';
+
+const FILE_BYTES = MiB / 2;
+const SIZE_BYTES = 64 * MiB;
+/** A sixteenth of the file system. */
+const FILES = 8;
+
+let folder: string;
+let other: { bytes: number; inodes: number };
+let measurements: number;
+
+const files = (): number => (existsSync(join(folder, 'reserve')) ? readdirSync(join(folder, 'reserve')).length : 0);
+const measure: Measure = async () => {
+  measurements++;
+  const bavail = SIZE_BYTES - other.bytes - files() * FILE_BYTES;
+  return { bsize: 1, blocks: SIZE_BYTES, bavail, files: 1_000, ffree: 1_000 - other.inodes - files() };
+};
+const fillUp = (): void => {
+  other.bytes = SIZE_BYTES - files() * FILE_BYTES;
+};
+
+async function open(by = measure): Promise<VolumeReserve> {
+  const volume = await VolumeReserve.open(folder, by);
+  volume.waits = true;
+  await volume.refill();
+  return volume;
+}
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'hexkeep-reserve-'));
+  other = { bytes: 0, inodes: 0 };
+  measurements = 0;
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+it('releases only what a write needs, and takes it back when there is space again', async () => {
+  const volume = await open();
+  expect([files(), volume.shortage]).toEqual([FILES, undefined]);
+  fillUp();
+  await volume.refill();
+  expect([files(), volume.shortage]).toEqual([FILES, `${folder}: the file system is out of space`]);
+  await volume.admit(1_000, async () => expect(files()).toBe(FILES - 3));
+  other.bytes = 0;
+  await volume.refill();
+  expect([files(), volume.shortage]).toEqual([FILES, undefined]);
+});
+
+it('reports a shortage before the disk is full, and ends it only with some more space', async () => {
+  const volume = await open();
+  const isShortWith = async (freeMiB: number): Promise<boolean> => {
+    other.bytes = SIZE_BYTES - FILES * FILE_BYTES - freeMiB * MiB;
+    await volume.refill();
+    return volume.shortage !== undefined;
+  };
+  const found = [];
+  for (const freeMiB of [4, 3.5, 4.5, 5]) found.push(await isShortWith(freeMiB));
+  expect(found).toEqual([false, true, true, false]);
+});
+
+it('makes writes beyond the reserve wait, and starts them in order', async () => {
+  const volume = await open();
+  fillUp();
+  await volume.refill();
+  const started: number[] = [];
+  const before = measurements;
+  const writes = [10 * MiB, 1].map((bytes) => volume.admit(bytes, async () => void started.push(bytes)));
+  await vi.waitUntil(() => measurements > before + 3);
+  expect([started, files()]).toEqual([[], 0]);
+  other.bytes = 0;
+  await Promise.all(writes);
+  expect(started).toEqual([10 * MiB, 1]);
+});
+
+it('creates a file again after ENOSPC, until it must not wait any more', async () => {
+  const volume = await open();
+  let attempts = 0;
+  const create = async (): Promise<never> => {
+    volume.waits = ++attempts < 2;
+    throw Object.assign(new Error('full'), { code: 'ENOSPC' });
+  };
+  await expect(volume.retry(MiB, create)).rejects.toThrow('full');
+  expect(attempts).toBe(2);
+});
+
+it('names exhausted inodes, and releases its own', async () => {
+  const volume = await open();
+  other.inodes = 1_000 - FILES - 8;
+  expect(await volume.release(0)).toBe(true);
+  expect([files(), volume.shortage]).toEqual([FILES - 4, `${folder}: the file system is out of inodes`]);
+});
+
+it('finds the reserve of an earlier run, and replaces a file that a power failure cut short', async () => {
+  await open();
+  truncateSync(join(folder, 'reserve', '2'), 10);
+  await open();
+  fillUp();
+  expect(await (await open()).release(3 * MiB)).toBe(true);
+  expect(files()).toBe(0);
+});
+
+it('stays out of the way on a file system that reports no size', async () => {
+  const volume = await open(async () => ({ bsize: 0, blocks: 0, bavail: 0, files: 0, ffree: 0 }));
+  expect([files(), volume.shortage, await volume.release(MiB)]).toEqual([0, undefined, true]);
+});

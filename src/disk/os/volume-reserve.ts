@@ -1,0 +1,196 @@
+// Space that a member sets aside on one file system, and gives up piece by piece when its writes need it. Releasing all
+// of it at once would hand it to the program that has filled the disk.
+
+import { randomBytes } from 'node:crypto';
+import { mkdir, stat, statfs, unlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import { MiB } from '../../limits/units.js';
+import { limits } from '../../limits.js';
+import { isFull } from '../../runtime/io-errors.js';
+import { SerialQueue } from '../../runtime/serial.js';
+import { pause } from '../../timer.js';
+import { bytesUnder, namesIn, RESERVE_FOLDER } from './folders.js';
+import { syncFolder } from './sync.js';
+
+/** Left free beside each write, for the file system's metadata and LevelDB's manifest. */
+const MARGIN_BYTES = MiB;
+/** A start creates about a dozen files before it removes their predecessors. */
+const MARGIN_INODES = 12;
+/** Writes rely on a measurement for this long, so frequent writes share one. */
+const MEASURED_FOR_MS = 50;
+const RETRY_MS = 100;
+/** Free space and reserve together, as a multiple of the wanted reserve, below which a shortage begins and ends. */
+const SHORT_BELOW = { begins: 2, ends: 2.25 };
+
+export type Measure = (path: string) => Promise<Record<'bsize' | 'blocks' | 'bavail' | 'files' | 'ffree', number>>;
+
+export class VolumeReserve {
+  /** What the file system lacks, for the operator. Undefined if it has enough space and inodes. */
+  shortage: string | undefined;
+  /** While true, a write waits for space instead of failing. */
+  waits = false;
+  readonly #folder: string;
+  readonly #reserve: string;
+  readonly #statfs: Measure;
+  /** The numbers that name the complete files of the reserve, in ascending order. */
+  #files: number[] = [];
+  /** The last measurement, less the writes that were admitted since. Infinite if the file system reports none. */
+  #freeBytes = Number.POSITIVE_INFINITY;
+  #freeInodes = Number.POSITIVE_INFINITY;
+  #sizeBytes = 0;
+  #measuredMs = Number.NEGATIVE_INFINITY;
+  #usedBytes = 0;
+  #hasWritten = false;
+  readonly #writes = new SerialQueue();
+  #queued = 0;
+
+  private constructor(folder: string, measure: Measure) {
+    this.#folder = folder;
+    this.#reserve = join(folder, RESERVE_FOLDER);
+    this.#statfs = measure;
+  }
+
+  /** Finds the reserve that an earlier run left in `folder`. Changes nothing. */
+  static async open(folder: string, measure: Measure = statfs): Promise<VolumeReserve> {
+    const volume = new VolumeReserve(folder, measure);
+    const numbers = (await namesIn(volume.#reserve).catch(() => [])).filter((name) => /^\d+$/.test(name)).map(Number);
+    for (const number of numbers.sort((a, b) => a - b)) {
+      // The files are not synced, so a power failure may have cut them short. `refill` writes those again.
+      const size = (await stat(volume.#pathOf(number)).catch(() => undefined))?.size;
+      if (size === limits.diskReserveFileBytes) volume.#files.push(number);
+    }
+    await volume.#measureUse();
+    await volume.#measure();
+    return volume;
+  }
+
+  /** Bytes of the member's files on this file system, as last measured. */
+  get usedBytes(): number {
+    return this.#usedBytes;
+  }
+
+  get #heldBytes(): number {
+    return this.#files.length * limits.diskReserveFileBytes;
+  }
+
+  get #wantedBytes(): number {
+    const { diskReserveBytesMin: min, diskReserveBytesMax: max, diskReserveShareMax: share } = limits;
+    return Math.min(Math.max(min, 2 * this.#usedBytes), max, share * this.#sizeBytes);
+  }
+
+  #pathOf(number: number): string {
+    return join(this.#reserve, String(number));
+  }
+
+  async #measureUse(): Promise<void> {
+    this.#hasWritten = false;
+    this.#usedBytes = await bytesUnder(this.#folder);
+  }
+
+  async #measure(): Promise<void> {
+    const found = await this.#statfs(this.#folder).catch(() => undefined);
+    this.#measuredMs = performance.now();
+    this.#sizeBytes = found === undefined ? 0 : found.blocks * found.bsize;
+    this.#freeBytes = found?.blocks ? found.bavail * found.bsize : Number.POSITIVE_INFINITY;
+    // Btrfs and others allocate inodes on demand, and report none.
+    this.#freeInodes = found?.files ? found.ffree : Number.POSITIVE_INFINITY;
+    this.shortage = this.#findShortage();
+  }
+
+  #findShortage(): string | undefined {
+    if (this.#freeInodes < limits.diskInodesMin) return `${this.#folder}: the file system is out of inodes`;
+    const wanted = this.#wantedBytes;
+    const needed = wanted * (this.shortage === undefined ? SHORT_BELOW.begins : SHORT_BELOW.ends);
+    if (this.#freeBytes + Math.min(this.#heldBytes, wanted) >= needed) return undefined;
+    return `${this.#folder}: the file system is out of space`;
+  }
+
+  /** Measures the free space, and grows the reserve as far as that leaves as much free. Calls must not overlap. */
+  async refill(): Promise<void> {
+    if (this.#hasWritten && 2 * this.#usedBytes < limits.diskReserveBytesMax) await this.#measureUse();
+    await this.#measure();
+    const bytes = limits.diskReserveFileBytes;
+    let data: Buffer | undefined;
+    while (this.waits && this.#heldBytes < this.#wantedBytes && this.#hasSurplus(bytes)) {
+      // Random, because zeros take no space on a file system that compresses.
+      data ??= randomBytes(bytes);
+      if (!(await this.#addFile(data))) return;
+    }
+  }
+
+  #hasSurplus(bytes: number): boolean {
+    const freeMin = Math.max(this.#wantedBytes, 2 * MARGIN_BYTES);
+    return this.#queued === 0 && this.#freeBytes - bytes >= freeMin && this.#freeInodes > 2 * limits.diskInodesMin;
+  }
+
+  async #addFile(data: Buffer): Promise<boolean> {
+    let number = 0;
+    while (this.#files[number] === number) number++;
+    try {
+      await mkdir(this.#reserve, { mode: 0o700 }).catch(() => {});
+      await writeFile(this.#pathOf(number), data, { mode: 0o600 });
+    } catch {
+      await unlink(this.#pathOf(number)).catch(() => {});
+      return false;
+    }
+    this.#files = [...this.#files, number].sort((a, b) => a - b);
+    this.#freeBytes -= data.length;
+    this.#freeInodes--;
+    return true;
+  }
+
+  #fits(bytes: number): boolean {
+    return this.#freeBytes >= bytes + MARGIN_BYTES && this.#freeInodes >= MARGIN_INODES;
+  }
+
+  /** Releases as much of the reserve as a write of `bytes` needs. Resolves to whether the write fits now. */
+  async release(bytes: number): Promise<boolean> {
+    await this.#measure();
+    if (this.#fits(bytes) || this.#files.length === 0) return this.#fits(bytes);
+    const forBytes = Math.ceil((bytes + MARGIN_BYTES - this.#freeBytes) / limits.diskReserveFileBytes);
+    const released = this.#files.splice(-Math.max(forBytes, MARGIN_INODES - this.#freeInodes));
+    for (const number of released) await unlink(this.#pathOf(number)).catch(() => {});
+    // A journaling file system reuses the blocks only once their removal is committed.
+    await syncFolder(this.#reserve).catch(() => {});
+    await this.#measure();
+    return this.#fits(bytes);
+  }
+
+  async #waitForSpace(bytes: number): Promise<void> {
+    while (!(await this.release(bytes)) && this.waits) await pause(RETRY_MS);
+    this.#take(bytes);
+  }
+
+  #take(bytes: number): void {
+    this.#freeBytes -= bytes;
+    this.#hasWritten = true;
+  }
+
+  /** Starts a write that cannot be repeated, once there is space for it. Writes start in the order of the calls. */
+  admit(bytes: number, write: () => Promise<void>): Promise<void> {
+    if (this.#queued === 0 && this.#fits(bytes) && performance.now() - this.#measuredMs < MEASURED_FOR_MS) {
+      this.#take(bytes);
+      return write();
+    }
+    this.#queued++;
+    return this.#writes
+      .run(() => this.#waitForSpace(bytes))
+      .then(() => {
+        this.#queued--;
+        return write();
+      });
+  }
+
+  /** Runs `create` once there is space for it, and again if that space was taken meanwhile. */
+  async retry<T>(bytes: number, create: () => Promise<T>): Promise<T> {
+    for (; ; await pause(RETRY_MS)) {
+      await this.#waitForSpace(bytes);
+      try {
+        return await create();
+      } catch (error) {
+        if (!isFull(error) || !this.waits) throw error;
+      }
+    }
+  }
+}

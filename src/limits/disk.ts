@@ -1,0 +1,24 @@
+// Limits for hung and full disks (docs/design/disk-faults.md). Use them through src/limits.ts.
+
+import { KiB, MiB } from './units.js';
+
+export const diskLimits = {
+  /** Election timeouts without progress after which the log is stalled. etcd's followers campaign after one to two. */
+  logStallElections: 2,
+  /** The same for the state. It is longer, because LevelDB also holds writes back while its compactions lag. */
+  stateStallElections: 5,
+  /** Election timeouts after a disk's recovery during which leader balancing gives the member no leadership. */
+  diskProbationElections: 10,
+  /** How long the disk must have had space before a member reopens a store that failed for lack of it. */
+  diskReopenAfterMs: 2_000,
+  /** The reserve on a file system is twice the member's data there, within these bounds and this share of its size. */
+  diskReserveBytesMin: 8 * MiB,
+  diskReserveBytesMax: 64 * MiB,
+  diskReserveShareMax: 1 / 16,
+  /** The size of one file of the reserve. Each also holds an inode. */
+  diskReserveFileBytes: 512 * KiB,
+  /** A file system with fewer free inodes is full. */
+  diskInodesMin: 32,
+  /** How often free space is measured while nothing is written. */
+  diskSpacePollMs: 500,
+} as const;

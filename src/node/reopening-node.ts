@@ -1,0 +1,99 @@
+// Starts a node again, in the same process, when a store that failed on a full disk can be reopened.
+
+import type { NodeConfig } from '../config.js';
+import type { NodeServices } from '../kv/node-services.js';
+import { limits } from '../limits.js';
+import { isFull } from '../runtime/io-errors.js';
+import type { Runtime } from '../runtime/ports.js';
+import { sleep } from '../runtime/sleep.js';
+import { ReopenError } from '../storage/disk-monitor.js';
+
+export interface Node {
+  /** Replaced when the node reopens its stores after a full disk. */
+  readonly services: NodeServices;
+  /** Resolves when the node has joined its cluster and serves clients; rejects if it stops before that. */
+  readonly ready: Promise<void>;
+  /** Resolves when the node has stopped: to undefined after `stop`, otherwise to the fatal error. */
+  readonly stopped: Promise<Error | undefined>;
+  /** `host:port` of each client listener. Empty until the node is ready. */
+  readonly clientAddresses: readonly string[];
+  /** Transfers leaderships, lets RPCs in flight finish, and closes listeners and files. Idempotent. */
+  stop(): Promise<void>;
+}
+
+/** Returns a configuration whose key changes reach only the newest node. An earlier one would overwrite the key file. */
+export function forSuccessiveNodes(config: NodeConfig): { readonly config: NodeConfig; readonly detach: () => void } {
+  const { encryption } = config;
+  let listener: ((renews: boolean) => void) | undefined;
+  const detach = (): void => {
+    listener = undefined;
+  };
+  if (encryption === undefined) return { config, detach };
+  let isSubscribed = false;
+  const onChange = (fn: (renews: boolean) => void): void => {
+    listener = fn;
+    if (!isSubscribed) encryption.onChange?.((renews) => listener?.(renews));
+    isSubscribed = true;
+  };
+  return { config: { ...config, encryption: { ...encryption, keys: () => encryption.keys(), onChange } }, detach };
+}
+
+/** Rejects as the first call of `open` does. */
+export async function startReopening(
+  given: NodeConfig,
+  { timers, logger }: Pick<Runtime, 'timers' | 'logger'>,
+  open: (config: NodeConfig) => Promise<Node>,
+): Promise<Node> {
+  const { config, detach } = forSuccessiveNodes(given);
+  let node = await open(config);
+  let isStopped = false;
+
+  const reopen = async (): Promise<void> => {
+    for (; !isStopped; await sleep(timers, limits.diskReopenAfterMs)) {
+      detach();
+      try {
+        node = await open({ ...config, forceNewCluster: false });
+        return isStopped ? await node.stop() : undefined;
+      } catch (error) {
+        if (!isFull(error)) throw error;
+        logger.error({ error: (error as Error).message }, 'cannot reopen the stores; retrying');
+      }
+    }
+  };
+
+  let resolveReady!: () => void;
+  let rejectReady!: (reason: unknown) => void;
+  const ready = new Promise<void>((resolve, reject) => {
+    resolveReady = resolve;
+    rejectReady = reject;
+  });
+  ready.catch(() => {});
+
+  const run = async (): Promise<Error | undefined> => {
+    for (;;) {
+      node.ready.then(resolveReady, (reason) => reason instanceof ReopenError || rejectReady(reason));
+      const reason = await node.stopped;
+      if (!(reason instanceof ReopenError)) return reason;
+      await reopen();
+      if (isStopped) return undefined;
+    }
+  };
+  const stopped = run().catch((error: Error) => error);
+  void stopped.then((reason) => rejectReady(reason ?? new Error('the node was stopped')));
+
+  return {
+    ready,
+    stopped,
+    get services() {
+      return node.services;
+    },
+    get clientAddresses() {
+      return node.clientAddresses;
+    },
+    async stop() {
+      isStopped = true;
+      await node.stop();
+      await stopped;
+    },
+  };
+}

@@ -1,0 +1,116 @@
+// Decides whether a member's disks are stalled or full (docs/design/disk-faults.md).
+//
+// It counts checks instead of reading a clock, so a paused process does not blame its disk, and a write costs nothing.
+
+import type { NodeConfig } from '../config.js';
+import { limits } from '../limits.js';
+import { DiskFullError, isFull } from '../runtime/io-errors.js';
+import type { Logger, SpaceReserve } from '../runtime/ports.js';
+import type { WriteProgress } from './storage-types.js';
+
+export type StoreName = 'log' | 'state';
+export const STORE_NAMES: readonly StoreName[] = ['log', 'state'];
+
+/** Why a node stops when its disk has space again: a store that has failed accepts no write until it is reopened. */
+export class ReopenError extends DiskFullError {}
+
+export interface DiskMonitorOptions {
+  readonly stores: Readonly<Record<StoreName, WriteProgress>>;
+  readonly reserve: SpaceReserve | undefined;
+  readonly config: Pick<NodeConfig, 'heartbeatMs' | 'electionMs'>;
+  readonly logger: Logger;
+  readonly onReopen: (reason: ReopenError) => void;
+}
+
+export class DiskMonitor {
+  /** Why the member's writes make no progress. Undefined if they do, or if there are none. */
+  stall: string | undefined;
+  /** What the disk lacks. Undefined if it has enough space. */
+  shortage: string | undefined;
+  readonly #options: DiskMonitorOptions;
+  /** Per store, its steps at the last check, and the consecutive checks that found it writing without a new step. */
+  readonly #seen = { log: { steps: 0, checks: 0 }, state: { steps: 0, checks: 0 } };
+  /** The error of the first write that failed for lack of space. From then on the member is stalled. */
+  #failure: Error | undefined;
+  #checksWithSpace = 0;
+  #isStarted = false;
+  readonly #closed: Promise<void>;
+  #close!: () => void;
+
+  constructor(options: DiskMonitorOptions) {
+    this.#options = options;
+    this.#closed = new Promise((resolve) => {
+      this.#close = resolve;
+    });
+  }
+
+  /** From now on a full disk holds writes up instead of failing them. A start that cannot write must fail. */
+  start(): void {
+    this.#isStarted = true;
+    this.#options.reserve?.start();
+    this.check();
+  }
+
+  /** For how long a write to the store has been waiting without progress, to the nearest heartbeat interval. */
+  waitingMs(store: StoreName): number {
+    return Math.max(0, this.#seen[store].checks - 1) * this.#options.config.heartbeatMs;
+  }
+
+  /**
+   * Returns undefined if the node must stop because of this failed write. Otherwise the writer must treat its write as
+   * pending until the promise resolves, at shutdown. Reads go on meanwhile.
+   */
+  hold(error: unknown): Promise<void> | undefined {
+    if (!this.#isStarted || !isFull(error)) return undefined;
+    this.#failure ??= error as Error;
+    this.#setStall(this.#findStall());
+    return this.#closed;
+  }
+
+  /** Call once per heartbeat interval. */
+  check(): void {
+    const { stores, reserve, config } = this.#options;
+    for (const name of STORE_NAMES) {
+      const [seen, { isWriting, steps }] = [this.#seen[name], stores[name]];
+      seen.checks = isWriting && steps === seen.steps ? seen.checks + 1 : 0;
+      seen.steps = steps;
+    }
+    this.#setShortage(reserve?.shortage ?? this.#failure?.message);
+    this.#setStall(this.#findStall());
+    if (this.#failure === undefined) return;
+    this.#checksWithSpace = reserve?.shortage === undefined ? this.#checksWithSpace + 1 : 0;
+    if (this.#checksWithSpace * config.heartbeatMs >= limits.diskReopenAfterMs)
+      this.#options.onReopen(new ReopenError(this.#failure.message));
+  }
+
+  #findStall(): string | undefined {
+    const { electionMs } = this.#options.config;
+    if (this.#failure !== undefined) return 'a write failed because the disk is full';
+    if (this.waitingMs('log') >= limits.logStallElections * electionMs) return 'writes to the log do not complete';
+    if (this.waitingMs('state') >= limits.stateStallElections * electionMs)
+      return 'writes to the state do not complete';
+    return undefined;
+  }
+
+  #setShortage(reason: string | undefined): void {
+    if (reason === this.shortage) return;
+    this.shortage = reason;
+    const { logger } = this.#options;
+    if (reason === undefined) logger.info({}, 'the disk has free space again');
+    else logger.error({ reason }, 'the disk is full; using the reserve until space is freed');
+  }
+
+  #setStall(reason: string | undefined): void {
+    if (reason === this.stall) return;
+    this.stall = reason;
+    const { logger } = this.#options;
+    if (reason === undefined) logger.info({}, 'the disk completes writes again');
+    else logger.error({ reason }, 'the disk is stalled; this member accepts no log entries until it recovers');
+  }
+
+  /** Lets the writes that wait for space fail, so that the stores can close. */
+  close(): void {
+    void this.#options.reserve?.close();
+    this.#close();
+  }
+}

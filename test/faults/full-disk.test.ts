@@ -1,0 +1,108 @@
+// A member on a real file system that runs out of space or inodes (docs/design/disk-faults.md). Needs root.
+
+import { randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { afterEach, describe, expect, it } from 'vitest';
+import { AlarmType, KVService, MaintenanceService } from '../../proto/gen/rpc.js';
+import { Cluster } from '../harness/cluster.js';
+import { canMountVolumes, Volume } from '../harness/volume.js';
+import { until } from '../harness/wait.js';
+
+const NO_SPACE = /database space exceeded/;
+let close: (() => Promise<void>) | undefined;
+afterEach(() => close?.());
+
+async function start(size: string, mkfsOptions: readonly string[] = []) {
+  const cluster = await Cluster.create({ kind: 'hexkeep', size: 1 });
+  const member = cluster.members[0]!;
+  const volume = new Volume(member.options.dataDir, size, mkfsOptions);
+  close = async () => {
+    await member.kill();
+    await volume.unmount();
+    await cluster.close();
+  };
+  await cluster.startAll();
+  const caller = cluster.caller(member);
+  let acknowledged = 0;
+  const put = async (bytes = 10): Promise<boolean> => {
+    await caller.unary(KVService.put, { key: Buffer.from(`k${acknowledged}`), value: randomBytes(bytes) }, 10_000);
+    acknowledged++;
+    return true;
+  };
+  const alarms = async () => (await caller.unary(MaintenanceService.alarm, {})).alarms.map(({ alarm }) => alarm);
+  const all = { key: Buffer.from('k'), rangeEnd: Buffer.from('l'), keysOnly: true };
+  return {
+    member,
+    volume,
+    caller,
+    put,
+    async expectNoSpace(): Promise<void> {
+      await until(
+        'the alarm',
+        async () => (await alarms().catch(() => undefined))?.includes(AlarmType.NOSPACE) || undefined,
+      );
+      await expect(put()).rejects.toThrow(NO_SPACE);
+      expect((await caller.unary(KVService.range, all)).kvs.length).toBe(acknowledged);
+    },
+    async expectRecovery(): Promise<void> {
+      volume.free();
+      await until('a write', () => put().catch(() => undefined), 20_000);
+      expect(await alarms()).toEqual([]);
+      expect((await caller.unary(KVService.range, all)).kvs.length).toBe(acknowledged);
+    },
+  };
+}
+
+describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
+  it('that fills its disk itself raises NOSPACE, and still deletes', async () => {
+    const { member, caller, put, expectNoSpace } = await start('64M');
+    const fill = async (): Promise<void> => {
+      for (let i = 0; i < 1_000; i++) await put(200_000);
+    };
+    await expect(fill()).rejects.toThrow(NO_SPACE);
+    await expectNoSpace();
+    const health = await fetch(`http://${member.endpoint}/health`);
+    expect(await health.json()).toEqual({ health: 'false', reason: 'ALARM NOSPACE' });
+    expect((await caller.unary(KVService.deleteRange, { key: Buffer.from('k0') })).deleted).toBe(1);
+  });
+
+  it.each([
+    ['space', 'fill'],
+    ['inodes', 'useUpInodes'],
+  ] as const)('out of %s says so, serves reads, restarts, and resumes', async (what, fault) => {
+    const { member, volume, put, expectNoSpace, expectRecovery } = await start('128M', ['-N', '512']);
+    for (let i = 0; i < 5; i++) await put(100_000);
+    volume[fault]();
+    await expectNoSpace();
+    expect(member.log).toContain(`the file system is out of ${what}`);
+    await member.kill();
+    volume[fault]();
+    member.start();
+    await member.ready();
+    await expectNoSpace();
+    await expectRecovery();
+  });
+
+  it('whose LevelDB fails in a compaction goes on, and reopens it when there is space', async () => {
+    const { member, volume, caller, put, expectRecovery } = await start('128M');
+    // More than the reserve, which is a sixteenth of the volume.
+    for (let i = 0; i < 20; i++) await put(500_000);
+    await caller.unary(KVService.range, { key: Buffer.from('k'), rangeEnd: Buffer.from('l'), limit: 1 });
+    volume.fill();
+    await expect(caller.unary(MaintenanceService.defragment, {})).rejects.toThrow();
+    await until('the stall', () => member.log.includes('a write failed because the disk is full') || undefined);
+    expect((await caller.unary(KVService.range, { key: Buffer.from('k0') })).kvs.length).toBe(1);
+    await expectRecovery();
+    expect(member.log).toContain('reopening the stores');
+  });
+
+  it('that cannot start for lack of inodes says so', async () => {
+    const { member, volume } = await start('64M', ['-N', '512']);
+    await member.stop();
+    rmSync(`${volume.path}/member/reserve`, { recursive: true });
+    volume.useUpInodes();
+    member.start();
+    expect(await member.exited).not.toBe(0);
+    expect(member.log).toMatch(/the file system is out of inodes \(see df -i\)/);
+  });
+});
