@@ -3,6 +3,7 @@
 import { SimRandom } from '../runtime/random.js';
 import {
   CLOCK_FAULTS,
+  DISK_FAULTS,
   FAULTS,
   type Fault,
   type FaultKind,
@@ -50,6 +51,8 @@ const SHAPES: Readonly<Record<FaultKind, Shape>> = {
   crashBetweenWrites: { weight: 4, forMs: [100, 2_000] },
   slowDisk: { weight: 4, forMs: [300, 4_000] },
   fullDisk: { weight: 2, forMs: [300, 3_000] },
+  hungDisk: { weight: 3, forMs: [1_000, 7_000] },
+  diskFills: { weight: 2, forMs: [500, 6_000] },
   failSync: { weight: 2, forMs: [300, 3_000] },
   flipBit: { weight: 2, forMs: [1_000, 5_000] },
   misdirect: { weight: 2, forMs: [500, 4_000] },
@@ -77,6 +80,7 @@ export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[];
 /** Fault kinds that have their own random streams, and so are excluded from the default mix. */
 const DRAWN_SEPARATELY: readonly FaultKind[] = [
   ...CLOCK_FAULTS,
+  ...DISK_FAULTS,
   ...MEMBER_FAULTS,
   ...LATER_FAULTS,
   ...WRITE_FAULTS,

@@ -6,6 +6,7 @@ import type { FaultBand } from '../report/types.js';
 import { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
 import { stepClocks } from './clock-step.js';
+import { breakDisk, disksHaveRecovered, holdUpDisk } from './disks.js';
 import { emptyMajority } from './empty-majority.js';
 import type { SimJoining } from './joining.js';
 import { maintain } from './maintenance.js';
@@ -83,9 +84,9 @@ export class SimNemesis {
     world.after(fault.forMs, finish);
   }
 
-  /** True if no membership change is in progress. */
+  /** True if no membership change is in progress, and no member still acts on a hung or full disk. */
   get idle(): boolean {
-    return this.#members.idle && this.#joining?.idle !== false;
+    return this.#members.idle && this.#joining?.idle !== false && disksHaveRecovered(this.#cluster);
   }
 
   /** Ends all faults, prevents new ones, and restarts the nodes that are down. */
@@ -184,7 +185,10 @@ export class SimNemesis {
       case 'failSync':
       case 'flipBit':
       case 'misdirect':
-        return this.#breakDisk(kind, random);
+        return breakDisk(this.#cluster, this.#any(random), kind, random);
+      case 'hungDisk':
+      case 'diskFills':
+        return holdUpDisk(this.#cluster, (random.float() < 0.6 && leader) || this.#any(random), kind, random);
       case 'moveLeader':
         return this.#moveLeader(random);
       case 'compact':
@@ -424,37 +428,6 @@ export class SimNemesis {
       if (this.#cluster.names.includes(name) && !this.#cluster.runs(name)) this.#startAll([name]);
     };
     return [`${name}, ${when} a write${powerFails ? ', with a power failure' : ''}`, end];
-  }
-
-  #breakDisk(kind: 'fullDisk' | 'failSync' | 'flipBit' | 'misdirect', random: SimRandom): StartedFault | undefined {
-    const name = this.#any(random);
-    const { disk } = this.#cluster.machine(name);
-    // Only one disk is faulty at a time: with two, a quorum could legitimately be lost permanently.
-    if (this.#cluster.sick.size > 0) return undefined;
-    let what = name;
-    let repair = (): void => {
-      disk.failure = undefined;
-      disk.syncFailure = undefined;
-      disk.misdirected = 0;
-    };
-    if (kind === 'fullDisk') disk.failure = new Error('no space left on device');
-    else if (kind === 'failSync') disk.syncFailure = new Error('input/output error');
-    else if (kind === 'misdirect') disk.misdirected = 10 ** (-3 + random.float() * 2.5);
-    else {
-      const damage = disk.flipBit();
-      if (damage === undefined) return undefined;
-      what = `${name}, ${damage.store}`;
-      repair = damage.repair;
-    }
-    this.#cluster.sick.add(name);
-    const end = (): void => {
-      repair();
-      // Restart the node: bad data that it has already read could still make it stop.
-      this.#cluster.crash(name);
-      this.#cluster.sick.delete(name);
-      this.#startAll([name]);
-    };
-    return [what, end];
   }
 
   /**

@@ -27,7 +27,9 @@ export const FAULTS = {
   crashLoop: 'a process crashes repeatedly, each time soon after it starts',
   crashBetweenWrites: 'a process crashes, or its machine loses power, between writes to two of its stores',
   slowDisk: 'a disk is up to a thousand times slower',
-  fullDisk: 'every write to a disk fails: it is full',
+  fullDisk: 'every write to a disk fails with an error that stops the member',
+  hungDisk: 'writes to the log, the state or both do not complete',
+  diskFills: 'a disk is full; once the member has used up its reserve, its writes wait or fail with ENOSPC',
   failSync: 'an fsync fails',
   flipBit: 'a bit of a stored record flips',
   misdirect: 'a disk read returns the wrong record',
@@ -82,6 +84,10 @@ export const ROUTING_FAULTS: readonly FaultKind[] = ['reroute', 'moveSlots'];
 
 /** Drawn only by the `clocks` feature, so that other plans keep their schedules. */
 export const CLOCK_FAULTS: readonly FaultKind[] = ['clockStep'];
+
+/** Drawn only by the `disks` feature. A plan with one of these ends with the liveness check of leases. */
+export const DISK_FAULTS: readonly FaultKind[] = ['hungDisk', 'diskFills'] satisfies DiskFault[];
+export type DiskFault = 'hungDisk' | 'diskFills';
 
 /** Faults for clusters that start with one partition and grow. Chosen once per run, with their own random stream. */
 export const GROWTH_FAULTS: readonly FaultKind[] = ['settle'];

@@ -1,9 +1,17 @@
-// A node's simulated disk. It survives the node's crashes, and can be slow, full or failing, or return wrong data.
+// A node's simulated disk. It survives the node's crashes, and can be slow, hung, full or failing, or return wrong data.
 
 import { findBatches } from '../../src/disk/wal/recovery.js';
 import { openSegmentLog } from '../../src/disk/wal/segment-log.js';
 import { ConfigError } from '../../src/errors.js';
-import { type Disk, type DiskLock, type DiskLog, type OrderedStore, STAMP_FILE } from '../../src/runtime/ports.js';
+import {
+  type Disk,
+  type DiskLock,
+  type DiskLog,
+  type OrderedStore,
+  type SpaceReserve,
+  STAMP_FILE,
+} from '../../src/runtime/ports.js';
+import { DiskHoldups, type DiskPart } from './disk-holdups.js';
 import type { SimRandom } from './random.js';
 import { type SimSegmentData, SimSegmentFolder } from './sim-segments.js';
 import { type SimDiskBehaviour, SimStore, type WriteOutcome } from './sim-store.js';
@@ -67,7 +75,8 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   #life = 0;
   /** Multiplies the duration of writes. */
   slowness = 1;
-  /** If set, every write fails with this error and stores nothing, as on a full disk. */
+  readonly holdups = new DiskHoldups((fn) => this.#later(0, fn));
+  /** If set, every write fails with this error and stores nothing. */
   failure: Error | undefined;
   /** If set, every synced write fails with this error, although its data may still reach the disk. */
   syncFailure: Error | undefined;
@@ -91,6 +100,11 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     this.#readRandom = world.randomOf(`reads ${name}`);
     this.#logRandom = world.randomOf(`logs ${name}`);
     this.#run = run;
+  }
+
+  openReserve(): Promise<SpaceReserve> {
+    const life = this.#life;
+    return Promise.resolve(this.holdups.openReserve(() => life === this.#life));
   }
 
   lock(path: string, stores: readonly string[]): Promise<DiskLock> {
@@ -153,7 +167,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
       isAlive: () => life === this.#life,
       onData: (data) => this.onData?.(path, data),
       write: (bytes, sync, done) => this.write(path, 1, bytes, sync, done),
-      syncLog: () => this.syncLog(),
+      syncLog: () => this.syncLog('log'),
       misdirect: (right) => this.#misdirectSegment(right),
     });
   }
@@ -177,13 +191,14 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     done: (outcome: WriteOutcome, error: Error | undefined) => void,
   ): void {
     const took = (sync ? SYNC_MS : WRITE_MS) * this.slowness * (0.5 + this.#random.float()) + bytes / BYTES_PER_MS;
-    this.#later(took, () => {
+    this.#afterWrite(this.#logs.has(store) ? 'log' : 'state', bytes, took, (noSpace) => {
       const stop = this.stop?.isAt(store) === true ? this.stop : undefined;
       if (stop !== undefined) this.stop = undefined;
       if (stop?.when === 'before') return stop.end();
-      const error = this.failure ?? (sync ? this.syncFailure : undefined);
+      const failure = this.failure ?? noSpace;
+      const error = failure ?? (sync ? this.syncFailure : undefined);
       let outcome: WriteOutcome = 'written';
-      if (error !== undefined) outcome = this.failure === undefined && this.#random.float() < 0.5 ? 'unknown' : 'lost';
+      if (error !== undefined) outcome = failure === undefined && this.#random.float() < 0.5 ? 'unknown' : 'lost';
       this.onWrite?.(store, records, bytes, sync, outcome);
       done(outcome, error);
       // Crash here if a crash point is set. Code that awaits the write has not run yet, because promise callbacks run
@@ -192,10 +207,10 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     });
   }
 
-  syncLog(): Promise<void> {
+  syncLog(part: DiskPart = 'state'): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#later(SYNC_MS * this.slowness * (0.5 + this.#logRandom.float()), () => {
-        const error = this.failure ?? this.syncFailure;
+      this.#afterWrite(part, 0, SYNC_MS * this.slowness * (0.5 + this.#logRandom.float()), (noSpace) => {
+        const error = this.failure ?? noSpace ?? this.syncFailure;
         if (error === undefined) resolve();
         else reject(error);
       });
@@ -206,6 +221,10 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     this.#later(FLUSH_MS * this.slowness * this.#logRandom.float(), () => {
       if (this.failure === undefined && this.syncFailure === undefined) done();
     });
+  }
+
+  #afterWrite(part: DiskPart, bytes: number, tookMs: number, fn: (noSpace: Error | undefined) => void): void {
+    this.#later(tookMs, () => this.holdups.pass(part, bytes, fn));
   }
 
   /** Runs `fn` on the machine after `tookMs`, unless the machine has crashed by then. */
@@ -277,6 +296,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   /** Crashes the node. Unsynced data may be lost if `powerFails`; otherwise only the process dies. */
   crash(powerFails = true): void {
     this.#life++;
+    this.holdups.crash();
     for (const store of this.#open.values()) store.die();
     this.#open.clear();
     this.#locks.clear();

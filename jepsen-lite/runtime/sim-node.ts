@@ -71,6 +71,7 @@ export class SimNode {
     const life = this.#life;
     const alive = <T>(call: () => Promise<T>): Promise<T> => (life === this.#life ? call() : new Promise(() => {}));
     return {
+      openReserve: () => alive(() => disk.openReserve()),
       lock: (path, stores) => alive(() => disk.lock(path, stores)),
       openStore: (path) => alive(() => disk.openStore(path)),
       hasStore: (path) => alive(() => disk.hasStore(path)),

@@ -1,7 +1,7 @@
 // The features that a run combines. Each has its own chance, so over many seeds every compatible pair occurs together.
 
 import { generateFaults } from '../nemesis/generate.js';
-import { CLOCK_FAULTS, type FaultKind, JOIN_FAULTS, OPERATION_FAULTS } from '../nemesis/types.js';
+import { CLOCK_FAULTS, DISK_FAULTS, type FaultKind, JOIN_FAULTS, OPERATION_FAULTS } from '../nemesis/types.js';
 import { SimRandom } from '../runtime/random.js';
 import { RECIPE_WORKLOADS } from '../workloads/index.js';
 import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
@@ -12,6 +12,8 @@ import { recipeWorkloads, withJoining } from './recipes-plan.js';
 const FEATURES_SEED = 0x66656174;
 const CLOCKS_SEED = 0x636c6f63;
 const CLOCKS_EVERY_MS = 2_000;
+const DISKS_SEED = 0x6469736b;
+const DISKS_EVERY_MS = 2_500;
 const RECIPES_AT_ONCE = 2;
 /** 1 January 2026. Wall clocks start here, so that they stay positive after a step back. */
 const EPOCH_MS = 1_767_225_600_000;
@@ -27,6 +29,7 @@ const SHARES: Readonly<Record<Feature, number>> = {
   clocks: 0.5,
   recipes: 0.3,
   operations: 0.35,
+  disks: 0.3,
 };
 
 /** An operator who replaces members needs --initial-cluster, and the operations choose the cluster's shape. */
@@ -43,7 +46,7 @@ function draw(seed: number, options: PlanOptions): Feature[] {
   const isShaped = (nodes ?? partitions ?? grows) !== undefined;
   dropIf(!drawn.has('authentication'), 'jwt');
   dropIf(workloads !== undefined, 'placement', 'backup', 'recipes', 'operations');
-  dropIf(faults !== undefined, 'placement', 'join', 'clocks', 'operations');
+  dropIf(faults !== undefined, 'placement', 'join', 'clocks', 'operations', 'disks');
   dropIf(isShaped, 'placement', 'operations');
   dropIf(nodes !== undefined, 'join');
   dropIf(profile !== undefined, ...NOT_WITH_OPERATIONS, 'operations');
@@ -77,10 +80,15 @@ export function withFeatures(seed: number, options: PlanOptions, build: (options
   // The workloads of the features take the place of drawn ones, so that a run does not cost more.
   const kept = options.workloads ?? plan.workloads.slice(0, Math.max(1, plan.workloads.length - added.length));
   const clocks = { seed: seed ^ CLOCKS_SEED, lengthMs: plan.safetyMs, kinds: CLOCK_FAULTS, everyMs: CLOCKS_EVERY_MS };
+  const disks = { seed: seed ^ DISKS_SEED, lengthMs: plan.safetyMs, kinds: DISK_FAULTS, everyMs: DISKS_EVERY_MS };
   return {
     ...plan,
     workloads: [...new Set([...kept, ...added])],
-    faults: [...plan.faults, ...(on.has('clocks') ? generateFaults(clocks) : [])],
+    faults: [
+      ...plan.faults,
+      ...(on.has('clocks') ? generateFaults(clocks) : []),
+      ...(on.has('disks') ? generateFaults(disks) : []),
+    ],
     epochMs: EPOCH_MS,
     ...((on.has('authentication') || on.has('jwt')) && { tokens: on.has('jwt') ? 'jwt' : 'simple' }),
   };
@@ -102,6 +110,7 @@ export function featuresOf(plan: Plan): string[] {
     clocks: hasFault(plan, CLOCK_FAULTS),
     recipes: RECIPE_WORKLOADS.some((workload) => workload !== regions && plan.workloads.includes(workload.name)),
     operations: hasFault(plan, OPERATION_FAULTS),
+    disks: hasFault(plan, DISK_FAULTS),
   };
   return Object.entries(has).flatMap(([name, isOn]) => (isOn ? [name] : []));
 }

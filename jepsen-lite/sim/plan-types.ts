@@ -54,6 +54,7 @@ export const FEATURES = {
   clocks: 'the wall clocks of members step forward and back',
   recipes: 'the workloads of the client recipes instead of the usual ones',
   operations: 'the faults of the operations profile; not with placement, join or recipes',
+  disks: 'disks hang and fill up; at the end, a lease must outlive a lasting fault of one member',
 } as const;
 export type Feature = keyof typeof FEATURES;
 

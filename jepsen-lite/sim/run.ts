@@ -7,7 +7,7 @@ import { joiningFor } from '../nemesis/joining.js';
 import { MemberChanges } from '../nemesis/members.js';
 import { SimNemesis } from '../nemesis/sim.js';
 import { operated } from '../nemesis/sim-members.js';
-import type { FaultKind } from '../nemesis/types.js';
+import { DISK_FAULTS, type FaultKind } from '../nemesis/types.js';
 import type { NodeChange, NodeRole, RunResult, WorkloadResult } from '../report/types.js';
 import { Driver } from '../workloads/driver.js';
 import { workloadNamed } from '../workloads/index.js';
@@ -18,6 +18,7 @@ import { SimCluster } from './cluster.js';
 import { surviveMinorityFailure, surviveOneFailure } from './outlive.js';
 import type { Plan } from './plan.js';
 import { watchRegions } from './regions-scene.js';
+import { keepRenewing } from './renewals.js';
 import { withLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
 import { simWorld } from './world.js';
@@ -174,6 +175,7 @@ class SimRun {
 
   async #lastFault(nemesis: SimNemesis): Promise<void> {
     if (await nemesis.finish()) return;
+    if (this.#plan.faults.some(({ kind }) => DISK_FAULTS.includes(kind))) return keepRenewing(this.#cluster);
     await (this.#plan.defaults === true ? surviveMinorityFailure : surviveOneFailure)(this.#cluster);
   }
 

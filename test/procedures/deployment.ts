@@ -9,6 +9,7 @@ import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { type Kind, Member, type MemberOptions } from '../harness/member.js';
 import { KVD } from '../harness/paths.js';
 import { Caller } from '../harness/rpc.js';
+import { Volume } from '../harness/volume.js';
 import { COMMAND_MS, retry } from './retry.js';
 
 type Address = Pick<MemberOptions, 'name' | 'clientPort' | 'peerPort'>;
@@ -30,6 +31,9 @@ export class Deployment {
   members: readonly Member[] = [];
   /** The build of Hexkeep that new members run. */
   kvd: string;
+  /** Whether each new member gets a small file system of its own. */
+  usesVolumes = false;
+  readonly #volumes = new Map<Member, Volume>();
   readonly #folder: string;
   /** The client connection to each member, including removed members. */
   readonly #callers = new Map<Member, Caller>();
@@ -47,6 +51,10 @@ export class Deployment {
 
   caller(member: Member): Caller {
     return this.#callers.get(member) as Caller;
+  }
+
+  volumeOf(member: Member): Volume {
+    return this.#volumes.get(member) as Volume;
   }
 
   /** Starts a new cluster whose members all name each other in --initial-cluster. */
@@ -144,7 +152,9 @@ export class Deployment {
 
   async close(): Promise<void> {
     for (const caller of this.#callers.values()) caller.close();
+    for (const volume of this.#volumes.values()) await volume.resume();
     await this.kill([...this.#callers.keys()]);
+    for (const volume of this.#volumes.values()) await volume.unmount();
     removeFolder(this.#folder);
   }
 
@@ -168,6 +178,7 @@ export class Deployment {
       nodeOptions: [],
     });
     member.kvd = this.kvd;
+    if (this.usesVolumes) this.#volumes.set(member, new Volume(member.options.dataDir));
     this.#callers.set(member, new Caller(member.endpoint));
     return member;
   }

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { requireProgram } from '../harness/programs.js';
 import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../harness/release.js';
+import { DISK_SCENARIOS } from './disks.js';
 import { MEMBERSHIP_SCENARIOS } from './membership.js';
 import { runScenario } from './run.js';
 import { UPGRADE_SCENARIOS } from './upgrades.js';
@@ -21,7 +22,7 @@ afterAll(() => {
 describe('Hexkeep is no worse than etcd', () => {
   beforeAll(() => requireProgram('etcd'));
 
-  for (const scenario of [...MEMBERSHIP_SCENARIOS, ...VOLUME_SCENARIOS]) {
+  for (const scenario of [...MEMBERSHIP_SCENARIOS, ...VOLUME_SCENARIOS, ...DISK_SCENARIOS]) {
     it.concurrent(scenario.name, async ({ expect }) => {
       const [etcd, hexkeep] = await Promise.all([runScenario(scenario, 'etcd'), runScenario(scenario, 'hexkeep')]);
       comparisons.push({ scenario: scenario.name, etcd, hexkeep });

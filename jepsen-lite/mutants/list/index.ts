@@ -2,6 +2,7 @@ import type { Mutant } from '../types.js';
 import { clientsMutants } from './clients.js';
 import { consensusMutants } from './consensus.js';
 import { countersMutants } from './counters.js';
+import { disksMutants } from './disks.js';
 import { joiningMutants } from './joining.js';
 import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
@@ -14,6 +15,7 @@ import { usersMutants } from './users.js';
 export const MUTANTS: readonly Mutant[] = [
   ...consensusMutants,
   ...stateMutants,
+  ...disksMutants,
   ...partitionsMutants,
   ...joiningMutants,
   ...regionsMutants,
