@@ -4,6 +4,7 @@
 import { RangeRequest, type RequestOp, type TxnRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
 import { errors, type RpcError } from '../errors.js';
+import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { fetchesAll, inKeyOrder, isInKeyOrder } from '../mvcc/eval/range-response.js';
 import { previousKeysOf } from '../mvcc/eval/response-reads.js';
@@ -42,15 +43,29 @@ const memoryOf = (range: RangeRequest, keys: number, bytes: number): number =>
     ? bytes + keys * KV_OVERHEAD_BYTES
     : 2 * (bytes + keys * KV_OVERHEAD_BYTES) + keys * SORT_OVERHEAD_BYTES;
 
-/** An upper bound that needs no read. */
-function boundIn({ store }: GroupHandle, range: RangeRequest, kvBytesMax: number): number {
-  const { key, rangeEnd, revision, limit } = range;
-  const stored = revision > 0 ? store.sizeBytes : store.sizeInUseBytes;
-  let keys = isSingle(rangeEnd) ? 1 : limit;
-  if (keys <= 0 && revision > 0) keys = stored / KV_OVERHEAD_BYTES;
-  else if (keys <= 0)
-    keys = store.rangeFast({ ...RangeRequest.empty(), key, rangeEnd, countOnly: true })?.count ?? store.keyCount;
-  return memoryOf(range, Math.min(keys, stored), Math.min(stored, keys * kvBytesMax));
+/** An upper bound for the keys that a range returns. It needs no read. */
+function keysIn({ store }: GroupHandle, { key, rangeEnd, revision, limit }: RangeRequest): number {
+  if (isSingle(rangeEnd)) return 1;
+  const stored =
+    revision > 0
+      ? store.sizeBytes / KV_OVERHEAD_BYTES
+      : (store.rangeFast({ ...RangeRequest.empty(), key, rangeEnd, countOnly: true })?.count ?? store.keyCount);
+  return limit > 0 ? Math.min(limit, stored) : stored;
+}
+
+function boundIn(group: GroupHandle, range: RangeRequest, kvBytesMax: number): number {
+  const keys = keysIn(group, range);
+  const stored = range.revision > 0 ? group.store.sizeBytes : group.store.sizeInUseBytes;
+  return memoryOf(range, keys, Math.min(stored, keys * kvBytesMax));
+}
+
+/** A distinct range of a transaction, and what is known of its size. */
+interface Read {
+  readonly range: RangeRequest;
+  readonly groups: readonly GroupHandle[];
+  readonly keysMax: number;
+  least: number;
+  most: number;
 }
 
 /** Reads a range until it is known to exceed `bytesMax`. Errors are ignored; the transaction itself reports them. */
@@ -89,28 +104,34 @@ export function checkResponseSize(
   if (largest(request, boundOf) <= bytesMax) return undefined;
 
   const nameOf = (range: RangeRequest): string => toName(RangeRequest.encode(range));
-  const reads = new Map<string, { readonly range: RangeRequest; readonly groups: GroupHandle[]; size: number }>();
+  const reads = new Map<string, Read>();
   largest(request, (range) => {
-    reads.set(nameOf(range), { range, groups: groupsOf(range), size: 0 });
+    const groups = groupsOf(range);
+    const keysMax = groups.reduce((sum, group) => sum + keysIn(group, range), 0);
+    reads.set(nameOf(range), { range, groups, keysMax, least: 0, most: boundOf(range) });
     return 0;
   });
-  const isTooLarge = (): boolean => largest(request, (range) => reads.get(nameOf(range))?.size ?? 0) > bytesMax;
+  const total = (bound: 'least' | 'most'): number =>
+    largest(request, (range) => (reads.get(nameOf(range)) as Read)[bound]);
   let isCancelled = false;
   context.onCancel(() => {
     isCancelled = true;
   });
   const measure = async (): Promise<void> => {
-    let uncheckedBytes = 0;
-    for (const read of reads.values()) {
-      for (const group of read.groups) read.size += await sizeIn(group, read.range, bytesMax);
+    let uncheckedBytes = Number.POSITIVE_INFINITY;
+    // The bounds of short ranges are the loosest, so measuring them first often saves the long scans.
+    for (const read of [...reads.values()].sort((a, b) => a.keysMax - b.keysMax)) {
+      // A total walks the whole request, so it is computed again only after a comparable amount has been read.
+      if (read.keysMax > limits.rangeBatchKeys && uncheckedBytes >= KV_OVERHEAD_BYTES * reads.size) {
+        if (total('most') <= bytesMax || total('least') > bytesMax) break;
+        uncheckedBytes = 0;
+      }
+      for (const group of read.groups) read.least += await sizeIn(group, read.range, bytesMax);
+      read.most = read.least;
+      uncheckedBytes += read.least;
       if (isCancelled) throw errors.contextCanceled();
-      // A check walks the whole request, so it is made only after enough has been read.
-      uncheckedBytes += read.size;
-      if (uncheckedBytes < bytesMax) continue;
-      if (isTooLarge()) throw refusal();
-      uncheckedBytes = 0;
     }
-    if (isTooLarge()) throw refusal();
+    if (total('least') > bytesMax) throw refusal();
   };
   return measure();
 }

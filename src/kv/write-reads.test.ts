@@ -168,8 +168,16 @@ describe('the size check of a write', () => {
     expect(node.store.appliedIndex).toBe(appliedIndex);
   });
 
+  it('does not scan a long range if measuring the short ones shows that the response fits', async () => {
+    const { node, call } = await setUp();
+    Object.assign(limits, { rangeBatchKeys: 10 });
+    const scans = vi.spyOn(node.store, 'range');
+    await call.unary(TXN, { success: [put(0), ...ranges(1), ...ranges(1, { limit: 2 })] });
+    expect(scans.mock.calls.map(([{ limit }]) => limit)).toEqual([2]);
+  });
+
   it('reads nothing for a queue claim, whatever the backlog and the other data', async () => {
-    const { node, call } = await member(100, { bytes: 1_000 });
+    const { node, call } = await member(300, { bytes: 1_000 });
     const scans = vi.spyOn(node.store, 'range');
     const claim = TxnRequest.decode(
       TxnRequest.encode({ success: [put(0), ...ranges(2, { limit: 1 }), ...ranges(3, { countOnly: true })] }),

@@ -1,14 +1,24 @@
 // The invariant that no log entry needs unbounded memory to apply, measured by what a replica reads and returns.
 
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { OnceWrite } from '../../proto/gen/answers.js';
-import { type RequestOpInit, TxnRequest, type TxnResponse } from '../../proto/gen/rpc.js';
+import {
+  CompareResult,
+  type RequestOpInit,
+  TxnRequest,
+  type TxnRequestInit,
+  type TxnResponse,
+} from '../../proto/gen/rpc.js';
 import { CountingState } from '../../test/fakes/counting-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { numberedKey, RequestShapes } from '../../test/fakes/request-shapes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { EntryType } from '../raft/raft-types.js';
+import { WriteTxn } from './eval/write-txn.js';
+import { encodeCommand } from './format/command.js';
+import { openMvcc } from './state-machine.js';
 import { type ApplyResult, CommandKind } from './state-machine-types.js';
 
 const KEYS = 6_000;
@@ -54,6 +64,25 @@ it.each([
   // One more key shows that the range is larger, and one more is read because the put might have replaced it.
   expect(state.reads.records).toBe(limits.applyReadKeysMax + 2);
   expect(replica.store.answers.known(idOf('a'))?.answer?.response.length ?? 0).toBeLessThan(200);
+});
+
+it('a transaction that must wait for a flush before its mass deletion scans the range of its compare once', async () => {
+  const state = new CountingState();
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9 });
+  const requestDeleteRange = { key: numberedKey(1), rangeEnd: numberedKey(5) };
+  Object.assign(limits, { massDeletionKeys: 1, rangeFastPathKeysMax: 1 });
+  const compared = vi.spyOn(WriteTxn.prototype, 'compared');
+  const requests = [
+    { success: [0, 1, 2, 3, 4].map(put) },
+    { compare: [{ ...ALL, result: CompareResult.GREATER, version: 0 }], success: [put(0), { requestDeleteRange }] },
+  ];
+  const dataOf = (request: TxnRequestInit): Uint8Array =>
+    encodeCommand(CommandKind.txn, 1n, 0, TxnRequest.encode(request));
+  await store.apply(
+    requests.map((request, i) => ({ index: i + 1, term: 1, type: EntryType.normal, data: dataOf(request) })),
+  );
+  expect([store.keyCount, compared.mock.calls.length]).toEqual([1, 1]);
+  compared.mockRestore();
 });
 
 it('no request shape returns more key-values from apply than the limit', async () => {

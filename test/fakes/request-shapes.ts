@@ -69,9 +69,11 @@ export class RequestShapes {
     return { ...this.#bounds(this.#deletedMax), prevKv: this.#is(0.7) };
   }
 
-  #compare(): CompareInit {
+  /** Every replica scans the range of a write's compare while it applies the write, which must not time out. */
+  #compare(writes: boolean): CompareInit {
+    const widthMax = writes ? Math.min(this.#keys, 10 * this.#deletedMax) : this.#keys;
     const result = this.#pick([CompareResult.GREATER, CompareResult.GREATER, CompareResult.EQUAL]);
-    return { ...this.#bounds(this.#keys), target: CompareTarget.VERSION, result, version: 0 };
+    return { ...this.#bounds(widthMax), target: CompareTarget.VERSION, result, version: 0 };
   }
 
   #op(newest: number, writes: boolean, depth: number): RequestOpInit {
@@ -85,7 +87,11 @@ export class RequestShapes {
   #txn(newest: number, writes: boolean, depth: number): TxnRequestInit {
     const ops = (): RequestOpInit[] =>
       Array.from({ length: 1 + this.#random.below(5) }, () => this.#op(newest, writes, depth));
-    return { compare: this.#is(0.4) ? [this.#compare()] : [], success: ops(), failure: this.#is(0.7) ? ops() : [] };
+    return {
+      compare: this.#is(0.4) ? [this.#compare(writes)] : [],
+      success: ops(),
+      failure: this.#is(0.7) ? ops() : [],
+    };
   }
 
   /** A valid transaction. It is read-only unless `writes` is set. */

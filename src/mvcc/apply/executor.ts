@@ -346,6 +346,8 @@ export class Executor {
   ): Promise<void> {
     try {
       const response = await finish(evaluation, step, this.#host.read);
+      // Otherwise the commit would wait for this flush, and the command would be evaluated again.
+      if (this.#needsFlush(txn)) await this.#host.flush();
       this.#evaluated = () => {
         this.#commit(txn);
         return response;
@@ -357,13 +359,16 @@ export class Executor {
     }
   }
 
+  /**
+   * A compaction removes all revisions of a flush with overwritten versions in one step, so a mass deletion must not be
+   * among them.
+   */
+  #needsFlush({ deferred, changes }: Changes): boolean {
+    return (deferred?.length ?? 0) > 0 && changes.length > 0 && this.#memory.versions.unwrittenRecords > 0;
+  }
+
   #commit(txn: Changes): void {
-    const { versions } = this.#memory;
-    // A compaction removes all revisions of a flush with overwritten versions in one step, so a mass deletion must not
-    // be among them.
-    if (txn.deferred?.length && txn.changes.length > 0 && versions.unwrittenRecords > 0) {
-      throw new DiskReadNeeded(this.#host.flush);
-    }
+    if (this.#needsFlush(txn)) throw new DiskReadNeeded(this.#host.flush);
     this.#commits.commit(txn);
   }
 
