@@ -11,6 +11,7 @@ import { constants } from 'node:os';
 import { countsIn, countsLine } from './test-counts.mjs';
 import { newProgress, savedProgress, saveProgress } from './test-progress.mjs';
 
+const IS_WINDOWS = process.platform === 'win32';
 const INTERRUPTS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /** Enough of the output to contain its last line. */
 const TAIL_LENGTH = 1_000;
@@ -28,7 +29,12 @@ function stop(why, exitCode) {
 
 /** An interrupted script has no result, so a resumed run starts it again. */
 function interrupt(signal) {
-  child?.kill(signal);
+  try {
+    // The whole process group, because npm does not pass the signal on to the tests and their clusters.
+    if (child !== undefined) process.kill(IS_WINDOWS ? child.pid : -child.pid, signal);
+  } catch {
+    // The script has already ended.
+  }
   stop('interrupted; continue with: npm run test:all -- --resume', 128 + constants.signals[signal]);
 }
 
@@ -37,7 +43,8 @@ async function run(name) {
   process.stdout.write(`\n==== npm run ${name}\n`);
   child = spawn('npm', ['run', '--silent', name], {
     stdio: ['ignore', 'pipe', 'inherit'],
-    shell: process.platform === 'win32',
+    shell: IS_WINDOWS,
+    detached: !IS_WINDOWS,
   });
   let tail = '';
   child.stdout.setEncoding('utf8').on('data', (text) => {

@@ -9,6 +9,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { Jobs } from '../multiraft/jobs.js';
 import { WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/routing/router-types.js';
+import { AGAIN } from '../runtime/retry.js';
 import { sleep } from '../runtime/sleep.js';
 import { Comparison, type ComparisonHost } from './comparison.js';
 import { Hasher } from './hasher.js';
@@ -84,7 +85,11 @@ export class DivergenceChecker implements CheckCounters {
     this.#alarms = this.#router.system.store.alarms;
     for (const group of this.#groups) this.#scheduleOf(group).isOwed = this.#atStart !== false;
     if (this.#atStart === true) await this.#checkBeforeServing();
-    jobs.onEveryMember('corruption-check', limits.hashCheckPollMs, () => this.#checkDue(false));
+    jobs.onEveryMember('corruption-check', limits.hashCheckPollMs, async () => {
+      await this.#checkDue(false);
+      // An inconclusive comparison is not a success.
+      return this.#groups.some((group) => hasReplica(group) && this.#scheduleOf(group).isOwed) ? AGAIN : undefined;
+    });
   }
 
   close(): void {
