@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { FAULT_KINDS } from '../nemesis/generate.js';
 import {
   CLOCK_FAULTS,
+  DISK_FAULTS,
   type Fault,
   type FaultKind,
   GROWTH_FAULTS,
@@ -30,7 +31,7 @@ describe('plans', () => {
     const plans = Array.from({ length: 300 }, (_, seed) => makePlan(seed));
     // The extra workload is the one for routing changes.
     expect(new Set(plans.flatMap((p) => p.workloads)).size).toBe(WORKLOADS.length + 1);
-    const drawn = GENERAL_KINDS.filter((kind) => ![...JOIN_FAULTS, ...CLOCK_FAULTS].includes(kind));
+    const drawn = GENERAL_KINDS.filter((kind) => ![...JOIN_FAULTS, ...CLOCK_FAULTS, ...DISK_FAULTS].includes(kind));
     expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind)))).toEqual(new Set(drawn));
     expect(new Set(plans.map((p) => p.nodes))).toEqual(new Set([3, 5]));
     expect(new Set(plans.map((p) => p.partitions))).toEqual(new Set([1, 2, 4, 8]));
