@@ -47,7 +47,7 @@ const options = {
   first: '1',
   minutes: '60',
   safety: '',
-  only: 'sim,sim4,keys4,sim8,moves8,operations,core,real,realKeys,real8,realOperations,mutants,coverage',
+  only: 'features,sim,sim4,keys4,sim8,moves8,operations,core,real,realKeys,real8,realOperations,mutants,coverage',
 };
 
 function refuse(why) {
@@ -125,6 +125,7 @@ function real(part, ...variants) {
 }
 
 const parts = {
+  features: () => simulate('features', safety),
   sim: () => simulate('sim', ['--partitions', '1', ...safety]),
   sim4: () => simulate('sim4', ['--partitions', '4', ...safety]),
   keys4: () => simulate('keys4', ['--partitions', '4', '--grows', '--faults', KEY_MOVES, ...safety]),
