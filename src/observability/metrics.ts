@@ -168,8 +168,8 @@ function addMvcc(sources: Sources, services: NodeServices): void {
   sources.gauge('etcd_mvcc_db_total_size_in_bytes', 'Bytes that count against the space quota.', () =>
     sum(services, (group) => group.store.sizeBytes),
   );
-  sources.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', 'Bytes of keys, values and history in use.', () =>
-    sum(services, (group) => group.store.sizeInUseBytes),
+  sources.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', 'Equal to the total size, which has no free pages.', () =>
+    sum(services, (group) => group.store.sizeBytes),
   );
   sources.gauge('etcd_debugging_mvcc_keys_total', 'Total number of keys.', () =>
     sum(services, (group) => group.store.keyCount),

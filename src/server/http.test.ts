@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { AlarmRequest, PutRequest } from '../../proto/gen/rpc.js';
+import { FakeCaller } from '../../test/fakes/call.js';
 import { FakeNode, MEMBER } from '../../test/fakes/node.js';
 import { errors } from '../errors.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -39,6 +40,16 @@ async function request(
   });
   return [response.status, String(response.body), response.headers['content-type']];
 }
+
+it('reports history as in use, because a defragmentation does not free it', async () => {
+  const call = new FakeCaller(createMethods(createApi(node.services)));
+  for (let i = 0; i < 4; i++)
+    await call.unary('/etcdserverpb.KV/Put', { key: Buffer.from('k'), value: Buffer.alloc(500) });
+  const { dbSize, dbSizeInUse } = await call.unary('/etcdserverpb.Maintenance/Status');
+  expect(dbSize).toBeGreaterThan(2_000);
+  expect(dbSizeInUse).toBe(dbSize);
+  expect((await request('/metrics'))[1]).toContain(`\netcd_mvcc_db_total_size_in_use_in_bytes ${dbSize}\n`);
+});
 
 describe('/health', () => {
   it('reports health as a string', async () => {

@@ -107,12 +107,14 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       // A member without a replica of the first partition does not follow its leader, which also leads the system group.
       const main = router.main.isHere ? router.main : system;
       const raft = main.status();
+      const dbSize = sum(router.groups.map((g) => g.store.sizeBytes));
       const problems = activeAlarms(services).map(alarmText);
       return {
         header: answers.headerNow(),
         version: reportedVersion,
-        dbSize: sum(router.groups.map((g) => g.store.sizeBytes)),
-        dbSizeInUse: sum(router.groups.map((g) => g.store.sizeInUseBytes)),
+        dbSize,
+        // The difference is what a defragmentation would free. `dbSize` is logical, and shrinks with a compaction.
+        dbSizeInUse: dbSize,
         leader: raft.leader,
         raftIndex: raft.commit,
         raftAppliedIndex: main.store.appliedIndex,
