@@ -15,8 +15,8 @@ const APPLICATION = { username: 'app', password: 'the password of app' };
 const ADMINISTRATIVE: readonly string[] = [backup.name, regions.name, restore.name];
 /** Enabling waits for the authorization leases of all members. */
 const ENABLE_MS = 30_000;
-/** Time for the members to agree on corrected clocks: a report of the wrong time may be four election timeouts old. */
-const AGREE_MS = 10_000;
+/** Time for the members to agree on corrected clocks: a report of the wrong time may be four election timeouts old, and a step back takes four renewals. */
+const AGREE_MS = 12_000;
 /** Far more than the clock error that the drift faults of one run leave behind. */
 const MARGIN_SECONDS = 120;
 

@@ -7,8 +7,8 @@ import { SimCluster } from './cluster.js';
 
 const HOUR_MS = 3_600_000;
 const MONTH_MS = 30 * 24 * HOUR_MS;
-/** Two renewals of the authorization leases. */
-const RENEWED_MS = 2_500;
+/** Four renewals of the authorization leases. */
+const RENEWED_MS = 4_500;
 const ALL = [true, true, true];
 
 let cluster: SimCluster;
@@ -57,6 +57,22 @@ describe('JWTs', () => {
       expect(areRight()).toEqual(ALL.map(() => offsetMs === 0));
     }
   });
+
+  it.each([-MONTH_MS, MONTH_MS])(
+    'are judged correctly after a restart that is off by %i ms, with a member down',
+    async (ms) => {
+      await start(JWT_CONFIG);
+      await cluster.world.advance(RENEWED_MS);
+      const [down = '', wrong = ''] = cluster.names.filter((name) => name !== cluster.leader);
+      for (const name of [down, wrong]) cluster.crash(name);
+      await cluster.world.advance(RENEWED_MS);
+      cluster.machine(wrong).clock.wallOffsetMs = ms;
+      void cluster.start(wrong);
+      await cluster.world.until('it serves', 20_000, () => cluster.serves(wrong));
+      await cluster.world.advance(RENEWED_MS);
+      expect(areRight()).toEqual(cluster.names.map((name) => name !== down));
+    },
+  );
 
   it('are renewed by a client that finds its token expired only in a second attempt', async () => {
     await start(JWT_CONFIG);

@@ -477,6 +477,7 @@ export interface PermitRequest {
   revision: number;
   nowMs: number;
   wallMs: number;
+  agreedMs: number;
 }
 
 /** PermitRequest as input to the encoder: omitted fields have their zero value. */
@@ -485,19 +486,21 @@ export interface PermitRequestInit {
   revision?: number | undefined;
   nowMs?: number | undefined;
   wallMs?: number | undefined;
+  agreedMs?: number | undefined;
 }
 
 export const PermitRequest: Codec<PermitRequest, PermitRequestInit> = {
   name: 'hexkeep.users.v1.PermitRequest',
-  fields: { memberId: 'bigint', revision: 'number', nowMs: 'number', wallMs: 'number' },
+  fields: { memberId: 'bigint', revision: 'number', nowMs: 'number', wallMs: 'number', agreedMs: 'number' },
   empty(): PermitRequest {
-    return { memberId: 0n, revision: 0, nowMs: 0, wallMs: 0 };
+    return { memberId: 0n, revision: 0, nowMs: 0, wallMs: 0, agreedMs: 0 };
   },
   encodeTo(m: PermitRequestInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(16), m.revision);
     if (m.nowMs !== undefined && m.nowMs !== 0) writeNumber(w.uint32(24), m.nowMs);
     if (m.wallMs !== undefined && m.wallMs !== 0) writeNumber(w.uint32(32), m.wallMs);
+    if (m.agreedMs !== undefined && m.agreedMs !== 0) writeNumber(w.uint32(40), m.agreedMs);
     return w;
   },
   encode(m: PermitRequestInit): Uint8Array {
@@ -524,8 +527,11 @@ export const PermitRequest: Codec<PermitRequest, PermitRequestInit> = {
         case 32:
           m.wallMs = readUint64(r);
           break;
+        case 40:
+          m.agreedMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.PermitRequest');
@@ -538,6 +544,7 @@ export interface Permit {
   nowMs: number;
   comparesClocks: boolean;
   wall: WallRange | undefined;
+  agreedMs: number;
 }
 
 /** Permit as input to the encoder: omitted fields have their zero value. */
@@ -546,19 +553,21 @@ export interface PermitInit {
   nowMs?: number | undefined;
   comparesClocks?: boolean | undefined;
   wall?: WallRangeInit | undefined;
+  agreedMs?: number | undefined;
 }
 
 export const Permit: Codec<Permit, PermitInit> = {
   name: 'hexkeep.users.v1.Permit',
-  fields: { granted: 'bool', nowMs: 'number', comparesClocks: 'bool', wall: () => WallRange },
+  fields: { granted: 'bool', nowMs: 'number', comparesClocks: 'bool', wall: () => WallRange, agreedMs: 'number' },
   empty(): Permit {
-    return { granted: false, nowMs: 0, comparesClocks: false, wall: undefined };
+    return { granted: false, nowMs: 0, comparesClocks: false, wall: undefined, agreedMs: 0 };
   },
   encodeTo(m: PermitInit, w: Writer): Writer {
     if (m.granted === true) w.uint32(8).bool(m.granted);
     if (m.nowMs !== undefined && m.nowMs !== 0) writeNumber(w.uint32(16), m.nowMs);
     if (m.comparesClocks === true) w.uint32(24).bool(m.comparesClocks);
     if (m.wall !== undefined) WallRange.encodeTo(m.wall, w.uint32(34).fork()).ldelim();
+    if (m.agreedMs !== undefined && m.agreedMs !== 0) writeNumber(w.uint32(40), m.agreedMs);
     return w;
   },
   encode(m: PermitInit): Uint8Array {
@@ -585,8 +594,11 @@ export const Permit: Codec<Permit, PermitInit> = {
         case 34:
           m.wall = WallRange.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 40:
+          m.agreedMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.users.v1.Permit');

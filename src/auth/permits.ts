@@ -32,6 +32,8 @@ export class Permits {
   readonly #durationMs: number;
   readonly #time: SharedTime;
   readonly #agreed: AgreedTime;
+  /** False while a voter runs release 0.1, which judges JWTs by the shared time. */
+  #comparesClocks = true;
   readonly #granter: WhileLeading<PermitGranter>;
   /** When this member first noticed the removal of each former member, on the monotonic clock. */
   readonly #removedAtMs = new Map<NodeId, number>();
@@ -52,13 +54,21 @@ export class Permits {
     this.#options = options;
     this.#durationMs = electionMs * PERMIT_TIMEOUTS;
     this.#time = new SharedTime(runtime.clock);
-    this.#agreed = new AgreedTime(runtime.clock);
+    this.#agreed = new AgreedTime(runtime.clock, (1.5 * this.#durationMs) / RENEWALS_PER_PERMIT);
     this.#noteRemovals();
     const removedAtMs = this.#removedAtMs;
     const granter = new WhileLeading(
       system,
       (term) =>
-        new PermitGranter({ term, system, runtime, durationMs: this.#durationMs, time: this.#time, removedAtMs }),
+        new PermitGranter({
+          term,
+          system,
+          runtime,
+          durationMs: this.#durationMs,
+          time: this.#time,
+          agreed: this.#agreed,
+          removedAtMs,
+        }),
     );
     this.#granter = granter;
     system.store.users.onChange(() => granter.now?.changed());
@@ -91,7 +101,8 @@ export class Permits {
 
   /** The time for JWTs. */
   get agreedWallMs(): number {
-    return this.#agreed.nowMs;
+    if (!this.#comparesClocks) return this.#time.nowMs;
+    return this.#agreed.nowMs ?? Math.max(this.#time.nowMs, this.#options.runtime.clock.wallMs());
   }
 
   /**
@@ -140,13 +151,15 @@ export class Permits {
       revision: this.#checkedRevision,
       nowMs: this.#time.nowMs,
       wallMs,
+      agreedMs: this.#agreed.nowMs ?? 0,
     });
     try {
       const response = await system.callLeader(PeerMethod.usersPermit, body, this.#durationMs);
-      const { granted, nowMs, comparesClocks, wall } = Permit.decode(response);
+      const { granted, nowMs, comparesClocks, wall, agreedMs } = Permit.decode(response);
       this.#time.learn(nowMs);
-      if (comparesClocks) this.#agreed.learn(wall, runtime.clock.monotonicMs() - requestedMs);
-      else this.#agreed.forget();
+      this.#comparesClocks = comparesClocks;
+      this.#agreed.startFrom(agreedMs);
+      if (wall !== undefined) this.#agreed.learn(wall, runtime.clock.monotonicMs() - requestedMs);
       if (granted) this.#extend(requestedMs + this.#durationMs * (1 - 2 * limits.clockRateErrorMax));
     } catch {
       // The next periodic renewal retries.
@@ -176,6 +189,7 @@ interface GranterOptions {
   readonly runtime: PermitsOptions['runtime'];
   readonly durationMs: number;
   readonly time: SharedTime;
+  readonly agreed: AgreedTime;
   readonly removedAtMs: ReadonlyMap<NodeId, number>;
 }
 
@@ -228,8 +242,9 @@ class PermitGranter {
     if (enabled) this.#unknownUntilMs = Math.max(this.#unknownUntilMs, this.#nowMs + durationMs);
   }
 
-  async grant({ memberId, revision, nowMs, wallMs }: PermitRequest): Promise<Uint8Array> {
-    const { term, system, time, durationMs } = this.#options;
+  async grant({ memberId, revision, nowMs, wallMs, agreedMs }: PermitRequest): Promise<Uint8Array> {
+    const { term, system, runtime, time, agreed, durationMs } = this.#options;
+    agreed.startFrom(agreedMs);
     this.#withoutWall[wallMs === 0 ? 'add' : 'delete'](memberId);
     if (wallMs !== 0) this.#walls.add(memberId, wallMs);
     // The member counts its permit from before it sent the request, so confirm that no newer leader existed at that
@@ -247,7 +262,9 @@ class PermitGranter {
     const voters = [...system.store.memberTable.members.values()].filter((m) => !m.isLearner).map((m) => m.ID);
     const wall = this.#walls.range(voters);
     const comparesClocks = !voters.some((voter) => this.#withoutWall.has(voter));
-    return Permit.encode({ granted, nowMs: time.nowMs, comparesClocks, wall });
+    // JWTs then expire by the shared time, so it must not lag behind the leader's clock.
+    if (!comparesClocks) time.learn(runtime.clock.wallMs());
+    return Permit.encode({ granted, nowMs: time.nowMs, comparesClocks, wall, agreedMs: agreed.nowMs ?? 0 });
   }
 
   /**

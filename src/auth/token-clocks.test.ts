@@ -46,34 +46,52 @@ describe('the range of the reported wall clocks', () => {
 });
 
 describe('the agreed time', () => {
+  const PATIENCE_MS = 1_500;
   const at = (ms: number) => ({ earliestMs: ms, latestMs: ms });
+  const undecided = { earliestMs: NOW - HOUR, latestMs: NOW + HOUR };
 
-  it('follows the majority forward and back', () => {
-    const time = new AgreedTime(clockAt(-HOUR));
-    for (const ms of [NOW + 2 * HOUR, NOW]) {
-      time.learn(at(ms), 0);
-      expect(time.nowMs).toBe(ms);
-    }
+  it('follows the majority forward at once, and back when later reports confirm it', () => {
+    const clock = clockAt(-HOUR);
+    const time = new AgreedTime(clock, PATIENCE_MS);
+    for (const ms of [NOW, NOW + 2 * HOUR, NOW]) time.learn(at(ms), 0);
+    expect(time.nowMs).toBe(NOW + 2 * HOUR);
+    clock.elapsedMs = PATIENCE_MS;
+    time.learn(at(NOW + PATIENCE_MS), 0);
+    expect(time.nowMs).toBe(NOW + PATIENCE_MS);
   });
 
-  it("ignores a step of the member's own clock while the reports do not decide", () => {
-    const clock = clockAt(0);
-    const time = new AgreedTime(clock);
-    time.learn(at(NOW), 0);
-    clock.offsetMs = HOUR;
-    for (const range of [undefined, { earliestMs: NOW, latestMs: NOW + HOUR }]) {
-      time.learn(range, 0);
-      expect(time.nowMs).toBe(NOW);
-    }
-    time.forget();
+  it("starts from another member's time, and keeps it while the reports do not decide", () => {
+    const time = new AgreedTime(clockAt(-HOUR), PATIENCE_MS);
+    time.startFrom(0);
+    expect(time.nowMs).toBeUndefined();
+    for (const ms of [NOW, NOW + HOUR]) time.startFrom(ms);
+    time.learn(undecided, 0);
+    expect(time.nowMs).toBe(NOW);
+  });
+
+  it('starts from the end of the range if no member knows the time', () => {
+    const time = new AgreedTime(clockAt(-HOUR), PATIENCE_MS);
+    time.learn(undecided, 0);
     expect(time.nowMs).toBe(NOW + HOUR);
   });
 
-  it('is not set back by a late report or response', () => {
-    const time = new AgreedTime(clockAt(0));
-    time.learn(at(NOW - 3_000), 3_000);
-    expect(time.nowMs).toBe(NOW);
-    time.learn(at(NOW - 200), 0);
-    expect(time.nowMs).toBe(NOW);
+  it('is not set back by reports that waited for elections, or by late responses', () => {
+    const clock = clockAt(HOUR);
+    const time = new AgreedTime(clock, PATIENCE_MS);
+    time.startFrom(NOW);
+    const renewals = [
+      [4_000, 0],
+      [4_000, 0],
+      [0, 0],
+      [4_000, 0],
+      [3_000, 3_000],
+      [3_000, 3_000],
+      [3_000, 3_000],
+    ] as const;
+    for (const [behindMs, ageMs] of renewals) {
+      time.learn(at(NOW + clock.elapsedMs - behindMs), ageMs);
+      expect(time.nowMs).toBe(NOW + clock.elapsedMs);
+      clock.elapsedMs += 1_000;
+    }
   });
 });

@@ -47,37 +47,48 @@ export class WallReports {
  */
 export class AgreedTime {
   readonly #clock: Clock;
-  /** The agreed time minus the monotonic clock. Undefined while no leader compares the clocks. */
+  readonly #patienceMs: number;
+  /** The agreed time minus the monotonic clock. Undefined until this member has learned it. */
   #aheadMs: number | undefined;
+  /** Since when every range has ended before the agreed time, on the monotonic clock. */
+  #tooLateSinceMs: number | undefined;
 
-  constructor(clock: Clock) {
+  /** `patienceMs` must exceed the time in which all members replace their reports. */
+  constructor(clock: Clock, patienceMs: number) {
     this.#clock = clock;
+    this.#patienceMs = patienceMs;
   }
 
-  get nowMs(): number {
-    const wallMs = this.#clock.wallMs();
-    if (this.#aheadMs === undefined) return wallMs;
-    const agreedMs = this.#clock.monotonicMs() + this.#aheadMs;
-    return Math.abs(wallMs - agreedMs) <= AGREEMENT_MS ? wallMs : agreedMs;
+  /** Undefined until this member has learned the time. */
+  get nowMs(): number | undefined {
+    if (this.#aheadMs === undefined) return undefined;
+    const [wallMs, agreedMs] = [this.#clock.wallMs(), this.#clock.monotonicMs() + this.#aheadMs];
+    return Math.trunc(Math.abs(wallMs - agreedMs) <= AGREEMENT_MS ? wallMs : agreedMs);
   }
 
-  /** Moves the time into `range`, which is up to `ageMs` old. Inside the range, or without one, it runs on unchanged. */
-  learn(range: WallRange | undefined, ageMs: number): void {
+  /** Takes over another member's time, unless that is 0 or this member has one. Its own clock may be the wrong one. */
+  startFrom(agreedMs: number): void {
+    if (agreedMs > 0) this.#aheadMs ??= agreedMs - this.#clock.monotonicMs();
+  }
+
+  /** Moves the time into `range`, which is up to `ageMs` old. Inside the range it runs on unchanged. */
+  learn({ earliestMs, latestMs }: WallRange, ageMs: number): void {
     const monotonicMs = this.#clock.monotonicMs();
-    const ownMs = this.#aheadMs === undefined ? this.#clock.wallMs() : monotonicMs + this.#aheadMs;
-    const agreedMs = range === undefined ? ownMs : Math.min(Math.max(ownMs, range.earliestMs), range.latestMs + ageMs);
-    this.#aheadMs = agreedMs - monotonicMs;
-  }
-
-  /** Returns to the member's own wall clock. */
-  forget(): void {
-    this.#aheadMs = undefined;
+    // If no member knows the time, the end of the range is the choice that accepts no expired token.
+    this.#aheadMs = Math.max(this.#aheadMs ?? latestMs - monotonicMs, earliestMs - monotonicMs);
+    if (monotonicMs + this.#aheadMs > latestMs + ageMs) {
+      // Reports that waited for an election are seconds behind, so go back only if later ones confirm them.
+      this.#tooLateSinceMs ??= monotonicMs;
+      if (monotonicMs - this.#tooLateSinceMs < this.#patienceMs) return;
+      this.#aheadMs = latestMs + ageMs - monotonicMs;
+    }
+    this.#tooLateSinceMs = undefined;
   }
 }
 
 /**
- * The clock for simple tokens, which only members issue. It must be equal on all members but need not be correct, so it
- * only moves forward and an expired token stays expired.
+ * The clock for simple tokens, which only members issue. It must be equal on all members but need not be correct. It only
+ * moves forward, until all members restart at once.
  */
 export class SharedTime {
   readonly #clock: Clock;
