@@ -56,10 +56,10 @@ export function helpText(): string {
 export function versionText(): string {
   return [
     `kvd Version: ${VERSION}`,
-    `Newest Cluster Version: ${NEWEST_CLUSTER_VERSION}`,
     `etcd Version: ${ETCD_VERSION}`,
     `Node Version: ${process.version}`,
     `OS/Arch: ${process.platform}/${process.arch}`,
+    `Newest Cluster Version: ${NEWEST_CLUSTER_VERSION}`,
     '',
   ].join('\n');
 }
