@@ -59,6 +59,19 @@ export interface WriteStop {
   end(): void;
 }
 
+/** The contents of a disk at one moment, as the crash of its process would leave them. */
+export interface DiskSnapshot {
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly stores: ReadonlyMap<string, SimStoreFile>;
+  readonly logs: ReadonlyMap<string, ReadonlySet<SimSegmentData>>;
+}
+
+const copyOf = ({ files, stores, logs }: DiskSnapshot) => ({
+  files: new Map(files),
+  stores: new Map([...stores].map(([path, file]) => [path, file.copy()])),
+  logs: new Map([...logs].map(([path, segments]) => [path, new Set([...segments].map((one) => one.copy()))])),
+});
+
 export class SimDisk implements Disk, SimDiskBehaviour {
   readonly #world: SimWorld;
   readonly #random: SimRandom;
@@ -66,10 +79,10 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   readonly #readRandom: SimRandom;
   readonly #logRandom: SimRandom;
   readonly #run: (fn: () => void) => void;
-  readonly #files = new Map<string, Uint8Array>();
-  readonly #stores = new Map<string, SimStoreFile>();
+  #files = new Map<string, Uint8Array>();
+  #stores = new Map<string, SimStoreFile>();
   readonly #open = new Map<string, SimStore>();
-  readonly #logs = new Map<string, Set<SimSegmentData>>();
+  #logs = new Map<string, Set<SimSegmentData>>();
   readonly #locks = new Map<string, DiskLock>();
   /** Incremented at each crash. Operations that were in flight before a crash never complete. */
   #life = 0;
@@ -291,6 +304,15 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   /** The contents of a store, whether synced or not. */
   contents(path: string): ReadonlyMap<string, Uint8Array> {
     return this.#stores.get(path)?.contents() ?? new Map();
+  }
+
+  snapshot(): DiskSnapshot {
+    return copyOf({ files: this.#files, stores: this.#stores, logs: this.#logs });
+  }
+
+  /** Replaces the contents of the disk. No process may be using it. */
+  restore(snapshot: DiskSnapshot): void {
+    ({ files: this.#files, stores: this.#stores, logs: this.#logs } = copyOf(snapshot));
   }
 
   /** Crashes the node. Unsynced data may be lost if `powerFails`; otherwise only the process dies. */

@@ -48,6 +48,14 @@ export class SimSegmentData {
     return out;
   }
 
+  /** A segment with the finished writes of this one, all of them durable. */
+  copy(): SimSegmentData {
+    const copy = new SimSegmentData(this.length);
+    copy.#bytes.set(this.#bytes);
+    copy.#end = this.#end;
+    return copy;
+  }
+
   begin(at: number, data: Uint8Array): Write {
     const write = { at, data };
     this.#begun.add(write);

@@ -127,6 +127,13 @@ export class SimStoreFile {
     if (this.#stable.get(key) === from) this.#stable.set(key, to);
   }
 
+  /** A file with the same contents, all of them durable. */
+  copy(): SimStoreFile {
+    const copy = new SimStoreFile();
+    apply(copy.#records, [...this.contents()]);
+    return copy;
+  }
+
   contents(): Map<string, Uint8Array> {
     const all = new Map(this.#stable);
     for (const batch of this.#batches) apply(all, batch);

@@ -6,6 +6,7 @@ import type { NodeConfig } from '../../src/config.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import type { GroupHandle } from '../../src/multiraft/group-handle.js';
+import { ContradictionError } from '../../src/multiraft/transport/place-check.js';
 import { mayHold } from '../../src/mvcc/tables/region-checks.js';
 import type { ManagedMemberDeps } from '../../src/node/managed-member.js';
 import { type Node, startNode } from '../../src/node/node.js';
@@ -79,6 +80,8 @@ export class SimCluster {
   readonly #events: ClusterEvents;
   /** Nodes whose disk fails or returns bad data. They are allowed to stop by themselves. */
   readonly sick = new Set<string>();
+  /** Nodes that run on an older snapshot of their volume. They may find that out and stop. */
+  readonly rolledBack = new Set<string>();
   /** Invariant violations, such as a node that stopped by itself without a reason. */
   readonly failures: string[] = [];
 
@@ -97,7 +100,12 @@ export class SimCluster {
     return grows ? limits.partitionsGrownMax : partitions;
   }
 
-  #configOf(name: string): NodeConfig {
+  /** The settings of a node, for a process on another machine. */
+  copyOfConfig(name: string): NodeConfig {
+    return this.#configOf(name, this.#keysOf(name)?.copy());
+  }
+
+  #configOf(name: string, encryption = this.#keysOf(name)?.config()): NodeConfig {
     const peer = peerUrlOf;
     const joins = !this.#founders.includes(name);
     const known = joins ? [...this.names.filter((n) => n !== name), name] : this.#founders;
@@ -127,7 +135,7 @@ export class SimCluster {
       recordsTimes: false,
       region: this.regions.get(name) ?? '',
       ...this.#config,
-      encryption: this.#keysOf(name)?.config(),
+      encryption,
     };
   }
 
@@ -156,6 +164,12 @@ export class SimCluster {
   retire(name: string): void {
     this.#retired.add(name);
     this.crash(name);
+  }
+
+  /** Starts a retired node again. */
+  reinstate(name: string): void {
+    this.#retired.delete(name);
+    void this.start(name);
   }
 
   isSoleFounder(name: string): boolean {
@@ -245,6 +259,7 @@ export class SimCluster {
     const expected =
       this.sick.has(name) ||
       (reason instanceof ConfigError && mayBeRefused) ||
+      (reason instanceof ContradictionError && this.rolledBack.has(name) && this.launcher === undefined) ||
       (reason instanceof RemovedError && !this.names.includes(name));
     this.#events.stopped?.(name, reason, expected);
     if (!expected) this.failures.push(`${name} stopped by itself: ${reason.message}`);
@@ -384,13 +399,15 @@ export class SimCluster {
     const ids = new Set([...routers.values()].flatMap(({ system, groups }) => [system.id, ...groups.map((g) => g.id)]));
     for (const id of ids) {
       const conf = this.confOf(id, routers.values());
-      if (conf?.voters.some((voter) => absent.has(voter)))
+      // The initial members of a group that was created later are also voters before they have any of its state.
+      const isFounder = (member: bigint): boolean =>
+        [...routers.values()].some((r) => r.system.store.placement.founders.get(id)?.includes(member));
+      if (conf?.voters.some((voter) => absent.has(voter) && !isFounder(voter)))
         return `a member that has never run is a voter in group ${id}`;
       for (const [name, { system, groups }] of routers) {
         const group = id === system.id ? system : (groups[id - 1] as GroupHandle);
         const memberId = this.#running.get(name)?.services.memberId ?? 0n;
-        // The initial members of a group that was created later are also voters before they have any of its state.
-        if ([...routers.values()].some((r) => r.system.store.placement.founders.get(id)?.includes(memberId))) continue;
+        if (isFounder(memberId)) continue;
         if (conf?.voters.includes(memberId) && group.store.confState.voters.length === 0)
           return `${name} is a voter in group ${id} but has none of its state`;
       }

@@ -28,6 +28,11 @@ export class RotatingKeys {
     };
   }
 
+  /** The keys for another node, which is not told of rotations. */
+  copy(): EncryptionConfig {
+    return { keys: () => this.#allKeys() };
+  }
+
   async #allKeys(): Promise<Uint8Array[]> {
     return [...this.#added, ...(await this.#initial.keys())];
   }
