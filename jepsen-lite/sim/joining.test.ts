@@ -6,6 +6,7 @@ import type { NodeConfig } from '../../src/config.js';
 import { joinRecordIn, readJoinRecord, writeJoinRecord } from '../../src/data-directory/join-record.js';
 import { identityFileIn } from '../../src/data-directory/member-identity.js';
 import { JoinChannel } from '../../src/placement/members/automatic/channel.js';
+import { sleep } from '../../src/runtime/sleep.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
 import { SIM_JOIN_TOKEN, StatefulSet } from './stateful-set.js';
 
@@ -98,6 +99,14 @@ describe('founding', () => {
     await cluster.world.advance(WAIT_MS);
     expect(reasons.get('n1')).toContain(reason);
     expect(await hasIdentity('n1')).toBe(false);
+  });
+
+  it('works with lookups of the seeds that take longer than an address is remembered', async () => {
+    create(3);
+    const seeds = () => sleep(cluster.world, 12_000).then(() => ({ addresses: ['n1:2380'] }));
+    for (const name of cluster.names) set.overrides.set(name, { seeds });
+    start(...cluster.names);
+    await cluster.world.until('the nodes found a cluster', 150_000, () => set.isSettled);
   });
 
   it('keeps a promise through a restart, until its coordinator has abandoned it', async () => {
@@ -239,6 +248,25 @@ describe('joining', () => {
 });
 
 describe('scaling', () => {
+  it.each([
+    [
+      ['eu', 'us', 'us', 'eu', 'eu'],
+      5,
+      'cannot be removed yet: at the size 3, the placement rule for eu keeps one replica',
+    ],
+    [['eu', 'eu', 'us', 'us', 'eu'], 3, 'no failure after this scale-down: at the size 3, the placement rule for eu'],
+  ])('from %j to three keeps %i members, and logs what a placement rule loses', async (regions, members, message) => {
+    create(5, true, { partitions: 0, grows: true });
+    for (const [i, region] of regions.entries()) cluster.regions.set(`n${i + 1}`, region);
+    start(...cluster.names);
+    await settle();
+    await call(cluster.client('operator').placement.set('placed/', { regions: ['eu'] }));
+    for (const name of cluster.names) set.readings.set(name, 3);
+    for (const name of ['n4', 'n5']) set.terminate(name);
+    await cluster.world.advance(2 * WAIT_MS);
+    expect([memberCount(), logged(message)]).toEqual([members, true]);
+  });
+
   it('goes from 1 to 5 to 1 to 3 members, with encrypted volumes that are retained', async () => {
     await found(1, true, { partitions: 2, encryption: { keys: async () => [Buffer.alloc(32, 1)] } });
     await scale(5);

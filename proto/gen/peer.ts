@@ -132,6 +132,8 @@ export interface PeerLineage {
   toMemberId: bigint;
   published: boolean;
   clusterVersion: number;
+  acknowledged: Acknowledged[];
+  voters: bigint[];
 }
 
 /** PeerLineage as input to the encoder: omitted fields have their zero value. */
@@ -145,13 +147,15 @@ export interface PeerLineageInit {
   toMemberId?: bigint | undefined;
   published?: boolean | undefined;
   clusterVersion?: number | undefined;
+  acknowledged?: readonly AcknowledgedInit[] | undefined;
+  voters?: readonly bigint[] | undefined;
 }
 
 export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
   name: 'hexkeep.peer.v1.PeerLineage',
-  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', toMemberId: 'bigint', published: 'bool', clusterVersion: 'number' },
+  fields: { memberId: 'bigint', incarnationId: 'bigint', legacy: 'bool', directories: [() => MemberDirectory], downgrade: () => Downgrade, blank: 'bool', toMemberId: 'bigint', published: 'bool', clusterVersion: 'number', acknowledged: [() => Acknowledged], voters: ['bigint'] },
   empty(): PeerLineage {
-    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, toMemberId: 0n, published: false, clusterVersion: 0 };
+    return { memberId: 0n, incarnationId: 0n, legacy: false, directories: [], downgrade: undefined, blank: false, toMemberId: 0n, published: false, clusterVersion: 0, acknowledged: [], voters: [] };
   },
   encodeTo(m: PeerLineageInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -163,6 +167,12 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
     if (m.toMemberId !== undefined && m.toMemberId !== 0n) w.uint32(64).uint64(fromUnsigned(m.toMemberId));
     if (m.published === true) w.uint32(72).bool(m.published);
     if (m.clusterVersion !== undefined && m.clusterVersion !== 0) w.uint32(80).uint32(m.clusterVersion);
+    if (m.acknowledged !== undefined) for (const v of m.acknowledged) Acknowledged.encodeTo(v, w.uint32(90).fork()).ldelim();
+    if (m.voters !== undefined && m.voters.length > 0) {
+      w.uint32(98).fork();
+      for (const v of m.voters) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
     return w;
   },
   encode(m: PeerLineageInit): Uint8Array {
@@ -204,11 +214,77 @@ export const PeerLineage: Codec<PeerLineage, PeerLineageInit> = {
         case 80:
           m.clusterVersion = r.uint32();
           break;
+        case 90:
+          m.acknowledged.push(Acknowledged.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 96:
+          m.voters.push(toUnsigned(r.uint64()));
+          break;
+        case 98: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.voters.push(toUnsigned(r.uint64()));
+          break;
+        }
         default:
-          skipField(r, tag, [1,2,3,4,5,6,8,9,10]);
+          skipField(r, tag, [1,2,3,4,5,6,8,9,10,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.PeerLineage');
+    return m;
+  },
+};
+
+export interface Acknowledged {
+  group: number;
+  term: number;
+  index: number;
+}
+
+/** Acknowledged as input to the encoder: omitted fields have their zero value. */
+export interface AcknowledgedInit {
+  group?: number | undefined;
+  term?: number | undefined;
+  index?: number | undefined;
+}
+
+export const Acknowledged: Codec<Acknowledged, AcknowledgedInit> = {
+  name: 'hexkeep.peer.v1.Acknowledged',
+  fields: { group: 'number', term: 'number', index: 'number' },
+  empty(): Acknowledged {
+    return { group: 0, term: 0, index: 0 };
+  },
+  encodeTo(m: AcknowledgedInit, w: Writer): Writer {
+    if (m.group !== undefined && m.group !== 0) w.uint32(8).uint32(m.group);
+    if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(16), m.term);
+    if (m.index !== undefined && m.index !== 0) writeNumber(w.uint32(24), m.index);
+    return w;
+  },
+  encode(m: AcknowledgedInit): Uint8Array {
+    return encodeMessage(m, Acknowledged.encodeTo);
+  },
+  decode(bytes: Uint8Array): Acknowledged {
+    return Acknowledged.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Acknowledged {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.Acknowledged');
+    const m = Acknowledged.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.group = r.uint32();
+          break;
+        case 16:
+          m.term = readUint64(r);
+          break;
+        case 24:
+          m.index = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Acknowledged');
     return m;
   },
 };
@@ -622,6 +698,7 @@ export interface JoinCandidate {
   expected: number;
   clusterId: bigint;
   removed: bigint;
+  replaces: boolean;
 }
 
 /** JoinCandidate as input to the encoder: omitted fields have their zero value. */
@@ -632,13 +709,14 @@ export interface JoinCandidateInit {
   expected?: number | undefined;
   clusterId?: bigint | undefined;
   removed?: bigint | undefined;
+  replaces?: boolean | undefined;
 }
 
 export const JoinCandidate: Codec<JoinCandidate, JoinCandidateInit> = {
   name: 'hexkeep.peer.v1.JoinCandidate',
-  fields: { memberId: 'bigint', name: 'string', peerUrls: ['string'], expected: 'number', clusterId: 'bigint', removed: 'bigint' },
+  fields: { memberId: 'bigint', name: 'string', peerUrls: ['string'], expected: 'number', clusterId: 'bigint', removed: 'bigint', replaces: 'bool' },
   empty(): JoinCandidate {
-    return { memberId: 0n, name: '', peerUrls: [], expected: 0, clusterId: 0n, removed: 0n };
+    return { memberId: 0n, name: '', peerUrls: [], expected: 0, clusterId: 0n, removed: 0n, replaces: false };
   },
   encodeTo(m: JoinCandidateInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -647,6 +725,7 @@ export const JoinCandidate: Codec<JoinCandidate, JoinCandidateInit> = {
     if (m.expected !== undefined && m.expected !== 0) w.uint32(32).uint32(m.expected);
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(40).uint64(fromUnsigned(m.clusterId));
     if (m.removed !== undefined && m.removed !== 0n) w.uint32(48).uint64(fromUnsigned(m.removed));
+    if (m.replaces === true) w.uint32(56).bool(m.replaces);
     return w;
   },
   encode(m: JoinCandidateInit): Uint8Array {
@@ -679,8 +758,11 @@ export const JoinCandidate: Codec<JoinCandidate, JoinCandidateInit> = {
         case 48:
           m.removed = toUnsigned(r.uint64());
           break;
+        case 56:
+          m.replaces = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.JoinCandidate');
@@ -742,6 +824,7 @@ export interface JoinRequest {
   candidate: JoinCandidate | undefined;
   proposal: FoundingProposal | undefined;
   memberId: bigint;
+  member: JoinMember | undefined;
 }
 
 /** JoinRequest as input to the encoder: omitted fields have their zero value. */
@@ -750,19 +833,21 @@ export interface JoinRequestInit {
   candidate?: JoinCandidateInit | undefined;
   proposal?: FoundingProposalInit | undefined;
   memberId?: bigint | undefined;
+  member?: JoinMemberInit | undefined;
 }
 
 export const JoinRequest: Codec<JoinRequest, JoinRequestInit> = {
   name: 'hexkeep.peer.v1.JoinRequest',
-  fields: { nonce: 'string', candidate: () => JoinCandidate, proposal: () => FoundingProposal, memberId: 'bigint' },
+  fields: { nonce: 'string', candidate: () => JoinCandidate, proposal: () => FoundingProposal, memberId: 'bigint', member: () => JoinMember },
   empty(): JoinRequest {
-    return { nonce: '', candidate: undefined, proposal: undefined, memberId: 0n };
+    return { nonce: '', candidate: undefined, proposal: undefined, memberId: 0n, member: undefined };
   },
   encodeTo(m: JoinRequestInit, w: Writer): Writer {
     if (m.nonce !== undefined && m.nonce.length > 0) w.uint32(10).string(m.nonce);
     if (m.candidate !== undefined) JoinCandidate.encodeTo(m.candidate, w.uint32(18).fork()).ldelim();
     if (m.proposal !== undefined) FoundingProposal.encodeTo(m.proposal, w.uint32(26).fork()).ldelim();
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(32).uint64(fromUnsigned(m.memberId));
+    if (m.member !== undefined) JoinMember.encodeTo(m.member, w.uint32(42).fork()).ldelim();
     return w;
   },
   encode(m: JoinRequestInit): Uint8Array {
@@ -789,8 +874,11 @@ export const JoinRequest: Codec<JoinRequest, JoinRequestInit> = {
         case 32:
           m.memberId = toUnsigned(r.uint64());
           break;
+        case 42:
+          m.member = JoinMember.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.JoinRequest');
@@ -876,6 +964,8 @@ export interface JoinMember {
   reason: string;
   size: number;
   stopPhase: number;
+  voters: bigint[];
+  hasLeader: boolean;
 }
 
 /** JoinMember as input to the encoder: omitted fields have their zero value. */
@@ -890,13 +980,15 @@ export interface JoinMemberInit {
   reason?: string | undefined;
   size?: number | undefined;
   stopPhase?: number | undefined;
+  voters?: readonly bigint[] | undefined;
+  hasLeader?: boolean | undefined;
 }
 
 export const JoinMember: Codec<JoinMember, JoinMemberInit> = {
   name: 'hexkeep.peer.v1.JoinMember',
-  fields: { clusterId: 'bigint', incarnationId: 'bigint', memberId: 'bigint', partitions: 'number', grows: 'bool', status: 'number', members: [() => PeerMember], reason: 'string', size: 'number', stopPhase: 'number' },
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', memberId: 'bigint', partitions: 'number', grows: 'bool', status: 'number', members: [() => PeerMember], reason: 'string', size: 'number', stopPhase: 'number', voters: ['bigint'], hasLeader: 'bool' },
   empty(): JoinMember {
-    return { clusterId: 0n, incarnationId: 0n, memberId: 0n, partitions: 0, grows: false, status: 0, members: [], reason: '', size: 0, stopPhase: 0 };
+    return { clusterId: 0n, incarnationId: 0n, memberId: 0n, partitions: 0, grows: false, status: 0, members: [], reason: '', size: 0, stopPhase: 0, voters: [], hasLeader: false };
   },
   encodeTo(m: JoinMemberInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -909,6 +1001,12 @@ export const JoinMember: Codec<JoinMember, JoinMemberInit> = {
     if (m.reason !== undefined && m.reason.length > 0) w.uint32(66).string(m.reason);
     if (m.size !== undefined && m.size !== 0) w.uint32(72).uint32(m.size);
     if (m.stopPhase !== undefined && m.stopPhase !== 0) w.uint32(80).uint32(m.stopPhase);
+    if (m.voters !== undefined && m.voters.length > 0) {
+      w.uint32(90).fork();
+      for (const v of m.voters) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
+    if (m.hasLeader === true) w.uint32(96).bool(m.hasLeader);
     return w;
   },
   encode(m: JoinMemberInit): Uint8Array {
@@ -953,8 +1051,19 @@ export const JoinMember: Codec<JoinMember, JoinMemberInit> = {
         case 80:
           m.stopPhase = r.uint32();
           break;
+        case 88:
+          m.voters.push(toUnsigned(r.uint64()));
+          break;
+        case 90: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.voters.push(toUnsigned(r.uint64()));
+          break;
+        }
+        case 96:
+          m.hasLeader = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.JoinMember');

@@ -164,6 +164,6 @@ it('a downgrade is refused while a process of this release or an earlier one has
 it('a downgrade refuses formats that it does not know', async () => {
   const { disk, downgrade } = await memberWith({});
   await expect(downgrade(3)).rejects.toThrow('--data-format: 3 is not 2 or 4');
-  await disk.writeFile(FILE, Buffer.from('{"format":6}'));
-  await expect(downgrade()).rejects.toThrow('has data format 6');
+  await disk.writeFile(FILE, Buffer.from('{"format":99}'));
+  await expect(downgrade()).rejects.toThrow('has data format 99');
 });

@@ -7,7 +7,7 @@ import type { CandidateRecord } from '../placement/members/automatic/candidate.j
 import type { Disk } from '../runtime/ports.js';
 import { formsOf, type LockedDirectory } from '../storage/locked-directory.js';
 import { Stamps } from '../storage/stamps.js';
-import { identityFileIn, passwordResetIn } from './member-identity.js';
+import { identityFileIn, passwordResetIn, refusalFileIn } from './member-identity.js';
 
 export interface JoinRecord extends CandidateRecord {
   /** The cluster has admitted `memberId`, and the data of the removed member is being deleted. */
@@ -58,6 +58,6 @@ export async function discardMember(
   await disk.remove(identityFileIn(dataDir));
   for (const folder of [...formsOf(state), ...formsOf(log)]) await disk.clear(folder);
   await stamps.remove();
-  for (const file of [passwordResetIn(dataDir), keyFileIn(dataDir)]) await disk.remove(file);
+  for (const file of [passwordResetIn(dataDir), keyFileIn(dataDir), refusalFileIn(dataDir)]) await disk.remove(file);
   await writeJoinRecord(dataDir, disk, { memberId, peerUrls });
 }

@@ -8,6 +8,7 @@ import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
 import { downgraded, type Lineage, versionWith } from '../multiraft/transport/lineage.js';
+import { type Contradiction, ContradictionError } from '../multiraft/transport/place-check.js';
 import { fetchClusterPartitions, requestJoin } from '../placement/members/join.js';
 import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
@@ -45,6 +46,8 @@ export interface Identity {
    * records. Undefined until this release has started the member.
    */
   readonly lineage?: Lineage | undefined;
+  /** The --name of the latest start, which the member table on disk may lack after a crash. Earlier releases drop it. */
+  readonly name?: string;
   /** The phase of --force-new-cluster. `done` stays until the member starts without the flag. */
   readonly forcing?: 'applying' | 'installing' | 'cleaning' | 'done' | undefined;
 }
@@ -119,6 +122,11 @@ async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identit
   const identity = foundingIdentity(config, '');
   const requester = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
   const existing = await fetchClusterPartitions({ ...requester, addresses: othersIn(config), runtime });
+  if (existing === undefined && config.forceNewCluster === true) {
+    throw new ConfigError(
+      `--force-new-cluster: ${config.dataDir} has no data to recover: check --data-dir and that its volume is mounted, or give the flag to a member that has data. To found an empty cluster, remove the flag`,
+    );
+  }
   return existing === undefined || config.partitions !== 0 ? identity : { ...identity, ...existing };
 }
 
@@ -163,7 +171,7 @@ export async function identify(
   const stored = await runtime.disk.readFile(file);
   if (stored !== undefined) {
     const identity = parse(file, stored, config);
-    await checkNotRefused(config.dataDir, runtime);
+    await checkNotRefused(config.dataDir, identity, runtime);
     checkPartitions(config, identity);
     if (config.grows === true && !identity.grows)
       runtime.logger.warn(
@@ -229,18 +237,35 @@ export async function recordChange(config: NodeConfig, runtime: Runtime, identit
   if (!identity.changed) await writeIdentity(config, runtime, { ...identity, changed: true });
 }
 
-const refusalFileIn = (dataDir: string): string => `${dataDir}/member/refused`;
+export const refusalFileIn = (dataDir: string): string => `${dataDir}/member/refused`;
 
 /**
- * Marks the data as a second bootstrap of a cluster that is still running. The data is kept, but later starts refuse to
- * serve it.
+ * Keeps the data, but makes later starts refuse to serve it. Without a contradiction, the data is a second bootstrap of
+ * a cluster that is still running.
  */
-export const markRefused = (dataDir: string, { disk }: Runtime): Promise<void> =>
-  disk.writeFile(refusalFileIn(dataDir), Buffer.alloc(0));
+export const markRefused = (dataDir: string, { disk }: Runtime, contradiction?: Contradiction): Promise<void> =>
+  disk.writeFile(refusalFileIn(dataDir), Buffer.from(contradiction ? `${JSON.stringify(contradiction)}\n` : ''));
 
-async function checkNotRefused(dataDir: string, { disk }: Runtime): Promise<void> {
+function parseContradiction(bytes: Uint8Array): Contradiction | undefined {
+  try {
+    const { reason, isReplaceable } = JSON.parse(Buffer.from(bytes).toString()) as Partial<Contradiction>;
+    return typeof reason === 'string' ? { reason, isReplaceable: isReplaceable === true } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+async function checkNotRefused(dataDir: string, identity: Identity, { disk }: Runtime): Promise<void> {
   const file = refusalFileIn(dataDir);
-  if (!(await disk.exists(file))) return;
+  const stored = await disk.readFile(file);
+  if (stored === undefined) return;
+  const found = parseContradiction(stored);
+  if (found !== undefined) {
+    const { clusterId, memberId, lineage } = identity;
+    const reason = `${found.reason}. To serve this data anyway, delete ${file}`;
+    const owner = { clusterId, memberId, incarnationId: lineage?.incarnation ?? 0n };
+    throw new ContradictionError({ ...found, reason }, owner);
+  }
   throw new ConfigError(
     `cluster incarnation mismatch: ${dataDir} holds a second bootstrap of a cluster that still includes this member. Start the member with its original volume. If that is lost, replace the member with "kvctl member remove" and "kvctl member add", and start it with an empty data directory and --initial-cluster-state existing. To serve this data anyway, delete ${file}`,
   );
@@ -387,6 +412,7 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     foundsRules: record.foundsRules ?? false,
     origin: record.origin ?? '',
     lineage: parseLineage(record),
+    ...(typeof record.name === 'string' && { name: record.name }),
     ...(record.forcing === undefined ? {} : { forcing: record.forcing }),
   };
 }

@@ -5,7 +5,9 @@ import { type Identity, markRefused, writeIdentity } from '../data-directory/mem
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { Admission, type Replicas } from '../multiraft/transport/admission.js';
-import { queryStanding } from '../multiraft/transport/member-query.js';
+import { type MemberReport, queryStanding } from '../multiraft/transport/member-query.js';
+import { type Contradiction, ContradictionError, PlaceCheck } from '../multiraft/transport/place-check.js';
+import { checkAddress } from '../placement/members/address-check.js';
 import { MembershipWatcher } from '../placement/members/membership-watcher.js';
 import { VersionProposer } from '../placement/members/version-proposer.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -45,27 +47,70 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
     },
     onRemoved,
   });
-  const asker = { clusterId, memberId: self, peerUrls: config.advertisePeerUrls };
-  const addresses = (): string[] => watcher.peers().flatMap((peer) => peer.addresses);
-  const admission = new Admission({
-    self,
-    dataDir: config.dataDir,
-    recorded: identity.lineage,
-    replicas: replicasOf(options),
-    runtime,
-    ask: () => queryStanding(runtime, addresses(), asker),
-    save: (lineage) => record({ lineage }),
-    markRefused: () => markRefused(config.dataDir, runtime),
-    fail,
-  });
+  const admission = admissionOf(options, watcher, record);
   host.transport.admitBy(admission);
   system.onVisible(() => watcher.follow());
   followVersion(options, admission);
   return watcher;
 }
 
+type IdentityWriter = (change: Partial<Identity>) => Promise<void>;
+
+/** Creates the checks by which the member proves its place in the cluster (docs/design/incarnations.md). */
+function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatcher, record: IdentityWriter): Admission {
+  const { config, runtime, identity, host, system } = options;
+  const { clusterId, memberId: self, name: formerName } = identity;
+  const { name, dataDir } = config;
+  const replicas = replicasOf(options);
+  const incarnation = (): bigint => admission.lineage.incarnation;
+  const asker = { clusterId, memberId: self, peerUrls: config.advertisePeerUrls };
+  const addresses = (): string[] => watcher.peers().flatMap((peer) => peer.addresses);
+  const ask = (): Promise<MemberReport[]> => queryStanding(runtime, addresses(), asker);
+  const errorOf = (contradiction: Contradiction): Error =>
+    new ContradictionError(contradiction, { clusterId, memberId: self, incarnationId: incarnation() });
+  let marked: Promise<unknown> | undefined;
+  const stop = (contradiction: Contradiction, isLasting: boolean): void => {
+    // A closed node no longer holds the lock of its data directory.
+    if (admission.isClosed) return;
+    // If the mark cannot be written, the next start is checked like this one.
+    if (isLasting) marked ??= markRefused(dataDir, runtime, contradiction).catch(() => {});
+    host.fail(errorOf(contradiction));
+  };
+  const mayLoseEnd = config.unsafeNoFsync;
+  const place = new PlaceCheck({ self, dataDir, system, groups: [...host.groups], incarnation, mayLoseEnd, stop });
+  const checkData = async (): Promise<void> => {
+    const { members } = system.store.memberTable;
+    const check = { config, runtime, clusterId, incarnation: incarnation(), self, formerName, members, ask };
+    const contradiction = await checkAddress(check);
+    if (contradiction !== undefined) throw errorOf(contradiction);
+    if (!place.isSoleVoter) return;
+    // The flags may name members that an older copy of the data does not know.
+    const named = config.initialCluster.flatMap((m) => (m.name === name ? [] : m.peerUrls.map(addressOf)));
+    for (const { lineage } of await queryStanding(runtime, named, asker))
+      if (lineage !== undefined && admission.fits(lineage)) place.examine(lineage);
+  };
+  const admission: Admission = new Admission({
+    self,
+    dataDir,
+    recorded: identity.lineage,
+    replicas,
+    runtime,
+    ask,
+    save: (lineage) => record({ lineage }),
+    markRefused: () => markRefused(dataDir, runtime),
+    place,
+    beforeStart: async () => {
+      if (!replicas.isBlank()) await checkData();
+      if (formerName !== name && !admission.isClosed) await record({ name });
+    },
+    written: async () => marked,
+    fail: (error) => host.fail(error),
+  });
+  return admission;
+}
+
 /** Serializes updates of the identity file, so that no update overwrites another. */
-function identityWriter(options: ClusterMembershipOptions): (change: Partial<Identity>) => Promise<void> {
+function identityWriter(options: ClusterMembershipOptions): IdentityWriter {
   const { config, runtime } = options;
   let { identity } = options;
   let written = Promise.resolve();

@@ -1,5 +1,5 @@
 // Runs a member with automatic membership (docs/design/joining.md): it founds or joins a cluster, serves as a node, and
-// with a cluster size it waits after its removal until it is wanted again.
+// joins again if its data is out of date. With a cluster size it waits after its removal until it is wanted again.
 
 import type { NodeConfig } from '../config.js';
 import { discardMember, joinRecordIn, readJoinRecord, writeJoinRecord } from '../data-directory/join-record.js';
@@ -7,6 +7,7 @@ import { foundingIdentity, type Identity } from '../data-directory/member-identi
 import { invariant, RemovedError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import type { MultiRaft } from '../multiraft/host.js';
+import { ContradictionError } from '../multiraft/transport/place-check.js';
 import { Candidate, type Entry, type FormerMember } from '../placement/members/automatic/candidate.js';
 import { JoinChannel } from '../placement/members/automatic/channel.js';
 import { MembershipManager } from '../placement/members/automatic/manager.js';
@@ -88,14 +89,29 @@ class ManagedMember {
   async #run(): Promise<void> {
     await this.#finishDiscarding();
     while (!this.#isStopped) {
+      let former: FormerMember;
       try {
         return await this.#serve();
       } catch (error) {
-        if (!(error instanceof RemovedError) || this.#settings.size === undefined) throw error;
+        former = this.#memberToReplace(error);
       }
       this.#onKeyChange = undefined;
-      if (!this.#isStopped) await this.#rejoin();
+      if (!this.#isStopped) await this.#rejoin(former);
     }
+  }
+
+  /** Returns the member that this node may replace after it has stopped with `error`. Otherwise throws that error. */
+  #memberToReplace(error: unknown): FormerMember {
+    const { logger } = this.#runtime;
+    // With --force-new-cluster, the operator counts on this data.
+    if (error instanceof ContradictionError && error.isReplaceable && this.#config.forceNewCluster !== true) {
+      logger.warn({ reason: error.message }, 'this data cannot be served; joining the cluster as a new member');
+      return error.owner;
+    }
+    if (!(error instanceof RemovedError) || this.#settings.size === undefined) throw error;
+    invariant(this.#member !== undefined, 'a member without an identity was removed');
+    logger.info({}, 'this member was removed; it joins again when --cluster-size-file includes its ordinal');
+    return this.#member();
   }
 
   /** Runs one node until it stops. Rejects with the reason if it stops by itself. */
@@ -134,10 +150,11 @@ class ManagedMember {
   }
 
   #manage(services: NodeServices, host: MultiRaft, identity: Identity): MembershipManager {
-    const { clusterId, memberId: self, partitions, grows, joined, members } = identity;
+    const { clusterId, memberId: self, partitions, grows, joined, members, origin } = identity;
     const { router, runtime, membership } = services;
     const { admission } = host.transport;
-    this.#member = () => ({ clusterId, memberId: self, incarnationId: admission?.lineage.incarnation ?? 0n });
+    invariant(admission?.place !== undefined, 'a managed member does not check its peers');
+    this.#member = () => ({ clusterId, memberId: self, incarnationId: admission.lineage.incarnation });
     this.#manager = new MembershipManager({
       clusterId,
       self,
@@ -150,6 +167,8 @@ class ManagedMember {
       router,
       membership,
       channel: new JoinChannel(runtime, this.#settings.tokens),
+      place: admission.place,
+      isRestored: origin !== '',
       isConnected: (id) => id === self || host.peer(id)?.up === true,
       handOver: () => host.handOver(),
       fail: (error) => host.fail(error),
@@ -178,17 +197,14 @@ class ManagedMember {
     return entry;
   }
 
-  /** Rule M17: keeps the removed member's data until its cluster has admitted the node again, which takes a quorum. */
-  async #rejoin(): Promise<void> {
+  /** Rule M17: keeps the former member's data until its cluster has admitted the node again, which takes a quorum. */
+  async #rejoin(former: FormerMember): Promise<void> {
     const { logger } = this.#runtime;
-    invariant(this.#member !== undefined, 'a member without an identity was removed');
-    const former = this.#member();
-    logger.info({}, 'this member was removed; it joins again when --cluster-size-file includes its ordinal');
     await this.#underLock(async (directory) => {
       const { memberId } = await this.#findCluster(former);
       logger.warn(
         { dataDir: directory.dataDir },
-        'admitted with a new member ID; deleting the data of the removed member',
+        'admitted with a new member ID; deleting the data of the former member',
       );
       await discardMember(directory, { memberId, peerUrls: this.#config.advertisePeerUrls });
     });

@@ -16,6 +16,7 @@ import {
   merged,
 } from './lineage.js';
 import type { MemberReport } from './member-query.js';
+import type { PlaceCheck } from './place-check.js';
 
 /** What admission needs to know about the member's replicas. */
 export interface Replicas {
@@ -41,6 +42,12 @@ export interface AdmissionOptions {
   readonly save: (lineage: Lineage) => Promise<void>;
   /** Durably marks the data directory, so that later starts with it are refused. */
   readonly markRefused: () => Promise<void>;
+  /** Without it, an older copy of this member's data is admitted. */
+  readonly place?: PlaceCheck;
+  /** Runs before the member listens. Rejects with ConfigError if it must not start. */
+  readonly beforeStart?: () => Promise<void>;
+  /** Resolves when no write to the member's files is in flight. */
+  readonly written?: () => Promise<unknown>;
   /** Stops the member with a fatal error. */
   readonly fail: (error: unknown) => void;
 }
@@ -116,6 +123,14 @@ export class Admission {
     return this.#lineage;
   }
 
+  get place(): PlaceCheck | undefined {
+    return this.#options.place;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
   get #directoryId(): bigint {
     return this.#lineage.directories.get(this.#options.self) ?? 0n;
   }
@@ -133,6 +148,7 @@ export class Admission {
   /** Call before the member connects to any peer. Rejects with ConfigError or RemovedError if it must not start. */
   async prepare(): Promise<void> {
     if (this.#isUndecided) await this.#queryPeers();
+    await this.#options.beforeStart?.();
     if (this.#saved !== this.#lineage) this.#saving ??= this.#save();
     if ((await this.#saving) === false && this.#saveError !== undefined) throw this.#saveError;
   }
@@ -140,6 +156,7 @@ export class Admission {
   async close(): Promise<void> {
     this.#closed = true;
     await this.#saving;
+    await this.#options.written?.();
   }
 
   describe(to: NodeId): PeerLineageInit {
@@ -155,6 +172,7 @@ export class Admission {
       blank: replicas.isBlank(),
       toMemberId: to,
       published: replicas.hasPublished(to),
+      ...this.place?.describe(to),
     };
   }
 
@@ -169,10 +187,10 @@ export class Admission {
   /**
    * Returns the reason to refuse a peer, or undefined if Raft messages may be exchanged after `merge`. On a conflict, a
    * member without data adopts the peer's lineage (the identity of its bootstrap) if it can, and a member that has lost
-   * its data stops.
+   * all or some of its data stops.
    */
   examine(peer: PeerLineage | undefined): string | undefined {
-    if (this.fits(peer)) return undefined;
+    if (this.fits(peer)) return peer && this.place?.examine(peer);
     if (peer === undefined) this.#queryEarlierRelease();
     else if (this.#mustStop(peer)) this.#stop(peer);
     else if (this.#mayAdoptLineage) this.#adoptLineage(lineageOf(peer));
@@ -184,7 +202,9 @@ export class Admission {
   /** Merges an admitted peer's lineage into this member's. The peer's messages must wait for `saving`. */
   merge(peer: PeerLineage | undefined): void {
     invariant(this.fits(peer), 'cannot merge the lineage of a different cluster bootstrap');
-    if (peer !== undefined) this.#change(merged(this.#lineage, lineageOf(peer)));
+    if (peer === undefined) return;
+    this.place?.admitted(peer.memberId);
+    this.#change(merged(this.#lineage, lineageOf(peer)));
   }
 
   /** Records the incarnation, the random ID of this bootstrap, and the cluster version that the system group has applied. */

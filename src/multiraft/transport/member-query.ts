@@ -6,6 +6,14 @@ import type { Runtime } from '../../runtime/ports.js';
 
 const RESPONSE_TIMEOUT_MS = 2_000;
 
+export function decodeOrEmpty(bytes: Uint8Array): Frame {
+  try {
+    return Frame.decode(bytes);
+  } catch {
+    return Frame.empty();
+  }
+}
+
 /** Resolves to the response of the node at `address`; undefined when none comes in time. */
 export function queryMember(
   runtime: Pick<Runtime, 'network' | 'timers'>,
@@ -25,13 +33,7 @@ export function queryMember(
     };
     const timer = runtime.timers.after(RESPONSE_TIMEOUT_MS, () => end(undefined));
     link.onClose(() => end(undefined));
-    link.onFrame((bytes) => {
-      try {
-        end(Frame.decode(bytes).answer);
-      } catch {
-        end(undefined);
-      }
-    });
+    link.onFrame((bytes) => end(decodeOrEmpty(bytes).answer));
     link.send(Frame.encode({ query: { ...query, knowsGrowing: true }, lineage }));
   });
 }

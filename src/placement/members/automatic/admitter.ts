@@ -6,10 +6,13 @@ import { errors, RpcError } from '../../../errors.js';
 import { limits } from '../../../limits.js';
 import { MemberAction } from '../../../mvcc/tables/member-table.js';
 import type { NodeId } from '../../../raft/raft-types.js';
+import type { Absences } from './absences.js';
 import { addressesOf } from './channel.js';
 import { commitChange, type MemberContext } from './member-context.js';
 
 const REASONS_MAX = 256;
+/** Election timeouts after which a disconnected learner no longer keeps others from joining. */
+const ABSENT_TIMEOUTS = 10;
 const HOLDS_LOST_WRITES =
   'a partition recovery removed this member, so its data may be the only copy of acknowledged writes: save it if needed with "kvctl snapshot save FILE --data-dir DIR --accept-data-loss", then restart with an empty data directory';
 
@@ -17,16 +20,15 @@ const nameOf = ({ ID, name }: Member): string => `member ${ID.toString(16)} (${J
 
 export class Admitter {
   readonly #context: MemberContext;
-  readonly #isAbsent: (id: NodeId) => boolean;
+  readonly #absences: Absences;
   readonly #fail: (error: unknown) => void;
   readonly #busy = new Set<NodeId>();
   /** The outcome of the latest attempt for each candidate. */
   readonly #reasons = new Map<NodeId, string>();
 
-  /** `isAbsent` says whether a learner has been disconnected for so long that others should not wait for it. */
-  constructor(context: MemberContext, isAbsent: (id: NodeId) => boolean, fail: (error: unknown) => void) {
+  constructor(context: MemberContext, absences: Absences, fail: (error: unknown) => void) {
     this.#context = context;
-    this.#isAbsent = isAbsent;
+    this.#absences = absences;
     this.#fail = fail;
   }
 
@@ -52,7 +54,7 @@ export class Admitter {
     return this.#reasons.get(memberId) ?? '';
   }
 
-  async #admit({ memberId, name, peerUrls, removed }: JoinCandidate, term: number): Promise<string> {
+  async #admit({ memberId, name, peerUrls, removed, replaces }: JoinCandidate, term: number): Promise<string> {
     const context = this.#context;
     const { router, channel, clusterId, config, runtime } = context;
     if (memberId === 0n || addressesOf(peerUrls).length < peerUrls.length) return 'the join request is invalid';
@@ -72,7 +74,13 @@ export class Admitter {
     const namesake = members.find((m) => m.name === name);
     if (namesake !== undefined)
       return `${nameOf(namesake)} has the same name but other peer URLs: remove it, or choose another --name`;
-    const absent = members.filter((m) => m.isLearner && this.#isAbsent(m.ID)).length;
+    // M19: a ready newcomer lets the operator stop the next machine. With a size file, a member returns under its name.
+    const [down] = this.#absences.downVoters;
+    if (down !== undefined && !replaces && context.settings.size === undefined) {
+      await this.#absences.removeDeadVoter(term);
+      return `${nameOf(down)} is down and still votes: start it, or run "kvctl member remove ${down.ID.toString(16)}"; otherwise this node takes its place after --replace-after`;
+    }
+    const absent = members.filter((m) => m.isLearner && this.#absences.timeoutsOf(m.ID) >= ABSENT_TIMEOUTS).length;
     const learnersMax = (config.learnersMax ?? limits.learnersMax) + absent;
     // It is added without its name: peers refuse a member that has a name but no log entries, as one that lost its data.
     const learner = { ID: memberId, peerURLs: peerUrls, isLearner: true };

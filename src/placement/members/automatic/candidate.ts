@@ -13,8 +13,9 @@ import {
 } from '../../../../proto/gen/peer.js';
 import { addressOf, type NodeConfig } from '../../../config.js';
 import { ConfigError } from '../../../errors.js';
+import { decodeOrEmpty } from '../../../multiraft/transport/member-query.js';
 import type { Link, Listener, Runtime } from '../../../runtime/ports.js';
-import { sleep } from '../../../runtime/sleep.js';
+import { AGAIN, retry } from '../../../runtime/retry.js';
 import {
   addressesOf,
   type ClusterKey,
@@ -34,6 +35,8 @@ export interface CandidateRecord {
   readonly peerUrls: readonly string[];
   /** Invariant: while it is set, the node promises no other proposal and enters no other cluster. */
   readonly promise?: FoundingProposal | undefined;
+  /** The node has seen a member with its peer URL in the cluster, so it does not make the cluster larger. */
+  readonly replaces?: boolean;
 }
 
 export type FormerMember = ClusterKey & Pick<JoinMember, 'memberId'>;
@@ -45,7 +48,10 @@ export interface Entry extends Pick<JoinMember, 'clusterId' | 'memberId' | 'part
 }
 
 export interface CandidateOptions {
-  readonly config: Pick<NodeConfig, 'name' | 'listenPeerUrls' | 'advertisePeerUrls' | 'electionMs' | 'partitions'>;
+  readonly config: Pick<
+    NodeConfig,
+    'name' | 'listenPeerUrls' | 'advertisePeerUrls' | 'electionMs' | 'partitions' | 'forceNewCluster'
+  >;
   readonly settings: JoinSettings;
   readonly runtime: Runtime;
   /** The partitions of a cluster that this node founds as the coordinator. */
@@ -68,6 +74,9 @@ const REPEATED_LOG_MS = 30_000;
 
 const KNOWS_CLUSTER =
   'a cluster exists, but none of its members responds: start them, and check --join. If its data is lost for good, restart all members with empty data directories';
+
+const NOTHING_TO_RECOVER =
+  'this node has no data to recover, so it founds no cluster: give --force-new-cluster to a member that has data (recoverFrom in the Helm chart), or remove the flag to found an empty cluster';
 
 type Round = ReadonlyMap<string, JoinResponse | JoinFailure>;
 
@@ -129,14 +138,15 @@ export class Candidate {
     try {
       for (const url of config.listenPeerUrls)
         listeners.push(await runtime.network.listen(addressOf(url), (link) => this.#accept(link)));
-      while (!isStopped()) {
+      const attempt = async (): Promise<Entry | typeof AGAIN> => {
+        await this.#saving;
         const outcome = await this.#round();
         if (typeof outcome !== 'string') return outcome;
         this.#report(outcome);
-        await sleep(runtime.timers, config.electionMs / ROUNDS_PER_TIMEOUT);
-        await this.#saving;
-      }
-      return undefined;
+        return AGAIN;
+      };
+      const policy = { pauseMs: config.electionMs / ROUNDS_PER_TIMEOUT, retries: () => false };
+      return await retry(runtime, policy, attempt, { until: isStopped });
     } finally {
       this.#mayPromise = false;
       await Promise.all(listeners.map((listener) => listener.close()));
@@ -157,6 +167,8 @@ export class Candidate {
       this.#wanted = 0n;
       return `the cluster size is ${size}, which leaves no place for ${config.name}`;
     }
+    // Before the lookup, which may take longer than an address is remembered.
+    this.#forgetAddresses();
     const seeds = await settings.seeds();
     this.#learn(promise?.members[0]?.peerUrls ?? []);
     const request = { candidate: this.#self(), proposal: this.#proposal };
@@ -174,15 +186,19 @@ export class Candidate {
     const obstacle = seeds.problem ?? firstFailure(round);
     // A node that responds unusably may be a running member, so do not suggest that the cluster is lost.
     if ([...round.values()].some((r) => typeof r === 'string' && r !== 'silent')) return firstFailure(round) ?? '';
+    if (config.forceNewCluster === true) return NOTHING_TO_RECOVER;
     // What other nodes have seen is not remembered, or it would outlive a restart of all of them, one at a time.
     if (this.#knowsCluster || responsesOf(round).some((r) => r.knowsCluster))
       return withDetail(KNOWS_CLUSTER, obstacle);
     return obstacle ?? this.#found(round, seeds.addresses, proposal);
   }
 
-  #targets(seeds: readonly string[]): string[] {
+  #forgetAddresses(): void {
     const oldestMs = this.#now() - FORGET_TIMEOUTS * this.#options.config.electionMs;
     for (const [address, atMs] of this.#learned) if (atMs < oldestMs) this.#learned.delete(address);
+  }
+
+  #targets(seeds: readonly string[]): string[] {
     return [...new Set([...seeds, ...this.#learned.keys()])];
   }
 
@@ -225,7 +241,7 @@ export class Candidate {
     }
     const withStatus = (status: number): JoinMember | undefined => members.find((m) => m.status === status);
     if (withStatus(JoinStatus.spent) !== undefined) {
-      this.#store(this.#newRecord());
+      this.#store({ ...this.#newRecord(), replaces: true });
       return 'the cluster has removed the member ID of this node; retrying with a new ID';
     }
     const found = withStatus(JoinStatus.founder) ?? withStatus(JoinStatus.admitted);
@@ -238,8 +254,11 @@ export class Candidate {
         members: found.members,
         joined: found.status !== JoinStatus.founder,
       };
+    const urls = members.flatMap((m) => m.members.flatMap(({ peerUrls }) => peerUrls));
+    if (this.#record.replaces !== true && urls.some((url) => config.advertisePeerUrls.includes(url)))
+      this.#store({ ...this.#record, replaces: true });
     if (!isSurplus(config.name, settings.size?.())) this.#wanted = clusterId;
-    const noLeader = `waiting for the leader of cluster ${hex(clusterId)}, which needs a quorum of members with data`;
+    const noLeader = `waiting for the leader of cluster ${hex(clusterId)}, which needs a quorum of members with data: start them, or, if their data is lost, recover one that has data with --force-new-cluster (recoverFrom in the Helm chart)`;
     return members.find((m) => m.reason !== '')?.reason ?? withDetail(noLeader, failure);
   }
 
@@ -304,7 +323,8 @@ export class Candidate {
       removed: former?.memberId ?? 0n,
       name: config.name,
       peerUrls: [...config.advertisePeerUrls],
-      expected: expectedFounders(settings),
+      expected: config.forceNewCluster === true ? 0 : expectedFounders(settings),
+      replaces: this.#record.replaces === true,
       clusterId: this.#wanted,
     };
   }
@@ -344,12 +364,4 @@ export class Candidate {
 function isAbandoned({ clusterId, members }: FoundingProposal, round: Round): boolean {
   const response = round.get(addressesOf(members[0]?.peerUrls ?? [])[0] ?? '');
   return typeof response === 'object' && (response.member ?? response.proposal)?.clusterId !== clusterId;
-}
-
-function decodeOrEmpty(bytes: Uint8Array): Frame {
-  try {
-    return Frame.decode(bytes);
-  } catch {
-    return Frame.empty();
-  }
 }

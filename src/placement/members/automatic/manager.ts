@@ -1,26 +1,22 @@
 // Automatic membership on a running member: responds to candidates, promotes itself, removes surplus members while it
 // leads, and delays its own stop while that would cost a quorum.
 
-import type {
-  JoinCandidate,
-  JoinMemberInit,
-  JoinRequest,
-  MemberAnswerInit,
-  SignedMessage,
-} from '../../../../proto/gen/peer.js';
+import type { JoinCandidate, JoinMemberInit, MemberAnswerInit, SignedMessage } from '../../../../proto/gen/peer.js';
 import type { Member } from '../../../../proto/gen/rpc.js';
-import { errors, RpcError } from '../../../errors.js';
+import { RpcError } from '../../../errors.js';
 import { MemberAction } from '../../../mvcc/tables/member-table.js';
 import { votingMembers } from '../../../mvcc/tables/region-checks.js';
-import type { NodeId } from '../../../raft/raft-types.js';
+import { NO_NODE, type NodeId } from '../../../raft/raft-types.js';
 import type { Timer } from '../../../runtime/ports.js';
+import { isRequestFailure, retry } from '../../../runtime/retry.js';
 import { sleep } from '../../../runtime/sleep.js';
 import type { Membership } from '../membership.js';
+import { Absences } from './absences.js';
 import { Admitter } from './admitter.js';
 import { JoinStatus, StopPhase } from './channel.js';
 import { commitChange, type MemberContext, queryMembers } from './member-context.js';
-import { mustStay, nextSurplus, type Presence } from './scale-down.js';
-import { checkSeeds } from './seed-check.js';
+import { mostReducedRule, mustStay, nextSurplus, type Presence } from './scale-down.js';
+import { checkSeeds, compareWith } from './seed-check.js';
 import { isSurplus, numberingProblem } from './settings.js';
 
 export interface ManagerOptions extends MemberContext {
@@ -34,8 +30,6 @@ export interface ManagerOptions extends MemberContext {
   readonly fail: (error: unknown) => void;
 }
 
-/** Election timeouts after which a disconnected learner no longer keeps others from joining. */
-const ABSENT_TIMEOUTS = 10;
 /** Election timeouts after which a member that has never run is removed. It has no name, and so no ordinal. */
 const ABANDONED_TIMEOUTS = 60;
 const RETRIES_PER_TIMEOUT = 4;
@@ -46,14 +40,16 @@ const REPEAT_TIMEOUTS = 60;
 /** Election timeouts after which a learner reports why it is not promoted. */
 const SLOW_PROMOTION_TIMEOUTS = 10;
 
+/** A partition with fewer replicas tolerates no failure. */
+const TOLERANT_REPLICAS_MIN = 3;
+
 const NOT_REMOVED = 'a surplus member cannot be removed yet';
 
 export class MembershipManager {
   readonly #options: ManagerOptions;
   readonly #admitter: Admitter;
   readonly #timer: Timer;
-  /** For each disconnected member, the election timeouts that it has been so. */
-  #absences = new Map<NodeId, number>();
+  readonly #absences: Absences;
   #stopPhase: number = StopPhase.running;
   /** Members that have announced their stop since this member last queried them. */
   readonly #stopping = new Set<NodeId>();
@@ -68,7 +64,8 @@ export class MembershipManager {
 
   constructor(options: ManagerOptions) {
     this.#options = options;
-    this.#admitter = new Admitter(options, (id) => (this.#absences.get(id) ?? 0) >= ABSENT_TIMEOUTS, options.fail);
+    this.#absences = new Absences(options);
+    this.#admitter = new Admitter(options, this.#absences, options.fail);
     this.#timer = options.runtime.timers.every(options.config.electionMs, () => this.#tick());
   }
 
@@ -82,13 +79,16 @@ export class MembershipManager {
   }
 
   respond(message: SignedMessage): MemberAnswerInit {
-    return this.#options.channel.respond(message, (request) => ({ member: this.#describe(request) }));
+    return this.#options.channel.respond(message, ({ candidate, memberId, member }) => {
+      if (this.#table.members.has(memberId)) this.#stopping.add(memberId);
+      if (member !== undefined) compareWith(this.#options, member).catch(this.#options.fail);
+      return { member: this.#describe(candidate) };
+    });
   }
 
-  #describe({ candidate, memberId }: JoinRequest): JoinMemberInit {
-    const { clusterId, self, partitions, grows, founders, settings } = this.#options;
+  #describe(candidate?: JoinCandidate): JoinMemberInit {
+    const { clusterId, self, partitions, grows, founders, settings, router, place } = this.#options;
     const { members, incarnation } = this.#table;
-    if (members.has(memberId)) this.#stopping.add(memberId);
     const status = candidate === undefined ? JoinStatus.unknown : this.#statusOf(candidate);
     const asks = candidate?.clusterId === clusterId && status === JoinStatus.unknown;
     return {
@@ -105,6 +105,8 @@ export class MembershipManager {
       reason: asks ? this.#admitter.consider(candidate) : '',
       size: settings.size?.() ?? 0,
       stopPhase: this.#stopPhase,
+      voters: place.voters,
+      hasLeader: router.system.leadership.leader !== NO_NODE,
     };
   }
 
@@ -116,20 +118,27 @@ export class MembershipManager {
     return member?.isLearner === true ? JoinStatus.admitted : JoinStatus.unknown;
   }
 
-  /** Resolves once this member is no learner any more, or is being removed or closed. */
+  /** Call when the member knows a leader. Resolves once it may report ready, or is being removed or closed. */
   async promoteSelf(): Promise<void> {
-    const { self, runtime } = this.#options;
+    const { self, runtime, place, fail } = this.#options;
+    const checked = this.#checkSeeds().catch(fail);
+    // Any other member has just been confirmed by a quorum, and must not wait for unreachable seeds.
+    if (place.isSoleVoter) await checked;
     const slowAt = this.#ticks + SLOW_PROMOTION_TIMEOUTS;
-    while (!this.#closed && this.#table.members.get(self)?.isLearner === true && !this.#table.leaving.has(self)) {
-      try {
-        await this.#promote();
-        runtime.logger.info({}, 'this member has caught up and was promoted to a voter');
-      } catch (error) {
-        if (!(error instanceof RpcError) || errors.stopped.is(error)) throw error;
-        if (this.#ticks >= slowAt) this.#warn('this member is still a learner', error.message);
-        await this.#pause();
-      }
-    }
+    const onRetry = (error: unknown): void => {
+      if (this.#ticks >= slowAt) this.#warn('this member is still a learner', (error as RpcError).message);
+    };
+    const until = (): boolean =>
+      this.#closed || this.#table.members.get(self)?.isLearner !== true || this.#table.leaving.has(self);
+    const promote = async (): Promise<void> => {
+      await this.#promote();
+      runtime.logger.info({}, 'this member has caught up and was promoted to a voter');
+    };
+    await retry(runtime, { pauseMs: this.#pauseMs, retries: isRequestFailure, onRetry }, promote, { until });
+  }
+
+  #checkSeeds(): Promise<void> {
+    return checkSeeds(this.#options, () => this.#describe());
   }
 
   /**
@@ -146,15 +155,15 @@ export class MembershipManager {
   }
 
   #tick(): void {
-    const { router, settings, isConnected, fail } = this.#options;
-    const absent = [...this.#table.members.values()].filter(({ ID }) => !isConnected(ID));
-    this.#absences = new Map(absent.map(({ ID }) => [ID, (this.#absences.get(ID) ?? 0) + 1]));
-    if (++this.#ticks % REPEAT_TIMEOUTS === FIRST_CHECK_TIMEOUTS) checkSeeds(this.#options).catch(fail);
-    if (settings.size === undefined) return this.#warnIfOutgrown();
+    const { router, settings, fail } = this.#options;
+    this.#absences.tick();
+    if (++this.#ticks % REPEAT_TIMEOUTS === FIRST_CHECK_TIMEOUTS) this.#checkSeeds().catch(fail);
+    if (settings.size === undefined) this.#warnIfOutgrown();
     const { ready, term } = router.system.leadership;
     if (!ready || this.#isScaling) return;
     this.#isScaling = true;
-    this.#scaleDown(settings.size(), term)
+    const work = settings.size === undefined ? this.#dropReplacedVoter(term) : this.#scaleDown(settings.size(), term);
+    work
       .catch((error: unknown) => this.#removalFailed(error))
       .finally(() => {
         this.#isScaling = false;
@@ -172,6 +181,16 @@ export class MembershipManager {
     );
   }
 
+  /**
+   * A machine that is stopped after its replacement has joined leaves one voter too many. With an even number of voters,
+   * removing a dead one lets the cluster tolerate one more failure.
+   */
+  async #dropReplacedVoter(term: number): Promise<void> {
+    const { bootstrapExpect = 0 } = this.#options.settings;
+    const { length } = votingMembers(this.#table);
+    if (bootstrapExpect > 0 && length > bootstrapExpect && length % 2 === 0) await this.#absences.removeDeadVoter(term);
+  }
+
   /** Begins the removal of at most one member, and only after the previous removal is complete. */
   async #scaleDown(size: number, term: number): Promise<void> {
     const { self, runtime } = this.#options;
@@ -179,11 +198,11 @@ export class MembershipManager {
     const members = [...this.#table.members.values()];
     // A voter without a name is a founder that is late, unless the cluster has too many members.
     const isAbandoned = ({ ID, name, isLearner }: Member): boolean =>
-      name === '' && (isLearner || members.length > size) && (this.#absences.get(ID) ?? 0) >= ABANDONED_TIMEOUTS;
+      name === '' && (isLearner || members.length > size) && this.#absences.timeoutsOf(ID) >= ABANDONED_TIMEOUTS;
     let next = members.find(isAbandoned);
     const hasSurplus = members.some(({ name }) => isSurplus(name, size));
     this.#surplusTicks = hasSurplus ? this.#surplusTicks + 1 : 0;
-    if (next === undefined && hasSurplus && this.#mayScaleDown()) {
+    if (next === undefined && hasSurplus && this.#mayScaleDown(size)) {
       const connected = await queryMembers(this.#options, {});
       next = nextSurplus(members, connected.set(self, { size, stopPhase: this.#stopPhase }));
       if (next === undefined && this.#surplusTicks >= REPEAT_TIMEOUTS)
@@ -194,10 +213,24 @@ export class MembershipManager {
     runtime.logger.info({ name: next.name, member: next.ID.toString(16), size }, 'removing a surplus member');
   }
 
-  #mayScaleDown(): boolean {
-    const problem = numberingProblem([...this.#table.members.values()].map(({ name }) => name));
+  #mayScaleDown(size: number): boolean {
+    const names = [...this.#table.members.values()].map(({ name }) => name);
+    const problem = numberingProblem(names) ?? this.#placementProblem(size);
     if (problem !== undefined) this.#warn(NOT_REMOVED, problem);
     return problem === undefined;
+  }
+
+  /** Judges the final size and not the next step, because several members may ask for their removal at once. */
+  #placementProblem(size: number): string | undefined {
+    const { placement } = this.#options.router.system.store;
+    const rule = mostReducedRule(this.#table, placement, size);
+    if (rule === undefined || rule.kept >= Math.min(TOLERANT_REPLICAS_MIN, placement.replicationFactor))
+      return undefined;
+    const left = `at the size ${size}, the placement rule for ${rule.regions.join(', ')} keeps ${['no replica', 'one replica', 'two replicas'][rule.kept]}`;
+    if (rule.kept < 2)
+      return `${left}: raise the size again, change the rule with "kvctl placement", or remove the members with "kvctl member remove"`;
+    this.#warn('a placement rule will tolerate no failure after this scale-down', left);
+    return undefined;
   }
 
   /** Resolves when this member may stop: no quorum depends on it, it has been closed, or the timeout has passed. */
@@ -219,7 +252,7 @@ export class MembershipManager {
         break;
       }
       if (round === 0) runtime.logger.info({}, 'serving until this member is removed, or no quorum depends on it');
-      if (isSurplus(config.name, size) && !this.#table.leaving.has(self) && !isRemoving && this.#mayScaleDown()) {
+      if (isSurplus(config.name, size) && !this.#table.leaving.has(self) && !isRemoving && this.#mayScaleDown(size)) {
         isRemoving = true;
         void membership
           .remove(self)
@@ -230,7 +263,7 @@ export class MembershipManager {
       }
       // The leader decides with its own reading of the size, which may never be updated on a member that is stopping.
       await handOver();
-      await this.#pause();
+      await sleep(runtime.timers, this.#pauseMs);
     }
     this.#stopPhase = StopPhase.exiting;
   }
@@ -261,7 +294,7 @@ export class MembershipManager {
     this.#options.runtime.logger.warn({ reason }, message);
   }
 
-  #pause(): Promise<void> {
-    return sleep(this.#options.runtime.timers, this.#options.config.electionMs / RETRIES_PER_TIMEOUT);
+  get #pauseMs(): number {
+    return this.#options.config.electionMs / RETRIES_PER_TIMEOUT;
   }
 }

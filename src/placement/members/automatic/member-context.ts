@@ -4,6 +4,7 @@ import type { JoinRequestInit } from '../../../../proto/gen/peer.js';
 import type { Member, MemberInit } from '../../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../../config.js';
 import { limits } from '../../../limits.js';
+import type { PlaceCheck } from '../../../multiraft/transport/place-check.js';
 import { CommandKind } from '../../../mvcc/state-machine-types.js';
 import { encodeMemberChange, type MemberAction } from '../../../mvcc/tables/member-table.js';
 import type { NodeId } from '../../../raft/raft-types.js';
@@ -16,11 +17,17 @@ import type { JoinSettings } from './settings.js';
 export interface MemberContext {
   readonly clusterId: bigint;
   readonly self: NodeId;
-  readonly config: Pick<NodeConfig, 'name' | 'electionMs' | 'learnersMax'>;
+  readonly config: Pick<
+    NodeConfig,
+    'name' | 'dataDir' | 'advertisePeerUrls' | 'electionMs' | 'learnersMax' | 'replaceAfterMs'
+  >;
   readonly settings: JoinSettings;
   readonly runtime: Runtime;
   readonly router: Pick<Router, 'system' | 'inUse'>;
   readonly channel: JoinChannel;
+  readonly place: PlaceCheck;
+  /** Whether the cluster was restored from a snapshot. */
+  readonly isRestored: boolean;
   /** True for this member itself. */
   readonly isConnected: (id: NodeId) => boolean;
 }

@@ -1,6 +1,9 @@
 // Scale-down: which surplus member the leader removes, and whether a member that is told to stop may exit.
 
 import type { Member } from '../../../../proto/gen/rpc.js';
+import type { MemberTableView } from '../../../mvcc/tables/member-table.js';
+import { mayHold, votingMembers } from '../../../mvcc/tables/region-checks.js';
+import type { PlacementView } from '../../../mvcc/tables/registry.js';
 import type { NodeId } from '../../../raft/raft-types.js';
 import { StopPhase } from './channel.js';
 import { isSurplus, ordinalOf } from './settings.js';
@@ -27,6 +30,20 @@ export function nextSurplus<M extends Known>(
     .sort((a, b) => (ordinalOf(b.name) ?? 0) - (ordinalOf(a.name) ?? 0));
   const staying = members.filter((m) => !m.isLearner && !surplus.includes(m) && connected.has(m.ID));
   return surplus.find(({ ID }) => !connected.has(ID)) ?? (staying.length > size / 2 ? surplus[0] : undefined);
+}
+
+/** Of the placement rules that lose a voter at `size`, the one that keeps the fewest. Undefined if none loses one. */
+export function mostReducedRule(
+  table: Pick<MemberTableView, 'members' | 'leaving' | 'regions'>,
+  { regions }: Pick<PlacementView, 'regions'>,
+  size: number,
+): { readonly regions: readonly string[]; readonly kept: number } | undefined {
+  const reduced = [...regions.values()].flatMap((rule) => {
+    const inside = votingMembers(table).filter((id) => mayHold(rule, table.regions.get(id)));
+    const kept = inside.filter((id) => !isSurplus(table.members.get(id)?.name ?? '', size)).length;
+    return kept < inside.length ? [{ regions: rule.regions, kept }] : [];
+  });
+  return reduced.sort((a, b) => a.kept - b.kept)[0];
 }
 
 export interface StopView {
