@@ -200,6 +200,20 @@ describe('a release with the default values, under load', () => {
     expect(await memberIds()).toEqual(before);
   });
 
+  it('is recovered from its last pod after the loss of two volumes', async () => {
+    const image = { tag: 'second' };
+    await load.stop();
+    // A linearizable read makes the survivor catch up.
+    await pod(2).exec('kvctl', '--command-timeout=45s', 'get', '', '--from-key', '--limit=1');
+    await Promise.all([pod(0).kill(), pod(1).kill()]);
+    await kubectl('delete', '--wait=false', ...[0, 1].flatMap((i) => [`pvc/data-hexkeep-${i}`, `pod/hexkeep-${i}`]));
+    await waitFor('the empty pods to wait', () => kubelet.log.includes('needs a quorum of members with data'));
+    await helm.upgrade(namespace, { image, recoverFrom: 'hexkeep-2' });
+    await restartAll();
+    load.start();
+    await expectUpgrade({ image });
+  });
+
   it('grows again on the volumes of the removed members', () => expectScaling(5, { image: { tag: 'second' } }));
 
   it('shrinks and is upgraded in one step', () => expectUpgrade({ image: { tag: 'third' } }));

@@ -109,6 +109,7 @@ const VALUE_SETS: readonly ValueSet[] = [
     },
     flags: ['--listen-peer-urls=http://[::]:2380', '--zone=a'],
   },
+  { name: 'recovery', values: { recoverFrom: 'hexkeep-2' }, flags: ['--name=$(POD_NAME)'] },
   { name: 'maintenance', values: { maintenance: true }, flags: [] },
 ];
 
@@ -133,7 +134,9 @@ const MISTAKES: readonly [values: object, message: string][] = [
   [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, 'selects the pods'],
   [{ extraArgs: ['--data-dir=/a'] }, 'must not contain --data-dir'],
   [{ extraArgs: ['--bootstrap-expect=1'] }, 'must not contain --bootstrap-expect'],
-  [{ extraArgs: ['--force-new-cluster'] }, 'needs replicas=1'],
+  [{ extraArgs: ['--force-new-cluster'] }, 'set recoverFrom'],
+  [{ replicas: 1, recoverFrom: 'hexkeep-2' }, 'do not lower replicas'],
+  [{ maintenance: true, recoverFrom: 'hexkeep-2' }, 'no effect with maintenance'],
 ];
 
 const folder = temporaryFolder('chart');

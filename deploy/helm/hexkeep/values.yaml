@@ -42,6 +42,11 @@ leaveTimeoutSeconds: 180
 # Delete all pods after each change of this value, because a rolling update needs a quorum.
 maintenance: false
 
+# After most volumes are lost: the name of a pod that still has its data, such as hexkeep-2. It becomes a cluster of its
+# own with --force-new-cluster, and the empty pods join it. Writes that it lacks are LOST. Never set this while the
+# cluster has a quorum. Delete all pods after setting it, and unset it when they are ready.
+recoverFrom: ""
+
 zone:
   # Where --zone comes from:
   #   podLabel  the pod's label, which Kubernetes 1.35 and later copy from the node

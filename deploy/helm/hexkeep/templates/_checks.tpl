@@ -64,7 +64,20 @@
 {{- fail (printf "extraArgs must not contain %s, which conflicts with the flags that the chart sets" $flag) -}}
 {{- end -}}
 {{- if and (eq $flag "--force-new-cluster") (gt (int $.Values.replicas) 1) -}}
-{{- fail "--force-new-cluster needs replicas=1: otherwise every member would become a cluster of its own" -}}
+{{- fail "--force-new-cluster in extraArgs would make every member with data a cluster of its own: keep replicas as it is, and set recoverFrom to the name of one pod that has its data" -}}
+{{- end -}}
+{{- end -}}
+
+{{- with .Values.recoverFrom -}}
+{{- $pods := list -}}
+{{- range until (int $.Values.replicas) -}}
+{{- $pods = append $pods (printf "%s-%d" $name .) -}}
+{{- end -}}
+{{- if not (has . $pods) -}}
+{{- fail (printf "recoverFrom must be one of the pods %s: do not lower replicas, which would stop the pod that has the data" (join ", " $pods)) -}}
+{{- end -}}
+{{- if $.Values.maintenance -}}
+{{- fail "recoverFrom has no effect with maintenance=true" -}}
 {{- end -}}
 {{- end -}}
 

@@ -90,7 +90,16 @@ spec:
           {{- if .Values.maintenance }}
           command: [sleep, infinity]
           {{- else }}
+          {{- with .Values.recoverFrom }}
+          # All pods share this template, but only one may get the flag.
+          command:
+            - sh
+            - -c
+            - 'if [ "$POD_NAME" = {{ . }} ]; then set -- "$@" --force-new-cluster; fi; exec kvd "$@"'
+            - kvd
+          {{- else }}
           command: [kvd]
+          {{- end }}
           args:
             {{- include "hexkeep.flags" . | nindent 12 }}
             {{- range .Values.extraArgs }}
