@@ -13,6 +13,7 @@ import {
   MEMBER_FAULTS,
   OPERATION_FAULTS,
   ROUTING_FAULTS,
+  VOLUME_FAULTS,
   WRITE_FAULTS,
 } from './types.js';
 
@@ -71,6 +72,8 @@ const SHAPES: Readonly<Record<FaultKind, Shape>> = {
   replaceChain: { weight: 1, forMs: [0, 0] },
   maintain: { weight: 4, forMs: [300, 2_500] },
   moveBoth: { weight: 4, forMs: [2_000, 4_000] },
+  rollBackVolume: { weight: 3, forMs: [0, 0] },
+  cloneVolume: { weight: 1, forMs: [0, 0] },
   loseVolume: { weight: 3, forMs: [0, 0] },
   rescale: { weight: 2, forMs: [0, 0] },
   emptyQuorum: { weight: 1, forMs: [0, 0] },
@@ -81,6 +84,7 @@ export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[];
 const DRAWN_SEPARATELY: readonly FaultKind[] = [
   ...CLOCK_FAULTS,
   ...DISK_FAULTS,
+  ...VOLUME_FAULTS,
   ...MEMBER_FAULTS,
   ...LATER_FAULTS,
   ...WRITE_FAULTS,

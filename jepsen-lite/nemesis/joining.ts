@@ -8,6 +8,7 @@ import { isDispensable } from '../sim/outlive.js';
 import { StatefulSet } from '../sim/stateful-set.js';
 import { shuffled } from './partitions.js';
 import { type Fault, JOIN_FAULTS } from './types.js';
+import { rollBackVolume } from './volumes.js';
 
 /** Founders exchange their promises after three election timeouts, so most faults of the founding come then. */
 const PROMISES_AT_MS = 2_900;
@@ -88,9 +89,27 @@ export class SimJoining {
   /** Starts a fault in the background, unless another is in progress. `note` is called when it takes effect. */
   begin(kind: 'loseVolume' | 'rescale' | 'emptyQuorum', random: SimRandom, note: Note): void {
     if (kind === 'emptyQuorum') this.#lastFault = random;
-    if (kind === 'emptyQuorum' || this.#isBusy) return;
+    else this.#ifIdle(() => (kind === 'rescale' ? this.#rescale(random, note) : this.#loseVolume(random, note)));
+  }
+
+  /** Like `begin`, for the fault `rollBackVolume`. */
+  rollBack(random: SimRandom, note: Note): void {
+    const cluster = this.#cluster;
+    const [victim = ''] = shuffled(cluster.names, random);
+    // Until it has met every peer, one of them may still show it that its data is out of date.
+    const hasMet = (name: string): boolean =>
+      name === victim || cluster.node(victim)?.services.peer(cluster.node(name)?.services.memberId ?? 0n)?.up === true;
+    this.#ifIdle(async () => {
+      if (!(await rollBackVolume(cluster, victim, random, () => this.#set.isSettled))) return;
+      note(victim);
+      await this.#until(() => this.#set.isSettled && cluster.names.every(hasMet));
+    });
+  }
+
+  #ifIdle(fault: () => Promise<void>): void {
+    if (this.#isBusy) return;
     this.#isBusy = true;
-    void (kind === 'rescale' ? this.#rescale(random, note) : this.#loseVolume(random, note)).then(() => {
+    void fault().then(() => {
       this.#isBusy = false;
     });
   }

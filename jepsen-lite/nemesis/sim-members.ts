@@ -6,6 +6,7 @@ import { peerUrlOf, type SimCluster } from '../sim/cluster.js';
 import { isDispensable } from '../sim/outlive.js';
 import { MemberChanges, type Operated } from './members.js';
 import type { MemberFault } from './types.js';
+import { rollBackVolume } from './volumes.js';
 
 /** Number of initial members that must remain, unless clients follow replacements: they know only those endpoints. */
 const FOUNDERS_MIN = 2;
@@ -16,7 +17,7 @@ const POLL_EVERY_MS = 100;
  * Minimum time between a change of the replication factor and the loss of a member, so that elections and moves finish.
  */
 const APART_MS = 2_000;
-/** Maximum time that an emptied member runs before its removal starts. */
+/** Maximum time that an emptied or rolled-back member runs before its removal starts. */
 const EMPTIED_MS_MAX = 3_000;
 
 export const operated = (cluster: SimCluster): Operated => ({
@@ -37,6 +38,8 @@ export class SimMembers {
   readonly #onEmptied: (name: string) => void;
   #refactoredAtMs = Number.NEGATIVE_INFINITY;
   #lostAtMs = Number.NEGATIVE_INFINITY;
+  /** A rolled-back member may stop at any time until it is removed, so no quorum may come to need it. */
+  #isRollingBack = false;
 
   constructor(cluster: SimCluster, onEmptied: (name: string) => void) {
     this.#onEmptied = onEmptied;
@@ -66,6 +69,24 @@ export class SimMembers {
       refactor: () => this.#refactor(random),
     }[kind]();
     return what === undefined ? undefined : [what, undefined];
+  }
+
+  /** Restarts a member on an older snapshot, and then replaces it. `note` is called if the snapshot is really used. */
+  rollBack(random: SimRandom, note: (what: string) => void): void {
+    const cluster = this.#cluster;
+    if (!this.idle) return;
+    this.#changes.replaceLost(random, async (victim) => {
+      this.#isRollingBack = true;
+      const isRolledBack = await rollBackVolume(cluster, victim, random, () => !this.#mayShrink);
+      if (isRolledBack) {
+        note(victim);
+        await sleep(cluster.world, random.below(EMPTIED_MS_MAX));
+      }
+      return () => {
+        this.#isRollingBack = false;
+        if (isRolledBack) cluster.retire(victim);
+      };
+    });
   }
 
   /** Crashes the member's process permanently. A member that some quorum needs keeps running until it is removed. */
@@ -136,7 +157,7 @@ export class SimMembers {
     const services = this.#services;
     if (this.#cluster.partitions === 1 || services === undefined) return undefined;
     // A member that was just lost is not yet known to be down, and might be chosen as one of two remaining voters.
-    if (this.#cluster.world.nowMs - this.#lostAtMs < APART_MS) return undefined;
+    if (this.#cluster.world.nowMs - this.#lostAtMs < APART_MS || this.#isRollingBack) return undefined;
     this.#refactoredAtMs = this.#cluster.world.nowMs;
     const replicationFactor = 1 + random.below(4);
     services.placement.balance({ replicationFactor }).catch(() => {});

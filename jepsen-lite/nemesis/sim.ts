@@ -16,6 +16,7 @@ import { type Pair, partition, shuffled } from './partitions.js';
 import { changeRules, moveSlots, settle } from './rules.js';
 import { SimMembers } from './sim-members.js';
 import { type Fault, type FaultKind, MANUAL_FAULTS, REPLICA_MOVED_WITH_KEYS, STARTED_ON_EMPTY_DISK } from './types.js';
+import { cloneVolume } from './volumes.js';
 
 /** Clock drift within the supported bound: the rates of two clocks differ by at most 4%. */
 const DRIFT = 0.02;
@@ -215,6 +216,10 @@ export class SimNemesis {
       case 'rescale':
       case 'emptyQuorum':
         return void this.#joining?.begin(kind, random, (what) => this.#note(kind, what));
+      case 'rollBackVolume':
+        return void (this.#joining ?? this.#members).rollBack(random, (what) => this.#note(kind, what));
+      case 'cloneVolume':
+        return cloneVolume(this.#cluster, random);
       case 'emptyMajority':
         this.#lastFault = random;
         return undefined;

@@ -48,6 +48,8 @@ export const FAULTS = {
   replaceChain: 'the members are replaced one after another, up to three times each, dead or alive',
   maintain: 'defragmentations, compactions, snapshots, hashes and key rotations run at the same time',
   moveBoth: 'replicas of the partitions move while keys move between them',
+  rollBackVolume: 'a member restarts on an older snapshot of its volume; it catches up, stops or replaces itself',
+  cloneVolume: "a node with another name and address starts on a clone of a member's volume, and must refuse to run",
   loseVolume: 'with automatic membership, a member restarts on an empty volume and replaces itself',
   rescale: 'with automatic membership, the cluster size changes; nodes join, or get SIGTERM and leave',
   emptyQuorum:
@@ -88,6 +90,9 @@ export const CLOCK_FAULTS: readonly FaultKind[] = ['clockStep'];
 /** Drawn only by the `disks` feature. A plan with one of these ends with the liveness check of leases. */
 export const DISK_FAULTS: readonly FaultKind[] = ['hungDisk', 'diskFills'] satisfies DiskFault[];
 export type DiskFault = 'hungDisk' | 'diskFills';
+
+/** Drawn only by the `volumes` feature. */
+export const VOLUME_FAULTS: readonly FaultKind[] = ['rollBackVolume', 'cloneVolume'];
 
 /** Faults for clusters that start with one partition and grow. Chosen once per run, with their own random stream. */
 export const GROWTH_FAULTS: readonly FaultKind[] = ['settle'];

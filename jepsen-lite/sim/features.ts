@@ -1,19 +1,29 @@
 // The features that a run combines. Each has its own chance, so over many seeds every compatible pair occurs together.
 
 import { generateFaults } from '../nemesis/generate.js';
-import { CLOCK_FAULTS, DISK_FAULTS, type FaultKind, JOIN_FAULTS, OPERATION_FAULTS } from '../nemesis/types.js';
+import {
+  CLOCK_FAULTS,
+  DISK_FAULTS,
+  type FaultKind,
+  JOIN_FAULTS,
+  OPERATION_FAULTS,
+  VOLUME_FAULTS,
+} from '../nemesis/types.js';
 import { SimRandom } from '../runtime/random.js';
 import { RECIPE_WORKLOADS } from '../workloads/index.js';
 import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
 import { restore } from '../workloads/restore.js';
 import { FEATURES, type Feature, type Plan, type PlanOptions } from './plan-types.js';
 import { recipeWorkloads, withJoining } from './recipes-plan.js';
+import { tightPlacement } from './tight-limits.js';
 
 const FEATURES_SEED = 0x66656174;
 const CLOCKS_SEED = 0x636c6f63;
 const CLOCKS_EVERY_MS = 2_000;
 const DISKS_SEED = 0x6469736b;
 const DISKS_EVERY_MS = 2_500;
+const VOLUMES_SEED = 0x766f6c73;
+const VOLUMES_EVERY_MS = 1_500;
 const RECIPES_AT_ONCE = 2;
 /** 1 January 2026. Wall clocks start here, so that they stay positive after a step back. */
 const EPOCH_MS = 1_767_225_600_000;
@@ -30,6 +40,7 @@ const SHARES: Readonly<Record<Feature, number>> = {
   recipes: 0.3,
   operations: 0.35,
   disks: 0.3,
+  volumes: 0.3,
 };
 
 /** An operator who replaces members needs --initial-cluster, and the operations choose the cluster's shape. */
@@ -46,7 +57,7 @@ function draw(seed: number, options: PlanOptions): Feature[] {
   const isShaped = (nodes ?? partitions ?? grows) !== undefined;
   dropIf(!drawn.has('authentication'), 'jwt');
   dropIf(workloads !== undefined, 'placement', 'backup', 'recipes', 'operations');
-  dropIf(faults !== undefined, 'placement', 'join', 'clocks', 'operations', 'disks');
+  dropIf(faults !== undefined, 'placement', 'join', 'clocks', 'operations', 'disks', 'volumes');
   dropIf(isShaped, 'placement', 'operations');
   dropIf(nodes !== undefined, 'join');
   dropIf(profile !== undefined, ...NOT_WITH_OPERATIONS, 'operations');
@@ -75,7 +86,8 @@ export function withFeatures(seed: number, options: PlanOptions, build: (options
     ...(on.has('encryption') && { encrypted: true }),
     ...(on.has('placement') && REGIONS_CLUSTER),
   });
-  const plan = on.has('join') && !hasFault(built, JOIN_FAULTS) ? withJoining(built) : built;
+  const joined = on.has('join') && !hasFault(built, JOIN_FAULTS) ? withJoining(built) : built;
+  const plan = on.has('volumes') ? withVolumes(joined) : joined;
   const added = [...(on.has('placement') ? [regions.name] : []), ...(on.has('backup') ? [restore.name] : [])];
   // The workloads of the features take the place of drawn ones, so that a run does not cost more.
   const kept = options.workloads ?? plan.workloads.slice(0, Math.max(1, plan.workloads.length - added.length));
@@ -92,6 +104,16 @@ export function withFeatures(seed: number, options: PlanOptions, build: (options
     epochMs: EPOCH_MS,
     ...((on.has('authentication') || on.has('jwt')) && { tokens: on.has('jwt') ? 'jwt' : 'simple' }),
   };
+}
+
+function withVolumes(plan: Plan): Plan {
+  const seed = plan.seed ^ VOLUMES_SEED;
+  // A rolled-back member is replaced, and the operations need to know which members are founders.
+  const rollsBack = !hasFault(plan, OPERATION_FAULTS);
+  const kinds: readonly FaultKind[] = rollsBack ? VOLUME_FAULTS : ['cloneVolume'];
+  const faults = generateFaults({ seed, lengthMs: plan.safetyMs, kinds, everyMs: VOLUMES_EVERY_MS });
+  const limits = { ...(rollsBack && tightPlacement(new SimRandom(seed))), ...plan.limits };
+  return { ...plan, faults: [...plan.faults, ...faults], limits };
 }
 
 const hasFault = ({ faults }: Plan, kinds: readonly FaultKind[]): boolean =>
@@ -111,6 +133,7 @@ export function featuresOf(plan: Plan): string[] {
     recipes: RECIPE_WORKLOADS.some((workload) => workload !== regions && plan.workloads.includes(workload.name)),
     operations: hasFault(plan, OPERATION_FAULTS),
     disks: hasFault(plan, DISK_FAULTS),
+    volumes: hasFault(plan, VOLUME_FAULTS),
   };
   return Object.entries(has).flatMap(([name, isOn]) => (isOn ? [name] : []));
 }

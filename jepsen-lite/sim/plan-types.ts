@@ -55,6 +55,7 @@ export const FEATURES = {
   recipes: 'the workloads of the client recipes instead of the usual ones',
   operations: 'the faults of the operations profile; not with placement, join or recipes',
   disks: 'disks hang and fill up; at the end, a lease must outlive a lasting fault of one member',
+  volumes: 'members restart on older snapshots of their volumes, and other nodes on clones of them',
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -10,6 +10,7 @@ import {
   JOIN_FAULTS,
   MEMBER_FAULTS,
   OPERATION_FAULTS,
+  VOLUME_FAULTS,
 } from '../nemesis/types.js';
 import { WORKLOADS } from '../workloads/index.js';
 import { makePlan, type Plan } from './plan.js';
@@ -31,7 +32,8 @@ describe('plans', () => {
     const plans = Array.from({ length: 300 }, (_, seed) => makePlan(seed));
     // The extra workload is the one for routing changes.
     expect(new Set(plans.flatMap((p) => p.workloads)).size).toBe(WORKLOADS.length + 1);
-    const drawn = GENERAL_KINDS.filter((kind) => ![...JOIN_FAULTS, ...CLOCK_FAULTS, ...DISK_FAULTS].includes(kind));
+    const ofFeatures = [...JOIN_FAULTS, ...CLOCK_FAULTS, ...DISK_FAULTS, ...VOLUME_FAULTS];
+    const drawn = GENERAL_KINDS.filter((kind) => !ofFeatures.includes(kind));
     expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind)))).toEqual(new Set(drawn));
     expect(new Set(plans.map((p) => p.nodes))).toEqual(new Set([3, 5]));
     expect(new Set(plans.map((p) => p.partitions))).toEqual(new Set([1, 2, 4, 8]));

@@ -1,7 +1,7 @@
 // A cluster of real processes with default settings, and the commands that an operator runs against it. Every command
 // uses only etcd's API and flags, so it works on both products.
 
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ClusterService, type Member as Listed, MaintenanceService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
@@ -132,6 +132,32 @@ export class Deployment {
     if (!existsSync(`${dataDir}.detached`)) throw new Error(`${dataDir} was not detached`);
     removeFolder(dataDir);
     renameSync(`${dataDir}.detached`, dataDir);
+  }
+
+  /** Takes a disk snapshot of a running member, and returns its folder. */
+  snapshotVolume(member: Member): string {
+    const copy = `${member.options.dataDir}.snapshot`;
+    member.pause();
+    try {
+      cpSync(member.options.dataDir, copy, { recursive: true });
+    } finally {
+      member.resume();
+    }
+    return copy;
+  }
+
+  /** Replaces a stopped member's data directory with a snapshot. */
+  restoreVolume({ options: { dataDir } }: Member, snapshot: string): void {
+    removeFolder(dataDir);
+    renameSync(snapshot, dataDir);
+  }
+
+  /** A stopped node with a new name and address, and a snapshot of `original` as its volume. It is not a member. */
+  async cloneOf(original: Member): Promise<Member> {
+    const address = await this.#newAddress();
+    const clone = this.#create(address, [...this.members.map(({ options }) => options), address], 'existing');
+    this.restoreVolume(clone, this.snapshotVolume(original));
+    return clone;
   }
 
   /** The members, with the current leader first. */

@@ -1,8 +1,8 @@
-// Scenarios in which members restart with their usual flags on empty volumes.
+// Scenarios in which members restart with their usual flags on empty volumes, older snapshots or clones.
 
 import type { Member } from '../harness/member.js';
 import { sleep } from '../harness/wait.js';
-import { create, namesOf, type Origin, subsetsOf } from './membership.js';
+import { create, grow, namesOf, type Origin, subsetsOf } from './membership.js';
 import type { Procedure, Scenario } from './run.js';
 import { divergences, lostWrites, type View } from './safety.js';
 
@@ -148,10 +148,86 @@ const SUBSETS_OF_FIVE = [
   [0, 1, 2, 3],
 ];
 
-export const VOLUME_SCENARIOS: readonly Scenario[] = [
+/** Starts a member on an older snapshot of its volume. Unless it catches up, it must exit, and is then replaced. */
+async function rollBack(procedure: Procedure, member: Member, snapshot: string): Promise<void> {
+  const { cluster, workload, violations, notes } = procedure;
+  const others = cluster.members.filter((other) => other !== member);
+  await procedure.step(`write through ${member.name}`, () => workload.put(member));
+  await workload.stop();
+  await procedure.step(`kill ${member.name}`, () => cluster.kill([member]));
+  let serves = false;
+  const restart = async (): Promise<void> => {
+    cluster.restoreVolume(member, snapshot);
+    await launch([member]);
+    const views = await observe(procedure);
+    violations.push(...lostWrites(views), ...divergences(views));
+    serves = views.some((view) => view.member === member.name);
+    if (!serves && member.pid !== undefined) violations.push(`${member.name} neither serves nor exits`);
+    notes.push(`on the snapshot it ${serves ? 'serves' : member.pid === undefined ? 'exits' : 'waits'}`);
+  };
+  await procedure.step(`restart ${member.name} on the snapshot`, restart, others);
+  if (serves && violations.length === 0) return;
+  await cluster.kill([member]);
+  await procedure.step(`remove ${member.name}`, () => cluster.remove(member));
+  await procedure.step(`add ${member.name} again`, () => cluster.add({ at: member }));
+}
+
+const olderSnapshot = (role: 'leader' | 'follower'): Scenario => ({
+  name: `an older snapshot of the volume of a ${role}`,
+  async run(procedure) {
+    await create(procedure, 'static', 3);
+    const member = (await procedure.cluster.leaderFirst())[role === 'leader' ? 0 : 1] as Member;
+    await rollBack(procedure, member, procedure.cluster.snapshotVolume(member));
+  },
+});
+
+const SNAPSHOT_OF_FOUNDER: Scenario = {
+  name: 'an older snapshot of the volume of the founder, from when it was alone',
+  async run(procedure) {
+    await create(procedure, 'grown', 1);
+    const founder = procedure.cluster.members[0] as Member;
+    const snapshot = procedure.cluster.snapshotVolume(founder);
+    await grow(procedure, 3);
+    await rollBack(procedure, founder, snapshot);
+  },
+};
+
+/** The clone must not serve, and must not keep its original out. */
+const clonedVolume = (original: 'running' | 'down'): Scenario => ({
+  name: `a cloned volume under a new name and address, while the original is ${original}`,
+  async run(procedure) {
+    const { cluster, workload, violations, notes } = procedure;
+    await create(procedure, 'static', 3);
+    const member = (await cluster.leaderFirst())[1] as Member;
+    const clone = await cluster.cloneOf(member);
+    if (original === 'down') await cluster.kill([member]);
+    await procedure.step(`start ${clone.name} on a clone of ${member.name}`, async () => {
+      await launch([clone]);
+      await observe(procedure);
+      const serves = await workload.read(clone).then(Boolean, () => false);
+      if (serves) violations.push(`${clone.name} serves as ${member.name}`);
+      notes.push(`the clone ${serves ? 'serves' : 'does not serve'}`);
+    });
+    await procedure.step(`restart ${member.name}`, async () => {
+      await cluster.kill([member]);
+      await cluster.start([member]);
+    });
+  },
+});
+
+const EMPTY_VOLUME_SCENARIOS: readonly Scenario[] = [
   ...casesOf('static', 3, SUBSETS_OF_THREE),
   ...casesOf('grown', 3, [[0], [1], [0, 1], [1, 2]], ['keep running', 'restart later']),
   ...casesOf('static', 5, SUBSETS_OF_FIVE, ['keep running', 'restart later']),
   ...casesOf('static', 3, [[0, 1, 2]], ['restart too']),
   ...casesOf('static', 1, [[0]], ['restart too']),
 ].map(scenarioOf);
+
+export const VOLUME_SCENARIOS: readonly Scenario[] = [
+  ...EMPTY_VOLUME_SCENARIOS,
+  olderSnapshot('follower'),
+  olderSnapshot('leader'),
+  SNAPSHOT_OF_FOUNDER,
+  clonedVolume('running'),
+  clonedVolume('down'),
+];
