@@ -103,6 +103,9 @@ describe('toNodeConfig', () => {
     ['--reported-version=3.6.7', { reportedVersion: '3.6.7' }],
     ['--partitions=auto', { partitions: 0, grows: true }],
     ['--partitions=3', { partitions: 3 }],
+    ['--upgrade-finish-after=1h30m', { upgradeFinishAfterMs: 5_400_000 }],
+    ['--upgrade-finish-after=0s', { upgradeFinishAfterMs: 0 }],
+    ['--upgrade-finish-after=never', { upgradeFinishAfterMs: Number.POSITIVE_INFINITY }],
   ])('applies %s', (flag, expected) => expect(config(flag)).toMatchObject(expected));
 
   it.each([
@@ -188,6 +191,8 @@ describe('toNodeConfig', () => {
     ],
     [['--auto-compaction-mode=weekly'], '--auto-compaction-mode: unknown mode "weekly"'],
     [['--auto-compaction-retention=soon'], '--auto-compaction-retention: "soon" is not a duration'],
+    [['--upgrade-finish-after=24'], '--upgrade-finish-after: "24" is not a duration'],
+    [['--upgrade-finish-after=-1h'], '--upgrade-finish-after: "-1h" is not a duration'],
     [['--audit-log-filter=verb=read'], '--audit-log-filter needs --audit-log FILE'],
     [['--audit-log=a', '--audit-log-filter=verb=put'], "there is no verb 'put'"],
   ])('refuses %j', (args, message) => {

@@ -124,6 +124,18 @@ describe('a periodic job', () => {
     await advance(10);
     expect(fatal).toEqual([violation]);
   });
+
+  it('stops the node if it violates an invariant after its term has ended', async () => {
+    const { jobs, job, system, state, fatal, advance } = start();
+    const violation = new InvariantViolation('broken');
+    state.outcome = () => {
+      system.lead(false);
+      throw violation;
+    };
+    jobs.periodic(job);
+    await advance(10);
+    expect(fatal).toEqual([violation]);
+  });
 });
 
 describe('a job on demand', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { OnceWrite } from '../../../proto/gen/answers.js';
+import { SubmittedMany } from '../../../proto/gen/remote.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../errors.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
@@ -52,6 +53,20 @@ describe('commands for a partition without a local replica', () => {
     const request = submitted(commandsOf(['a']));
     expect(request[0]).toBe(PeerMethod.submit);
     expect(outcomesOf((await call(request)) as Uint8Array, 1)).toEqual([applied(7)]);
+  });
+
+  it('report errors under the names that release 0.1.0 acts on', async () => {
+    const call = leader(async (payload) => {
+      if (payload === 'b') throw errors.replicaGone();
+      return { ...applied(7), error: errors.misrouted() };
+    });
+    const response = (await call(submitted(commandsOf(['a', 'b'])))) as Uint8Array;
+    expect(SubmittedMany.decode(response).outcomes).toMatchObject([
+      { applied: { error: 'hexkeep: by the routing rules those keys lie elsewhere' } },
+      { error: 'hexkeep: this member holds no copy of the partition: ask again' },
+    ]);
+    const [first, second] = outcomesOf(response, 2);
+    expect([errors.misrouted.is((first as ApplyResult).error), errors.replicaGone.is(second)]).toEqual([true, true]);
   });
 
   it('are rejected if their idempotency key belongs to another user', async () => {

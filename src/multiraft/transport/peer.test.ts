@@ -59,6 +59,17 @@ describe('requests between two nodes', () => {
     expect(next.sent).toEqual([]);
   });
 
+  it('report errors under the names that release 0.1.0 acts on', () => {
+    const { peer } = setup();
+    const link = new FakeLink();
+    peer.attach(link);
+    peer.replier(5)(errors.replicaGone());
+    peer.flush();
+    expect(link.sent[0]?.replies).toMatchObject([
+      { error: 'hexkeep: this member holds no copy of the partition: ask again' },
+    ]);
+  });
+
   it('fail with connectionLost when their stream ends', () => {
     const { peer } = setup();
     peer.attach(new FakeLink());

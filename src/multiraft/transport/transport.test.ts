@@ -11,7 +11,7 @@ const QUIET: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: 
 /** A cluster of members 1 and 2. */
 class Pair {
   readonly world = new SimWorld(1);
-  readonly #network = new SimNetwork(this.world);
+  readonly network = new SimNetwork(this.world);
   readonly machines = new Map<string, SimNode>();
   /** The reasons that member 2 logged for refusing member 1. */
   readonly refusals: string[] = [];
@@ -31,7 +31,7 @@ class Pair {
     const warn = (fields: object, message: string): void => {
       if (message !== 'a peer has not connected') this.refusals.push(String((fields as { reason: string }).reason));
     };
-    const node = new SimNode(machine, this.world, this.#network);
+    const node = new SimNode(machine, this.world, this.network);
     this.machines.set(machine, node);
     const runtime = node.runtime(self === 2n ? { ...QUIET, warn } : QUIET);
     const transport = new Transport(
@@ -74,6 +74,27 @@ describe('two members', () => {
     await pair.world.advance(1_000);
     expect(up).toHaveBeenCalledOnce();
     expect(pair.refusals).toEqual([]);
+  });
+
+  it('remember when they first saw a process, so that only a restart prolongs an upgrade', async () => {
+    const pair = new Pair();
+    const up = vi.fn();
+    const first = pair.start(1n);
+    const peer = pair.start(2n, { up }).peers.get(1n);
+    await pair.world.advance(1_000);
+    const firstSeenMs = peer?.firstSeenMs ?? 0;
+
+    pair.network.reset('n1', 'n2');
+    await pair.world.advance(1_000);
+    expect(up).toHaveBeenCalledTimes(2);
+    expect(peer?.firstSeenMs).toBe(firstSeenMs);
+
+    await first.close();
+    pair.start(1n, { machine: 'restarted' });
+    await pair.world.advance(1_000);
+    expect(up).toHaveBeenCalledTimes(3);
+    expect(peer?.firstSeenMs).toBe(peer?.upSinceMs);
+    expect(peer?.firstSeenMs).toBeGreaterThan(firstSeenMs + 1_000);
   });
 
   it('do not connect if their numbers of partitions differ', async () => {

@@ -3,8 +3,10 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Type as PermissionType } from '../../../proto/gen/permission.js';
+import { Placement } from '../../../proto/gen/placement.js';
 import { AlarmRequest, CompactionRequest, LeaseGrantRequest, PutRequest } from '../../../proto/gen/rpc.js';
 import { TxnDecision } from '../../../proto/gen/txn.js';
+import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import type { Caller, UserChangeInit } from '../../../proto/gen/users.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
@@ -73,6 +75,9 @@ describe('with authentication enabled', () => {
     ['users', CommandKind.changeUsers, encodeUserChange(UserAction.addRole, { role: 'new' })],
     ['an alarm', CommandKind.alarm, AlarmRequest.encode({})],
     ['a compaction', CommandKind.compact, CompactionRequest.encode({ revision: 1 })],
+    ['the cluster version', CommandKind.raiseClusterVersion, ClusterVersionChange.encode({ clusterVersion: 6 })],
+    ['members', CommandKind.changeMember, encodeIncarnation(1n)],
+    ['placement', CommandKind.place, Placement.encode({ replicationFactor: 3 })],
   ])('U5: a command about %s requires the root role at apply time', async (_, kind, payload) => {
     const admin = { user: 'admin', since: replica.store.users.users.get('admin')?.since ?? 0, isServer: false };
     const run = (caller: Caller) => outcome(kind, withCaller(payload, caller));

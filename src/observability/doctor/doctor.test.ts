@@ -323,6 +323,23 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     '1.0.0 on n1 and n2; 1.1.0 on n3',
   ],
   [
+    'an unfinished upgrade',
+    { report: { 0: { clusterVersion: 5, newestClusterVersion: 6 } } },
+    ['note version-skew'],
+    'The upgrade to 1.0.0 is not finished. The cluster is at version 5 of 6, so members can still be rolled back. Run "kvctl upgrade finish"',
+  ],
+  [
+    'a finished upgrade that only one member has applied',
+    { report: { 0: { clusterVersion: 5, newestClusterVersion: 6 }, 2: { clusterVersion: 6 } } },
+    [],
+  ],
+  [
+    'an unfinished upgrade with two versions',
+    { report: { 0: { clusterVersion: 5, newestClusterVersion: 6 }, 3: { version: '0.9.0', newestClusterVersion: 5 } } },
+    ['warning version-skew'],
+    'Upgrade the remaining members, then run "kvctl upgrade finish".',
+  ],
+  [
     'members without the service',
     { absent: { 2: Absence.OLDER_VERSION, 3: Absence.OLDER_VERSION } },
     ['warning version-skew n2 n3'],

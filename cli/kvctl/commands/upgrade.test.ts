@@ -1,0 +1,119 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { UpgradeService, type UpgradeStatus } from '../../../proto/gen/upgrade.js';
+import type { Run } from '../command-spec.js';
+import type { Context } from '../context.js';
+import { Exit } from '../exit.js';
+import { finish, status } from './upgrade.js';
+
+afterEach(() => vi.restoreAllMocks());
+
+const N1 = { memberId: 0xa1n, name: 'n1', connected: true, release: '0.2.0', newestClusterVersion: 6 };
+const N1_TEXT = 'Member n1: release 0.2.0, supports cluster versions up to 6';
+const REVERSIBLE = 'State: upgrade in progress; members can be rolled back';
+const MANUAL = 'The upgrade finishes only when you run "kvctl upgrade finish"';
+const UNFINISHED: UpgradeStatus = {
+  clusterVersion: 5,
+  newestClusterVersion: 6,
+  hasLeader: true,
+  members: [N1],
+  obstacle: '',
+  finishesAutomatically: false,
+  finishesInMs: 0,
+};
+
+/** Runs a command against a server that responds with `response`. */
+function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple', args: string[] = []) {
+  let written = '';
+  vi.spyOn(process.stdout, 'write').mockImplementation((chunk) => {
+    written += chunk;
+    return true;
+  });
+  const ask = vi.fn(async () => ({ ...UNFINISHED, ...response }));
+  const context = { ask, global: { writeOut } } as unknown as Context;
+  return { ask, output: Promise.resolve(run(context, args)).then(() => written) };
+}
+
+describe('kvctl upgrade status', () => {
+  it.each<[string, Partial<UpgradeStatus>, string[]]>([
+    ['a finished upgrade', { clusterVersion: 6 }, ['Cluster version: 6', 'State: no upgrade in progress', N1_TEXT]],
+    ['an upgrade that waits for the command', {}, ['Cluster version: 5', REVERSIBLE, N1_TEXT, MANUAL]],
+    [
+      'an upgrade that finishes by itself',
+      { finishesAutomatically: true, finishesInMs: 23 * 3_600_000 },
+      [
+        'Cluster version: 5',
+        REVERSIBLE,
+        N1_TEXT,
+        'The upgrade finishes in 23 hours unless a member restarts, or when you run "kvctl upgrade finish"',
+      ],
+    ],
+    [
+      'members that are not connected',
+      {
+        members: [
+          { ...N1, connected: false },
+          { memberId: 2n, name: 'n2', connected: false, release: '', newestClusterVersion: 0 },
+        ],
+        obstacle: 'some members are down',
+      },
+      [
+        'Cluster version: 5',
+        REVERSIBLE,
+        'Member n1: not connected; last seen with release 0.2.0, supports cluster versions up to 6',
+        'Member n2: not connected',
+        'The upgrade cannot be finished yet: some members are down',
+      ],
+    ],
+    [
+      'no promise of a rollback without a leader',
+      { hasLeader: false },
+      [
+        'Cluster version: 5',
+        'State: unknown without a leader; an earlier attempt to finish the upgrade may still take effect',
+        N1_TEXT,
+        MANUAL,
+      ],
+    ],
+  ])('shows %s', async (_, response, lines) => {
+    const { ask, output } = start(status, response);
+    expect(await output).toBe(`${lines.join('\n')}\n`);
+    expect(ask.mock.calls).toEqual([[UpgradeService.status, {}, 'read']]);
+  });
+
+  it.each([
+    [false, null],
+    [true, 0],
+  ])('prints JSON, where finishesAutomatically %s gives the time %s', async (finishesAutomatically, ms) => {
+    expect(JSON.parse(await start(status, { finishesAutomatically }, 'json').output)).toEqual({
+      cluster_version: 5,
+      newest_cluster_version: 6,
+      finished: false,
+      has_leader: true,
+      obstacle: '',
+      finishes_in_ms: ms,
+      members: [{ id: 'a1', name: 'n1', connected: true, release: '0.2.0', newest_cluster_version: 6 }],
+    });
+  });
+});
+
+describe('kvctl upgrade finish', () => {
+  it('prints the new cluster version', async () => {
+    const { ask, output } = start(finish, { clusterVersion: 6 });
+    expect(await output).toBe('The upgrade is finished: the cluster is at version 6\n');
+    expect(ask.mock.calls).toEqual([[UpgradeService.finish, {}, 'read']]);
+  });
+
+  it('prints JSON', async () => {
+    const { output } = start(finish, { clusterVersion: 6 }, 'json');
+    expect(JSON.parse(await output)).toMatchObject({ cluster_version: 6, finished: true, finishes_in_ms: null });
+  });
+
+  it.each([
+    ['an argument', 'simple', ['now'], Exit.badArguments, 'upgrade commands accept no arguments'],
+    ['another output format', 'table', [], Exit.badFeature, 'table not supported as output format'],
+  ])('refuses %s before it sends the irreversible request', async (_, format, args, exit, message) => {
+    const { ask, output } = start(finish, {}, format, args);
+    await expect(output).rejects.toMatchObject({ exit, message });
+    expect(ask).not.toHaveBeenCalled();
+  });
+});

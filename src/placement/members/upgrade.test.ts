@@ -1,0 +1,52 @@
+import { expect, it } from 'vitest';
+import { NEWEST_CLUSTER_VERSION as NEWEST } from '../../features.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
+import { EARLIER_RELEASE } from '../../multiraft/transport/lineage.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { NO_CONF } from '../../raft/conf-change.js';
+import { Upgrade } from './upgrade.js';
+
+const TOO_OLD = 'member n2 runs release 0.1.0, which supports cluster versions up to 5: upgrade it';
+
+/** Member n1 of a cluster at version 5, whose period has passed. Member n2 runs release 0.1.0 and is being removed. */
+function duringRemoval(up: boolean) {
+  const proposed: number[] = [];
+  const members = new Map([1n, 2n].map((id) => [id, { name: `n${id}` }]));
+  const system = {
+    store: { clusterVersion: 5, memberTable: { members, leaving: new Set([2n]) }, confState: NO_CONF },
+    leadership: { leader: 1n },
+    readIndex: async () => 0,
+    propose: async (kind: number) => {
+      proposed.push(kind);
+      return {};
+    },
+  } as unknown as GroupHandle;
+  const upgrade = new Upgrade({
+    self: 1n,
+    system,
+    runtime: {
+      clock: { monotonicMs: () => 0, wallMs: () => 0 },
+      random: { uint64: () => 1n, float: () => 0, below: () => 0 },
+    },
+    lineage: () => ({ ...EARLIER_RELEASE, incarnation: 9n, clusterVersion: 5 }),
+    peer: (id) => (id === 2n ? { up, release: '0.1.0', clusterVersion: 5, firstSeenMs: 0 } : undefined),
+    finishAfterMs: 0,
+  });
+  return { upgrade, proposed };
+}
+
+it('a connected member of an earlier release blocks the upgrade, even while it is being removed', async () => {
+  const { upgrade, proposed } = duringRemoval(true);
+  expect(upgrade.status()).toMatchObject({ obstacle: TOO_OLD, finishesAutomatically: false });
+  expect(upgrade.isDue).toBe(false);
+  await expect(upgrade.finish()).rejects.toThrow(TOO_OLD);
+  expect(proposed).toEqual([]);
+});
+
+it('a disconnected member that is being removed does not block the upgrade', async () => {
+  const { upgrade, proposed } = duringRemoval(false);
+  expect(upgrade.status()).toMatchObject({ obstacle: '', members: [{ name: 'n1', newestClusterVersion: NEWEST }] });
+  expect(upgrade.isDue).toBe(true);
+  await upgrade.finish();
+  expect(proposed).toEqual([CommandKind.raiseClusterVersion]);
+});
