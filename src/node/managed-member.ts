@@ -15,6 +15,7 @@ import type { JoinSettings } from '../placement/members/automatic/settings.js';
 import type { Runtime } from '../runtime/ports.js';
 import { LockedDirectory } from '../storage/locked-directory.js';
 import { type JoinHooks, type Node, type NodeDeps, startNode } from './node.js';
+import { forSuccessiveNodes } from './reopening-node.js';
 import { whileServingProbes } from './waiting-listeners.js';
 
 export interface ManagedMemberDeps extends NodeDeps {
@@ -46,22 +47,18 @@ class ManagedMember {
   #isStopped = false;
   #manager: MembershipManager | undefined;
   #member: (() => FormerMember) | undefined;
-  /** The current node's listener for new encryption keys. That of a former node would overwrite the key file. */
-  #onKeyChange: ((renews: boolean) => void) | undefined;
+  readonly #detachKeys: () => void;
   #requestStop!: () => void;
   #resolveReady!: () => void;
 
   constructor(config: NodeConfig, runtime: Runtime, deps: ManagedMemberDeps, settings: JoinSettings) {
-    const { name, advertisePeerUrls: peerUrls, encryption } = config;
-    encryption?.onChange?.((renews) => this.#onKeyChange?.(renews));
-    const onChange = (fn: (renews: boolean) => void): void => {
-      this.#onKeyChange = fn;
-    };
+    const { name, advertisePeerUrls: peerUrls } = config;
+    const successive = forSuccessiveNodes(config);
+    this.#detachKeys = successive.detach;
     this.#config = {
-      ...config,
+      ...successive.config,
       initialCluster: [{ name, peerUrls }],
       initialClusterState: 'existing',
-      encryption: encryption && { ...encryption, onChange },
     };
     this.#runtime = runtime;
     this.#deps = deps;
@@ -95,7 +92,7 @@ class ManagedMember {
       } catch (error) {
         former = this.#memberToReplace(error);
       }
-      this.#onKeyChange = undefined;
+      this.#detachKeys();
       if (!this.#isStopped) await this.#rejoin(former);
     }
   }
@@ -125,9 +122,8 @@ class ManagedMember {
     const node = await startNode(this.#config, this.#runtime, { ...this.#deps, joinHooks });
     this.#deps.onNode?.(node);
     node.ready.then(this.#resolveReady, () => {});
-    const manager = this.#manager;
     await Promise.race([node.stopped, this.#stopRequest]);
-    if (this.#isStopped) await Promise.race([node.stopped, manager?.prepareToStop()]);
+    if (this.#isStopped) await Promise.race([node.stopped, this.#manager?.prepareToStop()]);
     await node.stop();
     const reason = await node.stopped;
     if (reason !== undefined) throw reason;
