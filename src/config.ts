@@ -2,6 +2,7 @@
 // programs construct it directly.
 
 import { ConfigError } from './errors.js';
+import { limits } from './limits.js';
 
 export interface InitialMember {
   readonly name: string;
@@ -281,3 +282,6 @@ export function addressOf(url: string): string {
   const port = parsed.port === '' ? (secure ? '443' : '80') : parsed.port;
   return `${secure ? SECURE : ''}${parsed.hostname}:${port}`;
 }
+
+export const upgradeFinishAfterMs = (config: NodeConfig): number =>
+  config.upgradeFinishAfterMs ?? limits.upgradeFinishAfterMsDefault;

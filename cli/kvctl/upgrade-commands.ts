@@ -3,7 +3,7 @@
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 
 export const UPGRADE_GROUPS: readonly GroupSpec[] = [
-  { path: 'upgrade', summary: 'Inspects and finishes a rolling upgrade', flags: [] },
+  { path: 'upgrade', summary: 'Inspects and finishes a rolling upgrade; needs the root role', flags: [] },
 ];
 
 export const UPGRADE_COMMANDS: readonly CommandSpec[] = [

@@ -16,9 +16,12 @@ const invented: Feature = { since: NEWEST, name: 'time travel' };
 
 class Scene {
   readonly cluster: SimCluster;
+  /** Read whenever a member starts. */
+  readonly config: { upgradeFinishAfterMs: number };
 
   constructor(upgradeFinishAfterMs: number) {
-    this.cluster = new SimCluster(1, 3, { upgradeFinishAfterMs });
+    this.config = { upgradeFinishAfterMs };
+    this.cluster = new SimCluster(1, 3, this.config);
   }
 
   /** All members run this release on the data of an earlier one. */
@@ -101,12 +104,22 @@ it('an upgrade finishes by itself one period after the latest start of a member,
   expect(await scene.after(PERIOD_MS)).toEqual(FINISHED);
 });
 
+it('the longest period of any member applies', async () => {
+  const scene = await Scene.upgraded(PERIOD_MS);
+  await scene.stop('n3');
+  scene.config.upgradeFinishAfterMs = Number.POSITIVE_INFINITY;
+  await scene.start();
+  for (const name of scene.cluster.names)
+    expect(scene.services(name).upgrade.status().finishesAutomatically).toBe(false);
+  expect(await scene.after(2 * PERIOD_MS)).toEqual(UNFINISHED);
+});
+
 it('an upgrade is not finished while a member is stopped, or runs an earlier release', async () => {
   const scene = await Scene.upgraded(PERIOD_MS);
   const third = scene.services('n3').memberId;
   await scene.stop('n3');
   await scene.cluster.world.advance(2 * PERIOD_MS);
-  await expect(scene.finish()).rejects.toThrow('member n3 is not connected: start it or remove it');
+  await expect(scene.finish()).rejects.toThrow('member n3 is not connected: start it with this release, or remove it');
   await scene.start();
   for (const name of ['n1', 'n2'])
     Object.assign(scene.services(name).peer(third) ?? {}, { release: '0.1.0', clusterVersion: 5 });

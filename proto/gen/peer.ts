@@ -1130,6 +1130,7 @@ export interface Hello {
   startedMs: number;
   logVersion: number;
   features: number;
+  upgradeFinishAfterMs: number;
 }
 
 /** Hello as input to the encoder: omitted fields have their zero value. */
@@ -1143,13 +1144,14 @@ export interface HelloInit {
   startedMs?: number | undefined;
   logVersion?: number | undefined;
   features?: number | undefined;
+  upgradeFinishAfterMs?: number | undefined;
 }
 
 export const Hello: Codec<Hello, HelloInit> = {
   name: 'hexkeep.peer.v1.Hello',
-  fields: { clusterId: 'bigint', memberId: 'bigint', toMemberId: 'bigint', protocolVersion: 'number', serverVersion: 'string', partitions: 'number', startedMs: 'number', logVersion: 'number', features: 'number' },
+  fields: { clusterId: 'bigint', memberId: 'bigint', toMemberId: 'bigint', protocolVersion: 'number', serverVersion: 'string', partitions: 'number', startedMs: 'number', logVersion: 'number', features: 'number', upgradeFinishAfterMs: 'number' },
   empty(): Hello {
-    return { clusterId: 0n, memberId: 0n, toMemberId: 0n, protocolVersion: 0, serverVersion: '', partitions: 0, startedMs: 0, logVersion: 0, features: 0 };
+    return { clusterId: 0n, memberId: 0n, toMemberId: 0n, protocolVersion: 0, serverVersion: '', partitions: 0, startedMs: 0, logVersion: 0, features: 0, upgradeFinishAfterMs: 0 };
   },
   encodeTo(m: HelloInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -1161,6 +1163,7 @@ export const Hello: Codec<Hello, HelloInit> = {
     if (m.startedMs !== undefined && m.startedMs !== 0) writeNumber(w.uint32(56), m.startedMs);
     if (m.logVersion !== undefined && m.logVersion !== 0) w.uint32(64).uint32(m.logVersion);
     if (m.features !== undefined && m.features !== 0) w.uint32(72).uint32(m.features);
+    if (m.upgradeFinishAfterMs !== undefined && m.upgradeFinishAfterMs !== 0) writeNumber(w.uint32(160), m.upgradeFinishAfterMs);
     return w;
   },
   encode(m: HelloInit): Uint8Array {
@@ -1202,8 +1205,11 @@ export const Hello: Codec<Hello, HelloInit> = {
         case 72:
           m.features = r.uint32();
           break;
+        case 160:
+          m.upgradeFinishAfterMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Hello');

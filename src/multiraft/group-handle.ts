@@ -81,7 +81,7 @@ export const PeerMethod = {
   readPart: 69,
   /** Get the storage usage under a prefix; see server/limits/usage.ts. */
   usage: 70,
-  /** A batch of `submit` requests. Requires PeerFeature.submitMany at the receiver. */
+  /** A batch of `submit` requests. Requires `features.submitMany` at the receiver. */
   submitMany: 71,
   /** To a group: compare the state hashes of its replicas. */
   stateHash: 72,

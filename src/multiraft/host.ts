@@ -3,7 +3,7 @@
 
 import type { MemberAnswerInit, MemberQuery, PeerCall } from '../../proto/gen/peer.js';
 import { SYSTEM_GROUP } from '../../proto/slots.js';
-import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT } from '../config.js';
+import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT, upgradeFinishAfterMs } from '../config.js';
 import { errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { MessageType, type NodeId } from '../raft/raft-types.js';
@@ -98,6 +98,7 @@ export class MultiRaft implements GroupHost<Group> {
         ...options,
         silentTicksMax: this.electionTicks,
         keepsPromises: hasLeases(options.config),
+        finishAfterMs: upgradeFinishAfterMs(options.config),
       },
       {
         raft: (received) => this.#raft(received),

@@ -1,7 +1,7 @@
 // Creates the services of a node on top of its open Raft groups.
 
 import { Auth } from '../auth/auth.js';
-import { minTtlSeconds, type NodeConfig } from '../config.js';
+import { minTtlSeconds, type NodeConfig, upgradeFinishAfterMs } from '../config.js';
 import type { DataDirectory } from '../data-directory/data-directory.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { startTimeRecorder } from '../kv/time/recorder.js';
@@ -124,14 +124,14 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     kick: () => placement.kick(),
   });
   const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch, jobs }));
-  const finishAfterMs = config.upgradeFinishAfterMs ?? limits.upgradeFinishAfterMsDefault;
+  const finishAfterMs = upgradeFinishAfterMs(config);
   const upgrade = new Upgrade({ system, self, runtime, lineage, peer: (id) => host.peer(id), finishAfterMs });
   jobs.periodic({
     name: 'finish-upgrade',
     intervalMs: limits.upgradeCheckMs,
     runsOnStandby: true,
-    due: () => upgrade.isDue,
-    run: () => upgrade.finish(),
+    due: () => upgrade.checkDue(),
+    run: () => upgrade.finish('period'),
   });
   const services: NodeServices = {
     clusterId,

@@ -87,6 +87,7 @@ export class Peer {
   lineage: PeerLineage | undefined;
   /** See TransportOptions. */
   keepsPromises = false;
+  finishAfterMs = 0;
   /** Snapshots being sent to this peer, over all groups. Invariant: at most limits.snapshotsPerPeerMax. */
   snapshotsSending = 0;
   sentFrames = 0;

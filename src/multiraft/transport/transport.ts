@@ -66,6 +66,8 @@ export interface TransportOptions {
    * leases rely on this (A3).
    */
   readonly keepsPromises?: boolean;
+  /** This member's `--upgrade-finish-after`. */
+  readonly finishAfterMs?: number;
 }
 
 export interface TransportEvents extends PeerEvents {
@@ -98,7 +100,7 @@ export class Transport {
   readonly #links = new Map<NodeId, Link>();
   readonly #outages: OutageLog;
   readonly #startedMs: number;
-  readonly #features: number;
+  readonly #settings: Pick<Hello, 'features' | 'upgradeFinishAfterMs'>;
   /** Streams on which a refusal or removal notice was sent, with the timers that close them. */
   readonly #lingering = new Map<Link, Timer>();
   /** Why this side closed a link before the greeting was complete. */
@@ -123,7 +125,11 @@ export class Transport {
     this.#silentTicksMax = silentTicksMax;
     this.#events = events;
     this.#outages = new OutageLog(self, runtime);
-    this.#features = ACCEPTS_BATCHES | (keepsPromises === true ? KEEPS_PROMISES : 0);
+    const features = ACCEPTS_BATCHES | (keepsPromises === true ? KEEPS_PROMISES : 0);
+    this.#settings = {
+      features,
+      upgradeFinishAfterMs: Math.min(Math.ceil(options.finishAfterMs ?? 0), Number.MAX_SAFE_INTEGER),
+    };
     this.#startedMs = Math.trunc(runtime.clock.wallMs());
   }
 
@@ -295,7 +301,7 @@ export class Transport {
       partitions: this.#partitions,
       startedMs: this.#startedMs,
       logVersion: NEWEST_CLUSTER_VERSION,
-      features: this.#features,
+      ...this.#settings,
     };
     link.send(Frame.encode({ hello, lineage: this.#admission?.describe(to) }));
   }
@@ -364,6 +370,7 @@ export class Transport {
     if (peer.startedMs !== hello.startedMs) peer.firstSeenMs = this.#runtime.clock.monotonicMs();
     peer.startedMs = hello.startedMs;
     peer.release = hello.serverVersion;
+    peer.finishAfterMs = hello.upgradeFinishAfterMs;
     peer.clusterVersion = hello.logVersion;
     peer.keepsPromises = (hello.features & KEEPS_PROMISES) !== 0;
     return peer;

@@ -4,6 +4,7 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { EARLIER_RELEASE } from '../../multiraft/transport/lineage.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { NO_CONF } from '../../raft/conf-change.js';
+import type { Logger } from '../../runtime/ports.js';
 import { Upgrade } from './upgrade.js';
 
 const TOO_OLD = 'member n2 runs release 0.1.0, which supports cluster versions up to 5: upgrade it';
@@ -25,11 +26,13 @@ function duringRemoval(up: boolean) {
     self: 1n,
     system,
     runtime: {
+      logger: { info() {} } as unknown as Logger,
       clock: { monotonicMs: () => 0, wallMs: () => 0 },
       random: { uint64: () => 1n, float: () => 0, below: () => 0 },
     },
     lineage: () => ({ ...EARLIER_RELEASE, incarnation: 9n, clusterVersion: 5 }),
-    peer: (id) => (id === 2n ? { up, release: '0.1.0', clusterVersion: 5, firstSeenMs: 0 } : undefined),
+    peer: (id) =>
+      id === 2n ? { up, release: '0.1.0', clusterVersion: 5, firstSeenMs: 0, finishAfterMs: 0 } : undefined,
     finishAfterMs: 0,
   });
   return { upgrade, proposed };
@@ -38,15 +41,15 @@ function duringRemoval(up: boolean) {
 it('a connected member of an earlier release blocks the upgrade, even while it is being removed', async () => {
   const { upgrade, proposed } = duringRemoval(true);
   expect(upgrade.status()).toMatchObject({ obstacle: TOO_OLD, finishesAutomatically: false });
-  expect(upgrade.isDue).toBe(false);
-  await expect(upgrade.finish()).rejects.toThrow(TOO_OLD);
+  expect(upgrade.checkDue()).toBe(false);
+  await expect(upgrade.finish('request')).rejects.toThrow(TOO_OLD);
   expect(proposed).toEqual([]);
 });
 
 it('a disconnected member that is being removed does not block the upgrade', async () => {
   const { upgrade, proposed } = duringRemoval(false);
   expect(upgrade.status()).toMatchObject({ obstacle: '', members: [{ name: 'n1', newestClusterVersion: NEWEST }] });
-  expect(upgrade.isDue).toBe(true);
-  await upgrade.finish();
+  expect(upgrade.checkDue()).toBe(true);
+  await upgrade.finish('request');
   expect(proposed).toEqual([CommandKind.raiseClusterVersion]);
 });

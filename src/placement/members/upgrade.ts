@@ -14,14 +14,16 @@ import { newIncarnation, proposeVersion, type VersionProposerOptions } from './v
 
 export interface UpgradeOptions extends Pick<VersionProposerOptions, 'system' | 'lineage'> {
   readonly self: NodeId;
-  readonly runtime: Pick<Runtime, 'clock' | 'random'>;
-  readonly peer: (id: NodeId) => Pick<Peer, 'up' | 'release' | 'clusterVersion' | 'firstSeenMs'> | undefined;
+  readonly runtime: Pick<Runtime, 'clock' | 'random' | 'logger'>;
+  readonly peer: (
+    id: NodeId,
+  ) => Pick<Peer, 'up' | 'release' | 'clusterVersion' | 'firstSeenMs' | 'finishAfterMs'> | undefined;
   /** Infinity: only an operator finishes the upgrade. */
   readonly finishAfterMs: number;
 }
 
 function obstacleOf({ name, connected, release, newestClusterVersion }: MemberRelease): string | undefined {
-  if (!connected) return `member ${name} is not connected: start it or remove it`;
+  if (!connected) return `member ${name} is not connected: start it with this release, or remove it`;
   if (newestClusterVersion >= NEWEST_CLUSTER_VERSION) return undefined;
   return `member ${name} runs release ${release}, which supports cluster versions up to ${newestClusterVersion}: upgrade it`;
 }
@@ -29,6 +31,7 @@ function obstacleOf({ name, connected, release, newestClusterVersion }: MemberRe
 export class Upgrade {
   readonly #options: UpgradeOptions;
   readonly #startedMs: number;
+  #isCountingDown = false;
 
   constructor(options: UpgradeOptions) {
     this.#options = options;
@@ -46,11 +49,13 @@ export class Upgrade {
   }
 
   status(): UpgradeStatus {
-    const { system, runtime, peer, finishAfterMs } = this.#options;
+    const { system, runtime, peer, finishAfterMs: own } = this.#options;
     const members = this.#members();
+    // The longest period applies, so that a flag that is missing on one member does not end the time for a rollback.
+    const finishAfterMs = Math.max(...members.map(({ memberId }) => peer(memberId)?.finishAfterMs ?? own));
     // Every member must be connected now, because a stopped one may be in the middle of its rollback.
     const obstacle = this.#isFinished ? '' : members.flatMap((member) => obstacleOf(member) ?? []).join('; ');
-    const finishesAutomatically = !this.#isFinished && obstacle === '' && Number.isFinite(finishAfterMs);
+    const finishesAutomatically = !this.#isFinished && obstacle === '' && finishAfterMs < Number.MAX_SAFE_INTEGER;
     // The period begins again whenever a member starts, so all members agree on it without comparing wall clocks.
     const sinceMs = Math.max(...members.map(({ memberId }) => peer(memberId)?.firstSeenMs ?? this.#startedMs));
     const leftMs = Math.max(0, Math.ceil(sinceMs + finishAfterMs - runtime.clock.monotonicMs()));
@@ -66,18 +71,25 @@ export class Upgrade {
   }
 
   /** Rejects with RpcError unless every member is connected and supports the newest version. */
-  async finish(caller?: Caller): Promise<void> {
+  async finish(cause: 'request' | 'period', caller?: Caller): Promise<void> {
     const { system, runtime, lineage } = this.#options;
     await system.readIndex();
     if (this.#isFinished) return;
     const { obstacle } = this.status();
     if (obstacle !== '') throw errors.upgradeBlocked(obstacle);
+    runtime.logger.info({ cause }, 'finishing the upgrade');
     await proposeVersion(system, NEWEST_CLUSTER_VERSION, newIncarnation(lineage(), runtime), { caller });
   }
 
-  get isDue(): boolean {
+  /** Whether the period has passed. Logs when it begins. */
+  checkDue(): boolean {
     if (this.#isFinished) return false;
     const { finishesAutomatically, finishesInMs } = this.status();
+    if (finishesAutomatically && !this.#isCountingDown) {
+      const message = 'all members run this release; the upgrade will finish by itself, which prevents a rollback';
+      this.#options.runtime.logger.info({ finishesInMs }, message);
+    }
+    this.#isCountingDown = finishesAutomatically;
     return finishesAutomatically && finishesInMs === 0;
   }
 

@@ -8,7 +8,7 @@ export function createUpgradeMethods({ interceptor, services: { upgrade, auth } 
   return [
     interceptor.unary(UpgradeService.status, () => upgrade.status()),
     interceptor.unary(UpgradeService.finish, async (_request, context) => {
-      await upgrade.finish(auth.callerOf(context));
+      await upgrade.finish('request', auth.callerOf(context));
       return upgrade.status();
     }),
   ];
