@@ -2,9 +2,11 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { Submit } from '../../proto/gen/remote.js';
-import { type RequestOpInit, TxnRequest, type TxnResponse } from '../../proto/gen/rpc.js';
+import { type RequestOpInit, TxnRequest, type TxnRequestInit, type TxnResponse } from '../../proto/gen/rpc.js';
 import type { Client } from '../../src/client/index.js';
 import { limits } from '../../src/limits.js';
+import { Cursors } from '../../src/multiraft/remote/read-server.js';
+import { WriteTxn } from '../../src/mvcc/eval/write-txn.js';
 import { numberedKey, RequestShapes } from '../../test/fakes/request-shapes.js';
 import { SimRandom } from '../runtime/random.js';
 import { SimCluster } from './cluster.js';
@@ -28,7 +30,10 @@ const TINY = {
 };
 
 async function scene(size: number, partitions: number, keyOf: (number: number) => Buffer) {
-  const cluster = new SimCluster(1, size, { partitions, replicationFactor: 3 });
+  const cluster = new SimCluster(1, size, {
+    partitions,
+    replicationFactor: 3,
+  });
   await cluster.startAll();
   await cluster.world.until('replicas are placed', WAIT_MS, () => cluster.isPlaced);
   const clients = cluster.names.map((name) =>
@@ -113,5 +118,43 @@ it('a leader completes the response for a member of the previous release that ha
   );
   expect(responses[1]?.responseDeleteRange?.prevKvs).toHaveLength(KEYS);
   expect(ownReads).not.toHaveBeenCalled();
+  cluster.closeClients();
+});
+
+const ALL = { key: numberedKey(0), rangeEnd: numberedKey(KEYS) };
+const txnOf = (request: TxnRequestInit): TxnRequest => TxnRequest.decode(TxnRequest.encode(request));
+const withoutReplica = (cluster: SimCluster): number =>
+  cluster.names.findIndex((name) => cluster.node(name)?.services.router.forKey(numberedKey(0)).isHere === false);
+
+it('a member without a replica refuses a response that cannot fit before the write is logged', async () => {
+  const { cluster, send } = await scene(5, 4, numberedKey);
+  Object.assign(limits, { memoryBudgetBytesDefaultMax: 10_000 });
+  const far = withoutReplica(cluster);
+  await send(far, txnOf({ success: [{ requestPut: { key: numberedKey(0), value: Buffer.alloc(2_000) } }] }));
+  const success = [...Array(5).fill({ requestRange: ALL }), { requestDeleteRange: { ...ALL, prevKv: true } }];
+  await expect(send(far, txnOf({ success }), 'a')).rejects.toThrow('split the transaction');
+  const { responses } = await send(far, txnOf({ success: success.slice(-2) }), 'a');
+  expect(responses[1]?.responseDeleteRange?.prevKvs).toHaveLength(KEYS);
+  cluster.closeClients();
+});
+
+it("reads that end early do not use up a leader's cursors", async () => {
+  Object.assign(limits, { ...TINY, remoteCursorsMax: 2 });
+  const { cluster, send } = await scene(5, 4, numberedKey);
+  const request = txnOf({ compare: [{ ...ALL, version: 0 }], failure: [{ requestRange: ALL }] });
+  const refusals = vi.spyOn(Cursors.prototype, 'refuseWhenFull');
+  for (let i = 0; i < 5; i++) {
+    expect((await send(withoutReplica(cluster), request)).responses[0]?.responseRange?.kvs).toHaveLength(KEYS);
+  }
+  expect(refusals.mock.results.map(({ type }) => type)).toEqual(Array(10).fill('return'));
+  cluster.closeClients();
+});
+
+it('the coordinator of a deletion over several partitions retains no values', async () => {
+  const { cluster, send } = await scene(5, 4, spreadKey);
+  const deletions = vi.spyOn(WriteTxn.prototype, 'delete');
+  await send(0, txnOf({ success: [{ requestDeleteRange: { key: spreadKey(0), rangeEnd: spreadKey(KEYS) } }] }));
+  const [txn] = deletions.mock.contexts as WriteTxn[];
+  expect(txn?.changes.map(({ prev }) => prev?.value.length)).toEqual(Array(KEYS).fill(0));
   cluster.closeClients();
 });

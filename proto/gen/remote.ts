@@ -437,6 +437,7 @@ export interface ReadRange {
   known: number;
   cursor: number;
   streams: boolean;
+  abandons: boolean;
 }
 
 /** ReadRange as input to the encoder: omitted fields have their zero value. */
@@ -446,13 +447,14 @@ export interface ReadRangeInit {
   known?: number | undefined;
   cursor?: number | undefined;
   streams?: boolean | undefined;
+  abandons?: boolean | undefined;
 }
 
 export const ReadRange: Codec<ReadRange, ReadRangeInit> = {
   name: 'hexkeep.remote.v1.ReadRange',
-  fields: { request: () => RangeRequest, at: 'number', known: 'number', cursor: 'number', streams: 'bool' },
+  fields: { request: () => RangeRequest, at: 'number', known: 'number', cursor: 'number', streams: 'bool', abandons: 'bool' },
   empty(): ReadRange {
-    return { request: undefined, at: 0, known: 0, cursor: 0, streams: false };
+    return { request: undefined, at: 0, known: 0, cursor: 0, streams: false, abandons: false };
   },
   encodeTo(m: ReadRangeInit, w: Writer): Writer {
     if (m.request !== undefined) RangeRequest.encodeTo(m.request, w.uint32(10).fork()).ldelim();
@@ -460,6 +462,7 @@ export const ReadRange: Codec<ReadRange, ReadRangeInit> = {
     if (m.known !== undefined && m.known !== 0) writeNumber(w.uint32(24), m.known);
     if (m.cursor !== undefined && m.cursor !== 0) writeNumber(w.uint32(32), m.cursor);
     if (m.streams === true) w.uint32(40).bool(m.streams);
+    if (m.abandons === true) w.uint32(48).bool(m.abandons);
     return w;
   },
   encode(m: ReadRangeInit): Uint8Array {
@@ -489,8 +492,11 @@ export const ReadRange: Codec<ReadRange, ReadRangeInit> = {
         case 40:
           m.streams = r.bool();
           break;
+        case 48:
+          m.abandons = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.ReadRange');

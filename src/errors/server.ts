@@ -176,7 +176,7 @@ export const errors = {
   ),
   readsTooMuch: define(
     Code.resourceExhausted,
-    'hexkeep: the keys that the transaction returns would not fit in one response: limit its ranges, delete without prev_kv, or split the transaction',
+    'hexkeep: the keys that the transaction returns or replaces would not fit in one response: limit its ranges, delete without prev_kv, or split the transaction',
   ),
   rangeStreamSorted: define(Code.unimplemented, 'RangeStream does not support custom sort orders'),
   rangeStreamFiltered: define(Code.unimplemented, 'RangeStream does not support revision filters'),

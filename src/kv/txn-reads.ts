@@ -1,62 +1,87 @@
-// Refuses a write whose response would not fit in the memory budget. Its reads are served after it has taken effect, when
-// it is too late to refuse it.
+// Refuses a write whose response, with the values that it replaces, would not fit in memory. Once it is logged it must be
+// applied, and its reads are served only after it has taken effect.
 
 import { RangeRequest, type RequestOp, type TxnRequest } from '../../proto/gen/rpc.js';
+import { EMPTY } from '../../proto/wire.js';
 import { toName } from '../bytes.js';
-import { errors, type RpcError } from '../errors.js';
+import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { fetchesAll, inKeyOrder, isInKeyOrder } from '../mvcc/eval/range-response.js';
 import { previousKeysOf } from '../mvcc/eval/response-reads.js';
 import { isSingle } from '../mvcc/format/key-range.js';
-import { pulled } from '../mvcc/read/range-streams.js';
-import type { Router } from '../placement/routing/router-types.js';
+import { pulled, type StreamedRead } from '../mvcc/read/range-streams.js';
 import type { CallContext } from '../rpc/handlers.js';
+import { nextTick } from '../runtime/sleep.js';
+import type { NodeServices } from './node-services.js';
 import { bytesOf } from './range-encoder.js';
 
 /** The encoding of a typical key-value, besides its key and value. */
 const KV_OVERHEAD_BYTES = 24;
 /** The memory that sorting takes for a key-value, besides a second copy of it. */
 const SORT_OVERHEAD_BYTES = 64;
+/** The objects of one key-value. */
+const KV_OBJECT_BYTES = 400;
+/** Single keys are read synchronously, so the event loop runs after this many bytes of them. */
+const SLICE_BYTES = 4 * 1024 * 1024;
 
-export interface ResponseLimit {
-  readonly bytesMax: number;
-  /** The largest key-value that a request can have written. */
-  readonly kvBytesMax: number;
-  refusal(): RpcError;
+/** How a member holds a range in memory. */
+export interface ReadCost {
+  /** The request for the versions that it reads. */
+  readOf(range: RangeRequest): RangeRequest;
+  /** The request for the versions that it keeps of those. */
+  heldOf(range: RangeRequest): RangeRequest;
+  /** The memory for a range of which so many keys and bytes are read. */
+  bytesOf(range: RangeRequest, keys: number, bytes: number): number;
 }
 
-/** The size of the largest response that any choice of branches gives. */
+export const ENCODED_READS: ReadCost = {
+  readOf: (range) => (isInKeyOrder(range) ? range : inKeyOrder(range)),
+  heldOf: (range) => range,
+  bytesOf(range, keys, bytes) {
+    const encoded = bytes + keys * KV_OVERHEAD_BYTES;
+    if (isInKeyOrder(range)) return encoded;
+    // Which keys a sort will keep is unknown, so those are assumed to have the average size.
+    const keptShare = range.limit > 0 && keys > range.limit ? range.limit / keys : 1;
+    return keptShare * (2 * encoded + keys * SORT_OVERHEAD_BYTES);
+  },
+};
+
+const wholeVersionsOf = (range: RangeRequest): RangeRequest => ({
+  ...previousKeysOf(range),
+  revision: range.revision,
+  limit: fetchesAll(range) ? 0 : range.limit,
+});
+
+/** The previous release reads whole versions as objects during apply, and filters and sorts them afterwards. */
+export const OBJECT_READS: ReadCost = {
+  readOf: wholeVersionsOf,
+  heldOf: wholeVersionsOf,
+  bytesOf: (_range, keys, bytes) => bytes + keys * KV_OBJECT_BYTES,
+};
+
+/** The size of the largest reads that any choice of branches gives. Apply holds the previous version of each key that is put. */
 function largest({ success, failure }: TxnRequest, sizeOf: (range: RangeRequest) => number): number {
-  const ofOp = ({ requestRange, requestDeleteRange, requestTxn }: RequestOp): number => {
+  const ofOp = ({ requestRange, requestDeleteRange, requestTxn, requestPut }: RequestOp): number => {
     if (requestRange !== undefined) return requestRange.countOnly ? 0 : sizeOf(requestRange);
-    if (requestDeleteRange?.prevKv) return sizeOf(previousKeysOf(requestDeleteRange));
-    return requestTxn === undefined ? 0 : largest(requestTxn, sizeOf);
+    if (requestPut !== undefined) return sizeOf(previousKeysOf({ key: requestPut.key, rangeEnd: EMPTY }));
+    if (requestDeleteRange === undefined) return requestTxn === undefined ? 0 : largest(requestTxn, sizeOf);
+    // A large range is deleted in slices.
+    const isHeld = requestDeleteRange.prevKv || isSingle(requestDeleteRange.rangeEnd);
+    return isHeld ? sizeOf(previousKeysOf(requestDeleteRange)) : 0;
   };
   const ofBranch = (ops: readonly RequestOp[]): number => ops.reduce((sum, op) => sum + ofOp(op), 0);
   return Math.max(ofBranch(success), ofBranch(failure));
 }
 
-/** The memory for a range, given the number and the total size of the versions that are held for it. */
-const memoryOf = (range: RangeRequest, keys: number, bytes: number): number =>
-  isInKeyOrder(range)
-    ? bytes + keys * KV_OVERHEAD_BYTES
-    : 2 * (bytes + keys * KV_OVERHEAD_BYTES) + keys * SORT_OVERHEAD_BYTES;
-
 /** An upper bound for the keys that a range returns. It needs no read. */
-function keysIn({ store }: GroupHandle, { key, rangeEnd, revision, limit }: RangeRequest): number {
+function keysIn({ store, isHere }: GroupHandle, { key, rangeEnd, revision, limit }: RangeRequest): number {
   if (isSingle(rangeEnd)) return 1;
-  const stored =
-    revision > 0
-      ? store.sizeBytes / KV_OVERHEAD_BYTES
-      : (store.rangeFast({ ...RangeRequest.empty(), key, rangeEnd, countOnly: true })?.count ?? store.keyCount);
+  let stored = Number.MAX_SAFE_INTEGER;
+  if (isHere && revision > 0) stored = store.sizeBytes / KV_OVERHEAD_BYTES;
+  else if (isHere)
+    stored = store.rangeFast({ ...RangeRequest.empty(), key, rangeEnd, countOnly: true })?.count ?? store.keyCount;
   return limit > 0 ? Math.min(limit, stored) : stored;
-}
-
-function boundIn(group: GroupHandle, range: RangeRequest, kvBytesMax: number): number {
-  const keys = keysIn(group, range);
-  const stored = range.revision > 0 ? group.store.sizeBytes : group.store.sizeInUseBytes;
-  return memoryOf(range, keys, Math.min(stored, keys * kvBytesMax));
 }
 
 /** A distinct range of a transaction, and what is known of its size. */
@@ -68,70 +93,89 @@ interface Read {
   most: number;
 }
 
-/** Reads a range until it is known to exceed `bytesMax`. Errors are ignored; the transaction itself reports them. */
-async function sizeIn({ store }: GroupHandle, range: RangeRequest, bytesMax: number): Promise<number> {
-  const request = isInKeyOrder(range) ? range : inKeyOrder(range);
-  // Which keys a sort will keep is unknown, so those are assumed to have the average size.
-  const keptMax = range.limit > 0 && fetchesAll(range) ? range.limit : Number.POSITIVE_INFINITY;
-  let [keys, bytes, size] = [0, 0, 0];
-  try {
-    for await (const kvs of pulled((take) => store.range(request, take, true))) {
-      keys += kvs.length;
-      bytes += bytesOf({ kvs });
-      size = memoryOf(range, keys, bytes) * Math.min(1, keptMax / keys);
-      if (size > bytesMax) break;
-    }
-    return size;
-  } catch {
-    return 0;
+export class ReadSizes {
+  readonly #services: Pick<NodeServices, 'router' | 'config' | 'runtime'>;
+  readonly #cost: ReadCost;
+  readonly #bytesMax: number;
+
+  constructor(services: Pick<NodeServices, 'router' | 'config' | 'runtime'>, cost: ReadCost, bytesMax: number) {
+    this.#services = services;
+    this.#cost = cost;
+    this.#bytesMax = bytesMax;
   }
-}
 
-/**
- * Returns undefined if the response cannot exceed the limit. Otherwise measures its reads, and rejects if it does. Only
- * local replicas are considered.
- */
-export function checkResponseSize(
-  { routes }: Pick<Router, 'routes'>,
-  request: TxnRequest,
-  { bytesMax, kvBytesMax, refusal }: ResponseLimit,
-  context: Pick<CallContext, 'onCancel'>,
-): Promise<void> | undefined {
-  const groupsOf = ({ key, rangeEnd, revision }: RangeRequest): GroupHandle[] =>
-    routes.forRange(key, rangeEnd, revision).filter(({ isHere }) => isHere);
-  const boundOf = (range: RangeRequest): number =>
-    groupsOf(range).reduce((sum, group) => sum + boundIn(group, range, kvBytesMax), 0);
-  if (largest(request, boundOf) <= bytesMax) return undefined;
+  /** Whether the request's reads fit. Returns true at once if upper bounds show that; otherwise it measures them. */
+  fit(request: TxnRequest, context: Pick<CallContext, 'onCancel'>): true | Promise<boolean> {
+    const { maxRequestBytes } = this.#services.config;
+    const withoutState = ({ rangeEnd }: RangeRequest): number =>
+      isSingle(rangeEnd) ? maxRequestBytes : Number.POSITIVE_INFINITY;
+    if (largest(request, withoutState) <= this.#bytesMax) return true;
+    return largest(request, (range) => this.#readOf(range).most) <= this.#bytesMax || this.#measure(request, context);
+  }
 
-  const nameOf = (range: RangeRequest): string => toName(RangeRequest.encode(range));
-  const reads = new Map<string, Read>();
-  largest(request, (range) => {
-    const groups = groupsOf(range);
-    const keysMax = groups.reduce((sum, group) => sum + keysIn(group, range), 0);
-    reads.set(nameOf(range), { range, groups, keysMax, least: 0, most: boundOf(range) });
-    return 0;
-  });
-  const total = (bound: 'least' | 'most'): number =>
-    largest(request, (range) => (reads.get(nameOf(range)) as Read)[bound]);
-  let isCancelled = false;
-  context.onCancel(() => {
-    isCancelled = true;
-  });
-  const measure = async (): Promise<void> => {
-    let uncheckedBytes = Number.POSITIVE_INFINITY;
+  #readOf(range: RangeRequest): Read {
+    const { router, config } = this.#services;
+    const groups = router.routes.forRange(range.key, range.rangeEnd, range.revision);
+    const read = this.#cost.heldOf(range);
+    let [keysMax, most] = [0, 0];
+    for (const group of groups) {
+      const keys = keysIn(group, read);
+      const stored = range.revision > 0 ? group.store.sizeBytes : group.store.sizeInUseBytes;
+      const bytes = keys * config.maxRequestBytes;
+      keysMax += keys;
+      most += this.#cost.bytesOf(range, keys, group.isHere ? Math.min(stored, bytes) : bytes);
+    }
+    return { range, groups, keysMax, least: 0, most };
+  }
+
+  async #measure(request: TxnRequest, context: Pick<CallContext, 'onCancel'>): Promise<boolean> {
+    const nameOf = (range: RangeRequest): string => toName(RangeRequest.encode(range));
+    const reads = new Map<string, Read>();
+    largest(request, (range) => reads.set(nameOf(range), this.#readOf(range)).size);
+    const total = (bound: 'least' | 'most'): number =>
+      largest(request, (range) => (reads.get(nameOf(range)) as Read)[bound]);
+    let isCancelled = false;
+    context.onCancel(() => {
+      isCancelled = true;
+    });
+    let uncheckedBytes = 0;
+    let hasChecked = false;
     // The bounds of short ranges are the loosest, so measuring them first often saves the long scans.
     for (const read of [...reads.values()].sort((a, b) => a.keysMax - b.keysMax)) {
       // A total walks the whole request, so it is computed again only after a comparable amount has been read.
-      if (read.keysMax > limits.rangeBatchKeys && uncheckedBytes >= KV_OVERHEAD_BYTES * reads.size) {
-        if (total('most') <= bytesMax || total('least') > bytesMax) break;
-        uncheckedBytes = 0;
+      const isLong = read.keysMax > limits.rangeBatchKeys;
+      if (
+        uncheckedBytes >= SLICE_BYTES ||
+        (isLong && (!hasChecked || uncheckedBytes >= KV_OVERHEAD_BYTES * reads.size))
+      ) {
+        if (total('most') <= this.#bytesMax || total('least') > this.#bytesMax) break;
+        [uncheckedBytes, hasChecked] = [0, true];
+        await nextTick(this.#services.runtime.timers);
       }
-      for (const group of read.groups) read.least += await sizeIn(group, read.range, bytesMax);
+      for (const group of read.groups) read.least += await this.#sizeIn(group, read.range);
       read.most = read.least;
       uncheckedBytes += read.least;
       if (isCancelled) throw errors.contextCanceled();
     }
-    if (total('least') > bytesMax) throw refusal();
-  };
-  return measure();
+    return total('least') <= this.#bytesMax;
+  }
+
+  /** Reads a range until it is known to be too large. A revision that cannot be read is left to the transaction to report. */
+  async #sizeIn({ isHere, store, reader }: GroupHandle, range: RangeRequest): Promise<number> {
+    const request = this.#cost.readOf(range);
+    const read: StreamedRead = async (take) =>
+      isHere ? store.range(request, take, true) : (await reader.range(request, take)).response;
+    let [keys, bytes, size] = [0, 0, 0];
+    try {
+      for await (const kvs of pulled(read)) {
+        keys += kvs.length;
+        bytes += bytesOf({ kvs });
+        size = this.#cost.bytesOf(range, keys, bytes);
+        if (size > this.#bytesMax) break;
+      }
+    } catch (error) {
+      if (!errors.compacted.is(error) && !errors.futureRevision.is(error)) throw error;
+    }
+    return size;
+  }
 }

@@ -8,6 +8,7 @@ import { FakeCaller } from '../../test/fakes/call.js';
 import { setClusterVersion } from '../../test/fakes/cluster-version.js';
 import { FakeNode, MEMBER } from '../../test/fakes/node.js';
 import { numberedKey, RequestShapes } from '../../test/fakes/request-shapes.js';
+import { errors } from '../errors.js';
 import { features } from '../features.js';
 import { limits } from '../limits.js';
 import { encodeCommand } from '../mvcc/format/command.js';
@@ -15,7 +16,9 @@ import { CommandKind } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
 import { realTimers } from '../runtime/real.js';
 import { createApi } from '../server/api.js';
+import { Audit } from '../server/audit/audit.js';
 import { createMethods } from '../server/methods.js';
+import { RangeEncoder } from './range-encoder.js';
 
 const TXN = KVService.txn.path;
 const ALL = { key: numberedKey(0), rangeEnd: Buffer.from('k0') };
@@ -62,7 +65,7 @@ describe.each([
       Object.assign(limits, usual);
       const expected = await inline.call.unary(path, request, metadata);
       Object.assign(limits, {
-        applyReadKeysMax: random.below(6),
+        applyReadKeysMax: 1 + random.below(4),
         massDeletionKeys: random.below(6),
         massDeletionSliceKeys: 2,
       });
@@ -135,6 +138,32 @@ it('a retry after a compaction gets small reads, and is told that the write took
   expect(node.store.revision).toBe(revision);
 });
 
+it('previous values beyond the limit are not stored for a retry, which reads them from history', async () => {
+  const { call, recordOf } = await member(10, { bytes: 1_000 });
+  Object.assign(limits, { applyReadBytesMax: 1_500 });
+  const success = Array.from({ length: 10 }, (_, i) => ({ requestPut: { key: numberedKey(i), prevKv: true } }));
+  const first = await call.unary(TXN, { success }, once('a'));
+  for (const { responsePut } of first.responses) expect(responsePut.prevKv.value).toHaveLength(1_000);
+  expect(recordOf('a')?.response.length).toBeLessThan(2_500);
+  expect(await call.unary(TXN, { success }, once('a'))).toEqual(first);
+});
+
+it('the audit log has the effects of a write whose reads fail', async () => {
+  const { node } = await member(4);
+  const lines: string[] = [];
+  const file = { write: (line: string) => lines.push(line), written: 0, lost: 0, close: async () => {} };
+  const call = new FakeCaller(createMethods(createApi(node.services, new Audit(node.services, file, ''))));
+  Object.assign(limits, { applyReadKeysMax: 0 });
+  const reading = vi.spyOn(RangeEncoder.prototype, 'read').mockRejectedValue(errors.beyondMemoryBudget(1));
+  expect(await call.refusal(TXN, { success: [put(0), { requestRange: ALL }] })).toContain('has taken effect');
+  expect(await call.refusal(KVService.deleteRange.path, { ...ALL, prevKv: true })).toContain('has taken effect');
+  reading.mockRestore();
+  expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+    { revision: 6, succeeded: true },
+    { revision: 7, deleted: [{ count: 4 }] },
+  ]);
+});
+
 describe('the size check of a write', () => {
   const setUp = async () => {
     const started = await member(100, { bytes: 1_000 });
@@ -168,21 +197,55 @@ describe('the size check of a write', () => {
     expect(node.store.appliedIndex).toBe(appliedIndex);
   });
 
+  it('counts the values that puts replace, with or without prev_kv', async () => {
+    const { call } = await setUp();
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 50_000 });
+    const puts = (count: number) => ({ success: Array.from({ length: count }, (_, i) => put(i)) });
+    expect(await call.refusal(TXN, puts(60))).toContain('split the transaction');
+    await call.unary(TXN, puts(40));
+  });
+
+  it('refuses what a member of the previous release could not hold as objects, until the upgrade is finished', async () => {
+    const { node, call } = await member(100, { version: features.deferredReads.since - 1 });
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 20_000 });
+    const last = { success: [put(0), ...ranges(1, { limit: 1, sortOrder: SortOrder.DESCEND })] };
+    expect(await call.refusal(TXN, last, once('a'))).toContain('split the transaction');
+    expect(await call.refusal(KVService.deleteRange.path, { ...ALL, prevKv: true }, once('a'))).toContain(
+      'without prev_kv',
+    );
+    await call.unary(TXN, { success: [put(0), ...ranges(1, { limit: 1 })] }, once('b'));
+    await call.unary(TXN, last);
+    setClusterVersion(node.store, features.deferredReads.since);
+    await call.unary(TXN, last, once('a'));
+  });
+
+  it('does not refuse the retry of a write that has taken effect', async () => {
+    const { node, call } = await setUp();
+    const request = { success: [put(0), ...ranges(1)] };
+    const first = await call.unary(TXN, request, once('a'));
+    await call.unary(TXN, { success: [put(1, 90_000)] });
+    const { revision } = node.store;
+    expect(await call.unary(TXN, request, once('a'))).toEqual(first);
+    expect(await call.refusal(TXN, request, once('b'))).toContain('split the transaction');
+    expect(node.store.revision).toBe(revision);
+  });
+
   it('does not scan a long range if measuring the short ones shows that the response fits', async () => {
     const { node, call } = await setUp();
     Object.assign(limits, { rangeBatchKeys: 10 });
     const scans = vi.spyOn(node.store, 'range');
     await call.unary(TXN, { success: [put(0), ...ranges(1), ...ranges(1, { limit: 2 })] });
-    expect(scans.mock.calls.map(([{ limit }]) => limit)).toEqual([2]);
+    expect(scans.mock.calls.map(([{ limit }]) => limit)).toEqual([0, 2]);
+    expect(scans.mock.calls[0]?.[0].rangeEnd).toHaveLength(0);
   });
 
   it('reads nothing for a queue claim, whatever the backlog and the other data', async () => {
-    const { node, call } = await member(300, { bytes: 1_000 });
+    const { node, call } = await member(400, { bytes: 1_000 });
     const scans = vi.spyOn(node.store, 'range');
     const claim = TxnRequest.decode(
       TxnRequest.encode({ success: [put(0), ...ranges(2, { limit: 1 }), ...ranges(3, { countOnly: true })] }),
     );
-    Object.assign(limits, { memoryBudgetBytesDefaultMax: 201_000 });
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 301_000 });
     await call.unary(TXN, claim, once('a'));
     expect(scans).not.toHaveBeenCalled();
   });

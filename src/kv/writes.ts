@@ -125,7 +125,12 @@ export class Writes {
   readonly deleteRange = (request: DeleteRangeRequest, context: CallContext, leftMs = timeLeft(context)): Encoded => {
     checkDelete(request);
     const wait = request.prevKv
-      ? this.#writeReads.check(txnOfDeletion(request), context, errors.deletesTooMuch)
+      ? this.#writeReads.check(
+          txnOfDeletion(request),
+          context,
+          () => writeIdOf(context, this.#isolatesUsers),
+          errors.deletesTooMuch,
+        )
       : undefined;
     return wait === undefined
       ? this.#deleteRange(request, context, leftMs)
@@ -169,7 +174,12 @@ export class Writes {
     this.#checkSize(context);
     if (router.routes.view.table.throttled) this.#throttle(spansOf(request));
     const space = hasPut(request) ? this.admit(context.raw.length) : undefined;
-    const reads = this.#writeReads.check(request, context, errors.readsTooMuch);
+    const reads = this.#writeReads.check(
+      request,
+      context,
+      () => writeIdOf(context, this.#isolatesUsers),
+      errors.readsTooMuch,
+    );
     const adds = isEnabled(router.system.store, features.atomicAdd) || !hasAdd(request) ? undefined : this.#awaitAdds();
     return space === undefined && reads === undefined && adds === undefined
       ? this.#txn(groups, request, context, leftMs)

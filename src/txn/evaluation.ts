@@ -141,7 +141,8 @@ export class Evaluation {
     const keys = states.reduce((sum, { store }) => sum + (store.count?.(request) ?? 0), 0);
     if (keys * (CHANGE_BYTES + 1) > limits.txnChangesBytesMax) throw errors.txnTooLarge();
     let bytes = 0;
-    await this.#visit(states, request, 0, Number.POSITIVE_INFINITY, (kv) => {
+    // Each change retains the version that it replaces. The decision needs only its key.
+    await this.#visit(states, { ...request, keysOnly: true }, 0, Number.POSITIVE_INFINITY, (kv) => {
       bytes += kv.key.length + CHANGE_BYTES;
       if (bytes > limits.txnChangesBytesMax) throw errors.txnTooLarge();
       scan.consume(toName(kv.key), { kv, sub: 0 });
@@ -425,7 +426,7 @@ class RemoteState {
   /** Reads in pages, in key order. Sets `count` only for `countOnly`, and never sets `more`. */
   async rangeAt(range: RangeRequest, revision: number, take?: TakeKeys): Promise<RangeResponse> {
     const at = revision === NEWEST ? 0 : revision;
-    const page = { ...range, countOnly: false, keysOnly: range.countOnly };
+    const page = { ...range, countOnly: false, keysOnly: range.keysOnly || range.countOnly };
     const response: RangeResponse = { header: undefined, kvs: [], more: false, count: 0 };
     let left = range.limit > 0 && !range.countOnly ? range.limit : Number.POSITIVE_INFINITY;
     for (let limit = range.countOnly ? 1 : Math.min(left, PAGE_KEYS); limit > 0; limit = Math.min(left, PAGE_KEYS)) {

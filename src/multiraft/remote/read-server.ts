@@ -120,7 +120,7 @@ export class ReadServer {
     const read = ReadRange.decode(body);
     const parts = read.cursor === 0 ? this.#partsOf(read) : this.#remainders.take(read.cursor);
     if (parts === undefined) throw errors.rangeCursorGone();
-    const { done, value } = await parts.next();
+    const { done, value } = await (read.abandons ? parts.return({}) : parts.next());
     if (done === true) return value;
     try {
       if (read.cursor === 0) this.#remainders.refuseWhenFull();

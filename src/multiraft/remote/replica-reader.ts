@@ -138,8 +138,14 @@ export class ReplicaReader implements GroupReader {
       this.#seen.learn(part.revision);
       this.#seen.learnRules(part.rulesRank);
       [revision, count, more] = [revision || part.revision, count || part.count, more || part.more];
-      if (take !== undefined && part.cursor !== 0) await take(part.kvs);
-      else for (const kv of part.kvs) kvs.push(kv);
+      try {
+        if (take !== undefined && part.cursor !== 0) await take(part.kvs);
+        else for (const kv of part.kvs) kvs.push(kv);
+      } catch (error) {
+        // A leader has few cursors. If this request is lost, the cursor expires.
+        call(ReadRange.encode({ cursor: part.cursor, abandons: true }), memberId).catch(() => {});
+        throw error;
+      }
       if (part.cursor === 0) return { revision, response: { header: undefined, kvs, more, count } };
       part = await call(ReadRange.encode({ cursor: part.cursor }), memberId);
     }

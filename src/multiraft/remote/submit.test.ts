@@ -1,8 +1,9 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { OnceWrite } from '../../../proto/gen/answers.js';
-import { SubmittedMany } from '../../../proto/gen/remote.js';
-import { TxnRequest } from '../../../proto/gen/rpc.js';
+import { Submitted, SubmittedMany } from '../../../proto/gen/remote.js';
+import { TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../errors.js';
+import { decodeTxn, encodeTxn } from '../../mvcc/format/long-responses.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { IdempotencyTable } from '../../mvcc/tables/idempotency-table.js';
 import type { GroupHandle, LeaderHandler } from '../group-handle.js';
@@ -68,6 +69,26 @@ describe('commands for a partition without a local replica', () => {
     const [first, second] = outcomesOf(response, 2);
     expect([errors.misrouted.is((first as ApplyResult).error), errors.replicaGone.is(second)]).toEqual([true, true]);
   });
+
+  it.each([1, 2])(
+    'get a long response in its declared format, which neither member decodes (%i at once)',
+    async (count) => {
+      const kvs = Array(1_100).fill({ key: Buffer.from('k'), value: Buffer.alloc(1_000) });
+      const expected = TxnResponse.encode({ succeeded: true, responses: [{ responseRange: { kvs, count: 1_100 } }] });
+      const call = leader(async () => ({ ...applied(7), response: { kind: 'txn', txn: decodeTxn(expected) } }));
+      const decoding = vi.spyOn(TxnResponse, 'decode');
+      const body = (await call(submitted(commandsOf(Array(count).fill('a'))))) as Uint8Array;
+      const { response } = outcomesOf(body, count).at(-1) as ApplyResult;
+      expect(Math.max(...decoding.mock.calls.map(([{ length }]) => length))).toBeLessThan(100);
+      decoding.mockRestore();
+      const declared = count === 1 ? Submitted.decode(body) : SubmittedMany.decode(body).outcomes[1]?.applied;
+      const found = [
+        TxnResponse.encode(declared?.txn ?? {}),
+        response.kind === 'txn' ? encodeTxn(response.txn) : Buffer.of(),
+      ];
+      expect(found.map((bytes) => Buffer.compare(bytes, expected))).toEqual([0, 0]);
+    },
+  );
 
   it('are rejected if their idempotency key belongs to another user', async () => {
     const answers = new IdempotencyTable();

@@ -5,19 +5,31 @@ import {
   Submit,
   type SubmitInit,
   SubmitMany,
-  type SubmitOutcomeInit,
+  SubmitOutcome,
   Submitted,
   type SubmittedInit,
-  SubmittedMany,
 } from '../../../proto/gen/remote.js';
-import { DeleteRangeResponse, TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
+import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { decodePeerError, errors, peerErrorName, type RpcError, statusOfError } from '../../errors.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { quotaOf } from '../../mvcc/format/command-table.js';
-import { encodeDeletion, encodeTxn, isLongTxn, type LongDeletion } from '../../mvcc/format/long-responses.js';
+import {
+  decodeDeletion,
+  decodeTxn,
+  encodeTxn,
+  extract,
+  field,
+  piecesOfDeletion,
+} from '../../mvcc/format/long-responses.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { withWholeResponse } from './whole-response.js';
+
+/**
+ * Tags of SubmittedMany.outcomes, SubmitOutcome.applied, Submitted.delete_range and Submitted.txn. These fields bypass the
+ * generated codecs, which would hold a long response as objects.
+ */
+const Tag = { outcome: 0x0a, applied: 0x0a, deletion: 0x3a, txn: 0x42 } as const;
 
 /** Registers the leader's handlers. The client side is in replica/propose.ts. */
 export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
@@ -40,19 +52,19 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
     return command.servesDeferredReads ? run() : withWholeResponse(store, command, run);
   };
   group.setLeaderHandler(PeerMethod.submit, async (body) =>
-    Submitted.encode(toWire(await propose(Submit.decode(body), quotaBytesLeft(all())))),
+    Buffer.concat(piecesOf(await propose(Submit.decode(body), quotaBytesLeft(all())))),
   );
   group.setLeaderHandler(PeerMethod.submitMany, async (body) => {
     const bytesLeft = quotaBytesLeft(all());
     const settled = await Promise.allSettled(SubmitMany.decode(body).commands.map((one) => propose(one, bytesLeft)));
-    return SubmittedMany.encode({ outcomes: settled.map(outcomeOf) });
+    return Buffer.concat(settled.flatMap((one) => field(Tag.outcome, outcomeOf(one))));
   });
 }
 
-function outcomeOf(settled: PromiseSettledResult<ApplyResult>): SubmitOutcomeInit {
-  if (settled.status === 'fulfilled') return { applied: toWire(settled.value) };
+function outcomeOf(settled: PromiseSettledResult<ApplyResult>): readonly Uint8Array[] {
+  if (settled.status === 'fulfilled') return field(Tag.applied, piecesOf(settled.value));
   const { code, message, retryAfterMs = 0 } = statusOfError(settled.reason);
-  return { code, error: peerErrorName(message), retryAfterMs };
+  return [SubmitOutcome.encode({ code, error: peerErrorName(message), retryAfterMs })];
 }
 
 /** Encodes one request for a batch of commands. The response has an outcome for each. */
@@ -65,12 +77,15 @@ export function submitted(batch: readonly SubmitInit[]): readonly [method: PeerM
 
 /** Decodes the outcome of each of `count` commands. */
 export function outcomesOf(body: Uint8Array, count: number): readonly (ApplyResult | RpcError)[] {
-  if (count === 1) return [resultOf(Submitted.decode(body))];
-  const { outcomes } = SubmittedMany.decode(body);
+  if (count === 1) return [resultOf(body)];
+  const outcomes = extract(body, Tag.outcome).bodies;
   if (outcomes.length !== count) throw errors.outcomesMissing();
-  return outcomes.map(({ applied, code, error, retryAfterMs }) =>
-    applied === undefined ? decodePeerError(code, error, retryAfterMs) : resultOf(applied),
-  );
+  return outcomes.map((outcome) => {
+    const [applied] = extract(outcome, Tag.applied).bodies;
+    if (applied !== undefined) return resultOf(applied);
+    const { code, error, retryAfterMs } = SubmitOutcome.decode(outcome);
+    return decodePeerError(code, error, retryAfterMs);
+  });
 }
 
 /**
@@ -84,6 +99,16 @@ function grows(kind: number, payload: Uint8Array): boolean {
   return grows(write.kind, write.request);
 }
 
+/** Encodes a Submitted message. */
+function piecesOf(result: ApplyResult): readonly Uint8Array[] {
+  const { response } = result;
+  const rest = Submitted.encode(toWire(result));
+  if (response.kind === 'txn') return [rest, ...field(Tag.txn, [encodeTxn(response.txn)])];
+  return response.kind === 'deleteRange'
+    ? [rest, ...field(Tag.deletion, piecesOfDeletion(response.deleteRange))]
+    : [rest];
+}
+
 function toWire({ index, term, revision, error, response }: ApplyResult): SubmittedInit {
   const refusal = error === undefined ? {} : { code: error.code, error: peerErrorName(error.message) };
   return { index, term, revision, ...refusal, ...wireOf(response) };
@@ -93,12 +118,6 @@ function wireOf(response: ApplyResult['response']): Partial<Submitted> {
   switch (response.kind) {
     case 'put':
       return { put: response.put };
-    case 'deleteRange': {
-      const deletion: LongDeletion = response.deleteRange;
-      return { deleteRange: deletion.encoded ? DeleteRangeResponse.decode(encodeDeletion(deletion)) : deletion };
-    }
-    case 'txn':
-      return { txn: isLongTxn(response.txn) ? TxnResponse.decode(encodeTxn(response.txn)) : response.txn };
     case 'leaseGrant':
       return { granted: { lease: response.id, ttlSeconds: response.ttlSeconds } };
     case 'leaseRevoke': {
@@ -113,16 +132,24 @@ function wireOf(response: ApplyResult['response']): Partial<Submitted> {
   }
 }
 
-function resultOf(m: Submitted): ApplyResult {
+/** Decodes a Submitted message. */
+function resultOf(message: Uint8Array): ApplyResult {
+  const txn = extract(message, Tag.txn);
+  const deletion = extract(txn.rest, Tag.deletion);
+  const m = Submitted.decode(deletion.rest);
   const { index, term, revision } = m;
   const error = m.code === 0 ? undefined : decodePeerError(m.code, m.error);
-  return { index, term, revision, error, response: responseOf(m) };
+  return { index, term, revision, error, response: responseOf(m, txn.bodies[0], deletion.bodies[0]) };
 }
 
-function responseOf(m: Submitted): ApplyResult['response'] {
+function responseOf(
+  m: Submitted,
+  txn: Uint8Array | undefined,
+  deletion: Uint8Array | undefined,
+): ApplyResult['response'] {
   if (m.put !== undefined) return { kind: 'put', put: m.put };
-  if (m.deleteRange !== undefined) return { kind: 'deleteRange', deleteRange: m.deleteRange };
-  if (m.txn !== undefined) return { kind: 'txn', txn: m.txn };
+  if (deletion !== undefined) return { kind: 'deleteRange', deleteRange: decodeDeletion(deletion) };
+  if (txn !== undefined) return { kind: 'txn', txn: decodeTxn(txn) };
   if (m.granted !== undefined) return { kind: 'leaseGrant', id: m.granted.lease, ttlSeconds: m.granted.ttlSeconds };
   if (m.ending !== undefined) {
     return { kind: 'leaseRevoke', revoking: { id: m.ending.lease, incarnation: m.ending.incarnation } };

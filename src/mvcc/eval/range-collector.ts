@@ -246,6 +246,13 @@ export class CappedRanges {
     return wantsMore && !this.isExceeded;
   }
 
+  /** Counts a key-value that is part of the response but not of a range. Returns whether it fits. */
+  admits({ key, value }: KeyValue): boolean {
+    this.#bytesLeft -= key.length + value.length;
+    this.isExceeded ||= this.#bytesLeft < 0;
+    return !this.isExceeded;
+  }
+
   /** Undefined if a limit is exceeded. */
   finish(collector: RangeCollector, count: number): LongRange | undefined {
     if (this.isExceeded) return undefined;

@@ -6,8 +6,8 @@
 // The response goes into idempotency records, so the decision depends only on the request and on the keys, never on what a
 // replica has cached or indexed.
 
-import type { KeyValue } from '../../../proto/gen/kv.js';
-import { type DeleteRangeRequest, RangeRequest, type RangeResponse } from '../../../proto/gen/rpc.js';
+import { KeyValue } from '../../../proto/gen/kv.js';
+import { type DeleteRangeRequest, type PutResponse, RangeRequest, type RangeResponse } from '../../../proto/gen/rpc.js';
 import { limits } from '../../limits.js';
 import { KvsTag } from '../format/encode-kv.js';
 import type { LongDeletion, LongRange } from '../format/long-responses.js';
@@ -25,6 +25,9 @@ export interface VisibleKeys {
 const DEFERRED_COUNT = -1;
 
 export const isDeferredRange = ({ count }: RangeResponse): boolean => count === DEFERRED_COUNT;
+
+/** No key is empty. */
+export const lacksPreviousValue = ({ prevKv }: PutResponse): boolean => prevKv?.key.length === 0;
 
 export const lacksPreviousKeys = (
   { prevKv }: DeleteRangeRequest,
@@ -58,6 +61,22 @@ export class ResponseReads {
     return encoded === undefined ? { prevKvs: kvs } : { prevKvs: kvs, encoded };
   }
 
+  /** Returns what a put's response has for the version that it replaces. */
+  replaced(kv: KeyValue): KeyValue {
+    if (!this.#isSpent) {
+      this.#spend(kv);
+      return kv;
+    }
+    if (this.#whole?.admits(kv) === true) return kv;
+    this.hasDeferred = true;
+    return KeyValue.empty();
+  }
+
+  #spend({ key, value }: KeyValue): void {
+    this.#keysLeft--;
+    this.#bytesLeft -= key.length + value.length;
+  }
+
   get #isSpent(): boolean {
     return this.#keysLeft <= 0 || this.#bytesLeft <= 0;
   }
@@ -72,8 +91,7 @@ export class ResponseReads {
       yield* keys.visit(r, revision, Math.min(wanted, this.#keysLeft + 1), (kv) => {
         isTooLarge = this.#isSpent;
         if (isTooLarge) return false;
-        this.#keysLeft--;
-        this.#bytesLeft -= kv.key.length + kv.value.length;
+        this.#spend(kv);
         return kvs.push(kv) < wanted;
       });
     }

@@ -262,7 +262,8 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     if (lease !== 0n && !this.#base.acceptsLease(lease, name)) throw errors.leaseNotFound();
     const value = r.ignoreValue && before !== undefined ? before.value : r.value;
     this.#add('put', name, nextVersion(before, this.revision, { key: r.key, value, lease }));
-    return { header: undefined, prevKv: r.prevKv ? before : undefined };
+    const prevKv = r.prevKv && before !== undefined ? (this.reads?.replaced(before) ?? before) : undefined;
+    return { header: undefined, prevKv };
   }
 
   /** Puts the sum, and keeps the key's lease. Throws notAnInteger, sumOutOfBounds, leaseNotFound. */

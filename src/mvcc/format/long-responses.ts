@@ -18,7 +18,8 @@ type Pieces = readonly Uint8Array[];
 
 export const bytesOfPieces = (pieces: Pieces): number => pieces.reduce((sum, { length }) => sum + length, 0);
 
-function field(tag: number, pieces: Pieces): Pieces {
+/** Wraps an encoded message as a field of another. */
+export function field(tag: number, pieces: Pieces): Pieces {
   const bytes = bytesOfPieces(pieces);
   const head = Buffer.allocUnsafe(fieldBytes(bytes) - bytes);
   writeVarint(head, writeVarint(head, 0, tag), bytes);
@@ -78,20 +79,26 @@ export const responseOfDeletion = (responseDeleteRange: LongDeletion): TxnRespon
 });
 
 /** Separates the fields with `tag`, which must be consecutive, from the rest of a message. */
-function split(message: Uint8Array, tag: number): { rest: Uint8Array; encoded: EncodedKvs | undefined } {
-  let [start, end] = [message.length, message.length];
+function split(
+  message: Uint8Array,
+  tag: number,
+): { rest: Uint8Array; encoded: EncodedKvs | undefined; fields: number } {
+  let [start, end, fields] = [message.length, message.length, 0];
   for (const reader = Reader.create(message); reader.pos < reader.len; ) {
     const at = reader.pos;
     const found = reader.uint32();
     reader.skipType(found & 7);
-    if (found === tag) [start, end] = [Math.min(start, at), reader.pos];
+    if (found === tag) [start, end, fields] = [Math.min(start, at), reader.pos, fields + 1];
   }
-  const encoded = start === end ? undefined : { pieces: [message.subarray(start, end)], bytes: end - start };
-  return { rest: Buffer.concat([message.subarray(0, start), message.subarray(end)]), encoded };
+  if (fields === 0) return { rest: message, encoded: undefined, fields };
+  const encoded = { pieces: [message.subarray(start, end)], bytes: end - start };
+  return { rest: Buffer.concat([message.subarray(0, start), message.subarray(end)]), encoded, fields };
 }
 
 function splitRange(message: Uint8Array): LongRange {
-  const { rest, encoded } = split(message, KvsTag.range);
+  const { rest, encoded, fields } = split(message, KvsTag.range);
+  // Locks and elections use the result of a read of one key.
+  if (fields < 2) return RangeResponse.decode(message);
   return { ...RangeResponse.decode(rest), encoded };
 }
 
@@ -110,16 +117,22 @@ function splitOp(message: Uint8Array): ResponseOp {
     : ResponseOp.decode(message);
 }
 
-function splitTxn(message: Uint8Array): TxnResponse {
-  const { rest, encoded } = split(message, Tag.op);
-  const responses: ResponseOp[] = [];
-  for (const ops of encoded?.pieces ?? []) {
-    for (const reader = Reader.create(ops); reader.pos < reader.len; ) {
+/** Takes the embedded messages with `tag`, which must be consecutive, out of a message without decoding them. */
+export function extract(message: Uint8Array, tag: number): { rest: Uint8Array; bodies: Uint8Array[] } {
+  const { rest, encoded } = split(message, tag);
+  const bodies: Uint8Array[] = [];
+  for (const fields of encoded?.pieces ?? []) {
+    for (const reader = Reader.create(fields); reader.pos < reader.len; ) {
       reader.uint32();
-      responses.push(splitOp(reader.bytes()));
+      bodies.push(reader.bytes());
     }
   }
-  return { ...TxnResponse.decode(rest), responses };
+  return { rest, bodies };
+}
+
+function splitTxn(message: Uint8Array): TxnResponse {
+  const { rest, bodies } = extract(message, Tag.op);
+  return { ...TxnResponse.decode(rest), responses: bodies.map(splitOp) };
 }
 
 // These decoders leave the key-values of a long message encoded. The result then shares memory with `message`.

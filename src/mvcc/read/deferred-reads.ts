@@ -6,18 +6,21 @@
 
 import {
   type DeleteRangeRequest,
+  type PutResponse,
   type RangeRequest,
+  RangeResponse,
   RequestOp,
   type TxnRequest,
   type TxnResponse,
 } from '../../../proto/gen/rpc.js';
+import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
-import { isDeferredRange, lacksPreviousKeys, previousKeysOf } from '../eval/response-reads.js';
+import { isDeferredRange, lacksPreviousKeys, lacksPreviousValue, previousKeysOf } from '../eval/response-reads.js';
 import type { Bounds } from '../eval/scan.js';
 import { KvsTag } from '../format/encode-kv.js';
 import { type Interval, intervalOf, isSingle, rangeOf, watchSpan } from '../format/key-range.js';
-import type { LongDeletion, LongRange } from '../format/long-responses.js';
+import { type LongDeletion, type LongRange, piecesOfRange } from '../format/long-responses.js';
 import type { TakeKeys } from '../state-machine-types.js';
 import { LimitedKeys, type RangeSource } from './range-streams.js';
 
@@ -50,9 +53,10 @@ export function mayDeferReads(request: TxnRequest): boolean {
   const weigh = ({ success, failure }: TxnRequest): number => Math.max(weighOps(success), weighOps(failure));
   const weighOps = (ops: readonly RequestOp[]): number => {
     let weight = 0;
-    for (const { requestRange, requestDeleteRange, requestTxn } of ops) {
+    for (const { requestRange, requestDeleteRange, requestPut, requestTxn } of ops) {
       const read = requestRange ?? (requestDeleteRange?.prevKv ? requestDeleteRange : undefined);
       if (read !== undefined) weight += isSingle(read.rangeEnd) ? 1 : 2;
+      else if (requestPut?.prevKv) weight++;
       else if (requestTxn !== undefined) weight += weigh(requestTxn);
     }
     return weight;
@@ -95,6 +99,7 @@ export class DeferredReads {
       else {
         const put = op.requestPut ?? op.requestAdd;
         invariant(put !== undefined, 'the response of a transaction does not match its request');
+        if (response.responsePut !== undefined) this.#findInPut(put.key, response.responsePut);
         this.#writes.push({ ...intervalOf({ key: toName(put.key), end: undefined }), isDeletion: false });
       }
     }
@@ -106,6 +111,15 @@ export class DeferredReads {
     const past = request.revision > 0 && request.revision < (header?.revision ?? 0) ? request.revision : 0;
     const complete = (found: LongRange): void => void Object.assign(response, found, { header });
     this.#reads.push({ request, past, position: this.#writes.length, tag: KvsTag.range, complete });
+  }
+
+  #findInPut(key: Uint8Array, response: PutResponse): void {
+    if (!lacksPreviousValue(response)) return;
+    const complete = (found: LongRange): void => {
+      response.prevKv = RangeResponse.decode(Buffer.concat(piecesOfRange(found))).kvs[0];
+    };
+    const request = previousKeysOf({ key, rangeEnd: EMPTY });
+    this.#reads.push({ request, past: 0, position: this.#writes.length, tag: KvsTag.range, complete });
   }
 
   #findInDeletion(request: DeleteRangeRequest, response: LongDeletion): void {

@@ -3,6 +3,7 @@
 import type { Principal } from '../../auth/permissions.js';
 import { Code, statusOfError } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
+import { FailedAfterWrite } from '../../kv/write-reads.js';
 import type { RecordFile } from '../../runtime/ports.js';
 import { isAccessError } from '../access.js';
 import type { Caller } from '../caller.js';
@@ -83,6 +84,7 @@ export class Audit {
     const failed = (error: unknown, wasAdmitted = true): void => {
       tracked?.failed();
       if (!isChosen && !isAccessError(error)) return;
+      if (error instanceof FailedAfterWrite) return this.#record(audited(error.code, method.effects(request, error)));
       const record = audited(statusOfError(error).code);
       // Invariant: a request that may have changed something always gets its own record and is never just counted in a
       // summary. Otherwise a flood of requests could hide it.

@@ -3,6 +3,7 @@
 import { SessionGrantResponse } from '../../../proto/gen/hexkeep.js';
 import { LeaseGrantResponse, type TxnRequest, type TxnResponse } from '../../../proto/gen/rpc.js';
 import { type Codec, EMPTY } from '../../../proto/wire.js';
+import { FailedAfterWrite } from '../../kv/write-reads.js';
 import { decodeDeletion, decodeTxn } from '../../mvcc/format/long-responses.js';
 import { LongMessage } from '../../rpc/handlers.js';
 import type { Deletion, Effects, Span } from './record.js';
@@ -29,14 +30,23 @@ function addExecuted(request: TxnRequest, response: TxnResponse, puts: Span[], d
   }
 }
 
+// For these two, `response` may also be a FailedAfterWrite.
+
 export function effectsOfDeletion(request: Span, response: unknown): Effects {
+  if (response instanceof FailedAfterWrite) {
+    const { header, responses } = response.response;
+    return {
+      revision: header?.revision,
+      deleted: deletionOf(request, responses[0]?.responseDeleteRange?.deleted ?? 0),
+    };
+  }
   const { header, deleted } = decoded({ decode: decodeDeletion }, response);
   return { revision: header?.revision, deleted: deletionOf(request, deleted) };
 }
 
 /** Do not call it for read-only transactions, whose responses may be huge. */
 export function effectsOfTxn(request: TxnRequest, response: unknown): Effects {
-  const txn = decoded({ decode: decodeTxn }, response);
+  const txn = response instanceof FailedAfterWrite ? response.response : decoded({ decode: decodeTxn }, response);
   const [puts, deleted]: [Span[], Deletion[]] = [[], []];
   addExecuted(request, txn, puts, deleted);
   return { revision: txn.header?.revision, succeeded: txn.succeeded, puts, deleted };
