@@ -220,7 +220,7 @@ export const FLAGS: readonly Flag[] = [
       'replace-after',
       'duration',
       '5m',
-      "Move a member's replicas to other members after it has been down for this long.",
+      "Move a member's replicas to other members after it has been down for this long. With --join and no --cluster-size-file, a waiting new member then takes its place.",
     ],
     [
       'upgrade-finish-after',

@@ -249,22 +249,16 @@ describe('joining', () => {
 
 describe('scaling', () => {
   it.each([
-    [
-      ['eu', 'us', 'us', 'eu', 'eu'],
-      5,
-      'cannot be removed yet: at the size 3, the placement rule for eu keeps one replica',
-    ],
-    [['eu', 'eu', 'us', 'us', 'eu'], 3, 'no failure after this scale-down: at the size 3, the placement rule for eu'],
-  ])('from %j to three keeps %i members, and logs what a placement rule loses', async (regions, members, message) => {
+    [['eu', 'us', 'us', 'eu', 'eu'], true],
+    [['eu', 'eu', 'us', 'us', 'eu'], false],
+  ])('from %j to three reports a placement rule with one replica: %s', async (regions, isReported) => {
     create(5, true, { partitions: 0, grows: true });
     for (const [i, region] of regions.entries()) cluster.regions.set(`n${i + 1}`, region);
     start(...cluster.names);
     await settle();
     await call(cluster.client('operator').placement.set('placed/', { regions: ['eu'] }));
-    for (const name of cluster.names) set.readings.set(name, 3);
-    for (const name of ['n4', 'n5']) set.terminate(name);
-    await cluster.world.advance(2 * WAIT_MS);
-    expect([memberCount(), logged(message)]).toEqual([members, true]);
+    await scale(3);
+    expect(logged('loses its keys: the regions eu keep at most one voter')).toBe(isReported);
   });
 
   it('goes from 1 to 5 to 1 to 3 members, with encrypted volumes that are retained', async () => {

@@ -1,6 +1,7 @@
 // Automatic membership without a size file, while machines are replaced under new names as in an autoscaling group.
 
 import { afterEach, expect, it } from 'vitest';
+import type { NodeConfig } from '../../src/config.js';
 import { SimCluster } from './cluster.js';
 import { StatefulSet } from './stateful-set.js';
 
@@ -26,11 +27,11 @@ const voters = (): number | undefined => cluster.node('n4')?.services.router.sys
 const readAt = (name: string): Promise<string | undefined> =>
   cluster.world.wait(cluster.client('reader', { endpoints: [`${name}:2379`] }).kv.getText('key'), SETTLE_MS);
 
-async function found(size: number, replaceAfterMs: number): Promise<void> {
+async function found(size: number, replaceAfterMs: number, config: Partial<NodeConfig> = {}): Promise<void> {
   const log = (node: string, _: string, message: string, { reason }: { readonly reason?: unknown }): void => {
     if (message === 'waiting to join a cluster') reasons.set(node, reason);
   };
-  cluster = new SimCluster(1, size, { replaceAfterMs }, { log });
+  cluster = new SimCluster(1, size, { replaceAfterMs, ...config }, { log });
   set = new StatefulSet(cluster, false);
   cluster.names.forEach(start);
   await settle();
@@ -48,7 +49,7 @@ function destroy(name: string): void {
 }
 
 it('keeps the quorum through a series of replacements, because each newcomer waits until the dead voter is removed', async () => {
-  await found(3, REPLACE_AFTER_MS);
+  await found(3, REPLACE_AFTER_MS, { partitions: 0, grows: true });
   for (const number of [1, 2, 3]) {
     const newcomer = `n${number + 3}`;
     destroy(`n${number}`);
@@ -62,13 +63,46 @@ it('keeps the quorum through a series of replacements, because each newcomer wai
   }
 });
 
-it('removes a dead voter whose replacement joined first', async () => {
+it('removes a dead voter only for a newcomer, and only one for each', async () => {
+  await found(5, 1_000);
+  const ids = [idOf('n1'), idOf('n2')];
+  const listed = () =>
+    ids.filter((id) => cluster.node('n4')?.services.router.system.store.memberTable.members.has(id ?? 0n));
+  for (const name of ['n1', 'n2']) destroy(name);
+  await cluster.world.advance(WAIT_MS);
+  expect(listed()).toHaveLength(2);
+  launch('n6');
+  await cluster.world.until('n6 is ready', SETTLE_MS, () => cluster.isReady('n6'));
+  await cluster.world.advance(WAIT_MS);
+  expect(listed()).toHaveLength(1);
+});
+
+it('does not count the time for which a voter was cut off from the leader before its election', async () => {
   await found(3, REPLACE_AFTER_MS);
+  const leader = cluster.leader as string;
+  const [next = '', other = ''] = cluster.names.filter((name) => name !== leader);
+  cluster.network.cut(next, other);
+  await cluster.world.advance(2 * REPLACE_AFTER_MS);
+  const moved = cluster.node(leader)?.services.router.system.transferLeadership(idOf(next) ?? 0n);
+  await cluster.world.wait(Promise.resolve(moved), WAIT_MS);
   launch('n4');
+  await cluster.world.advance(WAIT_MS);
+  expect(reasons.get('n4')).toContain('is down and still votes');
+  cluster.network.healAll();
   await settle();
-  destroy('n1');
-  await settle();
-  expect(voters()).toBe(3);
+});
+
+it('does not remove a dead voter that a partition needs', async () => {
+  await found(3, 1_000, { partitions: 3, replicationFactor: 1 });
+  const isOnlyVoter = (name: string): boolean =>
+    [1, 2, 3].some((id) => `${cluster.confOf(id)?.voters}` === `${idOf(name)}`);
+  await cluster.world.until('each member has a partition of its own', SETTLE_MS, () =>
+    cluster.names.every(isOnlyVoter),
+  );
+  destroy(cluster.names.find((name) => name !== cluster.leader) as string);
+  launch('n4');
+  await cluster.world.advance(WAIT_MS);
+  expect(reasons.get('n4')).toContain('it is not removed automatically');
 });
 
 it('keeps a member that is only down, also while another replaces itself', async () => {

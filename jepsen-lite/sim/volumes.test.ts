@@ -139,6 +139,20 @@ describe('a follower on an older snapshot', () => {
     expect(await get(name)).toBe('second');
   });
 
+  it('is not refused for good with --unsafe-no-fsync if it is the only voter of a partition', async () => {
+    await founded(3, { unsafeNoFsync: true, partitions: 3, replicationFactor: 1 });
+    await cluster.world.until('the replicas are placed', SETTLE_MS, () => cluster.isPlaced);
+    const name = follower();
+    const older = snapshotOf(name);
+    await call(at(name).users.add('user', 'secret'));
+    await cluster.world.advance(1_000);
+    restartOn(name, older);
+    expect([await exitOf(name), await has(name, refusalFileIn)]).toEqual([
+      expect.stringContaining('move-leader'),
+      false,
+    ]);
+  });
+
   it.each([true, false])('replaces itself with --join, also after a crash (size file: %s)', async (hasSizeFile) => {
     await joined(3, { encryption: { keys: async () => [Buffer.alloc(32, 1)] } }, hasSizeFile);
     const { name, id } = await rollBackFollower();
@@ -258,17 +272,35 @@ describe('a cluster of one that was founded during an interrupted scale-down', (
 });
 
 describe('a clone of a volume', () => {
-  /** Starts the node n4 with the next ordinal, on a clone of the volume of n1. */
-  function startClone(): void {
-    set.configs.set('n4', { name: `n-${cluster.names.length}`, dataDir: '/n1' });
+  /** Starts the node n4, by default with the next ordinal, on a clone of the volume of n1. */
+  function startClone(name = `n-${cluster.names.length}`): void {
+    set.configs.set('n4', { name, dataDir: '/n1' });
     cluster.addNode('n4');
     cluster.machine('n4').disk.restore(snapshotOf('n1'));
     for (const name of cluster.names) set.readings.set(name, cluster.names.length);
     start('n4');
   }
 
-  it.each([1, 3])('joins as a new member while its original runs (%i members)', async (size) => {
-    await joined(size);
+  it('of a sole voter is refused and kept, because it may have accepted writes', async () => {
+    await joined(1);
+    startClone();
+    expect(await exitOf('n4')).toMatch(/this directory is a copy.*kvctl snapshot save/);
+    expect(await cluster.machine('n4').disk.exists(identityFileIn('/n1'))).toBe(true);
+  });
+
+  it('keeps its original from serving beside it, after a sole voter has moved with it', async () => {
+    await joined(1);
+    cluster.crash('n1');
+    startClone('n-0');
+    await ready('n4');
+    await put('n4', 'second');
+    start('n1');
+    expect(await exitOf('n1')).toContain('is running at n4:2380 too');
+    expect(await get('n4')).toBe('second');
+  });
+
+  it('joins as a new member while its original runs', async () => {
+    await joined(3);
     const id = idOf('n1');
     startClone();
     await settle();
@@ -321,12 +353,34 @@ describe('a member with other flags than the member table has', () => {
   });
 });
 
-describe('--force-new-cluster on an empty member', () => {
-  it('founds nothing with --initial-cluster', async () => {
-    create(1, { forceNewCluster: true });
+it('does not force again after a full disk has made a forced member reopen its stores', async () => {
+  await founded(1);
+  config.forceNewCluster = true;
+  const restart = async (): Promise<bigint | undefined> => {
+    cluster.crash('n1');
     start('n1');
-    expect(await exitOf('n1')).toContain('has no data to recover');
-    expect(await has('n1', identityFileIn)).toBe(false);
+    await ready('n1');
+    return cluster.node('n1')?.services.router.system.store.memberTable.incarnation;
+  };
+  const incarnation = await restart();
+  const [before, { holdups }] = [cluster.node('n1')?.services, cluster.machine('n1').disk];
+  holdups.fill({ reserveBytes: 0, fails: true });
+  await put('n1', 'second').catch(() => {});
+  holdups.end();
+  await cluster.world.until('n1 reopens', SETTLE_MS, () => cluster.node('n1')?.services !== before);
+  expect(await restart()).toBe(incarnation);
+});
+
+describe('--force-new-cluster on an empty member', () => {
+  it.each([1, 3])('founds nothing with --initial-cluster, also beside an empty founder (%i members)', async (size) => {
+    create(size);
+    start(...cluster.names.slice(1, 2));
+    await cluster.world.advance(1_000);
+    config.forceNewCluster = true;
+    for (let attempt = 0; attempt < 2; attempt++) {
+      start('n1');
+      expect(await exitOf('n1')).toContain('has no data to recover');
+    }
   });
 
   it('founds nothing with --join, and joins the survivor that is forced instead', async () => {

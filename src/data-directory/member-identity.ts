@@ -122,11 +122,6 @@ async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identit
   const identity = foundingIdentity(config, '');
   const requester = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
   const existing = await fetchClusterPartitions({ ...requester, addresses: othersIn(config), runtime });
-  if (existing === undefined && config.forceNewCluster === true) {
-    throw new ConfigError(
-      `--force-new-cluster: ${config.dataDir} has no data to recover: check --data-dir and that its volume is mounted, or give the flag to a member that has data. To found an empty cluster, remove the flag`,
-    );
-  }
   return existing === undefined || config.partitions !== 0 ? identity : { ...identity, ...existing };
 }
 

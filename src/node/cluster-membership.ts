@@ -2,6 +2,7 @@
 
 import { addressOf, type NodeConfig } from '../config.js';
 import { type Identity, markRefused, writeIdentity } from '../data-directory/member-identity.js';
+import { ConfigError } from '../errors.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { Admission, type Replicas } from '../multiraft/transport/admission.js';
@@ -81,13 +82,21 @@ function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatch
   const checkData = async (): Promise<void> => {
     const { members } = system.store.memberTable;
     const check = { config, runtime, clusterId, incarnation: incarnation(), self, formerName, members, ask };
-    const contradiction = await checkAddress(check);
+    const contradiction = await checkAddress({ ...check, hasOwnQuorum: place.hasOwnQuorum });
     if (contradiction !== undefined) throw errorOf(contradiction);
     if (!place.isSoleVoter) return;
     // The flags may name members that an older copy of the data does not know.
     const named = config.initialCluster.flatMap((m) => (m.name === name ? [] : m.peerUrls.map(addressOf)));
     for (const { lineage } of await queryStanding(runtime, named, asker))
       if (lineage !== undefined && admission.fits(lineage)) place.examine(lineage);
+  };
+  // A founder without data would take part in founding an empty cluster, which clients would take for the recovered one.
+  const refuseEmptyRecovery = async (): Promise<void> => {
+    if (config.forceNewCluster !== true || identity.joined || identity.origin !== '') return;
+    if ((await ask()).some(({ lineage }) => lineage?.blank !== true)) return;
+    throw new ConfigError(
+      `--force-new-cluster: ${dataDir} has no data to recover: check --data-dir and that its volume is mounted, or give the flag to a member that has data. To found an empty cluster, remove the flag`,
+    );
   };
   const admission: Admission = new Admission({
     self,
@@ -100,7 +109,7 @@ function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatch
     markRefused: () => markRefused(dataDir, runtime),
     place,
     beforeStart: async () => {
-      if (!replicas.isBlank()) await checkData();
+      await (replicas.isBlank() ? refuseEmptyRecovery() : checkData());
       if (formerName !== name && !admission.isClosed) await record({ name });
     },
     written: async () => marked,

@@ -52,7 +52,8 @@ export async function startReopening(
     for (; !isStopped; await sleep(timers, limits.diskReopenAfterMs)) {
       detach();
       try {
-        node = await open({ ...config, forceNewCluster: false });
+        // With the same flags: a start without --force-new-cluster would make the next one with it force again.
+        node = await open(config);
         return isStopped ? await node.stop() : undefined;
       } catch (error) {
         if (!isFull(error)) throw error;

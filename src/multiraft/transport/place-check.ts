@@ -80,6 +80,11 @@ export class PlaceCheck {
     return this.#isOnly(this.voters);
   }
 
+  /** Whether the data has a group with no other voter, and so may hold writes that no other member has. */
+  get hasOwnQuorum(): boolean {
+    return this.isSoleVoter || [...this.#found.values()].some(({ conf }) => this.#isOnly(votersOf(conf)));
+  }
+
   #isOnly(voters: readonly NodeId[]): boolean {
     return voters.length === 1 && voters[0] === this.#options.self;
   }
@@ -122,12 +127,12 @@ export class PlaceCheck {
     }
     if (!this.#lacksVoter(peer)) return;
     const voters = peer.voters.map(hex).join(', ');
-    this.#stopAsOutdated(`it is the only voter here, but member ${hex(peer.memberId)} has the voters ${voters}`, true);
+    this.#stopAsOutdated(`it is the only voter here, but member ${hex(peer.memberId)} has the voters ${voters}`);
   }
 
   /** Stops this member for a contradiction that was found elsewhere. */
-  stop(reason: string): void {
-    this.#options.stop({ reason, isReplaceable: false }, true);
+  stop(reason: string, isLasting: boolean): void {
+    this.#options.stop({ reason, isReplaceable: false }, isLasting);
   }
 
   /** A voter of the system group stays one until its removal begins, so a peer that only lags knows no other voter. */
@@ -153,19 +158,19 @@ export class PlaceCheck {
     return undefined;
   }
 
-  #stopAsOutdated(evidence: string, isAlone = false): void {
+  #stopAsOutdated(evidence: string): void {
     const { self, dataDir, mayLoseEnd, stop } = this.#options;
-    const hadQuorum = isAlone || [...this.#found.values()].some(({ conf }) => this.#isOnly(votersOf(conf)));
     const what = `the data of member ${hex(self)} is out of date: ${evidence}`;
-    const remedy = `Start the member with its current volume. If that is lost, ${replacing(self)}`;
-    if (hadQuorum) {
-      const reason = `${what}. ${dataDir} is an older copy, such as a disk snapshot. ${savingFirst(dataDir)}. ${remedy}. With --join, emptying the directory is enough`;
-      return stop({ reason, isReplaceable: false }, true);
-    }
+    const isReplaceable = !this.hasOwnQuorum;
     // The operator has accepted such a loss, and a new leader sends the missing entries again.
-    const reason = mayLoseEnd
-      ? `${what}. With --unsafe-no-fsync, a power failure causes this. Run "kvctl move-leader" or restart that member, and start this one again; or ${replacing(self)}`
-      : `${what}. ${dataDir} is an older copy, such as a disk snapshot, or its disk has lost synced writes. ${remedy}`;
-    stop({ reason, isReplaceable: true }, !mayLoseEnd);
+    if (mayLoseEnd && !this.isSoleVoter) {
+      const reason = `${what}. With --unsafe-no-fsync, a power failure causes this. Run "kvctl move-leader" or restart that member, and start this one again`;
+      return stop({ reason, isReplaceable }, false);
+    }
+    const remedy = `Start the member with its current volume. If that is lost, ${replacing(self)}`;
+    const reason = isReplaceable
+      ? `${what}. ${dataDir} is an older copy, such as a disk snapshot, or its disk has lost synced writes. ${remedy}`
+      : `${what}. ${dataDir} is an older copy, such as a disk snapshot. ${savingFirst(dataDir)}. ${remedy}. With --join, emptying the directory is enough`;
+    stop({ reason, isReplaceable }, true);
   }
 }

@@ -7,7 +7,7 @@ import type { Member } from '../../../proto/gen/rpc.js';
 import { addressOf, type NodeConfig } from '../../config.js';
 import { limits } from '../../limits.js';
 import { decodeOrEmpty, type MemberReport, queryMember } from '../../multiraft/transport/member-query.js';
-import type { Contradiction } from '../../multiraft/transport/place-check.js';
+import { type Contradiction, savingFirst } from '../../multiraft/transport/place-check.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Link, Listener, Runtime } from '../../runtime/ports.js';
 import { AGAIN, retry } from '../../runtime/retry.js';
@@ -21,6 +21,8 @@ export interface AddressCheck {
   /** The name of the member's previous start, if that is recorded. */
   readonly formerName: string | undefined;
   readonly members: ReadonlyMap<NodeId, Member>;
+  /** See PlaceCheck. */
+  readonly hasOwnQuorum: boolean;
   /** Asks the other members what they know about this one. */
   readonly ask: () => Promise<readonly MemberReport[]>;
 }
@@ -57,6 +59,7 @@ export async function checkAddress(check: AddressCheck): Promise<Contradiction |
       return undefined;
     if (found === 'another process') {
       const reason = `${owner}, which is running there, so this directory is a copy. Start ${name} with its own volume, or empty the directory and add ${name} as a new member`;
+      if (check.hasOwnQuorum) return { reason: `${reason}. ${savingFirst(dataDir)}`, isReplaceable: false };
       return { reason, isReplaceable: true };
     }
     if (!isRenamed) {

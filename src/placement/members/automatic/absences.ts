@@ -2,24 +2,30 @@
 
 import type { Member } from '../../../../proto/gen/rpc.js';
 import { limits } from '../../../limits.js';
+import type { GroupHandle } from '../../../multiraft/group-handle.js';
 import { MemberAction } from '../../../mvcc/tables/member-table.js';
-import { NO_NODE, type NodeId } from '../../../raft/raft-types.js';
+import { mayHold, votingMembers } from '../../../mvcc/tables/region-checks.js';
+import type { NodeId } from '../../../raft/raft-types.js';
+import { queryStanding } from '../../replicas/partition-status.js';
 import { commitChange, type MemberContext } from './member-context.js';
 
 export class Absences {
   readonly #context: MemberContext;
   #timeouts = new Map<NodeId, number>();
+  /** The latest term in which this member led the system group, and for how many election timeouts. */
+  #led = { term: 0, timeouts: 0 };
 
   constructor(context: MemberContext) {
     this.#context = context;
   }
 
-  /** Call once per election timeout. Time without a leader does not count: this member may be the one that is cut off. */
+  /** Call once per election timeout. */
   tick(): void {
     const { router, isConnected } = this.#context;
-    const step = router.system.leadership.leader === NO_NODE ? 0 : 1;
+    const { isLeader, term } = router.system.leadership;
+    if (isLeader) this.#led = { term, timeouts: this.#led.term === term ? this.#led.timeouts + 1 : 1 };
     const absent = [...router.system.store.memberTable.members.keys()].filter((id) => !isConnected(id));
-    this.#timeouts = new Map(absent.map((id) => [id, this.timeoutsOf(id) + step]));
+    this.#timeouts = new Map(absent.map((id) => [id, this.timeoutsOf(id) + 1]));
   }
 
   /** The election timeouts for which a member has been disconnected. */
@@ -34,15 +40,42 @@ export class Absences {
     return [...members.values()].filter(({ ID, isLearner }) => !isLearner && !leaving.has(ID) && !isConnected(ID));
   }
 
-  /** On the leader of `term`: begins to remove one voter that has been down for --replace-after. Rejects with RpcError. */
-  async removeDeadVoter(term: number): Promise<void> {
+  /**
+   * On the leader of `term`: begins to remove one voter that has been down for --replace-after, if the cluster can do
+   * without it. Rejects with RpcError.
+   */
+  async removeDeadVoter(term: number): Promise<'removing' | 'too early' | 'needed'> {
     const { config, runtime } = this.#context;
     const { electionMs, replaceAfterMs = limits.replaceAfterMsDefault } = config;
+    // Only this term counts: a member that a follower cannot reach may replicate normally from the leader.
+    const led = this.#led.term === term ? this.#led.timeouts : 0;
     // The first tick may come right after the disconnection.
-    const dead = this.downVoters.find(({ ID }) => (this.timeoutsOf(ID) - 1) * electionMs >= replaceAfterMs);
-    if (dead === undefined) return;
+    const isDead = (id: NodeId): boolean => (Math.min(led, this.timeoutsOf(id)) - 1) * electionMs >= replaceAfterMs;
+    const find = (): Member | undefined => this.downVoters.find(({ ID }) => isDead(ID) && !this.#isNeededByRule(ID));
+    if (!this.downVoters.some(({ ID }) => isDead(ID))) return 'too early';
+    // The voter may return during the queries.
+    const dead = (await this.#partitionsHaveQuorums()) ? find() : undefined;
+    if (dead === undefined) return 'needed';
     await commitChange(this.#context, term, MemberAction.leave, { ID: dead.ID });
     const fields = { name: dead.name, member: dead.ID.toString(16) };
     runtime.logger.warn(fields, 'removing a voter that has been down for --replace-after');
+    return 'removing';
+  }
+
+  /** Whether a placement rule would keep at most one replica without this voter. */
+  #isNeededByRule(id: NodeId): boolean {
+    const { memberTable, placement } = this.#context.router.system.store;
+    return [...placement.regions.values()].some((rule) => {
+      const inside = votingMembers(memberTable).filter((voter) => mayHold(rule, memberTable.regions.get(voter)));
+      return inside.includes(id) && inside.length <= 2;
+    });
+  }
+
+  /** Asks the leaders, because the placement table drops a dead voter even if its partition cannot. */
+  async #partitionsHaveQuorums(): Promise<boolean> {
+    const { inUse, system } = this.#context.router;
+    const partitions = inUse.filter((group) => group !== system);
+    const query = (group: GroupHandle) => queryStanding(group, limits.partitionStatusTimeoutMs).catch(() => undefined);
+    return (await Promise.all(partitions.map(query))).every((standing) => standing !== undefined);
   }
 }

@@ -22,6 +22,8 @@ export class Admitter {
   readonly #context: MemberContext;
   readonly #absences: Absences;
   readonly #fail: (error: unknown) => void;
+  /** Candidates for which a dead voter has been removed. Each takes the place of only one. */
+  readonly #successors = new Set<NodeId>();
   readonly #busy = new Set<NodeId>();
   /** The outcome of the latest attempt for each candidate. */
   readonly #reasons = new Map<NodeId, string>();
@@ -76,9 +78,18 @@ export class Admitter {
       return `${nameOf(namesake)} has the same name but other peer URLs: remove it, or choose another --name`;
     // M19: a ready newcomer lets the operator stop the next machine. With a size file, a member returns under its name.
     const [down] = this.#absences.downVoters;
-    if (down !== undefined && !replaces && context.settings.size === undefined) {
-      await this.#absences.removeDeadVoter(term);
-      return `${nameOf(down)} is down and still votes: start it, or run "kvctl member remove ${down.ID.toString(16)}"; otherwise this node takes its place after --replace-after`;
+    if (down !== undefined && !replaces && !this.#successors.has(memberId) && context.settings.size === undefined) {
+      const outcome = await this.#absences.removeDeadVoter(term);
+      if (outcome === 'removing') {
+        if (this.#successors.size >= REASONS_MAX) this.#successors.clear();
+        this.#successors.add(memberId);
+        return 'taking the place of a voter that is being removed';
+      }
+      const otherwise =
+        outcome === 'needed'
+          ? 'it is not removed automatically, because a partition or a placement rule needs it'
+          : 'otherwise this node takes its place after --replace-after';
+      return `${nameOf(down)} is down and still votes: start it, or run "kvctl member remove ${down.ID.toString(16)}"; ${otherwise}`;
     }
     const absent = members.filter((m) => m.isLearner && this.#absences.timeoutsOf(m.ID) >= ABSENT_TIMEOUTS).length;
     const learnersMax = (config.learnersMax ?? limits.learnersMax) + absent;

@@ -78,6 +78,8 @@ export const addressesOf = (urls: readonly string[]): string[] =>
 export class JoinChannel {
   readonly #runtime: Pick<Runtime, 'network' | 'timers' | 'random'>;
   readonly #tokens: JoinSettings['tokens'];
+  /** Of the requests in flight. */
+  readonly #nonces = new Set<string>();
 
   constructor(runtime: Pick<Runtime, 'network' | 'timers' | 'random'>, tokens: JoinSettings['tokens']) {
     this.#runtime = runtime;
@@ -87,11 +89,19 @@ export class JoinChannel {
   async request(address: string, request: JoinRequestInit): Promise<JoinResponse | JoinFailure> {
     // The flags allow no such address, but an SRV record or another node may name one.
     if (this.#tokens().length === 0 && !isSecure(address)) return 'insecure';
-    const body = JoinRequest.encode({ ...request, nonce: this.#runtime.random.uint64().toString(16) });
+    const nonce = this.#runtime.random.uint64().toString(16);
+    const body = JoinRequest.encode({ ...request, nonce });
+    this.#nonces.add(nonce);
     const answer = await queryMember(this.#runtime, address, { join: this.#sign(REQUEST, body) });
+    this.#nonces.delete(nonce);
     if (answer === undefined) return 'silent';
     if (answer.join === undefined) return answer.refused === WRONG_TOKEN ? 'wrong token' : 'unmanaged';
     return this.#open(contextOfResponse(body), answer.join, JoinResponse.decode) ?? 'wrong token';
+  }
+
+  /** Whether a request comes from this channel itself, because a seed leads back to this node. */
+  hasSent(nonce: string): boolean {
+    return this.#nonces.has(nonce);
   }
 
   /** Tries a node's peer URLs in order, until one gives a usable response. */

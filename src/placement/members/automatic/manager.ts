@@ -14,8 +14,8 @@ import type { Membership } from '../membership.js';
 import { Absences } from './absences.js';
 import { Admitter } from './admitter.js';
 import { JoinStatus, StopPhase } from './channel.js';
-import { commitChange, type MemberContext, queryMembers } from './member-context.js';
-import { mostReducedRule, mustStay, nextSurplus, type Presence } from './scale-down.js';
+import { commitChange, type MemberContext, queryMembers, voterSetsOf } from './member-context.js';
+import { mustStay, nextSurplus, type Presence, ruleWithOneReplica } from './scale-down.js';
 import { checkSeeds, compareWith } from './seed-check.js';
 import { isSurplus, numberingProblem } from './settings.js';
 
@@ -39,9 +39,6 @@ const FIRST_CHECK_TIMEOUTS = 5;
 const REPEAT_TIMEOUTS = 60;
 /** Election timeouts after which a learner reports why it is not promoted. */
 const SLOW_PROMOTION_TIMEOUTS = 10;
-
-/** A partition with fewer replicas tolerates no failure. */
-const TOLERANT_REPLICAS_MIN = 3;
 
 const NOT_REMOVED = 'a surplus member cannot be removed yet';
 
@@ -79,7 +76,10 @@ export class MembershipManager {
   }
 
   respond(message: SignedMessage): MemberAnswerInit {
-    return this.#options.channel.respond(message, ({ candidate, memberId, member }) => {
+    const { channel } = this.#options;
+    return channel.respond(message, ({ nonce, candidate, memberId, member }) => {
+      // So a seed that responds with this member's ID is another process.
+      if (channel.hasSent(nonce)) return {};
       if (this.#table.members.has(memberId)) this.#stopping.add(memberId);
       if (member !== undefined) compareWith(this.#options, member).catch(this.#options.fail);
       return { member: this.#describe(candidate) };
@@ -121,7 +121,7 @@ export class MembershipManager {
   /** Call when the member knows a leader. Resolves once it may report ready, or is being removed or closed. */
   async promoteSelf(): Promise<void> {
     const { self, runtime, place, fail } = this.#options;
-    const checked = this.#checkSeeds().catch(fail);
+    const checked = this.#checkSeeds(true).catch(fail);
     // Any other member has just been confirmed by a quorum, and must not wait for unreachable seeds.
     if (place.isSoleVoter) await checked;
     const slowAt = this.#ticks + SLOW_PROMOTION_TIMEOUTS;
@@ -137,8 +137,8 @@ export class MembershipManager {
     await retry(runtime, { pauseMs: this.#pauseMs, retries: isRequestFailure, onRetry }, promote, { until });
   }
 
-  #checkSeeds(): Promise<void> {
-    return checkSeeds(this.#options, () => this.#describe());
+  #checkSeeds(isStarting = false): Promise<void> {
+    return checkSeeds(this.#options, () => this.#describe(), isStarting);
   }
 
   /**
@@ -158,12 +158,12 @@ export class MembershipManager {
     const { router, settings, fail } = this.#options;
     this.#absences.tick();
     if (++this.#ticks % REPEAT_TIMEOUTS === FIRST_CHECK_TIMEOUTS) this.#checkSeeds().catch(fail);
-    if (settings.size === undefined) this.#warnIfOutgrown();
     const { ready, term } = router.system.leadership;
+    if (ready) this.#reportSingleReplica(settings.size?.());
+    if (settings.size === undefined) return this.#warnIfOutgrown();
     if (!ready || this.#isScaling) return;
     this.#isScaling = true;
-    const work = settings.size === undefined ? this.#dropReplacedVoter(term) : this.#scaleDown(settings.size(), term);
-    work
+    this.#scaleDown(settings.size(), term)
       .catch((error: unknown) => this.#removalFailed(error))
       .finally(() => {
         this.#isScaling = false;
@@ -181,16 +181,6 @@ export class MembershipManager {
     );
   }
 
-  /**
-   * A machine that is stopped after its replacement has joined leaves one voter too many. With an even number of voters,
-   * removing a dead one lets the cluster tolerate one more failure.
-   */
-  async #dropReplacedVoter(term: number): Promise<void> {
-    const { bootstrapExpect = 0 } = this.#options.settings;
-    const { length } = votingMembers(this.#table);
-    if (bootstrapExpect > 0 && length > bootstrapExpect && length % 2 === 0) await this.#absences.removeDeadVoter(term);
-  }
-
   /** Begins the removal of at most one member, and only after the previous removal is complete. */
   async #scaleDown(size: number, term: number): Promise<void> {
     const { self, runtime } = this.#options;
@@ -202,7 +192,7 @@ export class MembershipManager {
     let next = members.find(isAbandoned);
     const hasSurplus = members.some(({ name }) => isSurplus(name, size));
     this.#surplusTicks = hasSurplus ? this.#surplusTicks + 1 : 0;
-    if (next === undefined && hasSurplus && this.#mayScaleDown(size)) {
+    if (next === undefined && hasSurplus && this.#mayScaleDown()) {
       const connected = await queryMembers(this.#options, {});
       next = nextSurplus(members, connected.set(self, { size, stopPhase: this.#stopPhase }));
       if (next === undefined && this.#surplusTicks >= REPEAT_TIMEOUTS)
@@ -213,24 +203,19 @@ export class MembershipManager {
     runtime.logger.info({ name: next.name, member: next.ID.toString(16), size }, 'removing a surplus member');
   }
 
-  #mayScaleDown(size: number): boolean {
-    const names = [...this.#table.members.values()].map(({ name }) => name);
-    const problem = numberingProblem(names) ?? this.#placementProblem(size);
+  #mayScaleDown(): boolean {
+    const problem = numberingProblem([...this.#table.members.values()].map(({ name }) => name));
     if (problem !== undefined) this.#warn(NOT_REMOVED, problem);
     return problem === undefined;
   }
 
-  /** Judges the final size and not the next step, because several members may ask for their removal at once. */
-  #placementProblem(size: number): string | undefined {
+  /** A scale-down is not refused for this: its members stop anyway, and would then cost the cluster its quorum. */
+  #reportSingleReplica(size: number | undefined): void {
     const { placement } = this.#options.router.system.store;
-    const rule = mostReducedRule(this.#table, placement, size);
-    if (rule === undefined || rule.kept >= Math.min(TOLERANT_REPLICAS_MIN, placement.replicationFactor))
-      return undefined;
-    const left = `at the size ${size}, the placement rule for ${rule.regions.join(', ')} keeps ${['no replica', 'one replica', 'two replicas'][rule.kept]}`;
-    if (rule.kept < 2)
-      return `${left}: raise the size again, change the rule with "kvctl placement", or remove the members with "kvctl member remove"`;
-    this.#warn('a placement rule will tolerate no failure after this scale-down', left);
-    return undefined;
+    const regions = ruleWithOneReplica(this.#table, placement, size);
+    if (regions === undefined) return;
+    const reason = `the regions ${regions.join(', ')} keep at most one voter: add members there, or change the rule with "kvctl placement"`;
+    this.#warn('a placement rule is left with a single replica; losing its volume loses its keys', reason, 'error');
   }
 
   /** Resolves when this member may stop: no quorum depends on it, it has been closed, or the timeout has passed. */
@@ -252,7 +237,7 @@ export class MembershipManager {
         break;
       }
       if (round === 0) runtime.logger.info({}, 'serving until this member is removed, or no quorum depends on it');
-      if (isSurplus(config.name, size) && !this.#table.leaving.has(self) && !isRemoving && this.#mayScaleDown(size)) {
+      if (isSurplus(config.name, size) && !this.#table.leaving.has(self) && !isRemoving && this.#mayScaleDown()) {
         isRemoving = true;
         void membership
           .remove(self)
@@ -274,10 +259,7 @@ export class MembershipManager {
     if (!members.has(self)) return false;
     for (const id of this.#stopping)
       if (connected.get(id)?.stopPhase === StopPhase.running) connected.set(id, { stopPhase: StopPhase.waiting });
-    const { placement } = router.system.store;
-    const voterSets = [router.system, ...router.inUse].flatMap(({ id, isHere, store }) =>
-      isHere ? [store.confState.voters, store.confState.votersOutgoing] : [placement.voters.get(id) ?? []],
-    );
+    const voterSets = voterSetsOf(router);
     const own = { ID: self, name: config.name, isLearner: false };
     return mustStay({ self: own, members: [...members.values()], connected, voterSets, size });
   }
@@ -288,10 +270,10 @@ export class MembershipManager {
     else if (!this.#closed && this.#table.leaving.size === 0) this.#warn(NOT_REMOVED, error.message);
   }
 
-  #warn(message: string, reason: string): void {
+  #warn(message: string, reason: string, level: 'warn' | 'error' = 'warn'): void {
     if (this.#ticks - (this.#warnedAt.get(message) ?? -REPEAT_TIMEOUTS) < REPEAT_TIMEOUTS) return;
     this.#warnedAt.set(message, this.#ticks);
-    this.#options.runtime.logger.warn({ reason }, message);
+    this.#options.runtime.logger[level]({ reason }, message);
   }
 
   get #pauseMs(): number {

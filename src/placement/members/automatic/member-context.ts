@@ -49,6 +49,13 @@ export async function commitChange(
   if (error !== undefined) throw error;
 }
 
+/** The voters of the system group and of each partition in use. A joint configuration has two sets. */
+export function voterSetsOf({ system, inUse }: MemberContext['router']): (readonly NodeId[])[] {
+  return [system, ...inUse].flatMap(({ id, isHere, store }) =>
+    isHere ? [store.confState.voters, store.confState.votersOutgoing] : [system.store.placement.voters.get(id) ?? []],
+  );
+}
+
 /** The state of each other connected member, by member ID. */
 export async function queryMembers(context: MemberContext, request: JoinRequestInit): Promise<Map<NodeId, Presence>> {
   const { router, channel, self, clusterId, isConnected } = context;

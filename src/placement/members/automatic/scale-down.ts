@@ -32,18 +32,16 @@ export function nextSurplus<M extends Known>(
   return surplus.find(({ ID }) => !connected.has(ID)) ?? (staying.length > size / 2 ? surplus[0] : undefined);
 }
 
-/** Of the placement rules that lose a voter at `size`, the one that keeps the fewest. Undefined if none loses one. */
-export function mostReducedRule(
+/** The regions of a placement rule that has at most one voter at `size`, although it should have more. */
+export function ruleWithOneReplica(
   table: Pick<MemberTableView, 'members' | 'leaving' | 'regions'>,
-  { regions }: Pick<PlacementView, 'regions'>,
-  size: number,
-): { readonly regions: readonly string[]; readonly kept: number } | undefined {
-  const reduced = [...regions.values()].flatMap((rule) => {
-    const inside = votingMembers(table).filter((id) => mayHold(rule, table.regions.get(id)));
-    const kept = inside.filter((id) => !isSurplus(table.members.get(id)?.name ?? '', size)).length;
-    return kept < inside.length ? [{ regions: rule.regions, kept }] : [];
-  });
-  return reduced.sort((a, b) => a.kept - b.kept)[0];
+  { regions, replicationFactor }: Pick<PlacementView, 'regions' | 'replicationFactor'>,
+  size: number | undefined,
+): readonly string[] | undefined {
+  const kept = votingMembers(table).filter((id) => !isSurplus(table.members.get(id)?.name ?? '', size));
+  const least = Math.min(2, replicationFactor);
+  return [...regions.values()].find((rule) => kept.filter((id) => mayHold(rule, table.regions.get(id))).length < least)
+    ?.regions;
 }
 
 export interface StopView {

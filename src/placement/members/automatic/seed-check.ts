@@ -7,8 +7,12 @@ import { FAILURES, isSameCluster } from './channel.js';
 import type { MemberContext } from './member-context.js';
 
 /** `own` describes this member, so that each seed can make the same comparison. Unreachable seeds are ignored. */
-export async function checkSeeds(context: MemberContext, own: () => JoinMemberInit): Promise<void> {
-  const { settings, channel, clusterId, runtime } = context;
+export async function checkSeeds(
+  context: MemberContext,
+  own: () => JoinMemberInit,
+  isStarting: boolean,
+): Promise<void> {
+  const { settings, channel, clusterId, self, runtime, place, config } = context;
   const { addresses } = await settings.seeds();
   const check = async (address: string): Promise<void> => {
     const response = await channel.request(address, { member: own() });
@@ -16,7 +20,13 @@ export async function checkSeeds(context: MemberContext, own: () => JoinMemberIn
     const member = typeof response === 'string' ? undefined : response.member;
     if (member === undefined) return;
     await compareWith(context, member);
-    if (isOwnCluster(context, member)) return;
+    if (isOwnCluster(context, member)) {
+      if (member.memberId !== self) return;
+      const reason = `member ${self.toString(16)} is running at ${address} too, so one of the two data directories is a copy. ${savingFirst(config.dataDir)}. Stop one of the two processes`;
+      // Peers refuse a second process, but a sole voter needs none.
+      if (isStarting && place.isSoleVoter) return place.stop(reason, false);
+      return runtime.logger.error({ reason }, 'a seed has the ID of this member');
+    }
     runtime.logger.error(
       { address, 'cluster-id': clusterId.toString(16), 'other-cluster-id': member.clusterId.toString(16) },
       'a seed belongs to another cluster: correct --join, or back up the data of the unwanted cluster and restart its members with empty data directories',
@@ -39,5 +49,6 @@ export async function compareWith(context: MemberContext, other: JoinMember): Pr
   if (listed === undefined || listed.memberId === other.memberId || !other.voters.includes(listed.memberId)) return;
   place.stop(
     `this member founded a cluster of its own, but cluster ${other.clusterId.toString(16)} has a quorum and a voter at its peer URL ${listed.peerUrls.join(',')}. ${savingFirst(config.dataDir)}. Then restart the member with an empty data directory, and it joins that cluster. To keep this cluster instead, empty the data directories of the other members`,
+    true,
   );
 }
