@@ -170,6 +170,20 @@ describe('a full disk', () => {
     await scene.recover();
   });
 
+  it('at two replicas of a partition refuses its writes through a member without one', async () => {
+    const scene = await start(5, { partitions: 2, replicationFactor: 3 });
+    const { cluster, world, wait } = scene;
+    await world.until('replicas are placed', 120_000, () => cluster.isPlaced, 100);
+    const holds = (name: string) => scene.services(name).router.forKey(Buffer.from('key')).isHere;
+    const client = scene.clientOf(cluster.names.find((name) => !holds(name)) as string);
+    for (const name of cluster.names.filter(holds).slice(1))
+      scene.disk(name).holdups.fill({ reserveBytes: Number.POSITIVE_INFINITY, fails: false });
+    await world.advance(3_000);
+    await expect(wait(client.kv.put('key', 'value'))).rejects.toThrow(NO_SPACE);
+    await wait(client.kv.delete('key'));
+    await scene.recover();
+  });
+
   it('at the leader moves the leadership, and raises NOSPACE only while the member is needed for a quorum', async () => {
     const scene = await start(3, PARTITIONED);
     const { cluster, world, leader, others, wait } = scene;
@@ -217,7 +231,8 @@ describe('a full disk', () => {
       expect(await wait(client.lease.keepAliveOnce(id))).toBe(10);
       expect(`${(await wait(client.kv.get('key')))?.value}`).toBe('value');
     }
-    expect(await scene.outage('n1')).toBe('the disk is stalled: a write failed because the disk is full');
+    expect(scene.services('n1').disks?.stall).toBe('a write failed because the disk is full');
+    expect(await scene.outage('n1')).toBeUndefined();
     await expect(wait(client.kv.put('more', 'data'))).rejects.toThrow(NO_SPACE);
     await scene.recover();
     expect(`${(await wait(client.kv.get('key')))?.value}`).toBe('value');

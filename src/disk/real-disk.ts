@@ -173,7 +173,7 @@ export class RealDisk implements Disk {
     await makeFolder(dirname(path));
     const reserve = (await this.#reserveOf(dirname(path)))();
     const write = (): Promise<void> => replaceFile(path, data);
-    await explained(path, reserve?.retry(data.length, write) ?? write());
+    await explained(path, reserve?.retry(() => data.length, write) ?? write());
   }
 
   async readFile(path: string): Promise<Uint8Array | undefined> {

@@ -11,6 +11,10 @@ export const diskLimits = {
   diskProbationElections: 10,
   /** How long the disk must have had space before a member reopens a store that failed for lack of it. */
   diskReopenAfterMs: 2_000,
+  /** The same if the file system has reported free space all along, so that nothing shows when it has recovered. */
+  diskReopenUnmeasuredAfterMs: 10_000,
+  /** The same if the disk is still full but the reserve covers a start. Deletions then get a chance to free space. */
+  diskReopenFullAfterMs: 30_000,
   /** The reserve on a file system is twice the member's data there, within these bounds and this share of its size. */
   diskReserveBytesMin: 8 * MiB,
   diskReserveBytesMax: 64 * MiB,

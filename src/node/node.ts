@@ -396,7 +396,8 @@ class RunningNode implements Node {
   #failed(error: Error): void {
     const { logger } = this.#runtime;
     if (error instanceof RemovedError && this.#deps.joinHooks?.rejoins) logger.info({}, 'stopping the removed node');
-    else if (error instanceof ReopenError) logger.warn({}, 'the disk has free space again; reopening the stores');
+    else if (error instanceof ReopenError)
+      logger.warn({}, 'reopening the stores after a write failed on the full disk');
     else if (error instanceof ConfigError || error instanceof RemovedError)
       logger.error(
         { error: error.message },

@@ -175,6 +175,8 @@ export interface FolderInfo {
 export interface SpaceReserve {
   /** What a file system lacks, for the operator. Undefined if all have enough space and inodes. */
   readonly shortage: string | undefined;
+  /** Whether the free space and the reserve together suffice to open the stores. Default false. */
+  readonly coversStart?: boolean;
   /** Builds up the reserve. From now on a write that the reserve cannot cover waits for space, where that is possible. */
   start(): void;
   /** Makes waiting writes go ahead or fail. Idempotent. The space stays set aside for the next start. */

@@ -102,7 +102,9 @@ export class Health {
   async outage(): Promise<Outage | undefined> {
     await this.waitBrieflyForJoin();
     const { system, inUse } = this.#services.router;
-    const stall = this.#services.disks?.stall;
+    const { disks } = this.#services;
+    // Like NOSPACE, a full disk leaves a member ready that its groups need: clients must reach it to renew their leases.
+    const stall = disks?.isFull === true && !disks.isLeftBehind ? undefined : disks?.stall;
     if (stall !== undefined) return { isLeaderless: false, partitions: [], message: `the disk is stalled: ${stall}` };
     if (!knowsLeader(system)) return { isLeaderless: true, partitions: [], message: errors.noLeader().message };
     if (!this.#hasJoined) return { isLeaderless: false, partitions: [], message: STARTING };

@@ -32,7 +32,10 @@ export class DiskMonitor {
   readonly #seen = { log: { steps: 0, checks: 0 }, state: { steps: 0, checks: 0 } };
   /** The error of the first write that failed for lack of space. From then on the member is stalled. */
   #failure: Error | undefined;
-  #checksWithSpace = 0;
+  /** Whether the file system has reported a shortage since that failure. */
+  #wasShort = false;
+  /** The delay before reopening that currently applies, and for how long it has applied. */
+  #reopening = { afterMs: Number.POSITIVE_INFINITY, waitedMs: 0 };
   #isStarted = false;
   readonly #closed: Promise<void>;
   #close!: () => void;
@@ -63,6 +66,7 @@ export class DiskMonitor {
   hold(error: unknown): Promise<void> | undefined {
     if (!this.#isStarted || !isFull(error)) return undefined;
     this.#failure ??= error as Error;
+    this.#wasShort ||= this.#options.reserve?.shortage !== undefined;
     this.#setStall(this.#findStall());
     return this.#closed;
   }
@@ -78,9 +82,19 @@ export class DiskMonitor {
     this.#setShortage(reserve?.shortage ?? this.#failure?.message);
     this.#setStall(this.#findStall());
     if (this.#failure === undefined) return;
-    this.#checksWithSpace = reserve?.shortage === undefined ? this.#checksWithSpace + 1 : 0;
-    if (this.#checksWithSpace * config.heartbeatMs >= limits.diskReopenAfterMs)
-      this.#options.onReopen(new ReopenError(this.#failure.message));
+    this.#wasShort ||= reserve?.shortage !== undefined;
+    const afterMs = this.#reopenAfterMs();
+    const waitedMs = config.heartbeatMs + (afterMs === this.#reopening.afterMs ? this.#reopening.waitedMs : 0);
+    this.#reopening = { afterMs, waitedMs };
+    if (waitedMs >= afterMs) this.#options.onReopen(new ReopenError(this.#failure.message));
+  }
+
+  /** Reopening disconnects the clients, so it waits longer the more likely the store is to fail again. */
+  #reopenAfterMs(): number {
+    const { reserve } = this.#options;
+    if (reserve?.shortage === undefined)
+      return this.#wasShort ? limits.diskReopenAfterMs : limits.diskReopenUnmeasuredAfterMs;
+    return reserve.coversStart === true ? limits.diskReopenFullAfterMs : Number.POSITIVE_INFINITY;
   }
 
   #findStall(): string | undefined {

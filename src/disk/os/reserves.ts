@@ -1,14 +1,10 @@
 // The reserves of a member, one on each file system that holds its data.
 
 import { stat } from 'node:fs/promises';
-import { MiB } from '../../limits/units.js';
 import { limits } from '../../limits.js';
 import type { SpaceReserve } from '../../runtime/ports.js';
 import { startTimer } from '../../timer.js';
 import { VolumeReserve } from './volume-reserve.js';
-
-/** The most that opening a LevelDB writes: it flushes up to two logs to tables. */
-const RECOVERY_BYTES_MAX = 32 * MiB;
 
 /** The reserve of a store's file system. Undefined if there is none, as in an offline tool. */
 export type ReserveOf = () => VolumeReserve | undefined;
@@ -35,7 +31,7 @@ export class Reserves implements SpaceReserve {
   /** Releases the space that opening the stores needs, if the disk lacks it. */
   async prepare(): Promise<void> {
     await this.#findVolumes();
-    for (const volume of this.#volumes.values()) await volume.release(Math.min(volume.usedBytes, RECOVERY_BYTES_MAX));
+    for (const volume of this.#volumes.values()) await volume.release(volume.startBytes);
   }
 
   async #findVolumes(): Promise<void> {
@@ -49,6 +45,10 @@ export class Reserves implements SpaceReserve {
   get shortage(): string | undefined {
     for (const { shortage } of this.#volumes.values()) if (shortage !== undefined) return shortage;
     return undefined;
+  }
+
+  get coversStart(): boolean {
+    return [...this.#volumes.values()].every(({ coversStart }) => coversStart);
   }
 
   start(): void {

@@ -20,7 +20,7 @@ const files = (): number => (existsSync(join(folder, 'reserve')) ? readdirSync(j
 const measure: Measure = async () => {
   measurements++;
   const bavail = SIZE_BYTES - other.bytes - files() * FILE_BYTES;
-  return { bsize: 1, blocks: SIZE_BYTES, bavail, files: 1_000, ffree: 1_000 - other.inodes - files() };
+  return { bsize: 1, blocks: SIZE_BYTES, bfree: bavail, bavail, files: 1_000, ffree: 1_000 - other.inodes - files() };
 };
 const fillUp = (): void => {
   other.bytes = SIZE_BYTES - files() * FILE_BYTES;
@@ -82,11 +82,37 @@ it('creates a file again after ENOSPC, until it must not wait any more', async (
   const volume = await open();
   let attempts = 0;
   const create = async (): Promise<never> => {
+    expect(volume.shortage !== undefined).toBe(attempts > 0);
     volume.waits = ++attempts < 2;
     throw Object.assign(new Error('full'), { code: 'ENOSPC' });
   };
-  await expect(volume.retry(MiB, create)).rejects.toThrow('full');
+  await expect(volume.retry(() => MiB, create)).rejects.toThrow('full');
   expect(attempts).toBe(2);
+});
+
+it('keeps space free for a flush of the earlier writes', async () => {
+  const volume = await open();
+  await volume.admit(10 * MiB, async () => {});
+  fillUp();
+  await volume.refill();
+  await volume.admit(0, async () => expect(files()).toBe(FILES - 6));
+});
+
+it('sizes a new file by the volume, and by a shortage that has only just begun', async () => {
+  const volume = await open();
+  const create = () =>
+    volume.retry(
+      () => Math.max(MiB, volume.newFileBytesMax),
+      async (bytes) => bytes,
+    );
+  expect(await create()).toBe(2 * MiB);
+  fillUp();
+  expect([await create(), volume.coversStart]).toEqual([MiB, true]);
+});
+
+it('counts the blocks that are kept for root only for root', async () => {
+  const volume = await open(async () => ({ bsize: MiB, blocks: 10_000, bfree: 500, bavail: 0, files: 0, ffree: 0 }));
+  expect(volume.shortage === undefined).toBe(process.geteuid?.() === 0);
 });
 
 it('names exhausted inodes, and releases its own', async () => {
@@ -106,6 +132,6 @@ it('finds the reserve of an earlier run, and replaces a file that a power failur
 });
 
 it('stays out of the way on a file system that reports no size', async () => {
-  const volume = await open(async () => ({ bsize: 0, blocks: 0, bavail: 0, files: 0, ffree: 0 }));
+  const volume = await open(async () => ({ bsize: 0, blocks: 0, bfree: 0, bavail: 0, files: 0, ffree: 0 }));
   expect([files(), volume.shortage, await volume.release(MiB)]).toEqual([0, undefined, true]);
 });

@@ -20,10 +20,23 @@ const MARGIN_INODES = 12;
 /** Writes rely on a measurement for this long, so frequent writes share one. */
 const MEASURED_FOR_MS = 50;
 const RETRY_MS = 100;
+/** LevelDB flushes its memtable, of up to this size, without asking for space. */
+const FLUSH_BYTES_MAX = 16 * MiB;
+/** The most that opening a LevelDB writes: it flushes up to two logs to tables. */
+const RECOVERY_BYTES_MAX = 2 * FLUSH_BYTES_MAX;
+/** ext4 counts up to this much as free that not even root can use. */
+const UNUSABLE_BYTES_MAX = 16 * MiB;
 /** Free space and reserve together, as a multiple of the wanted reserve, below which a shortage begins and ends. */
 const SHORT_BELOW = { begins: 2, ends: 2.25 };
 
-export type Measure = (path: string) => Promise<Record<'bsize' | 'blocks' | 'bavail' | 'files' | 'ffree', number>>;
+export type Measure = (
+  path: string,
+) => Promise<Record<'bsize' | 'blocks' | 'bfree' | 'bavail' | 'files' | 'ffree', number>>;
+
+/** Root may also use the blocks that a file system keeps from other users. */
+function freeBytesOf({ bsize, bfree, bavail }: Awaited<ReturnType<Measure>>): number {
+  return Math.max(bavail * bsize, process.geteuid?.() === 0 ? bfree * bsize - UNUSABLE_BYTES_MAX : 0);
+}
 
 export class VolumeReserve {
   /** What the file system lacks, for the operator. Undefined if it has enough space and inodes. */
@@ -44,6 +57,9 @@ export class VolumeReserve {
   #hasWritten = false;
   readonly #writes = new SerialQueue();
   #queued = 0;
+  #admittedBytes = 0;
+  /** Creations that are being retried after ENOSPC. Btrfs and NFS can refuse them while they report free space. */
+  #refused = 0;
 
   private constructor(folder: string, measure: Measure) {
     this.#folder = folder;
@@ -65,9 +81,22 @@ export class VolumeReserve {
     return volume;
   }
 
-  /** Bytes of the member's files on this file system, as last measured. */
-  get usedBytes(): number {
-    return this.#usedBytes;
+  /** The most space that opening the member's stores needs. */
+  get startBytes(): number {
+    return Math.min(this.#usedBytes, RECOVERY_BYTES_MAX);
+  }
+
+  get coversStart(): boolean {
+    return (
+      this.#freeBytes + this.#heldBytes >= this.startBytes + MARGIN_BYTES &&
+      this.#freeInodes + this.#files.length >= MARGIN_INODES
+    );
+  }
+
+  /** The size up to which a file fits as long as there is no shortage; 0 during one. */
+  get newFileBytesMax(): number {
+    if (this.shortage !== undefined) return 0;
+    return (limits.diskReserveShareMax * this.#sizeBytes) / 2 || Number.POSITIVE_INFINITY;
   }
 
   get #heldBytes(): number {
@@ -92,7 +121,7 @@ export class VolumeReserve {
     const found = await this.#statfs(this.#folder).catch(() => undefined);
     this.#measuredMs = performance.now();
     this.#sizeBytes = found === undefined ? 0 : found.blocks * found.bsize;
-    this.#freeBytes = found?.blocks ? found.bavail * found.bsize : Number.POSITIVE_INFINITY;
+    this.#freeBytes = found?.blocks ? freeBytesOf(found) : Number.POSITIVE_INFINITY;
     // Btrfs and others allocate inodes on demand, and report none.
     this.#freeInodes = found?.files ? found.ffree : Number.POSITIVE_INFINITY;
     this.shortage = this.#findShortage();
@@ -102,7 +131,7 @@ export class VolumeReserve {
     if (this.#freeInodes < limits.diskInodesMin) return `${this.#folder}: the file system is out of inodes`;
     const wanted = this.#wantedBytes;
     const needed = wanted * (this.shortage === undefined ? SHORT_BELOW.begins : SHORT_BELOW.ends);
-    if (this.#freeBytes + Math.min(this.#heldBytes, wanted) >= needed) return undefined;
+    if (this.#refused === 0 && this.#freeBytes + Math.min(this.#heldBytes, wanted) >= needed) return undefined;
     return `${this.#folder}: the file system is out of space`;
   }
 
@@ -157,8 +186,9 @@ export class VolumeReserve {
     return this.#fits(bytes);
   }
 
-  async #waitForSpace(bytes: number): Promise<void> {
-    while (!(await this.release(bytes)) && this.waits) await pause(RETRY_MS);
+  /** Also releases `headroom`, but does not wait for that. */
+  async #waitForSpace(bytes: number, headroom: number): Promise<void> {
+    while (!(await this.release(bytes + headroom)) && !this.#fits(bytes) && this.waits) await pause(RETRY_MS);
     this.#take(bytes);
   }
 
@@ -169,28 +199,40 @@ export class VolumeReserve {
 
   /** Starts a write that cannot be repeated, once there is space for it. Writes start in the order of the calls. */
   admit(bytes: number, write: () => Promise<void>): Promise<void> {
-    if (this.#queued === 0 && this.#fits(bytes) && performance.now() - this.#measuredMs < MEASURED_FOR_MS) {
+    // Any write may start a flush of those before it. Half of the reserve stays out of other programs' reach.
+    const headroom = Math.min(this.#admittedBytes, FLUSH_BYTES_MAX, this.#wantedBytes / 2);
+    this.#admittedBytes += bytes;
+    if (this.#queued === 0 && this.#fits(bytes + headroom) && performance.now() - this.#measuredMs < MEASURED_FOR_MS) {
       this.#take(bytes);
       return write();
     }
     this.#queued++;
     return this.#writes
-      .run(() => this.#waitForSpace(bytes))
+      .run(() => this.#waitForSpace(bytes, headroom))
       .then(() => {
         this.#queued--;
         return write();
       });
   }
 
-  /** Runs `create` once there is space for it, and again if that space was taken meanwhile. */
-  async retry<T>(bytes: number, create: () => Promise<T>): Promise<T> {
-    for (; ; await pause(RETRY_MS)) {
-      await this.#waitForSpace(bytes);
-      try {
-        return await create();
-      } catch (error) {
-        if (!isFull(error) || !this.waits) throw error;
+  /** Runs `create` once there is space for it, and again if it meets a full disk. A shortage may change `bytesNow`. */
+  async retry<T>(bytesNow: () => number, create: (bytes: number) => Promise<T>): Promise<T> {
+    let refusals = 0;
+    try {
+      for (; ; await pause(RETRY_MS)) {
+        await this.#measure();
+        const bytes = bytesNow();
+        if (!(await this.release(bytes)) && this.waits) continue;
+        this.#take(bytes);
+        try {
+          return await create(bytes);
+        } catch (error) {
+          if (!isFull(error) || !this.waits) throw error;
+          if (refusals++ === 0) this.#refused++;
+        }
       }
+    } finally {
+      if (refusals > 0) this.#refused--;
     }
   }
 }

@@ -19,11 +19,13 @@ export interface Found {
   readonly last: number;
   readonly checksum: number;
   readonly needed: number;
+  /** The last batch that the log records as durable. */
+  readonly durable: number;
 }
 
-type End = Pick<Batch, 'number' | 'checksum' | 'needed'>;
+type End = Pick<Batch, 'number' | 'checksum' | 'needed' | 'durable'>;
 
-const EMPTY: End = { number: 0, checksum: 0, needed: 1 };
+const EMPTY: End = { number: 0, checksum: 0, needed: 1, durable: 0 };
 
 interface Content {
   readonly file: SegmentFile;
@@ -91,7 +93,7 @@ export function findBatches(
   const free = files.filter((file) => !used.has(file));
   if (newest !== undefined) checkEnd(newest.file, newest.bytes, end);
   for (const file of free) checkEnd(file, 0, end);
-  return { segments, free, last: end.number, checksum: end.checksum, needed: end.needed };
+  return { segments, free, last: end.number, checksum: end.checksum, needed: end.needed, durable: end.durable };
 }
 
 /** Pops files from the end of `files` until one holds a batch, and returns its content. */

@@ -168,6 +168,16 @@ describe('a log in files', () => {
     expect(most).toBeLessThanOrEqual(16);
   });
 
+  it('writes its last batch again when it is opened, because a failed sync may have left that only in the cache', async () => {
+    const { log } = await open();
+    for (const text of ['first', 'second']) await append(log, Buffer.from(text));
+    await log.close();
+    const write = vi.spyOn(fs, 'write');
+    syncBuiltinESMExports();
+    await (await open()).log.close();
+    expect(write.mock.calls.map((args: unknown[]) => args.slice(3, 5))).toEqual([[SECTOR, SECTOR]]);
+  });
+
   it('rejects all appends after a failed write, by the event loop or by a thread', async () => {
     // Make the disk look fast: after a slow write, threads would write small batches too.
     vi.spyOn(performance, 'now').mockReturnValue(1);

@@ -34,6 +34,7 @@ type Done = (error: Error | undefined) => void;
 export class RealSegmentFolder implements SegmentFolder {
   readonly path: string;
   readonly lengthMin = MiB;
+  readonly cachesFailedWrites = true;
   readonly #sync: boolean;
   readonly #shared: Shared;
   readonly #reserve: ReserveOf;
@@ -46,9 +47,10 @@ export class RealSegmentFolder implements SegmentFolder {
     this.#reserve = reserve;
   }
 
-  /** On a full disk a large segment would take most of the reserve. */
+  /** On a small or full disk a large segment would take most of the reserve. */
   get lengthMax(): number {
-    return this.#reserve()?.shortage === undefined ? 8 * MiB : this.lengthMin;
+    const affordable = Math.floor((this.#reserve()?.newFileBytesMax ?? Number.POSITIVE_INFINITY) / MiB) * MiB;
+    return Math.max(this.lengthMin, Math.min(8 * MiB, affordable));
   }
 
   async open(): Promise<SegmentFile[]> {
@@ -64,9 +66,13 @@ export class RealSegmentFolder implements SegmentFolder {
     return files;
   }
 
-  create(length: number, isAwaited: () => boolean = () => true): Promise<SegmentFile> {
-    const create = (): Promise<SegmentFile> => this.#create(length, isAwaited);
-    return this.#reserve()?.retry(length, create) ?? create();
+  create(length: number, isAwaited: () => boolean = () => true, neededBytes = length): Promise<SegmentFile> {
+    const lengthNow = (): number => Math.max(neededBytes, Math.min(length, this.lengthMax));
+    let attempts = 0;
+    // Writing the same zeros again is no progress, so a retry does not report to `isAwaited`.
+    const create = (bytes: number): Promise<SegmentFile> =>
+      this.#create(bytes, attempts++ === 0 ? isAwaited : () => true);
+    return this.#reserve()?.retry(lengthNow, create) ?? create(length);
   }
 
   async #create(length: number, isAwaited: () => boolean): Promise<SegmentFile> {

@@ -23,6 +23,7 @@ export async function openSegmentLog(
   const files = await folder.open();
   try {
     const found = findBatches(folder.path, files, replay);
+    if (folder.cachesFailedWrites === true) await rewriteTail(found);
     // The previous process may have left writes that are only in the page cache.
     await found.segments.at(-1)?.file.sync();
     return new SegmentLog(folder, life, found);
@@ -30,6 +31,17 @@ export async function openSegmentLog(
     await Promise.all(files.map((file) => file.close()));
     throw error;
   }
+}
+
+/** Writes the batches again that are not known to be durable. They are all in the last segment. */
+function rewriteTail({ segments, durable }: Found): Promise<void> {
+  const last = segments.at(-1);
+  const at = last?.offsets[Math.max(0, durable + 1 - last.first)];
+  if (last === undefined || at === undefined) return Promise.resolve();
+  const { file, bytes } = last;
+  return new Promise((resolve, reject) =>
+    file.write(at, file.read(at, bytes - at), false, (error) => (error === undefined ? resolve() : reject(error))),
+  );
 }
 
 class SegmentLog implements DiskLog {
@@ -230,7 +242,7 @@ class SegmentLog implements DiskLog {
     const used = this.segments.reduce((sum, { file }) => sum + file.length, 0);
     const length = Math.max(bytes, Math.min(lengthMax, Math.max(lengthMin, used)));
     const at = this.#free.findIndex((file) => file.length >= Math.max(bytes, length / 2));
-    return at < 0 ? this.#folder.create(length, this.#isAwaited) : (this.#free.splice(at, 1)[0] as SegmentFile);
+    return at < 0 ? this.#folder.create(length, this.#isAwaited, bytes) : (this.#free.splice(at, 1)[0] as SegmentFile);
   }
 
   read(batch: number): Uint8Array {

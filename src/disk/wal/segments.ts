@@ -18,13 +18,15 @@ export interface SegmentFolder {
   /** The range of lengths for new segments. A small log gets small segments. */
   readonly lengthMin: number;
   readonly lengthMax: number;
+  /** Whether data whose sync has failed may stay readable in a cache, where no later sync writes it. */
+  readonly cachesFailedWrites?: boolean;
   /** Opens all existing segments. */
   open(): Promise<SegmentFile[]>;
   /**
    * Creates a durable, zero-filled segment. `isAwaited` returns whether a batch is blocked waiting for it; the default
-   * is always. It is called as the file grows.
+   * is always. It is called as the file grows. On a full disk the segment may be shorter, down to `neededBytes`.
    */
-  create(length: number, isAwaited?: () => boolean): Promise<SegmentFile>;
+  create(length: number, isAwaited?: () => boolean, neededBytes?: number): Promise<SegmentFile>;
 }
 
 /** A segment that holds batches of the log. */

@@ -61,7 +61,8 @@ export class Liveness {
   #followsSilent = 0;
   #silentTicks = 0;
   #liveTicks = 0;
-  #disk: number = DiskState.sound;
+  /** The peer's DiskState flags, as last reported. Silence does not clear them: a hung disk can freeze the peer. */
+  disk: number = DiskState.sound;
   /** The number of groups that the peer leads, quiescent or not, as last reported. */
   leading = 0;
   /** Whether the peer is about to stop. */
@@ -90,11 +91,6 @@ export class Liveness {
   /** Ticks for which the peer's heartbeats have arrived without a gap of an election timeout; 0 during such a gap. */
   get liveTicks(): number {
     return this.#liveTicks;
-  }
-
-  /** The peer's DiskState flags. A peer repeats them while any is set, so an old report does not count. */
-  get disk(): number {
-    return this.#silentTicks < this.#ticksMax ? this.#disk : DiskState.sound;
   }
 
   tick(): void {
@@ -130,7 +126,7 @@ export class Liveness {
     this.#silentTicks = 0;
     this.leading = beat.leading;
     this.leaving = beat.leaving;
-    this.#disk = beat.disk;
+    this.disk = beat.disk;
     this.busy = beat.busy === 0 ? undefined : (beat.busy - 1) / 100;
     // Q3: a heartbeat confirms a set of quiescent groups only if both sides have the same set. This detects lost
     // messages.
@@ -146,7 +142,7 @@ export class Liveness {
     this.#liveTicks = 0;
     this.leading = 0;
     this.leaving = false;
-    this.#disk = DiskState.sound;
+    this.disk = DiskState.sound;
   }
 
   /**

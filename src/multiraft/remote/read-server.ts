@@ -21,6 +21,7 @@ import { stateAt } from '../../mvcc/state-transfer.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Random, Runtime, Timer, Timers } from '../../runtime/ports.js';
+import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../group-handle.js';
 import type { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
@@ -37,6 +38,7 @@ export interface ReadServerOptions {
   readonly runtime: Pick<Runtime, 'timers' | 'random'>;
   /** All groups of this node. */
   readonly groups: () => Iterable<GroupHandle>;
+  readonly disks?: Pick<DiskStatus, 'alarms'>;
 }
 
 /** Yields the parts of a response, and returns the last one. */
@@ -52,12 +54,12 @@ export class ReadServer {
   /** The unfetched remainders of responses that are too large for one message. */
   readonly #remainders: Cursors<RangeParts>;
 
-  constructor({ group, self, seen, runtime, groups }: ReadServerOptions) {
+  constructor({ group, self, seen, runtime, groups, disks }: ReadServerOptions) {
     this.#group = group;
     this.#seen = seen;
     this.#self = self;
     this.#remainders = new Cursors(runtime, abandon);
-    serveSubmitted(group, groups);
+    serveSubmitted(group, groups, disks);
     new FollowServer({ group, timers: runtime.timers, closedRevision: (revision) => this.#closedRevision(revision) });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
     const serve = (method: PeerMethod, handler: LeaderHandler): void =>

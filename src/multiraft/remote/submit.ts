@@ -22,6 +22,7 @@ import {
   piecesOfDeletion,
 } from '../../mvcc/format/long-responses.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
+import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { withWholeResponse } from './whole-response.js';
 
@@ -32,7 +33,11 @@ import { withWholeResponse } from './whole-response.js';
 const Tag = { outcome: 0x0a, applied: 0x0a, deletion: 0x3a, txn: 0x42 } as const;
 
 /** Registers the leader's handlers. The client side is in replica/propose.ts. */
-export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHandle>): void {
+export function serveSubmitted(
+  group: GroupHandle,
+  all: () => Iterable<GroupHandle>,
+  disks?: Pick<DiskStatus, 'alarms'>,
+): void {
   const propose = (command: Submit, bytesLeft: number): Promise<ApplyResult> => {
     const { kind, payload, waitMs, fence, trace } = command;
     const { store } = group;
@@ -43,6 +48,8 @@ export function serveSubmitted(group: GroupHandle, all: () => Iterable<GroupHand
         const { appliedIndex: index, appliedTerm: term, revision } = store;
         return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
       }
+      // Thrown, because noSpace as a result would make the sender raise the lasting alarm of the quota.
+      if (disks !== undefined && disks.alarms.length > 0 && grows(kind, payload)) throw errors.noSpace();
       const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
       if (write !== undefined) store.answers.checkCapacityFor(write);
     } catch (error) {

@@ -10,7 +10,7 @@ import type { WriteRounds } from '../write-rounds.js';
 export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly seen: SeenRevision;
   readonly rounds: WriteRounds;
-  readonly disks: Pick<DiskStatus, 'stall'>;
+  readonly disks: Pick<DiskStatus, 'stall' | 'alarms'>;
   readonly groups: Iterable<G>;
   readonly ticks: number;
   readonly beatsPerElection: number;

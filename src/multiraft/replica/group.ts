@@ -106,8 +106,8 @@ export class Group implements GroupHandle {
     this.setLeaderHandler = this.#leader.setHandler;
     this.reader = new ReplicaReader(this, host.seen);
     if (ask !== undefined) {
-      const { self, seen, runtime } = host;
-      new ReadServer({ group: this, self, seen, runtime, groups: () => host.groups });
+      const { self, seen, runtime, disks } = host;
+      new ReadServer({ group: this, self, seen, runtime, disks, groups: () => host.groups });
     }
     const append = (term: number, data: readonly Uint8Array[]): ProposeResult => {
       if (parts.raft.term !== term) return { ok: false, reason: 'notLeader' };
