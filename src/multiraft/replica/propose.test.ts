@@ -246,7 +246,7 @@ it.each([
   const { proposals, add } = setup();
   for (let i = 0; i < limits.proposalWindowMin + 5; i++) add();
   const calls: ((error: Error) => void)[] = [];
-  const peer = { has: () => true, call: (...args: unknown[]) => void calls.push(args[4] as () => void) };
+  const peer = { clusterVersion: 6, call: (...args: unknown[]) => void calls.push(args[4] as () => void) };
   let turns = 0;
   const host = {
     raft: { role: 'follower', term: 2 },
@@ -279,7 +279,7 @@ it.each([
   for (const kind of kinds) add(1_000, 0, kind);
   let calls = 0;
   let isOpen = false;
-  const peer = { has: () => true, call: () => calls++, liveness: { busy: 0.9 } };
+  const peer = { clusterVersion: 6, call: () => calls++, liveness: { busy: 0.9 } };
   const schedule = (): void => {};
   const admits = (wake: () => void, busy: number): boolean => {
     expect([wake, busy]).toEqual([schedule, 0.9]);
