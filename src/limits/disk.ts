@@ -15,6 +15,8 @@ export const diskLimits = {
   diskReopenUnmeasuredAfterMs: 10_000,
   /** The same if the disk is still full but the reserve covers a start. Deletions then get a chance to free space. */
   diskReopenFullAfterMs: 30_000,
+  /** For this long after a release that another program took, a member does not count on the reserve for a start. */
+  diskReleaseWatchedMs: 300_000,
   /** The reserve on a file system is twice the member's data there, within these bounds and this share of its size. */
   diskReserveBytesMin: 8 * MiB,
   diskReserveBytesMax: 64 * MiB,

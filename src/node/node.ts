@@ -96,7 +96,7 @@ export function startNode(config: NodeConfig, runtime: BasicRuntime, deps: NodeD
 export async function startNode(config: NodeConfig, given: Runtime | BasicRuntime, deps: NodeDeps): Promise<Node> {
   checkRegion(config.region);
   const runtime = completeRuntime(given, config);
-  return startReopening(config, runtime, (each) => openNode(each, runtime, deps));
+  return startReopening(config, runtime, deps, (each) => openNode(each, runtime, deps));
 }
 
 async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node> {

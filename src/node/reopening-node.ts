@@ -6,7 +6,9 @@ import { limits } from '../limits.js';
 import { isFull } from '../runtime/io-errors.js';
 import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
+import type { ListenerDeps } from '../server/server.js';
 import { ReopenError } from '../storage/disk-monitor.js';
+import { whileServingProbes } from './waiting-listeners.js';
 
 export interface Node {
   /** Replaced when the node reopens its stores after a full disk. */
@@ -42,14 +44,19 @@ export function forSuccessiveNodes(config: NodeConfig): { readonly config: NodeC
 export async function startReopening(
   given: NodeConfig,
   { timers, logger }: Pick<Runtime, 'timers' | 'logger'>,
+  { createFront }: Pick<ListenerDeps, 'createFront'>,
   open: (config: NodeConfig) => Promise<Node>,
 ): Promise<Node> {
   const { config, detach } = forSuccessiveNodes(given);
   let node = await open(config);
   let isStopped = false;
 
+  // A restart after a failed liveness probe would free no space, and a start that cannot write fails.
+  const pause = (): Promise<void> =>
+    whileServingProbes(config, { createFront, logger }, () => sleep(timers, limits.diskReopenAfterMs));
+
   const reopen = async (): Promise<void> => {
-    for (; !isStopped; await sleep(timers, limits.diskReopenAfterMs)) {
+    for (; !isStopped; await pause()) {
       detach();
       try {
         // With the same flags: a start without --force-new-cluster would make the next one with it force again.

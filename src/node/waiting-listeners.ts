@@ -1,5 +1,5 @@
-// The client and metrics listeners of a node that belongs to no cluster yet. They serve only the probes: the process is
-// alive, but not ready.
+// The client and metrics listeners of a node that belongs to no cluster yet, or cannot reopen its stores. They serve
+// only the probes: the process is alive, but not ready.
 
 import { addressOf, type NodeConfig } from '../config.js';
 import { limits } from '../limits.js';

@@ -175,7 +175,7 @@ export interface FolderInfo {
 export interface SpaceReserve {
   /** What a file system lacks, for the operator. Undefined if all have enough space and inodes. */
   readonly shortage: string | undefined;
-  /** Whether the free space and the reserve together suffice to open the stores. Default false. */
+  /** Whether the free space and the reserve together suffice to open the stores, and no other program takes them. Default false. */
   readonly coversStart?: boolean;
   /** Builds up the reserve. From now on a write that the reserve cannot cover waits for space, where that is possible. */
   start(): void;

@@ -1,10 +1,12 @@
 // The reserve on real files, with the free space of a small file system that another program shares.
 
-import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { performance } from 'node:perf_hooks';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { MiB } from '../../limits/units.js';
+import { limits } from '../../limits.js';
 import { type Measure, VolumeReserve } from './volume-reserve.js';
 
 const FILE_BYTES = MiB / 2;
@@ -38,7 +40,10 @@ beforeEach(() => {
   other = { bytes: 0, inodes: 0 };
   measurements = 0;
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => {
+  vi.restoreAllMocks();
+  rmSync(folder, { recursive: true });
+});
 
 it('releases only what a write needs, and takes it back when there is space again', async () => {
   const volume = await open();
@@ -96,6 +101,35 @@ it('keeps space free for a flush of the earlier writes', async () => {
   fillUp();
   await volume.refill();
   await volume.admit(0, async () => expect(files()).toBe(FILES - 6));
+});
+
+it('releases no space for a flush from the second half, if another program takes whatever is released', async () => {
+  // The reserve is 16 files on this larger file system.
+  const volume = await open(async (path) => ({ ...(await measure(path)), blocks: 4 * SIZE_BYTES }));
+  await volume.admit(10 * MiB, async () => {});
+  const left = [files()];
+  for (let i = 0; i < 3; i++) {
+    fillUp();
+    await volume.refill();
+    await volume.admit(0, async () => void left.push(files()));
+  }
+  expect(left).toEqual([16, 6, 4, 2]);
+});
+
+it.each([
+  ['the member', true],
+  ['another program', false],
+])('after %s took released space, covers a start: %s', async (_, isOwn) => {
+  const volume = await open();
+  fillUp();
+  await volume.release(0);
+  if (isOwn) writeFileSync(join(folder, 'table'), Buffer.alloc(MiB, 1));
+  fillUp();
+  await volume.refill();
+  expect(volume.coversStart).toBe(isOwn);
+  vi.spyOn(performance, 'now').mockReturnValue(performance.now() + limits.diskReleaseWatchedMs + 1);
+  await volume.refill();
+  expect(volume.coversStart).toBe(true);
 });
 
 it('sizes a new file by the volume, and by a shortage that has only just begun', async () => {

@@ -60,6 +60,10 @@ export class VolumeReserve {
   #admittedBytes = 0;
   /** Creations that are being retried after ENOSPC. Btrfs and NFS can refuse them while they report free space. */
   #refused = 0;
+  /** While releases are recent: `#ownBytes` before the first of them, and the time of the last. */
+  #released: { readonly ownBytes: number; readonly atMs: number } | undefined;
+  /** Whether another program has taken space since then. It would also take the space that is released for a start. */
+  #isContested = false;
 
   private constructor(folder: string, measure: Measure) {
     this.#folder = folder;
@@ -88,6 +92,7 @@ export class VolumeReserve {
 
   get coversStart(): boolean {
     return (
+      !this.#isContested &&
       this.#freeBytes + this.#heldBytes >= this.startBytes + MARGIN_BYTES &&
       this.#freeInodes + this.#files.length >= MARGIN_INODES
     );
@@ -101,6 +106,11 @@ export class VolumeReserve {
 
   get #heldBytes(): number {
     return this.#files.length * limits.diskReserveFileBytes;
+  }
+
+  /** The space that other programs leave to the member. Its own writes and releases do not change it. */
+  get #ownBytes(): number {
+    return this.#freeBytes + this.#heldBytes + this.#usedBytes;
   }
 
   get #wantedBytes(): number {
@@ -137,9 +147,13 @@ export class VolumeReserve {
 
   /** Measures the free space, and grows the reserve as far as that leaves as much free. Calls must not overlap. */
   async refill(): Promise<void> {
-    if (this.#hasWritten && 2 * this.#usedBytes < limits.diskReserveBytesMax) await this.#measureUse();
+    if (this.shortage === undefined || performance.now() - (this.#released?.atMs ?? 0) > limits.diskReleaseWatchedMs)
+      this.#released = undefined;
+    const mayGrow = this.#hasWritten && 2 * this.#usedBytes < limits.diskReserveBytesMax;
+    if (mayGrow || this.#released !== undefined) await this.#measureUse();
     await this.#measure();
     const bytes = limits.diskReserveFileBytes;
+    this.#isContested = this.#released !== undefined && this.#ownBytes <= this.#released.ownBytes - bytes;
     let data: Buffer | undefined;
     while (this.waits && this.#heldBytes < this.#wantedBytes && this.#hasSurplus(bytes)) {
       // Random, because zeros take no space on a file system that compresses.
@@ -176,7 +190,15 @@ export class VolumeReserve {
   /** Releases as much of the reserve as a write of `bytes` needs. Resolves to whether the write fits now. */
   async release(bytes: number): Promise<boolean> {
     await this.#measure();
-    if (this.#fits(bytes) || this.#files.length === 0) return this.#fits(bytes);
+    return this.#release(bytes);
+  }
+
+  /** Relies on the latest measurement. */
+  async #release(bytes: number): Promise<boolean> {
+    const isNeeded = (): boolean => !this.#fits(bytes) && this.#files.length > 0;
+    if (isNeeded() && this.#released === undefined) await this.#measureUse();
+    if (!isNeeded()) return this.#fits(bytes);
+    this.#released = { ownBytes: this.#released?.ownBytes ?? this.#ownBytes, atMs: performance.now() };
     const forBytes = Math.ceil((bytes + MARGIN_BYTES - this.#freeBytes) / limits.diskReserveFileBytes);
     const released = this.#files.splice(-Math.max(forBytes, MARGIN_INODES - this.#freeInodes));
     for (const number of released) await unlink(this.#pathOf(number)).catch(() => {});
@@ -186,9 +208,19 @@ export class VolumeReserve {
     return this.#fits(bytes);
   }
 
-  /** Also releases `headroom`, but does not wait for that. */
-  async #waitForSpace(bytes: number, headroom: number): Promise<void> {
-    while (!(await this.release(bytes + headroom)) && !this.#fits(bytes) && this.waits) await pause(RETRY_MS);
+  /** The space to keep free for a flush. It never comes from the second half of the reserve, which another program could take. */
+  #headroom(earlierBytes: number): number {
+    const half = this.#wantedBytes / 2;
+    return Math.min(earlierBytes, FLUSH_BYTES_MAX, half, Math.max(0, this.#freeBytes + this.#heldBytes - half));
+  }
+
+  /** Also releases the headroom, but does not wait for that. */
+  async #waitForSpace(bytes: number, earlierBytes: number): Promise<void> {
+    for (; ; await pause(RETRY_MS)) {
+      await this.#measure();
+      await this.#release(bytes + this.#headroom(earlierBytes));
+      if (this.#fits(bytes) || !this.waits) break;
+    }
     this.#take(bytes);
   }
 
@@ -199,8 +231,9 @@ export class VolumeReserve {
 
   /** Starts a write that cannot be repeated, once there is space for it. Writes start in the order of the calls. */
   admit(bytes: number, write: () => Promise<void>): Promise<void> {
-    // Any write may start a flush of those before it. Half of the reserve stays out of other programs' reach.
-    const headroom = Math.min(this.#admittedBytes, FLUSH_BYTES_MAX, this.#wantedBytes / 2);
+    // Any write may start a flush of those before it.
+    const earlierBytes = this.#admittedBytes;
+    const headroom = this.#headroom(earlierBytes);
     this.#admittedBytes += bytes;
     if (this.#queued === 0 && this.#fits(bytes + headroom) && performance.now() - this.#measuredMs < MEASURED_FOR_MS) {
       this.#take(bytes);
@@ -208,7 +241,7 @@ export class VolumeReserve {
     }
     this.#queued++;
     return this.#writes
-      .run(() => this.#waitForSpace(bytes, headroom))
+      .run(() => this.#waitForSpace(bytes, earlierBytes))
       .then(() => {
         this.#queued--;
         return write();
