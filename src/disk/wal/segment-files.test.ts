@@ -314,3 +314,14 @@ describe('a log in files', () => {
     expect(contents()).toEqual(before);
   });
 });
+
+it('does not open a log whose last batch changes between its replay and its rewrite', async () => {
+  await fill();
+  const evict = (_: Uint8Array, batch: number): void => {
+    if (batch === 7) write(segment(3), 8 * SECTOR, Buffer.alloc(8 * SECTOR));
+  };
+  await expect(new RealDisk().openLog(folder, evict)).rejects.toThrow('changed while it was being opened');
+  const { log, found } = await open();
+  await log.close();
+  expect(found).toEqual([1, 2, 3, 4, 5, 6]);
+});

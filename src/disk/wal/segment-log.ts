@@ -34,14 +34,34 @@ export async function openSegmentLog(
 }
 
 /** Writes the batches again that are not known to be durable. They are all in the last segment. */
-function rewriteTail({ segments, durable }: Found): Promise<void> {
+function rewriteTail({ segments, durable, checksum }: Found): Promise<void> {
   const last = segments.at(-1);
   const at = last?.offsets[Math.max(0, durable + 1 - last.first)];
   if (last === undefined || at === undefined) return Promise.resolve();
   const { file, bytes } = last;
+  const tail = file.read(at, bytes - at);
+  // Pages whose sync has failed count as clean, so the cache may have dropped them since the replay.
+  if (lastChecksumOf(tail) !== checksum) {
+    const problem = 'the end of the log changed while it was being opened, because an earlier write to it failed';
+    throw new CorruptionError(file.path, at, problem, 'Start the member again.');
+  }
   return new Promise((resolve, reject) =>
-    file.write(at, file.read(at, bytes - at), false, (error) => (error === undefined ? resolve() : reject(error))),
+    file.write(at, tail, false, (error) => (error === undefined ? resolve() : reject(error))),
   );
+}
+
+/** The checksum of the last batch, which also covers its predecessors. Undefined unless `bytes` is a chain of intact batches. */
+function lastChecksumOf(bytes: Buffer): number | undefined {
+  // `batchAt` removes the stamps in place.
+  const copy = Buffer.from(new Uint8Array(bytes).buffer);
+  let checksum: number | undefined;
+  for (let at = 0; at < copy.length; ) {
+    const batch = batchAt(copy, at);
+    if (typeof batch === 'string' || (at > 0 && batch.previous !== checksum)) return undefined;
+    checksum = batch.checksum;
+    at += batch.bytes;
+  }
+  return checksum;
 }
 
 class SegmentLog implements DiskLog {
