@@ -12,6 +12,8 @@ export const limits = {
   requestBytesMax: 1.5 * MiB,
   /** Bytes that a transaction with an idempotency key may read while its record must hold the whole response. */
   txnReadBytesMax: 512 * MiB,
+  /** Keys that the size check of one write reads from other members at once. */
+  txnMeasuredKeysMax: 64,
   /**
    * What a command reads for its response while it is applied; the rest is read afterwards. Replicas must agree on these
    * values, because they decide what an idempotency record holds.

@@ -89,9 +89,13 @@ interface Read {
   readonly range: RangeRequest;
   readonly groups: readonly GroupHandle[];
   readonly keysMax: number;
+  /** How often the transaction contains it, in all branches. */
+  uses: number;
   least: number;
   most: number;
 }
+
+const isRemote = ({ groups }: Read): boolean => groups.some(({ isHere }) => !isHere);
 
 export class ReadSizes {
   readonly #services: Pick<NodeServices, 'router' | 'config' | 'runtime'>;
@@ -125,13 +129,18 @@ export class ReadSizes {
       keysMax += keys;
       most += this.#cost.bytesOf(range, keys, group.isHere ? Math.min(stored, bytes) : bytes);
     }
-    return { range, groups, keysMax, least: 0, most };
+    return { range, groups, keysMax, uses: 0, least: 0, most };
   }
 
   async #measure(request: TxnRequest, context: Pick<CallContext, 'onCancel'>): Promise<boolean> {
     const nameOf = (range: RangeRequest): string => toName(RangeRequest.encode(range));
     const reads = new Map<string, Read>();
-    largest(request, (range) => reads.set(nameOf(range), this.#readOf(range)).size);
+    largest(request, (range) => {
+      const name = nameOf(range);
+      const read = reads.get(name) ?? this.#readOf(range);
+      reads.set(name, read);
+      return ++read.uses;
+    });
     const total = (bound: 'least' | 'most'): number =>
       largest(request, (range) => (reads.get(nameOf(range)) as Read)[bound]);
     let isCancelled = false;
@@ -141,7 +150,18 @@ export class ReadSizes {
     let uncheckedBytes = 0;
     let hasChecked = false;
     // The bounds of short ranges are the loosest, so measuring them first often saves the long scans.
-    for (const read of [...reads.values()].sort((a, b) => a.keysMax - b.keysMax)) {
+    const queue = [...reads.values()].sort(
+      (a, b) => a.keysMax - b.keysMax || Number(isRemote(a)) - Number(isRemote(b)),
+    );
+    // The sum of all branches is an upper bound that needs no walk: what is measured, and the bounds from each position on.
+    let measured = 0;
+    const rest = new Float64Array(queue.length + 1);
+    for (let at = queue.length - 1; at >= 0; at--) {
+      const { uses, most } = queue[at] as Read;
+      rest[at] = (rest[at + 1] as number) + uses * most;
+    }
+    for (let at = 0; at < queue.length; ) {
+      const read = queue[at] as Read;
       // A total walks the whole request, so it is computed again only after a comparable amount has been read.
       const isLong = read.keysMax > limits.rangeBatchKeys;
       if (
@@ -152,17 +172,41 @@ export class ReadSizes {
         [uncheckedBytes, hasChecked] = [0, true];
         await nextTick(this.#services.runtime.timers);
       }
-      for (const group of read.groups) read.least += await this.#sizeIn(group, read.range);
-      read.most = read.least;
-      uncheckedBytes += read.least;
+      const batch = queue.slice(at, this.#batchEnd(queue, at));
+      await Promise.all(batch.map((each) => this.#measureRead(each)));
+      for (const { uses, least } of batch) {
+        measured += uses * least;
+        uncheckedBytes += least;
+      }
+      at += batch.length;
       if (isCancelled) throw errors.contextCanceled();
+      if (measured + (rest[at] as number) <= this.#bytesMax) return true;
     }
     return total('least') <= this.#bytesMax;
+  }
+
+  /** Single keys of other members are read concurrently, as many as fit in memory at their largest. */
+  #batchEnd(queue: readonly Read[], from: number): number {
+    let [end, bytes] = [from, 0];
+    for (; end < queue.length && end - from < limits.txnMeasuredKeysMax; end++) {
+      const read = queue[end] as Read;
+      bytes += read.most;
+      if (read.keysMax > 1 || !isRemote(read) || bytes > this.#bytesMax) break;
+    }
+    return Math.max(end, from + 1);
+  }
+
+  async #measureRead(read: Read): Promise<void> {
+    for (const group of read.groups) read.least += await this.#sizeIn(group, read.range);
+    read.most = read.least;
   }
 
   /** Reads a range until it is known to be too large. A revision that cannot be read is left to the transaction to report. */
   async #sizeIn({ isHere, store, reader }: GroupHandle, range: RangeRequest): Promise<number> {
     const request = this.#cost.readOf(range);
+    // A batch of puts has many single keys, and a stream costs more than reading one.
+    const single = isHere && isSingle(range.rangeEnd) ? store.rangeFast(request) : undefined;
+    if (single !== undefined) return this.#cost.bytesOf(range, single.kvs.length, bytesOf(single));
     const read: StreamedRead = async (take) =>
       isHere ? store.range(request, take, true) : (await reader.range(request, take)).response;
     let [keys, bytes, size] = [0, 0, 0];

@@ -235,8 +235,7 @@ describe('the size check of a write', () => {
     Object.assign(limits, { rangeBatchKeys: 10 });
     const scans = vi.spyOn(node.store, 'range');
     await call.unary(TXN, { success: [put(0), ...ranges(1), ...ranges(1, { limit: 2 })] });
-    expect(scans.mock.calls.map(([{ limit }]) => limit)).toEqual([0, 2]);
-    expect(scans.mock.calls[0]?.[0].rangeEnd).toHaveLength(0);
+    expect(scans.mock.calls.map(([{ limit }]) => limit)).toEqual([2]);
   });
 
   it('reads nothing for a queue claim, whatever the backlog and the other data', async () => {
