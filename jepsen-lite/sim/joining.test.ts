@@ -295,6 +295,23 @@ describe('scaling', () => {
     await cluster.world.until('all exit', 3_000, () => !cluster.names.some((name) => cluster.runs(name)));
   });
 
+  it('delays a stop while another voter has a stalled disk', async () => {
+    await found(3);
+    cluster.machine('n3').disk.holdups.hang(['log']);
+    await call(
+      cluster
+        .client('w', { endpoints: ['n1:2379'] })
+        .kv.put('key', 'new')
+        .catch(() => {}),
+    );
+    await cluster.world.advance(4_000);
+    set.terminate('n2');
+    await cluster.world.advance(4_000);
+    expect(cluster.runs('n2')).toBe(true);
+    cluster.machine('n3').disk.holdups.end();
+    await cluster.world.until('n2 exits', 4_000, () => !cluster.runs('n2'));
+  });
+
   it('keeps the data of a removed member unless its own cluster admits it', async () => {
     await found(2);
     for (const name of cluster.names) set.readings.set(name, 1);

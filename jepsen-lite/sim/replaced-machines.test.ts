@@ -118,3 +118,22 @@ it('keeps a member that is only down, also while another replaces itself', async
   await settle();
   expect(idOf('n2')).toBe(id);
 });
+
+it('counts a voter with a stalled disk as down, but removes it only on request', async () => {
+  await found(3, 1_000);
+  const leader = cluster.leader as string;
+  const [hung = '', other = ''] = cluster.names.filter((name) => name !== leader);
+  const services = cluster.node(leader)?.services ?? expect.fail('no leader');
+  const remove = (name: string) =>
+    cluster.world.wait(services.membership?.remove(idOf(name) ?? 0n) ?? expect.fail('no membership'), WAIT_MS);
+  cluster.machine(hung).disk.holdups.hang(['log']);
+  await cluster.world.wait(cluster.client('w', { endpoints: [`${leader}:2379`] }).kv.put('key', 'new'), WAIT_MS);
+  await cluster.world.until('no failure is tolerated', WAIT_MS, () => services.failuresTolerated() === 0);
+  launch('n4');
+  await cluster.world.advance(WAIT_MS);
+  expect(reasons.get('n4')).toContain('has a stalled disk and still votes');
+  await expect(remove(other)).rejects.toThrow('unhealthy cluster');
+  await remove(hung);
+  destroy(hung);
+  await cluster.world.until('n4 is ready', SETTLE_MS, () => cluster.isReady('n4'));
+});

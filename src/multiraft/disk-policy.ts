@@ -93,6 +93,9 @@ export class DiskPolicy implements DiskStatus {
     return peer?.up === true ? peer.liveness.disk : undefined;
   };
 
+  /** Whether a node is connected but acknowledges no entries, so that a quorum for writes cannot count on it. */
+  readonly isStalled = (id: NodeId): boolean => ((this.stateOf(id) ?? 0) & DiskState.stalled) !== 0;
+
   /** Called once per heartbeat interval. */
   beat(): void {
     const monitor = this.#monitor;

@@ -89,6 +89,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
   );
   const mover = transactions && createKeyMover({ transactions, lessor });
   const isConnected = (id: bigint): boolean => host.peer(id)?.up === true;
+  const { isStalled, stateOf: diskOf } = host.disks;
   const placement = register(
     new Placement({
       groups,
@@ -119,13 +120,14 @@ export function createServices(options: ServicesOptions): { services: NodeServic
       const peer = host.peer(id);
       return peer?.up === true ? peer.upSinceMs : undefined;
     },
+    isStalled,
     hasCaughtUp: (id) => hasCaughtUp(router, placement.operations, id),
     votes: (id) => votesWhereNeeded(router, id),
     kick: () => placement.kick(),
   });
   const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch, jobs }));
   const finishAfterMs = upgradeFinishAfterMs(config);
-  const upgrade = new Upgrade({ system, self, runtime, lineage, peer: (id) => host.peer(id), finishAfterMs });
+  const upgrade = new Upgrade({ system, self, runtime, lineage, peer: (id) => host.peer(id), diskOf, finishAfterMs });
   jobs.periodic({
     name: 'finish-upgrade',
     intervalMs: limits.upgradeCheckMs,
@@ -151,7 +153,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     placement: placement.operations,
     recovery,
     hasGroup: (partition) => placement.existing.has(partition),
-    failuresTolerated: () => failuresTolerated(router, (id) => id === self || isConnected(id)),
+    failuresTolerated: () => failuresTolerated(router, (id) => (id === self || isConnected(id)) && !isStalled(id)),
     peer: (id) => host.peer(id),
     diskBytes: () => data.usedBytes(),
     disks: host.disks,

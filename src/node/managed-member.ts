@@ -166,6 +166,7 @@ class ManagedMember {
       place: admission.place,
       isRestored: origin !== '',
       isConnected: (id) => id === self || host.peer(id)?.up === true,
+      isStalled: host.disks.isStalled,
       handOver: () => host.handOver(),
       fail: (error) => host.fail(error),
     });

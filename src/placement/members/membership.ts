@@ -26,6 +26,8 @@ export interface MembershipOptions {
   readonly learnersMax: number;
   /** Monotonic time since which a member has been connected to this one. Undefined if it is disconnected. */
   readonly connectedSinceMs: (id: NodeId) => number | undefined;
+  /** Whether a connected member's disk is stalled. Such a member counts as down. */
+  readonly isStalled: (id: NodeId) => boolean;
   /** Whether a learner has also caught up with the partitions. Called on the system group's leader. */
   readonly hasCaughtUp: (id: NodeId) => Promise<boolean>;
   /** Whether the member is a voter in all groups where a ready member must be one. */
@@ -174,13 +176,15 @@ export class Membership {
     const voting = this.#voting;
     const left = voting.filter((m) => m.ID !== id);
     if (startedIn(left) < majority(left.length)) throw errors.notEnoughStarted();
-    // Removing a disconnected member does not reduce the number of active voters.
+    // Removing a stalled or disconnected member does not reduce the number of active voters.
+    if (this.#options.isStalled(id)) return;
     if (id !== this.#options.self && this.#options.connectedSinceMs(id) === undefined) return;
     const healthy = voting.filter((m) => this.#isHealthy(m.ID)).length;
     if (healthy - 1 < 1 + Math.floor((voting.length - 1) / 2)) throw errors.unhealthy();
   }
 
   #isHealthy(id: NodeId): boolean {
+    if (this.#options.isStalled(id)) return false;
     if (id === this.#options.self) return true;
     const since = this.#options.connectedSinceMs(id);
     return since !== undefined && this.#options.runtime.clock.monotonicMs() - since >= limits.healthyAfterMs;

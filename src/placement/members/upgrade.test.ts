@@ -4,13 +4,14 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { EARLIER_RELEASE } from '../../multiraft/transport/lineage.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { NO_CONF } from '../../raft/conf-change.js';
+import { DiskState } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import { Upgrade } from './upgrade.js';
 
 const TOO_OLD = 'member n2 runs release 0.1.0, which supports cluster versions up to 5: upgrade it';
 
 /** Member n1 of a cluster at version 5, whose period has passed. Member n2 runs release 0.1.0 and is being removed. */
-function duringRemoval(up: boolean) {
+function duringRemoval(up: boolean, disks = new Map<bigint, number>()) {
   const proposed: number[] = [];
   const members = new Map([1n, 2n].map((id) => [id, { name: `n${id}` }]));
   const system = {
@@ -33,6 +34,7 @@ function duringRemoval(up: boolean) {
     lineage: () => ({ ...EARLIER_RELEASE, incarnation: 9n, clusterVersion: 5 }),
     peer: (id) =>
       id === 2n ? { up, release: '0.1.0', clusterVersion: 5, firstSeenMs: 0, finishAfterMs: 0 } : undefined,
+    diskOf: (id) => disks.get(id),
     finishAfterMs: 0,
   });
   return { upgrade, proposed };
@@ -52,4 +54,16 @@ it('a disconnected member that is being removed does not block the upgrade', asy
   expect(upgrade.checkDue()).toBe(true);
   await upgrade.finish('request');
   expect(proposed).toEqual([CommandKind.raiseClusterVersion]);
+});
+
+it.each([
+  [1n, 'stalled'],
+  [1n, 'full'],
+  [2n, 'stalled'],
+  [2n, 'full'],
+] as const)('the upgrade waits while the disk of member %i is %s', async (id, state) => {
+  const { upgrade, proposed } = duringRemoval(id === 2n, new Map([[id, DiskState[state]]]));
+  expect(upgrade.checkDue()).toBe(false);
+  await expect(upgrade.finish('request')).rejects.toThrow(`the disk of member n${id} is ${state}`);
+  expect(proposed).toEqual([]);
 });

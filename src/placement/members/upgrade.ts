@@ -7,7 +7,7 @@ import { errors } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { Peer } from '../../multiraft/transport/peer.js';
 import { membersOf } from '../../raft/conf-change.js';
-import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
+import { DiskState, NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
 import { newIncarnation, proposeVersion, type VersionProposerOptions } from './version-proposer.js';
@@ -18,12 +18,20 @@ export interface UpgradeOptions extends Pick<VersionProposerOptions, 'system' | 
   readonly peer: (
     id: NodeId,
   ) => Pick<Peer, 'up' | 'release' | 'clusterVersion' | 'firstSeenMs' | 'finishAfterMs'> | undefined;
+  /** A member's disks, as flags of DiskState. Undefined if it is not connected. */
+  readonly diskOf: (id: NodeId) => number | undefined;
   /** Infinity: only an operator finishes the upgrade. */
   readonly finishAfterMs: number;
 }
 
-function obstacleOf({ name, connected, release, newestClusterVersion }: MemberRelease): string | undefined {
+function obstacleOf(
+  { name, connected, release, newestClusterVersion }: MemberRelease,
+  disk: number = DiskState.sound,
+): string | undefined {
   if (!connected) return `member ${name} is not connected: start it with this release, or remove it`;
+  // A member processes no peer message until it has stored the new version.
+  if (disk & DiskState.full) return `the disk of member ${name} is full: free space on it`;
+  if (disk & DiskState.stalled) return `the disk of member ${name} is stalled: repair it, or remove the member`;
   if (newestClusterVersion >= NEWEST_CLUSTER_VERSION) return undefined;
   return `member ${name} runs release ${release}, which supports cluster versions up to ${newestClusterVersion}: upgrade it`;
 }
@@ -49,12 +57,14 @@ export class Upgrade {
   }
 
   status(): UpgradeStatus {
-    const { system, runtime, peer, finishAfterMs: own } = this.#options;
+    const { system, runtime, peer, diskOf, finishAfterMs: own } = this.#options;
     const members = this.#members();
     // The longest period applies, so that a flag that is missing on one member does not end the time for a rollback.
     const finishAfterMs = Math.max(...members.map(({ memberId }) => peer(memberId)?.finishAfterMs ?? own));
     // Every member must be connected now, because a stopped one may be in the middle of its rollback.
-    const obstacle = this.#isFinished ? '' : members.flatMap((member) => obstacleOf(member) ?? []).join('; ');
+    const obstacle = this.#isFinished
+      ? ''
+      : members.flatMap((member) => obstacleOf(member, diskOf(member.memberId)) ?? []).join('; ');
     const finishesAutomatically = !this.#isFinished && obstacle === '' && finishAfterMs < Number.MAX_SAFE_INTEGER;
     // The period begins again whenever a member starts, so all members agree on it without comparing wall clocks.
     const sinceMs = Math.max(...members.map(({ memberId }) => peer(memberId)?.firstSeenMs ?? this.#startedMs));
@@ -70,7 +80,7 @@ export class Upgrade {
     };
   }
 
-  /** Rejects with RpcError unless every member is connected and supports the newest version. */
+  /** Rejects with RpcError unless every member is connected, has a sound disk and supports the newest version. */
   async finish(cause: 'request' | 'period', caller?: Caller): Promise<void> {
     const { system, runtime, lineage } = this.#options;
     await system.readIndex();

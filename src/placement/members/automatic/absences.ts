@@ -33,24 +33,26 @@ export class Absences {
     return this.#timeouts.get(id) ?? 0;
   }
 
-  /** The disconnected voters whose removal has not begun. */
+  /** The disconnected or stalled voters whose removal has not begun. */
   get downVoters(): Member[] {
-    const { router, isConnected } = this.#context;
+    const { router, isConnected, isStalled } = this.#context;
+    const isDown = (id: NodeId): boolean => !isConnected(id) || isStalled(id);
     const { members, leaving } = router.system.store.memberTable;
-    return [...members.values()].filter(({ ID, isLearner }) => !isLearner && !leaving.has(ID) && !isConnected(ID));
+    return [...members.values()].filter(({ ID, isLearner }) => !isLearner && !leaving.has(ID) && isDown(ID));
   }
 
   /**
-   * On the leader of `term`: begins to remove one voter that has been down for --replace-after, if the cluster can do
+   * On the leader of `term`: begins to remove one voter that has been disconnected for --replace-after, if the cluster can do
    * without it. Rejects with RpcError.
    */
   async removeDeadVoter(term: number): Promise<'removing' | 'too early' | 'needed'> {
-    const { config, runtime } = this.#context;
+    const { config, runtime, isConnected } = this.#context;
     const { electionMs, replaceAfterMs = limits.replaceAfterMsDefault } = config;
     // Only this term counts: a member that a follower cannot reach may replicate normally from the leader.
     const led = this.#led.term === term ? this.#led.timeouts : 0;
     // The first tick may come right after the disconnection.
-    const isDead = (id: NodeId): boolean => (Math.min(led, this.timeoutsOf(id)) - 1) * electionMs >= replaceAfterMs;
+    const isDead = (id: NodeId): boolean =>
+      !isConnected(id) && (Math.min(led, this.timeoutsOf(id)) - 1) * electionMs >= replaceAfterMs;
     const find = (): Member | undefined => this.downVoters.find(({ ID }) => isDead(ID) && !this.#isNeededByRule(ID));
     if (!this.downVoters.some(({ ID }) => isDead(ID))) return 'too early';
     // The voter may return during the queries.

@@ -85,11 +85,14 @@ export class Admitter {
         this.#successors.add(memberId);
         return 'taking the place of a voter that is being removed';
       }
+      const remove = `run "kvctl member remove ${down.ID.toString(16)}"`;
+      if (context.isStalled(down.ID))
+        return `${nameOf(down)} has a stalled disk and still votes: repair the disk, or ${remove}`;
       const otherwise =
         outcome === 'needed'
           ? 'it is not removed automatically, because a partition or a placement rule needs it'
           : 'otherwise this node takes its place after --replace-after';
-      return `${nameOf(down)} is down and still votes: start it, or run "kvctl member remove ${down.ID.toString(16)}"; ${otherwise}`;
+      return `${nameOf(down)} is down and still votes: start it, or ${remove}; ${otherwise}`;
     }
     const absent = members.filter((m) => m.isLearner && this.#absences.timeoutsOf(m.ID) >= ABSENT_TIMEOUTS).length;
     const learnersMax = (config.learnersMax ?? limits.learnersMax) + absent;

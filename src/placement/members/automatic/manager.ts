@@ -183,7 +183,7 @@ export class MembershipManager {
 
   /** Begins the removal of at most one member, and only after the previous removal is complete. */
   async #scaleDown(size: number, term: number): Promise<void> {
-    const { self, runtime } = this.#options;
+    const { self, runtime, isStalled } = this.#options;
     if (this.#table.leaving.size > 0) return;
     const members = [...this.#table.members.values()];
     // A voter without a name is a founder that is late, unless the cluster has too many members.
@@ -194,9 +194,12 @@ export class MembershipManager {
     this.#surplusTicks = hasSurplus ? this.#surplusTicks + 1 : 0;
     if (next === undefined && hasSurplus && this.#mayScaleDown()) {
       const connected = await queryMembers(this.#options, {});
-      next = nextSurplus(members, connected.set(self, { size, stopPhase: this.#stopPhase }));
+      next = nextSurplus(
+        members,
+        connected.set(self, { size, stopPhase: this.#stopPhase, isStalled: isStalled(self) }),
+      );
       if (next === undefined && this.#surplusTicks >= REPEAT_TIMEOUTS)
-        this.#warn(NOT_REMOVED, 'a member reads a larger size or none, or too few of the wanted members are connected');
+        this.#warn(NOT_REMOVED, 'a member reads a larger size or none, or too few of the wanted members are up');
     }
     if (next === undefined || this.#closed || this.#table.leaving.size > 0) return;
     await commitChange(this.#options, term, MemberAction.leave, { ID: next.ID });
@@ -258,7 +261,8 @@ export class MembershipManager {
     const { members } = this.#table;
     if (!members.has(self)) return false;
     for (const id of this.#stopping)
-      if (connected.get(id)?.stopPhase === StopPhase.running) connected.set(id, { stopPhase: StopPhase.waiting });
+      if (connected.get(id)?.stopPhase === StopPhase.running)
+        connected.set(id, { ...connected.get(id), stopPhase: StopPhase.waiting });
     const voterSets = voterSetsOf(router);
     const own = { ID: self, name: config.name, isLearner: false };
     return mustStay({ self: own, members: [...members.values()], connected, voterSets, size });

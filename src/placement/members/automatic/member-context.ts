@@ -30,6 +30,8 @@ export interface MemberContext {
   readonly isRestored: boolean;
   /** True for this member itself. */
   readonly isConnected: (id: NodeId) => boolean;
+  /** Whether a connected member's disk is stalled. No quorum counts on it, but it is not removed for that. */
+  readonly isStalled: (id: NodeId) => boolean;
 }
 
 /**
@@ -58,7 +60,7 @@ export function voterSetsOf({ system, inUse }: MemberContext['router']): (readon
 
 /** The state of each other connected member, by member ID. */
 export async function queryMembers(context: MemberContext, request: JoinRequestInit): Promise<Map<NodeId, Presence>> {
-  const { router, channel, self, clusterId, isConnected } = context;
+  const { router, channel, self, clusterId, isConnected, isStalled } = context;
   const connected = (): Member[] =>
     [...router.system.store.memberTable.members.values()].filter(({ ID }) => ID !== self && isConnected(ID));
   const query = async ({ ID, peerURLs }: Member): Promise<[NodeId, Presence]> => {
@@ -69,5 +71,5 @@ export async function queryMembers(context: MemberContext, request: JoinRequestI
     return [ID, member?.clusterId === clusterId && member.memberId === ID ? member : {}];
   };
   const responses = new Map(await Promise.all(connected().map(query)));
-  return new Map(connected().map(({ ID }) => [ID, responses.get(ID) ?? {}]));
+  return new Map(connected().map(({ ID }) => [ID, { ...responses.get(ID), isStalled: isStalled(ID) }]));
 }

@@ -12,6 +12,7 @@ import { isSurplus, ordinalOf } from './settings.js';
 export interface Presence {
   readonly size?: number | undefined;
   readonly stopPhase?: number | undefined;
+  readonly isStalled?: boolean;
 }
 
 type Known = Pick<Member, 'ID' | 'name' | 'isLearner'>;
@@ -28,7 +29,8 @@ export function nextSurplus<M extends Known>(
   const surplus = members
     .filter(({ name }) => isSurplus(name, size))
     .sort((a, b) => (ordinalOf(b.name) ?? 0) - (ordinalOf(a.name) ?? 0));
-  const staying = members.filter((m) => !m.isLearner && !surplus.includes(m) && connected.has(m.ID));
+  const isUp = ({ ID }: M): boolean => connected.has(ID) && !connected.get(ID)?.isStalled;
+  const staying = members.filter((m) => !m.isLearner && !surplus.includes(m) && isUp(m));
   return surplus.find(({ ID }) => !connected.has(ID)) ?? (staying.length > size / 2 ? surplus[0] : undefined);
 }
 
@@ -62,6 +64,7 @@ export function mustStay({ self, members, connected, voterSets, size }: StopView
   if (ordinal === 0 || [...connected.values()].every((p) => p.stopPhase)) return false;
   // Of two waiting members the higher ordinal exits first, and the lower one does not count on it.
   const stays = (id: NodeId): boolean => {
+    if (connected.get(id)?.isStalled) return false;
     const phase = connected.get(id)?.stopPhase;
     const other = ordinalOf(members.find((m) => m.ID === id)?.name ?? '') ?? ordinal;
     return phase === StopPhase.running || (phase === StopPhase.waiting && other < ordinal);
