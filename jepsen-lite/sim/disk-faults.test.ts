@@ -117,6 +117,25 @@ describe('a hung disk', () => {
     await scene.recover();
   });
 
+  it('at two of three members leaves the leader in place when the other one freezes', async () => {
+    const scene = await start(3);
+    const { cluster, world, leader, others } = scene;
+    const client = scene.clientOf(leader);
+    const { id } = await scene.wait(client.lease.grant(30));
+    const terms = scene.terms();
+    for (const name of [others[0], leader]) {
+      scene.disk(name).holdups.hang(['log', 'state']);
+      client.kv.put('one', 'write').catch(() => {});
+      await world.until(`${name} is stalled`, 3_000, () => scene.services(name).disks?.stall !== undefined);
+    }
+    cluster.machine(others[0]).freeze();
+    await world.advance(5_000);
+    expect([scene.leads(leader), scene.terms()]).toEqual([1, terms]);
+    expect(await scene.wait(client.lease.keepAliveOnce(id))).toBe(30);
+    cluster.machine(others[0]).thaw();
+    await scene.recover();
+  });
+
   it.each([1, 2, 3])('at all of %i members causes no election, and leases are still renewed', async (size) => {
     const scene = await start(size);
     const { cluster, leader } = scene;

@@ -163,6 +163,20 @@ describe('a follower on an older snapshot', () => {
     expect([idOf(name) === id, await get(name), await has(name, refusalFileIn)]).toEqual([false, 'second', false]);
   });
 
+  it('stops and keeps its data with --join if it is the only voter of a partition', async () => {
+    await joined(3, { partitions: 3, replicationFactor: 1 });
+    const name = follower();
+    const isOnlyVoter = () => [1, 2, 3].some((id) => `${cluster.confOf(id)?.voters}` === `${idOf(name)}`);
+    await cluster.world.until('it has a partition of its own', SETTLE_MS, isOnlyVoter);
+    await cluster.world.advance(1_000);
+    const older = snapshotOf(name);
+    await call(at(name).users.add('user', 'secret'));
+    await cluster.world.advance(1_000);
+    restartOn(name, older);
+    expect(await exitOf(name)).toMatch(/out of date: it acknowledged entry .*kvctl snapshot save/);
+    expect([await has(name, identityFileIn), logged('removing a member')]).toEqual([true, false]);
+  });
+
   it('keeps its data with --join while the others have no quorum', async () => {
     await joined(3);
     const leader = cluster.leader as string;
@@ -369,6 +383,23 @@ it('does not force again after a full disk has made a forced member reopen its s
   holdups.end();
   await cluster.world.until('n1 reopens', SETTLE_MS, () => cluster.node('n1')?.services !== before);
   expect(await restart()).toBe(incarnation);
+});
+
+it('lets a surplus member leave on SIGTERM after a full disk has made it reopen its stores', async () => {
+  await joined(3);
+  const [before, { holdups }] = [cluster.node('n3')?.services, cluster.machine('n3').disk];
+  holdups.fill({ reserveBytes: 0, fails: true });
+  await put('n1', 'second').catch(() => {});
+  await cluster.world.advance(1_000);
+  holdups.end();
+  await cluster.world.until('n3 reopens', SETTLE_MS, () => cluster.node('n3')?.services !== before);
+  await cluster.world.until('n3 serves', SETTLE_MS, () => cluster.serves('n3'));
+  // The others still read 3, so only n3 can ask for its removal.
+  set.readings.set('n3', 2);
+  for (const name of set.resize(2)) set.terminate(name);
+  await cluster.world.until('n3 exits', WAIT_MS, () => !cluster.runs('n3'));
+  await cluster.world.advance(1_000);
+  expect(cluster.node('n1')?.services.router.system.store.memberTable.members.size).toBe(2);
 });
 
 describe('--force-new-cluster on an empty member', () => {

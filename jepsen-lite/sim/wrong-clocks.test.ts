@@ -3,7 +3,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { NodeConfig } from '../../src/config.js';
 import { acceptsJwt, enableAuthentication, JWT_CONFIG } from './authentication.js';
-import { SimCluster } from './cluster.js';
+import { peerUrlOf, SimCluster } from './cluster.js';
 
 const HOUR_MS = 3_600_000;
 const MONTH_MS = 30 * 24 * HOUR_MS;
@@ -13,8 +13,8 @@ const ALL = [true, true, true];
 
 let cluster: SimCluster;
 
-async function start(config: Partial<NodeConfig>): Promise<void> {
-  cluster = new SimCluster(1, 3, config);
+async function start(config: Partial<NodeConfig>, size = 3): Promise<void> {
+  cluster = new SimCluster(1, size, config);
   cluster.world.epochMs = 1_800_000_000_000;
   await cluster.startAll();
   await enableAuthentication(cluster);
@@ -73,6 +73,21 @@ describe('JWTs', () => {
       expect(areRight()).toEqual(cluster.names.map((name) => name !== down));
     },
   );
+
+  it('are judged correctly while learners with wrong clocks outnumber the voters', async () => {
+    await start({ ...JWT_CONFIG, learnersMax: 2 }, 1);
+    const { world } = cluster;
+    const operator = cluster.client('operator', { endpoints: ['n1:2379'] });
+    for (const name of ['n2', 'n3']) {
+      await world.wait(operator.cluster.add([peerUrlOf(name)], { learner: true }), 20_000);
+      cluster.addNode(name);
+      cluster.machine(name).clock.wallOffsetMs = MONTH_MS;
+      void cluster.start(name);
+      await world.until(`${name} is ready`, 20_000, () => cluster.isReady(name));
+    }
+    await world.advance(RENEWED_MS);
+    expect(areRight()).toEqual(ALL);
+  });
 
   it('are renewed by a client that finds its token expired only in a second attempt', async () => {
     await start(JWT_CONFIG);

@@ -197,6 +197,19 @@ describe('the size check of a write', () => {
     expect(node.store.appliedIndex).toBe(appliedIndex);
   });
 
+  it('measures a range at its revision, when the keys have been deleted since', async () => {
+    const { node, call } = await setUp();
+    const { revision } = node.store;
+    await call.unary(KVService.deleteRange.path, ALL);
+    const { appliedIndex } = node.store;
+    expect(await call.refusal(TXN, { success: [put(0), ...ranges(2, { revision })] })).toContain(
+      'split the transaction',
+    );
+    expect(node.store.appliedIndex).toBe(appliedIndex);
+    const { responses } = await call.unary(TXN, { success: [put(0), ...ranges(1, { revision })] });
+    expect(responses[1].responseRange.kvs).toHaveLength(100);
+  });
+
   it('counts the values that puts replace, with or without prev_kv', async () => {
     const { call } = await setUp();
     Object.assign(limits, { memoryBudgetBytesDefaultMax: 50_000 });
