@@ -27,11 +27,17 @@ const voters = (): number | undefined => cluster.node('n4')?.services.router.sys
 const readAt = (name: string): Promise<string | undefined> =>
   cluster.world.wait(cluster.client('reader', { endpoints: [`${name}:2379`] }).kv.getText('key'), SETTLE_MS);
 
-async function found(size: number, replaceAfterMs: number, config: Partial<NodeConfig> = {}): Promise<void> {
+async function found(
+  size: number,
+  replaceAfterMs: number,
+  config: Partial<NodeConfig> = {},
+  regions: readonly string[] = [],
+): Promise<void> {
   const log = (node: string, _: string, message: string, { reason }: { readonly reason?: unknown }): void => {
     if (message === 'waiting to join a cluster') reasons.set(node, reason);
   };
   cluster = new SimCluster(1, size, { replaceAfterMs, ...config }, { log });
+  for (const [i, region] of regions.entries()) cluster.regions.set(`n${i + 1}`, region);
   set = new StatefulSet(cluster, false);
   cluster.names.forEach(start);
   await settle();
@@ -103,6 +109,26 @@ it('does not remove a dead voter that a partition needs', async () => {
   launch('n4');
   await cluster.world.advance(WAIT_MS);
   expect(reasons.get('n4')).toContain('it is not removed automatically');
+});
+
+it('removes dead voters unless a placement rule would keep a single replica', async () => {
+  await found(5, 1_000, { partitions: 0, grows: true }, ['eu', 'eu', 'eu']);
+  await cluster.world.wait(cluster.client('operator').placement.set('placed/', { regions: ['eu'] }), SETTLE_MS);
+  await cluster.world.advance(WAIT_MS);
+  await settle();
+  // The newcomers have no region, so the rule is down to two voters when n5, which is outside it, fails.
+  for (const [dead, newcomer] of [
+    ['n1', 'n6'],
+    ['n5', 'n7'],
+  ] as const) {
+    destroy(dead);
+    launch(newcomer);
+    await settle();
+  }
+  destroy('n2');
+  launch('n8');
+  await cluster.world.advance(2 * WAIT_MS);
+  expect([voters(), reasons.get('n8')]).toEqual([5, expect.stringContaining('it is not removed automatically')]);
 });
 
 it('keeps a member that is only down, also while another replaces itself', async () => {
