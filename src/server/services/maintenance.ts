@@ -139,12 +139,14 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       return { header: undefined };
     }),
     interceptor.unary(MaintenanceService.hash, async () => {
-      const { hash } = await hashKv(services, 0);
-      return { header: answers.headerNow(), hash };
+      const { hash, hashRevision } = await hashKv(services, 0);
+      // As in etcd, the header names the hashed revision: clients compare the hashes of members whose headers agree.
+      return { header: answers.header(router.main, hashRevision), hash };
     }),
     interceptor.unary(MaintenanceService.hashKV, async (request) => {
       const { hash, compactRevision, hashRevision } = await hashKv(services, request.revision);
-      return { header: answers.headerNow(), hash, compactRevision, hashRevision };
+      const header = request.revision > 0 ? answers.headerNow() : answers.header(router.main, hashRevision);
+      return { header, hash, compactRevision, hashRevision };
     }),
     interceptor.serverStream(MaintenanceService.snapshot, (_request, out, context) => {
       const caller = callSignal(context);
