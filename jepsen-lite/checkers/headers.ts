@@ -14,6 +14,8 @@ export type HeaderPromise = 'exact' | 'current' | 'known';
 export type HeaderOutput = {
   readonly promise: HeaderPromise;
   readonly revision: number;
+  /** The newest mod revision among the keys or events in the response. */
+  readonly shown?: number;
   /**
    * For a request that changes a key of its own: the key's mod revision, or 0 if it is missing, in reads at `revision`
    * and just before it. Absent if those reads failed.
@@ -53,8 +55,11 @@ function checkOrder(operation: Operation, newest: Operation, findings: Findings)
 }
 
 function checkChange(operation: Operation, findings: Findings): void {
-  const { promise, revision, change } = outputOf(operation);
+  const { promise, revision, shown = 0, change } = outputOf(operation);
   if (revision < 1) findings.add('header-missing', `${operation.f} has no revision`, [operation]);
+  if (revision < shown) {
+    findings.add('header-early', `${operation.f} has revision ${revision}, but shows a key at ${shown}`, [operation]);
+  }
   if (change === undefined) return;
   const { kind, at, before } = change;
   if (kind === 'put' ? at === 0 : at > 0) {

@@ -1,5 +1,6 @@
 // The `World` implementation for runs against real processes.
 
+import { type Connection, EndpointsConnection } from '../../src/client/connection/connection.js';
 import { Client, type ConnectionOptions } from '../../src/client/index.js';
 import { Recorder } from '../history/recorder.js';
 import type { HistoryEvent } from '../history/types.js';
@@ -13,7 +14,7 @@ const CLIENT_CALL_MS = 4_000;
 
 export class Clients {
   readonly #target: Target;
-  readonly #clients: Client[] = [];
+  readonly #clients: Pick<Client, 'close'>[] = [];
   readonly #machines = new Set<string>();
   #isClosed = false;
 
@@ -26,9 +27,21 @@ export class Clients {
   }
 
   client(machine: string, options: Partial<ConnectionOptions> = {}): Client {
+    return this.#open(Client, machine, options);
+  }
+
+  connection(machine: string): Connection {
+    return this.#open(EndpointsConnection, machine, {});
+  }
+
+  #open<T extends Pick<Client, 'close'>>(
+    Kind: new (options: ConnectionOptions) => T,
+    machine: string,
+    options: Partial<ConnectionOptions>,
+  ): T {
     if (this.#isClosed) throw new Error('the cluster has been closed');
     this.#machines.add(machine);
-    const client = new Client({
+    const client = new Kind({
       callTimeoutMs: CLIENT_CALL_MS,
       // No retries, so that checkers also see writes with unknown outcomes.
       retryWrites: false,
@@ -64,6 +77,7 @@ export function realWorld(options: WorldOptions): World {
     sleep,
     recorder: new Recorder(() => Math.round(nowMs() * 1e6), onEvent),
     client: (machine, connection) => clients.client(`${workload}-${machine}`, connection),
+    connection: (machine) => clients.connection(`${workload}-${machine}`),
     partitions,
     faults,
     // Clients run in this process, so no fault freezes their machines.

@@ -1,6 +1,7 @@
 // A cluster of real nodes in a simulated world, with clients that connect over the same simulated network.
 
 import { AlarmType } from '../../proto/gen/rpc.js';
+import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import { Client, type ConnectionOptions } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
@@ -56,7 +57,7 @@ export class SimCluster {
   readonly #retired = new Set<string>();
   readonly #ready = new WeakSet<Node>();
   readonly #keys = new Map<string, RotatingKeys>();
-  readonly #clients: Client[] = [];
+  readonly #clients: Pick<Client, 'close'>[] = [];
   readonly #config: Partial<NodeConfig>;
   /** The `--region` of nodes, by name, from their next start on. */
   readonly regions = new Map<string, string>();
@@ -313,6 +314,12 @@ export class SimCluster {
     const client = new Client(this.connectionOptions(machine, options));
     this.#clients.push(client);
     return client;
+  }
+
+  connection(machine: string, options: Partial<ConnectionOptions> = {}): EndpointsConnection {
+    const connection = new EndpointsConnection(this.connectionOptions(machine, options));
+    this.#clients.push(connection);
+    return connection;
   }
 
   #resolve(endpoint: string): string {

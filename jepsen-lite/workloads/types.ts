@@ -1,3 +1,4 @@
+import type { Connection } from '../../src/client/connection/connection.js';
 import type { Client, ConnectionOptions } from '../../src/client/index.js';
 import type { Runtime } from '../../src/runtime/ports.js';
 import type { Verdict } from '../checkers/types.js';
@@ -26,6 +27,8 @@ export interface World {
    * runner closes the client.
    */
   client(machine: string, options?: Partial<ConnectionOptions>): Client;
+  /** Like `client`, for streams whose single responses the client library does not expose. */
+  connection(machine: string): Connection;
   /** The kinds of faults that this run may inject. Checks skip guarantees that do not hold under them. */
   readonly faults: ReadonlySet<FaultKind>;
   /** Sleeps as a process on `machine` would: longer if the machine is frozen. */
