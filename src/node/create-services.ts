@@ -60,7 +60,8 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     createWatchHub({
       router,
       runtime,
-      known: revisions && (() => revisions.known),
+      // An empty store is at revision 1, also for a member that has not learned of any revision yet.
+      known: revisions && (() => Math.max(1, revisions.known)),
       progressIntervalMs: config.watchProgressIntervalMs,
     }),
   );
