@@ -5,6 +5,7 @@
 // - `changes-in-blocks`: has two keys that were overwritten many times between two flushes of the state.
 // - `created-group`: format 5, with a random cluster instance ID (incarnation), the files that tie log and state to
 //   their directory (stamps), and a partition whose group was created by a split.
+// - `stored-version`: format 6, with a stored cluster version and an idempotency record that omits a large read.
 // Each comes from a single-member cluster that was killed, except `given-a-snapshot`, which comes from one of three
 // members after it received a snapshot from the leader.
 
@@ -13,7 +14,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
-import { Client } from '../../src/client/index.js';
+import { Client, op } from '../../src/client/index.js';
 import { RealDisk } from '../../src/disk/real-disk.js';
 import { reconcile } from '../../src/multiraft/replica/reconcile.js';
 import { openMvcc } from '../../src/mvcc/state-machine.js';
@@ -105,6 +106,17 @@ it('created-group: a member keeps its incarnation, and the keys, history and lea
   expect(await member.stop()).toBe(0);
   const identity = JSON.parse(readFileSync(join(member.options.dataDir, 'member', 'identity.json'), 'utf8'));
   expect(identity).toMatchObject({ format: 5, lineage: { incarnation: '9a35bce1d40d4905' } });
+});
+
+it('stored-version: a member keeps its cluster version, and completes the response of a retry from history', async () => {
+  const member = await started('stored-version', []);
+  using client = new Client({ endpoints: [member.endpoint] });
+  expect((await client.maintenance.status()).details).toMatchObject({ clusterVersion: 6 });
+  const retry = client.kv.txn().do(op.put('written', 'once'), op.prefix('k/'));
+  const { header, responses } = await retry.commit({ idempotencyKey: 'large-read' });
+  expect([header?.revision, responses[1]?.responseRange?.kvs.length]).toEqual([13, 1_100]);
+  expect([(await client.kv.get('written'))?.version, await client.kv.getText('k/later')]).toEqual([1, 'v']);
+  expect(await member.stop()).toBe(0);
 });
 
 it('a member of an unfinished upgrade refuses a root password that it could never set', async () => {
