@@ -1,7 +1,8 @@
 // A member on a real file system that runs out of space or inodes (docs/design/disk-faults.md). Needs root.
 
 import { randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { linkSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { AlarmType, KVService, MaintenanceService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../harness/cluster.js';
@@ -85,9 +86,12 @@ describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
 
   it('whose LevelDB fails in a compaction goes on, and reopens it when there is space', async () => {
     const { member, volume, caller, put, expectRecovery } = await start('128M');
-    // More than the reserve, which is a sixteenth of the volume.
     for (let i = 0; i < 20; i++) await put(500_000);
     await caller.unary(KVService.range, { key: Buffer.from('k'), rangeEnd: Buffer.from('l'), limit: 1 });
+    // Whether a compaction fits into the reserve depends on LevelDB's tables. With a second link, releasing it frees nothing.
+    const reserve = join(member.options.dataDir, 'member', 'reserve');
+    for (const file of readdirSync(reserve))
+      linkSync(join(reserve, file), join(member.options.dataDir, `held-${file}`));
     volume.fill();
     await expect(caller.unary(MaintenanceService.defragment, {})).rejects.toThrow();
     await until('the stall', () => member.log.includes('a write failed because the disk is full') || undefined);

@@ -44,6 +44,7 @@ class Machine {
     const host = {
       self: 1n,
       runtime: { logger, random: { below: () => 0 } },
+      disks: {},
       addGroup: (parts: GroupParts) => parts,
     } as unknown as MultiRaft;
     const opened = await openGroup({
