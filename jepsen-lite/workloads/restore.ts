@@ -92,11 +92,18 @@ export const restore = workload(
           const revision = candidates[world.random.below(candidates.length)] as number;
           await operate(world, lastWorker(), 'restore', revision, 'read', () => restoreTo(revision, `/restored-${i}`));
         }
+        await settled(world, () => revokeLongLeases(clients[0]));
       },
       check: (history) => [checkRestore(history)],
     };
   },
 );
+
+/** Their checkpoints would keep the groups from becoming quiescent. Listing also finds grants whose response was lost. */
+async function revokeLongLeases({ lease }: Client): Promise<void> {
+  for (const id of await lease.list())
+    if ((await lease.timeToLive(id)).grantedTtlSeconds >= TTL_SECONDS_MIN) await lease.revoke(id);
+}
 
 /** Puts and deletes shared keys, and attaches new keys to leases, some of which it revokes later. */
 class Writer {
