@@ -232,7 +232,7 @@ describe('a full disk', () => {
     await holdLease(cluster, client, id, 'while the disk is full');
     await expect(wait(atFull.kv.put('key', 'value'))).rejects.toThrow(/the disk of this member is full/);
     expect(await wait(atFull.lease.keepAliveOnce(id))).toBe(10);
-    expect(await scene.outage(leader)).toMatch(/the disk is stalled/);
+    expect(await scene.outage(leader)).toMatch(/^the disk is stalled: .*the disk is full/);
     await scene.recover();
     // Only a store that has failed must be reopened.
     expect(scene.services(leader) !== before).toBe(fails);

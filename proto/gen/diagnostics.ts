@@ -401,6 +401,8 @@ export interface MemberReport {
   syncPendingMs: number;
   clusterVersion: number;
   newestClusterVersion: number;
+  diskStall: string;
+  isDiskFull: boolean;
 }
 
 /** MemberReport as input to the encoder: omitted fields have their zero value. */
@@ -427,13 +429,15 @@ export interface MemberReportInit {
   syncPendingMs?: number | undefined;
   clusterVersion?: number | undefined;
   newestClusterVersion?: number | undefined;
+  diskStall?: string | undefined;
+  isDiskFull?: boolean | undefined;
 }
 
 export const MemberReport: Codec<MemberReport, MemberReportInit> = {
   name: 'hexkeep.diagnostics.v1.MemberReport',
-  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number' },
+  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool' },
   empty(): MemberReport {
-    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0 };
+    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false };
   },
   encodeTo(m: MemberReportInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -458,6 +462,8 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
     if (m.syncPendingMs !== undefined && m.syncPendingMs !== 0) writeNumber(w.uint32(160), m.syncPendingMs);
     if (m.clusterVersion !== undefined && m.clusterVersion !== 0) w.uint32(240).uint32(m.clusterVersion);
     if (m.newestClusterVersion !== undefined && m.newestClusterVersion !== 0) w.uint32(248).uint32(m.newestClusterVersion);
+    if (m.diskStall !== undefined && m.diskStall.length > 0) w.uint32(258).string(m.diskStall);
+    if (m.isDiskFull === true) w.uint32(264).bool(m.isDiskFull);
     return w;
   },
   encode(m: MemberReportInit): Uint8Array {
@@ -538,8 +544,14 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
         case 248:
           m.newestClusterVersion = r.uint32();
           break;
+        case 258:
+          m.diskStall = r.string();
+          break;
+        case 264:
+          m.isDiskFull = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.MemberReport');

@@ -100,10 +100,12 @@ export class DiskMonitor {
   #findStall(): string | undefined {
     const { electionMs } = this.#options.config;
     if (this.#failure !== undefined) return 'a write failed because the disk is full';
-    if (this.waitingMs('log') >= limits.logStallElections * electionMs) return 'writes to the log do not complete';
-    if (this.waitingMs('state') >= limits.stateStallElections * electionMs)
-      return 'writes to the state do not complete';
-    return undefined;
+    const elections = { log: limits.logStallElections, state: limits.stateStallElections };
+    const store = STORE_NAMES.find((name) => this.waitingMs(name) >= elections[name] * electionMs);
+    if (store === undefined) return undefined;
+    // A write that the reserve cannot cover waits for space, which looks the same as a write that hangs.
+    const symptom = `writes to the ${store} do not complete`;
+    return this.shortage === undefined ? symptom : `the disk is full, and ${symptom}`;
   }
 
   #setShortage(reason: string | undefined): void {

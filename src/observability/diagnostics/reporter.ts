@@ -104,6 +104,8 @@ export class Reporter {
       elections: this.timeline.elections,
       disks: disks.map(({ directory, availableBytes, sizeBytes }) => ({ directory, availableBytes, sizeBytes })),
       syncPendingMs: Math.round(this.#sources.log.writePendingMs),
+      diskStall: this.#services.disks?.stall ?? '',
+      isDiskFull: this.#services.disks?.isFull === true,
     };
   }
 

@@ -122,8 +122,9 @@ const expiring = (ms: number): Scene => ({
   report: { 2: { certificates: [{ use: 'peer', expiresMs: NOW_MS + ms }] } },
 });
 const setting = (name: string, value: string): MemberReportInit => ({ settings: [{ name, value }] });
-const disk = (freeMiB: number, sizeMiB: number): Scene => ({
-  report: { 3: { disks: [{ directory: 'data', availableBytes: freeMiB * MiB, sizeBytes: sizeMiB * MiB }] } },
+const STALLED = { diskStall: 'writes to the state do not complete' };
+const disk = (freeMiB: number, sizeMiB: number, more: MemberReportInit = {}): Scene => ({
+  report: { 3: { disks: [{ directory: 'data', availableBytes: freeMiB * MiB, sizeBytes: sizeMiB * MiB }], ...more } },
 });
 
 /** The scene; all its findings as `severity check members`; text that they must contain. */
@@ -205,7 +206,19 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
   ],
   ['a disk with long pauses', { recent: { 2: { syncP99Micros: 900_000 } } }, ['warning slow-disk n2']],
   ['one slow sync', { recent: { 2: { syncs: 1, syncP50Micros: 150_000 } } }, []],
-  ['a stalled disk', { report: { 1: { syncPendingMs: 8_000 } } }, ['critical slow-disk n1'], 'began 8 s ago'],
+  [
+    'a stalled disk',
+    { report: { 1: { syncPendingMs: 8_000 } } },
+    ['critical slow-disk n1', 'warning failure-tolerance n1'],
+    'began 8 s ago',
+  ],
+  [
+    'a stalled state in one of five',
+    { size: 5, report: { 2: STALLED } },
+    ['critical slow-disk n2'],
+    'Writes to the state do not complete.',
+  ],
+  ['a stalled quorum', { report: { 2: STALLED, 3: STALLED } }, ['critical slow-disk n2', 'critical slow-disk n3']],
   [
     'a starved member, whose disk and links only seem slow',
     { recent: { 2: { loopDelayP50Micros: 80_000, syncP50Micros: 160_000 } }, links: { '1=2': 160, '2=3': 160 } },
@@ -288,6 +301,14 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
   ['CORRUPT', { report: { 0: { alarms: [{ memberId: 2n, alarm: 'CORRUPT' }] } } }, ['critical alarm n2']],
   ['little disk space', disk(900, 20_000), ['warning disk-space n3']],
   ['no disk space', disk(10, 20_000), ['critical disk-space n3']],
+  ['a full disk', disk(0, 20_000), ['critical disk-space n3'], 'The disk of n3 is full.'],
+  ['no inodes', disk(9_000, 20_000, { isDiskFull: true }), ['critical disk-space n3'], 'df -i'],
+  [
+    'a full disk whose reserve is used up',
+    disk(2, 20_000, { ...STALLED, isDiskFull: true, syncPendingMs: 8_000 }),
+    ['critical disk-space n3', 'warning failure-tolerance n3'],
+    'so it accepts no log entries',
+  ],
   ['a small share of a huge disk', disk(50_000, 1_000_000), []],
   ['a current backup', { report: { 0: { backup: {} }, 2: { backup } } }, []],
   [
@@ -379,6 +400,10 @@ describe('diagnose', () => {
     [{ size: 5, absent: { 2: DOWN } }, 1],
     [{ absent: { 2: DOWN, 3: DOWN } }, 0],
     [{ absent: { 2: Absence.OLDER_VERSION } }, 1],
+    [{ report: { 2: STALLED } }, 0],
+    [{ report: { 2: { syncPendingMs: 8_000 } } }, 0],
+    [{ size: 5, report: { 2: STALLED } }, 1],
+    [{ report: { 2: { isDiskFull: true } } }, 1],
   ] as [Scene, number][])('counts the failures tolerated in %j', (scene, expected) => {
     expect(diagnose(evidenceOf(scene)).failuresTolerated).toBe(expected);
   });

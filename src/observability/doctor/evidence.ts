@@ -1,6 +1,10 @@
 // What the checks work on, and what they return.
 
 import { Absence, type AbsentMember, type MemberReport, type Severity } from '../../../proto/gen/diagnostics.js';
+import { capitalized, durationText } from './wording.js';
+
+const SYNC_STALL_MS = 2_000;
+const DISK_FULL_BELOW_BYTES = 2 ** 20;
 
 export interface PrefixBytes {
   readonly prefix: Uint8Array;
@@ -58,6 +62,17 @@ export function isRunning({ reports, absent }: Evidence, memberId: bigint): bool
   if (reason === Absence.NO_RESPONSE) return false;
   return reports.some(({ peers }) => peers.some((peer) => peer.memberId === memberId && peer.isConnected));
 }
+
+/** Why the member's writes make no progress; undefined if they do. An earlier release reports only its log write. */
+export function stallOf({ diskStall, syncPendingMs }: MemberReport): string | undefined {
+  if (syncPendingMs > SYNC_STALL_MS)
+    return `A write of its log began ${durationText(syncPendingMs)} ago and has not finished.`;
+  return diskStall === '' ? undefined : `${capitalized(diskStall)}.`;
+}
+
+/** An earlier release reports only its free space. */
+export const hasFullDisk = ({ isDiskFull, disks }: MemberReport): boolean =>
+  isDiskFull || disks.some(({ availableBytes, sizeBytes }) => sizeBytes > 0 && availableBytes < DISK_FULL_BELOW_BYTES);
 
 /** The item with the highest score; undefined if there is none. */
 export function highest<T>(items: readonly T[], score: (item: T) => number): T | undefined {

@@ -4,12 +4,14 @@ import { type MemberReport, Severity, type SlowRequest } from '../../../proto/ge
 import {
   type Check,
   type Evidence,
+  hasFullDisk,
   highest,
   isRunning,
   type Member,
   memberOf,
   type Problem,
   settingOf,
+  stallOf,
 } from './evidence.js';
 import {
   bytesText,
@@ -27,7 +29,6 @@ const MiB = 2 ** 20;
 export const SYNCS_MIN = 10;
 const SYNC_MEDIAN_MICROS_MAX = 50_000;
 const SYNC_P99_MICROS_MAX = 500_000;
-const SYNC_STALL_MS = 2_000;
 const ROUND_TRIP_MICROS_MAX = 100_000;
 /** A sync or a round trip is timed on the event loop, and can span this many of its delays. */
 const LOOP_DELAYS_PER_MEASUREMENT = 3;
@@ -59,13 +60,14 @@ export const slowDisk: Check = ({ reports }) => {
   const medians = others.map(({ name, recent }) => `${microsText(recent?.syncP50Micros ?? 0)} on ${name}`);
   const comparison = medians.length === 0 ? '' : ` The median is ${listText(medians)}.`;
   return reports.flatMap((report): Problem[] => {
-    const { name, recent, syncPendingMs } = report;
+    const { name, recent } = report;
     const action = `Look for other users of the disk of ${settingOf(report, 'wal-dir')} and for throttling, or give the log an SSD of its own with --wal-dir. If ${name} leads, "kvctl move-leader" helps meanwhile.`;
-    if (syncPendingMs > SYNC_STALL_MS) {
-      const cause = `A write of its log began ${durationText(syncPendingMs)} ago and has not finished.`;
-      return [
-        { severity: Severity.CRITICAL, summary: `The disk of ${name} has stalled.`, cause, action, members: [report] },
-      ];
+    const stall = stallOf(report);
+    if (stall !== undefined) {
+      // A full disk explains the stall, and has its own finding.
+      if (hasFullDisk(report)) return [];
+      const summary = `The disk of ${name} has stalled.`;
+      return [{ severity: Severity.CRITICAL, summary, cause: stall, action, members: [report] }];
     }
     if (recent === undefined || !hasSlowSyncs(report)) return [];
     const cause = `A sync of its log takes ${microsText(recent.syncP50Micros)} at the median and ${microsText(recent.syncP99Micros)} at the 99th percentile; it should take under 10 ms.${comparison}`;

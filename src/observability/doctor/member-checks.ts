@@ -1,7 +1,7 @@
 // Checks of the members: which ones run, whether they form a quorum, and whether they are alike.
 
 import { Absence, type AbsentMember, type GroupReport, Severity } from '../../../proto/gen/diagnostics.js';
-import { type Check, type Evidence, highest, isRunning, type Problem, settingOf } from './evidence.js';
+import { type Check, type Evidence, highest, isRunning, type Problem, settingOf, stallOf } from './evidence.js';
 import { countText, durationText, groupText, listText, namesText } from './wording.js';
 
 /** More than the catch-up entries that a leader retains by default, so the member may need a snapshot. */
@@ -28,15 +28,20 @@ function groupsOf({ reports }: Evidence): GroupReport[] {
   return [...newest.values()].filter(({ voters }) => voters.length > 0).sort((a, b) => a.group - b.group);
 }
 
-/** Running voters beyond the quorum; negative if the quorum is lost. */
-function spareVoters(evidence: Evidence, { voters, votersOutgoing }: GroupReport): number {
+/** A member with a stalled disk runs, but acknowledges no entries. It counts as down, as it does in the metric. */
+const acceptsEntries = (evidence: Evidence, memberId: bigint): boolean =>
+  isRunning(evidence, memberId) &&
+  !evidence.reports.some((report) => report.memberId === memberId && stallOf(report) !== undefined);
+
+/** Voters that are up, beyond the quorum; negative if the quorum is lost. */
+function spareVoters(evidence: Evidence, { voters, votersOutgoing }: GroupReport, isUp = isRunning): number {
   const spare = (ids: readonly bigint[]): number =>
-    ids.filter((id) => isRunning(evidence, id)).length - (Math.floor(ids.length / 2) + 1);
+    ids.filter((id) => isUp(evidence, id)).length - (Math.floor(ids.length / 2) + 1);
   return votersOutgoing.length === 0 ? spare(voters) : Math.min(spare(voters), spare(votersOutgoing));
 }
 
 export function failuresTolerated(evidence: Evidence): number {
-  const spare = groupsOf(evidence).map((group) => spareVoters(evidence, group));
+  const spare = groupsOf(evidence).map((group) => spareVoters(evidence, group, acceptsEntries));
   return spare.length === 0 ? 0 : Math.max(0, Math.min(...spare));
 }
 
@@ -46,15 +51,16 @@ function groupsText(evidence: Evidence, groups: readonly GroupReport[]): string 
   return listText(groups.map(({ group }) => groupText(group)));
 }
 
-function stoppedVoters(evidence: Evidence, groups: readonly GroupReport[]) {
+function downVoters(evidence: Evidence, groups: readonly GroupReport[], isUp = isRunning) {
   const voters = new Set(groups.flatMap((group) => [...group.voters, ...group.votersOutgoing]));
-  return evidence.absent.filter(({ memberId }) => voters.has(memberId) && !isRunning(evidence, memberId));
+  const members = [...evidence.reports, ...evidence.absent];
+  return members.filter(({ memberId }) => voters.has(memberId) && !isUp(evidence, memberId));
 }
 
 export const quorumLost: Check = (evidence) => {
   const lost = groupsOf(evidence).filter((group) => spareVoters(evidence, group) < 0);
   if (lost.length === 0) return [];
-  const members = stoppedVoters(evidence, lost);
+  const members = downVoters(evidence, lost);
   return [
     {
       severity: Severity.CRITICAL,
@@ -125,10 +131,10 @@ export const memberDown: Check = (evidence) =>
 
 export const failureTolerance: Check = (evidence) => {
   const groups = groupsOf(evidence);
-  if (groups.some((group) => spareVoters(evidence, group) < 0)) return [];
-  const atRisk = groups.filter((group) => spareVoters(evidence, group) === 0);
+  if (groups.some((group) => spareVoters(evidence, group, acceptsEntries) < 0)) return [];
+  const atRisk = groups.filter((group) => spareVoters(evidence, group, acceptsEntries) === 0);
   if (atRisk.length === 0) return [];
-  const members = stoppedVoters(evidence, atRisk);
+  const members = downVoters(evidence, atRisk, acceptsEntries);
   const subject = groupsText(evidence, atRisk);
   if (members.length > 0) {
     return [

@@ -1,7 +1,16 @@
 // Checks of what runs out or grows old: the quota, disk space, history, backups and certificates.
 
 import { type MemberReport, Severity, type StoreReport } from '../../../proto/gen/diagnostics.js';
-import { type Check, type Evidence, highest, memberOf, type Problem, settingOf } from './evidence.js';
+import {
+  type Check,
+  type Evidence,
+  hasFullDisk,
+  highest,
+  memberOf,
+  type Problem,
+  settingOf,
+  stallOf,
+} from './evidence.js';
 import { bytesText, countText, durationText, keyText, namesText, percentText } from './wording.js';
 
 const MiB = 2 ** 20;
@@ -131,13 +140,27 @@ export const alarms: Check = (evidence) => {
 export const diskSpace: Check = ({ reports }) =>
   reports.flatMap((report) => {
     const disk = highest(report.disks, ({ availableBytes }) => -availableBytes);
+    const space =
+      disk === undefined
+        ? 'It reports a lack of space or inodes.'
+        : `The file system of its ${disk.directory} directory has ${bytesText(disk.availableBytes)} free of ${bytesText(disk.sizeBytes)}.`;
+    if (hasFullDisk(report)) {
+      const effect = stallOf(report) === undefined ? '' : ' Its writes do not complete, so it accepts no log entries.';
+      return {
+        severity: Severity.CRITICAL,
+        summary: `The disk of ${report.name} is full.`,
+        cause: `${space}${effect}`,
+        action: 'Free space or enlarge the volume. If "df" shows free space, check the inodes with "df -i".',
+        members: [report],
+      };
+    }
     if (disk === undefined) return [];
-    const { availableBytes, sizeBytes, directory } = disk;
+    const { availableBytes, sizeBytes } = disk;
     if (availableBytes >= Math.min(DISK_FREE_BYTES_ENOUGH, DISK_FREE_SHARE_MIN * sizeBytes)) return [];
     return {
       severity: availableBytes < DISK_FREE_BYTES_CRITICAL ? Severity.CRITICAL : Severity.WARNING,
       summary: `The disk of ${report.name} is almost full.`,
-      cause: `The file system of its ${directory} directory has ${bytesText(availableBytes)} free of ${bytesText(sizeBytes)}.`,
+      cause: space,
       action: 'Free space or enlarge the volume. A member that cannot write falls behind.',
       members: [report],
     };
