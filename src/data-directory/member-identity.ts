@@ -254,15 +254,16 @@ async function checkNotRefused(dataDir: string, identity: Identity, { disk }: Ru
   const file = refusalFileIn(dataDir);
   const stored = await disk.readFile(file);
   if (stored === undefined) return;
+  const override = `Serving this data can lose acknowledged writes. To serve it anyway, delete ${file}`;
   const found = parseContradiction(stored);
   if (found !== undefined) {
     const { clusterId, memberId, lineage } = identity;
-    const reason = `${found.reason}. To serve this data anyway, delete ${file}`;
+    const reason = `${found.reason}. ${override}`;
     const owner = { clusterId, memberId, incarnationId: lineage?.incarnation ?? 0n };
     throw new ContradictionError({ ...found, reason }, owner);
   }
   throw new ConfigError(
-    `cluster incarnation mismatch: ${dataDir} holds a second bootstrap of a cluster that still includes this member. Start the member with its original volume. If that is lost, replace the member with "kvctl member remove" and "kvctl member add", and start it with an empty data directory and --initial-cluster-state existing. To serve this data anyway, delete ${file}`,
+    `cluster incarnation mismatch: ${dataDir} holds a second bootstrap of a cluster that still includes this member. Start the member with its original volume. If that is lost, replace the member with "kvctl member remove" and "kvctl member add", and start it with an empty data directory and --initial-cluster-state existing. ${override}`,
   );
 }
 
