@@ -315,13 +315,15 @@ export class EndpointsConnection implements Connection {
     } catch (error) {
       throw withCallerStack(error);
     }
+    // Discards an outdated token, so that the next stream gets a new one.
+    const isOutdated = (error: RpcError): boolean =>
+      identity !== undefined && this.#login?.isOutdated(recognise(error), identity) === true;
     const onEnd = (error: RpcError | undefined): void => {
-      // Discards an outdated token, so that the next stream gets a new one.
-      if (error !== undefined && identity !== undefined) this.#login?.isOutdated(recognise(error), identity);
+      if (error !== undefined) isOutdated(error);
       handlers.onEnd(error);
     };
     const stream = openStream(endpoint, method, this.#connectTimeoutMs, { ...handlers, onEnd }, identity);
-    return nearest === undefined ? stream : { ...stream, isFar: () => nearest.isFar(endpoint) };
+    return { ...stream, isOutdated, ...(nearest && { isFar: () => nearest.isFar(endpoint) }) };
   }
 
   #send(

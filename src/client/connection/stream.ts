@@ -27,6 +27,8 @@ export interface ClientStream<ReqInit> {
   distrust(): void;
   /** Whether a new stream would go to a much nearer endpoint. Absent if the client does not prefer near endpoints. */
   readonly isFar?: () => boolean;
+  /** Whether a new login would fix this refusal of a message. If so, the next stream gets a new token. */
+  readonly isOutdated?: (error: RpcError) => boolean;
 }
 
 /**

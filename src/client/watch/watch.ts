@@ -15,7 +15,7 @@ import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
 import type { ClientStream } from '../connection/stream.js';
 import { backoffMs, whenAborted } from '../connection/timing.js';
-import { Watcher, type WatchOwner } from './watcher.js';
+import { cancelError, Watcher, type WatchOwner } from './watcher.js';
 
 export interface WatchOptions {
   /** Delivers all events from this revision on. By default, the watch starts after the current revision. */
@@ -51,6 +51,8 @@ export class Watches {
   #ids = new Map<Watcher, number>();
   /** The watch IDs whose create requests have no response yet. The server responds to them in order. */
   #creating: number[] = [];
+  /** The watchers whose last create request was refused for an outdated token. A second refusal ends them. */
+  readonly #retried = new WeakSet<Watcher>();
   #stream: ClientStream<WatchRequestInit> | undefined;
   #opening: AbortController | undefined;
   #reopen: ClientTimer | undefined;
@@ -185,11 +187,23 @@ export class Watches {
       return;
     }
     const watcher = this.#byId.get(id);
+    if (watcher !== undefined && response.created && this.#logsInAgain(watcher, response)) return;
     if (watcher?.receive(response) !== true) return;
     this.#byId.delete(id);
     this.#ids.delete(watcher);
     this.#watchers.delete(watcher);
     if (this.#watchers.size === 0) this.#drop();
+  }
+
+  /** A stream keeps the token that it was opened with, so a new token needs a new stream. */
+  #logsInAgain(watcher: Watcher, response: WatchResponse): boolean {
+    const isOutdated = response.canceled && this.#stream?.isOutdated?.(cancelError(response)) === true;
+    const wasRetried = this.#retried.delete(watcher);
+    if (!isOutdated || wasRetried) return false;
+    this.#retried.add(watcher);
+    this.#stream?.close();
+    this.#lost();
+    return true;
   }
 
   #progressed({ header, events }: WatchResponse): void {

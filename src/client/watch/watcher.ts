@@ -244,7 +244,7 @@ function sizeOf(events: readonly Event[]): number {
 const GRPC_TEXT = /^rpc error: code = (\w+) desc = (.*)$/s;
 
 /** Converts a cancellation to an error. etcd reports the reason only as text. */
-function cancelError({ header, compactRevision, cancelReason }: WatchResponse): RpcError {
+export function cancelError({ header, compactRevision, cancelReason }: WatchResponse): RpcError {
   if (compactRevision > 0) return new WatchCompactedError(compactRevision, header);
   const [, name, text] = GRPC_TEXT.exec(cancelReason) ?? [];
   if (name === 'PermissionDenied') return clientErrors.watchDenied(text ?? cancelReason);
