@@ -66,6 +66,19 @@ interface ProcessOptions {
 }
 
 describe('two members', () => {
+  it('do not stay connected if one closes its transport during the handshake', async () => {
+    for (let afterMs = 0; afterMs < 3; afterMs += 0.05) {
+      const pair = new Pair();
+      const second = pair.start(2n);
+      await pair.world.advance(10);
+      const first = pair.start(1n);
+      await pair.world.advance(afterMs);
+      void first.close();
+      await pair.world.advance(1_000);
+      expect([afterMs, second.peers.get(1n)?.up]).toEqual([afterMs, false]);
+    }
+  });
+
   it('connect if they have the same number of partitions', async () => {
     const pair = new Pair();
     const up = vi.fn();

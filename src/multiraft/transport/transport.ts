@@ -311,6 +311,8 @@ export class Transport {
     let inbox: Inbox | undefined;
     const timer = this.#runtime.timers.after(GREETING_TIMEOUT_MS, () => this.#abandon(link, 'no response'));
     link.onFrame((bytes) => {
+      // `close` knows only the streams whose handshake is complete. The process may go on, and must not seem connected.
+      if (this.#closed) return link.close();
       if (this.#lingering.has(link)) return;
       let frame: Frame;
       try {
