@@ -19,7 +19,7 @@ import { surviveMinorityFailure, surviveOneFailure } from './outlive.js';
 import type { Plan } from './plan.js';
 import { watchRegions } from './regions-scene.js';
 import { keepRenewing } from './renewals.js';
-import { withLimits } from './tight-limits.js';
+import { restoreCatchUpSpeed, withLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
 import { simWorld } from './world.js';
 
@@ -148,6 +148,7 @@ class SimRun {
     for (const driver of running) driver.start();
     await world.advance(this.#plan.safetyMs);
     this.#nemesis.heal();
+    restoreCatchUpSpeed();
     // JWTs need correct clocks. In other runs, a `clockJump` stays in effect.
     if (this.#plan.tokens === 'jwt') for (const { clock } of this.#cluster.nodes.values()) clock.wallOffsetMs = 0;
     if (this.#cluster.followsReplacements) {

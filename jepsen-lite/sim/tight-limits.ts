@@ -127,3 +127,13 @@ export async function withLimits<T>(tight: TightLimits, fn: () => Promise<T>): P
     Object.assign(all, before);
   }
 }
+
+const { historyRevisionEventsMax } = limits;
+
+/**
+ * Call when the faults end. With a tight `historyRevisionEventsMax`, history is read at about ten revisions a second, so
+ * a watch or a backup that lags could not catch up within the time that the liveness checks allow.
+ */
+export function restoreCatchUpSpeed(): void {
+  Object.assign(limits, { historyRevisionEventsMax });
+}

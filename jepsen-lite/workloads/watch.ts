@@ -1,6 +1,5 @@
 import { type Event, EventType, type KeyValue } from '../../proto/gen/kv.js';
 import { type Client, op, prefixEnd, RpcError, WatchCompactedError, type Watcher } from '../../src/client/index.js';
-import { limits } from '../../src/limits.js';
 import { checkWatch } from '../checkers/watch.js';
 import { COMPACTED, type WatchEvent } from '../checkers/watch-writes.js';
 import type { History, Json } from '../history/types.js';
@@ -10,7 +9,6 @@ import type { Worker, Workload, World } from './types.js';
 const WRITERS = 4;
 const WATCHERS = 2;
 const KEYS = 6;
-const KEYS_PER_WRITE_MAX = 4;
 /**
  * Number of key prefixes in a multi-partition cluster. They hash to different partitions, but one range covers them
  * all.
@@ -19,8 +17,6 @@ const PLACES = 4;
 const WATCHING = 20_000;
 /** How long a watcher may take to catch up after the cluster has healed. */
 const CATCH_UP_MS = 15_000;
-/** The same if a run's tight limits make the history be read one revision at a time, at about ten revisions a second. */
-const SLOW_CATCH_UP_MS = 60_000;
 
 /** With several partitions, the fraction of writes that may span partitions. */
 const SPREADS = 0.2;
@@ -85,7 +81,7 @@ class WatchRun {
     const place = (): string => (isSpread ? `${random.below(PLACES)}/` : '');
     const one = place();
     const spreads = isSpread && random.float() < SPREADS;
-    const keys = { length: 1 + random.below(KEYS_PER_WRITE_MAX) };
+    const keys = { length: 1 + random.below(4) };
     const names = new Set(Array.from(keys, () => `${spreads ? place() : one}k${random.below(KEYS)}${tail}`));
     for (const name of names) {
       if (random.float() < 0.7) puts.push([name, `v${++this.#values}`]);
@@ -129,8 +125,7 @@ class WatchRun {
     const { header, kvs } = await client.kv.prefix(prefix);
     const revision = header?.revision ?? 0;
     const newest = Math.max(...kvs.map((kv) => kv.modRevision));
-    const waitMs = limits.historyRevisionEventsMax < KEYS_PER_WRITE_MAX ? SLOW_CATCH_UP_MS : CATCH_UP_MS;
-    for (let waited = 0; waited < waitMs && this.#watchers.some((w) => w.revision < newest); waited += 100) {
+    for (let waited = 0; waited < CATCH_UP_MS && this.#watchers.some((w) => w.revision < newest); waited += 100) {
       await this.#world.sleep(100);
     }
     this.#end.abort();
