@@ -11,7 +11,11 @@ import { Upgrade } from './upgrade.js';
 const TOO_OLD = 'member n2 runs release 0.1.0, which supports cluster versions up to 5: upgrade it';
 
 /** Member n1 of a cluster at version 5, whose period has passed. Member n2 runs release 0.1.0 and is being removed. */
-function duringRemoval(up: boolean, disks = new Map<bigint, number>()) {
+function duringRemoval(
+  up: boolean,
+  disks = new Map<bigint, number>(),
+  lineage = { incarnation: 9n, clusterVersion: 5 },
+) {
   const proposed: number[] = [];
   const members = new Map([1n, 2n].map((id) => [id, { name: `n${id}` }]));
   const system = {
@@ -31,7 +35,7 @@ function duringRemoval(up: boolean, disks = new Map<bigint, number>()) {
       clock: { monotonicMs: () => 0, wallMs: () => 0 },
       random: { uint64: () => 1n, float: () => 0, below: () => 0 },
     },
-    lineage: () => ({ ...EARLIER_RELEASE, incarnation: 9n, clusterVersion: 5 }),
+    lineage: () => ({ ...EARLIER_RELEASE, legacy: false, ...lineage }),
     peer: (id) =>
       id === 2n ? { up, release: '0.1.0', clusterVersion: 5, firstSeenMs: 0, finishAfterMs: 0 } : undefined,
     diskOf: (id) => disks.get(id),
@@ -66,4 +70,8 @@ it.each([
   expect(upgrade.checkDue()).toBe(false);
   await expect(upgrade.finish('request')).rejects.toThrow(`the disk of member n${id} is ${state}`);
   expect(proposed).toEqual([]);
+});
+
+it('a cluster that is being bootstrapped has no upgrade to finish', () => {
+  expect(duringRemoval(false, new Map(), { incarnation: 0n, clusterVersion: 0 }).upgrade.checkDue()).toBe(false);
 });
