@@ -14,7 +14,7 @@ import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
 import type { Member } from '../harness/member.js';
 import { KVD } from '../harness/paths.js';
-import { buildRelease, hasRelease, LAST_RELEASE } from '../harness/release.js';
+import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../harness/release.js';
 import { until } from '../harness/wait.js';
 
 /** Number of acknowledged writes to wait for with each mix of releases. */
@@ -34,7 +34,7 @@ describe.skipIf(!hasRelease(LAST_RELEASE))(`a default cluster of release ${LAST_
     folder = temporaryFolder('released');
     released = await buildRelease(LAST_RELEASE, folder);
   }, 120_000);
-  afterAll(() => removeFolder(folder));
+  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
   it('can be rolled back until the upgrade is finished, and from a snapshot afterwards', async () => {
     await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released });

@@ -13,7 +13,7 @@ import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
 import type { Member } from '../harness/member.js';
 import { KVD, ROOT } from '../harness/paths.js';
-import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../harness/release.js';
+import { buildRelease, hasRelease, PREVIOUS_RELEASE, REMOVE_RELEASE_MS } from '../harness/release.js';
 import { until } from '../harness/wait.js';
 import { runScenario } from '../procedures/run.js';
 import { rollingUpgrade } from '../procedures/upgrades.js';
@@ -43,7 +43,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     folder = temporaryFolder('oldest');
     oldest = await buildRelease(OLDEST, folder);
   }, 120_000);
-  afterAll(() => removeFolder(folder));
+  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
   it('is upgraded one member at a time under load, and can be downgraded during and after the upgrade', async () => {
     const cluster = await Cluster.create({ kind: 'hexkeep', flags: ['--partitions=8'] });
@@ -141,7 +141,7 @@ describe.skipIf(!hasRelease(PREVIOUS_RELEASE))(`a default cluster of release ${P
     folder = temporaryFolder('previous');
     previous = await buildRelease(PREVIOUS_RELEASE, folder);
   }, 120_000);
-  afterAll(() => removeFolder(folder));
+  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
   it('is upgraded one member at a time under load, and can then be split', async () => {
     const outcome = await runScenario(rollingUpgrade, 'hexkeep', previous);

@@ -15,6 +15,9 @@ export const PREVIOUS_RELEASE = '36151dd';
 /** Release 0.1.0, to which a cluster can return until its upgrade is finished. */
 export const LAST_RELEASE = 'a2d589eb';
 
+/** A built release has thousands of files, whose removal takes over ten seconds on a busy disk. */
+export const REMOVE_RELEASE_MS = 60_000;
+
 const run = promisify(execFile);
 
 /** Whether the repository contains `commit`. False in a shallow clone. */

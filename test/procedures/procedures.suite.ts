@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { requireProgram } from '../harness/programs.js';
-import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../harness/release.js';
+import { buildRelease, hasRelease, PREVIOUS_RELEASE, REMOVE_RELEASE_MS } from '../harness/release.js';
 import { DISK_SCENARIOS } from './disks.js';
 import { MEMBERSHIP_SCENARIOS } from './membership.js';
 import { runScenario } from './run.js';
@@ -41,7 +41,7 @@ describe.skipIf(!hasRelease(PREVIOUS_RELEASE))(`from release ${PREVIOUS_RELEASE}
     folder = temporaryFolder('previous');
     kvd = await buildRelease(PREVIOUS_RELEASE, folder);
   }, 120_000);
-  afterAll(() => removeFolder(folder));
+  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
   for (const scenario of UPGRADE_SCENARIOS) {
     it.concurrent(scenario.name, async ({ expect }) => {
