@@ -200,7 +200,8 @@ describe('the views of the data', () => {
     await client.kv.put('live/key', MARKUP);
     expect((await tab.cells('Changes, newest first', 'live/key'))[3]).toBe(MARKUP);
     await tab.expectReadable();
-    for (let i = 0; i < 2; i++) await client.kv.put('live/large', LARGE);
+    // Two values exceed the limit, but the feed's window may end between them.
+    for (let i = 0; i < 3; i++) await client.kv.put('live/large', LARGE);
     await tab.sees('these keys change too fast');
     await page.getByRole('button', { name: 'Resume' }).click();
     await tab.sees('Watching for changes.');
