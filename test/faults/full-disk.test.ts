@@ -5,6 +5,7 @@ import { linkSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { AlarmType, KVService, MaintenanceService } from '../../proto/gen/rpc.js';
+import { pause } from '../../src/timer.js';
 import { Cluster } from '../harness/cluster.js';
 import { canMountVolumes, Volume } from '../harness/volume.js';
 import { until } from '../harness/wait.js';
@@ -57,10 +58,17 @@ async function start(size: string, mkfsOptions: readonly string[] = []) {
 describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
   it('that fills its disk itself raises NOSPACE, and still deletes', async () => {
     const { member, caller, put, expectNoSpace } = await start('64M');
-    const fill = async (): Promise<void> => {
-      for (let i = 0; i < 1_000; i++) await put(200_000);
-    };
-    await expect(fill()).rejects.toThrow(NO_SPACE);
+    // A flush frees LevelDB's log, which can end the first alarms. No write may fail for another reason.
+    for (let refusals = 0; refusals < 20; ) {
+      try {
+        await put(200_000);
+        refusals = 0;
+      } catch (error) {
+        expect(String(error)).toMatch(NO_SPACE);
+        refusals++;
+        await pause(100);
+      }
+    }
     await expectNoSpace();
     const health = await fetch(`http://${member.endpoint}/health`);
     expect(await health.json()).toEqual({ health: 'false', reason: 'ALARM NOSPACE' });

@@ -83,6 +83,18 @@ it('makes writes beyond the reserve wait, and starts them in order', async () =>
   expect(started).toEqual([10 * MiB, 1]);
 });
 
+it("reports a shortage while there is still space for LevelDB's next flush", async () => {
+  const volume = await open();
+  await volume.admit(10 * MiB, async () => {});
+  const found = [];
+  for (const freeMiB of [14, 13.5]) {
+    other.bytes = SIZE_BYTES - FILES * FILE_BYTES - freeMiB * MiB;
+    await volume.refill();
+    found.push(volume.shortage !== undefined);
+  }
+  expect(found).toEqual([false, true]);
+});
+
 it('creates a file again after ENOSPC, until it must not wait any more', async () => {
   const volume = await open();
   let attempts = 0;

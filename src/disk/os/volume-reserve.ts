@@ -140,7 +140,9 @@ export class VolumeReserve {
   #findShortage(): string | undefined {
     if (this.#freeInodes < limits.diskInodesMin) return `${this.#folder}: the file system is out of inodes`;
     const wanted = this.#wantedBytes;
-    const needed = wanted * (this.shortage === undefined ? SHORT_BELOW.begins : SHORT_BELOW.ends);
+    // On a small volume, LevelDB's next flush alone is larger than the reserve.
+    const flush = Math.min(this.#admittedBytes, FLUSH_BYTES_MAX);
+    const needed = flush + wanted * (this.shortage === undefined ? SHORT_BELOW.begins : SHORT_BELOW.ends);
     if (this.#refused === 0 && this.#freeBytes + Math.min(this.#heldBytes, wanted) >= needed) return undefined;
     return `${this.#folder}: the file system is out of space`;
   }
