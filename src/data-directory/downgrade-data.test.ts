@@ -120,6 +120,7 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
       [2, 4],
     ],
     ['a cleared checkpoint', { command: [CommandKind.leaseCheckpoint, CLEARING] }, 'unapplied lease renewal', [2, 4]],
+    ['the end of the upgrade in the log', { command: [CommandKind.raiseClusterVersion] }, 'let it catch up', [2, 4]],
     ['a newer command', { command: [63] }, 'command of kind 63', [2, 4]],
   ])('succeeds only if the target release can read the data: %s', async (_, contents, reason, refusedBy) => {
     const member = await memberWith(contents);

@@ -115,6 +115,8 @@ function obstacleInLog(log: LogReader, appliedIndex: number, format: number): st
       return 'its log has an unapplied time sample or lease checkpoint: start the member, let it catch up, and stop it while the cluster is idle';
     if (kind === CommandKind.changeUsers) return USERS;
     if (kind === CommandKind.changeLimits) return LIMITS;
+    if (kind === CommandKind.raiseClusterVersion)
+      return 'it has not applied the end of the upgrade (start the member, let it catch up, and stop it cleanly)';
     return `its log has an unapplied command of kind ${kind}, which that release does not know`;
   }
   return undefined;

@@ -69,7 +69,8 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
       await restart([first], KVD);
       await restart([first], oldest);
       for (const member of cluster.members) await restart([member], KVD);
-      await cluster.caller(first).unary(UpgradeService.finish, {});
+      // Each member answers once it has applied the new version. Before that, its data cannot be converted.
+      for (const member of cluster.members) await cluster.caller(member).unary(UpgradeService.finish, {});
       // The cluster now rejects members of earlier releases, so all members are downgraded together.
       await restart(cluster.members, oldest);
       await load.stop();
