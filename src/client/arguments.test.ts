@@ -305,7 +305,8 @@ describe.each(Object.entries(SIGNATURES))('%s', (owner, methods) => {
         if (!isOptions(part)) {
           const [argument, takes] = part;
           const isOptional = odd === undefined && argument === 'rangeEnd' && method === 'delete';
-          const isDefault = odd === undefined && owner === 'client.maintenance' && argument === 'revision';
+          const isDefault =
+            odd === undefined && ((owner === 'client.maintenance' && argument === 'revision') || method === 'session');
           const isTaken = (TAKES[takes] as readonly string[]).includes(what) || isOptional || isDefault;
           await expectOne(at, odd, what, argument, isTaken);
           continue;

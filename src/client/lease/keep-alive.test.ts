@@ -120,6 +120,14 @@ describe('keep-alives', () => {
     expect(bench.streams.map(({ renewals }) => renewals)).toEqual([12]);
   });
 
+  it('report no disconnection if the member shuts down, because it starts no grace period', async () => {
+    bench.hold(100);
+    await bench.advance(10);
+    bench.stream(1).handlers.onEnd(new RpcError(Code.unavailable, 'etcdserver: server stopped'));
+    await bench.advance(30);
+    expect([bench.reported, bench.stream(2).renewals]).toEqual([[], 1]);
+  });
+
   it('replace a slow stream, accept its late response, and report no disconnection', async () => {
     bench.hold(100);
     await bench.advance(10);

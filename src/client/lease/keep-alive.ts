@@ -3,7 +3,7 @@
 
 import { type SessionKeepRequestInit, type SessionKeepResponse, SessionsService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseKeepAliveRequestInit, type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
-import type { RpcError } from '../../errors.js';
+import { errors, type RpcError, recognise } from '../../errors.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
 import { backoffMs } from '../connection/timing.js';
@@ -237,7 +237,9 @@ export class KeepAlives {
   #onStreamEnd(state: StreamState, error: RpcError | undefined): void {
     const isCurrent = this.#current === state;
     if (isCurrent) this.#current = undefined;
-    if (isCurrent || error !== undefined) {
+    // A member that shuts down ends the stream itself, and does not start the grace period.
+    const isShutdown = error !== undefined && errors.stopped.is(recognise(error));
+    if (!isShutdown && (isCurrent || error !== undefined)) {
       for (const { lease, renewedByStream } of [...this.#kept.values()]) {
         if (state.sent.has(lease.lease) && renewedByStream <= state.number) lease.disconnected();
       }

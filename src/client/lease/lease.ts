@@ -29,6 +29,12 @@ import { Session } from './session.js';
 const RENEW_MS = 5_000;
 const RETRY_PAUSE_MS = 50;
 
+/**
+ * With default timeouts, a session of this TTL survives the loss of any one member. At worst that happens when a renewal is
+ * due, which leaves 6.2 s: 2.5 s to give up on a silent member while the others elect a leader, and as much again to spare.
+ */
+const SESSION_TTL_SECONDS_DEFAULT = 10;
+
 /** The minimum TTL of etcd with its default election timeout. */
 const ETCD_TTL_SECONDS_MIN = 2;
 
@@ -205,15 +211,16 @@ export class Leases {
 
   /**
    * Creates a session: a lease that is kept alive until it is closed or lost. With `lease`, the session adopts that
-   * lease and its TTL instead of granting a new one.
+   * lease and its TTL instead of granting a new one. The default TTL, 10 seconds, outlasts the restart or crash of any
+   * one member.
    *
    * With `graceMs`, the server revokes the lease that long after the connection is lost. A holder that crashes is then
    * replaced quickly, and one that is merely unresponsive after its TTL. `graceMs` and TTLs from 0.1 to under 2 seconds
-   * require Hexkeep.
+   * require Hexkeep. Unless it is `guarded`, such a session may end when a member crashes.
    *
    * If a placement rule covers the key `home`, the lease is kept in the rule's regions.
    */
-  async session(ttlSeconds: number, options: SessionOptions = {}): Promise<Session> {
+  async session(ttlSeconds: number = SESSION_TTL_SECONDS_DEFAULT, options: SessionOptions = {}): Promise<Session> {
     check('ttlSeconds', ttlSeconds, seconds);
     checkOptions(options, sessionOptions);
     const { lease, guarded, ...rest } = options;
