@@ -40,6 +40,7 @@ export const features = {
   stateHashes: { since: 5, name: 'comparing state hashes' },
   timeMap: { since: 5, name: 'recording the times of revisions' },
   userIdempotencyKeys: { since: 5, name: 'separating the idempotency keys of users' },
+  abandonedRevisions: { since: 6, name: 'storing the revisions that a restore has skipped' },
   deferredReads: { since: 6, name: 'omitting large reads from idempotency records' },
   storedVersion: { since: 6, name: 'storing the cluster version' },
 } as const satisfies Record<string, Feature>;

@@ -1,12 +1,15 @@
 // Restores snapshots of simulated clusters into new clusters with other sizes and partition counts.
 
 import { describe, expect, it } from 'vitest';
+import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { SnapshotBlock, type SnapshotHead } from '../../proto/gen/snapshot.js';
+import { memberSource } from '../../src/backup/changes/member-source.js';
 import { type Restored, type RestoreOptions, restore } from '../../src/backup/restore.js';
 import { encodeSnapshot, SnapshotReader } from '../../src/backup/snapshot-file.js';
 import { type Client, type Event, type KeyValue, op } from '../../src/client/index.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
 import { peerUrlOf, SimCluster } from './cluster.js';
+import { StandbyScene } from './standby-scene.js';
 
 const CALL_MS = 20_000;
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
@@ -219,6 +222,79 @@ describe('a cluster restored from a snapshot', () => {
     expect((await scene.wait(kv.put('a', ''))).revision).toBeGreaterThan(revision + 1_000_000);
   });
 
+  /** Restores a filled cluster so that it continues at 1,000,000, and returns the revision that it went back to. */
+  async function continued(partitions: number): Promise<{ old: Scene; scene: Scene; after: number }> {
+    const old = await new Scene(21, 1, 2).start();
+    await old.fill();
+    const file = await old.save();
+    const scene = new Scene(22, 3, partitions);
+    await scene.restore(file, { continueAt: 1_000_000 });
+    return { old, scene: await scene.start(), after: revisionIn(await blocksOf(file)) };
+  }
+
+  it.each([1, 3, 0])('refuses abandoned revisions and serves older ones (partitions: %i)', async (partitions) => {
+    const { old, scene, after } = await continued(partitions);
+    const { kv, maintenance } = scene.client;
+    expect((await scene.wait(kv.put('a', ''))).revision).toBe(1_000_001);
+    for (const revision of [after + 1, after + 2, 999_999]) {
+      const read = op.get('k1', { revision });
+      await expect(scene.at(revision)).rejects.toThrow('compacted');
+      await expect(scene.wait(kv.get('k1', { revision, serializable: true }))).rejects.toThrow('compacted');
+      await expect(scene.wait(kv.txn().do(read).commit())).rejects.toThrow('compacted');
+      await expect(scene.wait(kv.txn().do(read, op.put('b', '')).commit())).rejects.toThrow('compacted');
+      await expect(scene.wait(maintenance.hashKv(revision))).rejects.toThrow('compacted');
+      await expect(scene.watched(revision, revision)).rejects.toMatchObject({ compactRevision: 1_000_000 });
+    }
+    expect(await scene.wait(kv.get('b'))).toBeUndefined();
+    expect(await scene.at(after - 1)).toEqual(await old.at(after - 1));
+    for (const revision of [after, 1_000_000]) expect(await scene.at(revision)).toEqual(await old.at(after));
+    const events = await scene.watched(after, 1_000_001);
+    expect([...new Set(events.map(revisionOf))]).toEqual([after, 1_000_001]);
+    await scene.wait(kv.compact(after + 5));
+    await expect(scene.watched(after, after)).rejects.toMatchObject({ compactRevision: 1_000_000 });
+  });
+
+  it('keeps abandoned revisions through a split and another restore, until they are compacted', async () => {
+    const { old, scene, after } = await continued(0);
+    await scene.wait(scene.client.call(PartitionsService.split, { from: 1, to: 2 }, 'write'));
+    await expect(scene.at(after + 1)).rejects.toThrow('compacted');
+    const file = await scene.save();
+    const next = new Scene(23, 1, 2);
+    await next.restore(file, { continueAt: 2_000_000 });
+    await next.start();
+    for (const revision of [after + 1, 1_999_999]) await expect(next.at(revision)).rejects.toThrow('compacted');
+    for (const revision of [after, 1_000_000]) expect(await next.at(revision)).toEqual(await old.at(after));
+    await next.wait(next.client.kv.compact(1_000_000));
+    const last = new Scene(24, 1, 1);
+    await last.restore(await next.save());
+    const [first] = await blocksOf(await (await last.start()).save());
+    expect(first?.head?.abandoned).toEqual([{ after: revisionIn(await blocksOf(file)), until: 2_000_000 }]);
+    await expect(new Scene(25, 1, 1).restore(file, { continueAt: 5 })).rejects.toThrow('below the restored revision');
+  });
+
+  it.each([0, 1])('gives its abandoned revisions to a standby and to a backup (partitions: %i)', async (partitions) => {
+    const old = await new Scene(26, 1, 1).start();
+    const { revision } = await old.wait(old.client.kv.put('a', ''));
+    const file = await old.save();
+    const scene = new StandbyScene(27, { partitions });
+    const { source, reader: client } = scene;
+    const initialCluster = source.names.map((name) => ({ name, peerUrls: [peerUrlOf(name)] }));
+    const how = { clusterToken: 'sim', initialCluster, partitions: 0, grows: true, continueAt: 500 };
+    for (const name of source.names) {
+      const options = { ...how, name, dataDir: `/${name}`, bumpRevision: 0, markCompacted: false };
+      await scene.wait(restore(reader(file), options, source.machine(name).runtime()));
+    }
+    await source.startAll();
+    await scene.startAll();
+    await scene.reaches(await scene.put('b'));
+    await scene.promote();
+    await expect(scene.keysAt(client, revision + 1)).rejects.toThrow('compacted');
+    expect(await scene.keysAt(client, revision)).toMatchObject([{ key: 'a' }]);
+    const base = memberSource(scene.nodes.get('s1')?.services as NodeServices).base(new AbortController().signal);
+    expect((await scene.wait(base.next())).value?.head?.abandoned).toEqual([{ after: revision, until: 500 }]);
+    await scene.wait(base.return());
+  });
+
   it('may have routing rules that the old cluster did not have', async () => {
     const old = await new Scene(19, 1, 2).start();
     const keys = Array.from({ length: 16 }, (_, i) => `cells/${i}/x`);
@@ -249,6 +325,8 @@ describe('a cluster restored from a snapshot', () => {
       await idOf(first, { partitions: 3 }),
       await idOf(first, { routingRules: ['k/ +1'] }),
       await idOf(first, { bumpRevision: 1, markCompacted: true }),
+      await idOf(first, { continueAt: 100 }),
+      await idOf(first, { continueAt: 200 }),
       await idOf(first, { clusterToken: 'other' }),
     ];
     expect(new Set(ids).size).toBe(ids.length);

@@ -1,6 +1,6 @@
 // Generated from proto/changes.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
-import { SnapshotChange, SnapshotLease, SnapshotRouting, type SnapshotChangeInit, type SnapshotLeaseInit, type SnapshotRoutingInit } from './snapshot.js';
+import { AbandonedRange, SnapshotChange, SnapshotLease, SnapshotRouting, type AbandonedRangeInit, type SnapshotChangeInit, type SnapshotLeaseInit, type SnapshotRoutingInit } from './snapshot.js';
 import { UserTable, type UserTableInit } from './users.js';
 import { LimitTable, type LimitTableInit } from './limits.js';
 
@@ -15,6 +15,7 @@ export interface ChangeBatch {
   users: UserTable | undefined;
   limits: LimitTable | undefined;
   routing: SnapshotRouting | undefined;
+  abandoned: AbandonedRange[];
   compactRevision: number;
   sourceRevision: number;
 }
@@ -31,15 +32,16 @@ export interface ChangeBatchInit {
   users?: UserTableInit | undefined;
   limits?: LimitTableInit | undefined;
   routing?: SnapshotRoutingInit | undefined;
+  abandoned?: readonly AbandonedRangeInit[] | undefined;
   compactRevision?: number | undefined;
   sourceRevision?: number | undefined;
 }
 
 export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
   name: 'hexkeep.changes.v1.ChangeBatch',
-  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, compactRevision: 'number', sourceRevision: 'number' },
+  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, abandoned: [() => AbandonedRange], compactRevision: 'number', sourceRevision: 'number' },
   empty(): ChangeBatch {
-    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, compactRevision: 0, sourceRevision: 0 };
+    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, abandoned: [], compactRevision: 0, sourceRevision: 0 };
   },
   encodeTo(m: ChangeBatchInit, w: Writer): Writer {
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
@@ -56,6 +58,7 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
     if (m.users !== undefined) UserTable.encodeTo(m.users, w.uint32(66).fork()).ldelim();
     if (m.limits !== undefined) LimitTable.encodeTo(m.limits, w.uint32(74).fork()).ldelim();
     if (m.routing !== undefined) SnapshotRouting.encodeTo(m.routing, w.uint32(82).fork()).ldelim();
+    if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(88), m.compactRevision);
     if (m.sourceRevision !== undefined && m.sourceRevision !== 0) writeNumber(w.uint32(96), m.sourceRevision);
     return w;
@@ -107,6 +110,9 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
         case 82:
           m.routing = SnapshotRouting.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 162:
+          m.abandoned.push(AbandonedRange.decodeFrom(r, r.uint32() + r.pos));
+          break;
         case 88:
           m.compactRevision = readUint64(r);
           break;
@@ -114,7 +120,7 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
           m.sourceRevision = readUint64(r);
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangeBatch');

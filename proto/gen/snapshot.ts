@@ -134,6 +134,7 @@ export interface SnapshotHead {
   limits: LimitTable | undefined;
   routing: SnapshotRouting | undefined;
   timeMs: number;
+  abandoned: AbandonedRange[];
 }
 
 /** SnapshotHead as input to the encoder: omitted fields have their zero value. */
@@ -151,13 +152,14 @@ export interface SnapshotHeadInit {
   limits?: LimitTableInit | undefined;
   routing?: SnapshotRoutingInit | undefined;
   timeMs?: number | undefined;
+  abandoned?: readonly AbandonedRangeInit[] | undefined;
 }
 
 export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotHead',
-  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number' },
+  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', abandoned: [() => AbandonedRange] },
   empty(): SnapshotHead {
-    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0 };
+    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, abandoned: [] };
   },
   encodeTo(m: SnapshotHeadInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -173,6 +175,7 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
     if (m.limits !== undefined) LimitTable.encodeTo(m.limits, w.uint32(90).fork()).ldelim();
     if (m.routing !== undefined) SnapshotRouting.encodeTo(m.routing, w.uint32(98).fork()).ldelim();
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(104), m.timeMs);
+    if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
     return w;
   },
   encode(m: SnapshotHeadInit): Uint8Array {
@@ -226,8 +229,11 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
         case 104:
           m.timeMs = readUint64(r);
           break;
+        case 162:
+          m.abandoned.push(AbandonedRange.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotHead');
@@ -235,23 +241,75 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   },
 };
 
+export interface AbandonedRange {
+  after: number;
+  until: number;
+}
+
+/** AbandonedRange as input to the encoder: omitted fields have their zero value. */
+export interface AbandonedRangeInit {
+  after?: number | undefined;
+  until?: number | undefined;
+}
+
+export const AbandonedRange: Codec<AbandonedRange, AbandonedRangeInit> = {
+  name: 'hexkeep.snapshot.v1.AbandonedRange',
+  fields: { after: 'number', until: 'number' },
+  empty(): AbandonedRange {
+    return { after: 0, until: 0 };
+  },
+  encodeTo(m: AbandonedRangeInit, w: Writer): Writer {
+    if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
+    if (m.until !== undefined && m.until !== 0) writeNumber(w.uint32(16), m.until);
+    return w;
+  },
+  encode(m: AbandonedRangeInit): Uint8Array {
+    return encodeMessage(m, AbandonedRange.encodeTo);
+  },
+  decode(bytes: Uint8Array): AbandonedRange {
+    return AbandonedRange.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): AbandonedRange {
+    if (end > r.len) throw new RangeError('truncated hexkeep.snapshot.v1.AbandonedRange');
+    const m = AbandonedRange.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.after = readUint64(r);
+          break;
+        case 16:
+          m.until = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.AbandonedRange');
+    return m;
+  },
+};
+
 export interface SnapshotRouting {
   rules: string[];
+  placement: SnapshotPlacement[];
 }
 
 /** SnapshotRouting as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotRoutingInit {
   rules?: readonly string[] | undefined;
+  placement?: readonly SnapshotPlacementInit[] | undefined;
 }
 
 export const SnapshotRouting: Codec<SnapshotRouting, SnapshotRoutingInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotRouting',
-  fields: { rules: ['string'] },
+  fields: { rules: ['string'], placement: [() => SnapshotPlacement] },
   empty(): SnapshotRouting {
-    return { rules: [] };
+    return { rules: [], placement: [] };
   },
   encodeTo(m: SnapshotRoutingInit, w: Writer): Writer {
     if (m.rules !== undefined) for (const v of m.rules) w.uint32(10).string(v);
+    if (m.placement !== undefined) for (const v of m.placement) SnapshotPlacement.encodeTo(v, w.uint32(18).fork()).ldelim();
     return w;
   },
   encode(m: SnapshotRoutingInit): Uint8Array {
@@ -269,11 +327,69 @@ export const SnapshotRouting: Codec<SnapshotRouting, SnapshotRoutingInit> = {
         case 10:
           m.rules.push(r.string());
           break;
+        case 18:
+          m.placement.push(SnapshotPlacement.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1]);
+          skipField(r, tag, [1,2]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotRouting');
+    return m;
+  },
+};
+
+export interface SnapshotPlacement {
+  prefixes: Uint8Array[];
+  regions: string[];
+  leaderRegion: string;
+}
+
+/** SnapshotPlacement as input to the encoder: omitted fields have their zero value. */
+export interface SnapshotPlacementInit {
+  prefixes?: readonly Uint8Array[] | undefined;
+  regions?: readonly string[] | undefined;
+  leaderRegion?: string | undefined;
+}
+
+export const SnapshotPlacement: Codec<SnapshotPlacement, SnapshotPlacementInit> = {
+  name: 'hexkeep.snapshot.v1.SnapshotPlacement',
+  fields: { prefixes: ['bytes'], regions: ['string'], leaderRegion: 'string' },
+  empty(): SnapshotPlacement {
+    return { prefixes: [], regions: [], leaderRegion: '' };
+  },
+  encodeTo(m: SnapshotPlacementInit, w: Writer): Writer {
+    if (m.prefixes !== undefined) for (const v of m.prefixes) w.uint32(10).bytes(v);
+    if (m.regions !== undefined) for (const v of m.regions) w.uint32(18).string(v);
+    if (m.leaderRegion !== undefined && m.leaderRegion.length > 0) w.uint32(26).string(m.leaderRegion);
+    return w;
+  },
+  encode(m: SnapshotPlacementInit): Uint8Array {
+    return encodeMessage(m, SnapshotPlacement.encodeTo);
+  },
+  decode(bytes: Uint8Array): SnapshotPlacement {
+    return SnapshotPlacement.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SnapshotPlacement {
+    if (end > r.len) throw new RangeError('truncated hexkeep.snapshot.v1.SnapshotPlacement');
+    const m = SnapshotPlacement.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.prefixes.push(r.bytes());
+          break;
+        case 18:
+          m.regions.push(r.string());
+          break;
+        case 26:
+          m.leaderRegion = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotPlacement');
     return m;
   },
 };

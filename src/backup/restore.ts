@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import type { RoutingTable } from '../../proto/gen/routing.js';
-import type { SnapshotBlock, SnapshotHead, SnapshotLease } from '../../proto/gen/snapshot.js';
+import type { AbandonedRange, SnapshotBlock, SnapshotHead, SnapshotLease } from '../../proto/gen/snapshot.js';
 import type { UserTable } from '../../proto/gen/users.js';
 import { FIRST_PARTITION, homeOfLease, SlotMap, SYSTEM_GROUP } from '../../proto/slots.js';
 import type { EncryptionConfig } from '../config.js';
@@ -25,7 +25,7 @@ import { limits } from '../limits.js';
 import { firstConf } from '../multiraft/replica/open.js';
 import { ENDED_LEASE, ttlSecondsOf } from '../mvcc/format/snapshot-lease.js';
 import { ownerOf } from '../mvcc/state-machine-types.js';
-import { HistoryWriter } from '../mvcc/state-transfer.js';
+import { type HistoryEnd, HistoryWriter } from '../mvcc/state-transfer.js';
 import { firstTable } from '../mvcc/tables/routing-record.js';
 import { parseRules } from '../placement/routing/routing-rules.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
@@ -52,6 +52,11 @@ export interface RestoreOptions extends Founding {
    * Marks history as compacted at the newest revision, so that clients which resume a watch must read the keys again.
    */
   readonly markCompacted: boolean;
+  /**
+   * The revision at which the cluster continues, instead of `bumpRevision`. The revisions between the snapshot's and
+   * this one count as compacted, and older history stays readable.
+   */
+  readonly continueAt?: number | undefined;
   /** Replaces root's password. All members must be given the same one. */
   readonly rootPassword?: string | undefined;
   /** Stops the restore, which then removes what it wrote and rejects with the signal's reason. */
@@ -234,7 +239,7 @@ function originOf(
   options: RestoreOptions,
   rootHash: string | undefined,
 ): string {
-  const { partitions, grows, routingRules = [], bumpRevision, markCompacted } = options;
+  const { partitions, grows, routingRules = [], bumpRevision, markCompacted, continueAt = head.revision } = options;
   const how = JSON.stringify([
     partitions,
     routingRules,
@@ -244,6 +249,7 @@ function originOf(
     // Hash the bump of the user table's revision too, because earlier releases restore users without it.
     ...(head.users === undefined ? [] : [AUTH_REVISION_BUMP]),
     ...(rootHash === undefined ? [] : [rootHash]),
+    ...(continueAt === head.revision ? [] : [{ continueAt }]),
   ]);
   return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
 }
@@ -260,8 +266,27 @@ async function beginLog(store: LogStore, group: number, { members }: Identity): 
 
 type LoadOptions = Pick<
   RestoreOptions,
-  'partitions' | 'grows' | 'routingRules' | 'bumpRevision' | 'markCompacted' | 'signal' | 'onProgress'
+  'partitions' | 'grows' | 'routingRules' | 'bumpRevision' | 'markCompacted' | 'continueAt' | 'signal' | 'onProgress'
 >;
+
+/** The revisions of the new cluster. Throws ConfigError. */
+function endOf(head: SnapshotHead, options: LoadOptions): { end: HistoryEnd; abandoned: AbandonedRange[] } {
+  const { bumpRevision, markCompacted, continueAt } = options;
+  const revision = continueAt ?? head.revision + bumpRevision;
+  if (!Number.isSafeInteger(revision)) {
+    const flag = continueAt === undefined ? `--bump-revision=${bumpRevision}` : `--continue-at=${continueAt}`;
+    throw new ConfigError(`${flag} is too large: revisions must stay below 2^53`);
+  }
+  if (revision < head.revision) {
+    throw new ConfigError(`--continue-at=${revision} is below the restored revision, ${head.revision}`);
+  }
+  const compactRevision = markCompacted ? revision : head.compactRevision;
+  const ranges = [...head.abandoned, { after: head.revision, until: revision }];
+  return {
+    end: { revision, compactRevision, removedRevision: head.removedRevision, revisionBound: revision },
+    abandoned: ranges.filter(({ after, until }) => until > Math.max(after, compactRevision)),
+  };
+}
 
 /** Distributes the contents of a snapshot among the groups of the new cluster. Call `load`, then `finish`. */
 export class SnapshotLoader {
@@ -287,6 +312,8 @@ export class SnapshotLoader {
   }
 
   async load(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<void> {
+    // Fail before the history is written.
+    endOf(head, this.#options);
     // With automatic partitioning only the first partition is written. The other groups are created when they get keys.
     const last = this.#options.grows === true ? FIRST_PARTITION : this.#options.partitions;
     for (let partition = FIRST_PARTITION; partition <= last; partition++) {
@@ -338,28 +365,19 @@ export class SnapshotLoader {
   }
 
   async finish(head: SnapshotHead, userTable: UserTable | undefined): Promise<Omit<Restored, 'identity'>> {
-    const { bumpRevision, markCompacted } = this.#options;
-    const revision = head.revision + bumpRevision;
-    if (!Number.isSafeInteger(revision)) {
-      throw new ConfigError(`--bump-revision=${bumpRevision} is too large: revisions must stay below 2^53`);
-    }
-    const end = {
-      revision,
-      compactRevision: markCompacted ? revision : head.compactRevision,
-      removedRevision: head.removedRevision,
-      revisionBound: revision,
-    };
+    const { end, abandoned } = endOf(head, this.#options);
     const several = this.#options.partitions > 1;
     const system = several ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP))] : [];
     const all = [...system, ...this.#writers];
     const users = userTable && { ...userTable, revision: userTable.revision + AUTH_REVISION_BUMP };
     all[0]?.addAccess(users, head.limits);
+    all[0]?.addAbandoned(abandoned);
     let keys = 0;
     for (const writer of all) {
       writer.addRouting(this.#table);
       await writer.finish(end, BEGINNING);
       keys += writer.keyCount;
     }
-    return { revision, keys, leases: this.#leases.size };
+    return { revision: end.revision, keys, leases: this.#leases.size };
   }
 }

@@ -6,13 +6,12 @@ import { errors, invariant } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { usersForSnapshot } from '../mvcc/tables/user-table.js';
 import { areClosedRevisionsUsable, withGroupsInUse } from '../placement/routing/router.js';
-import { formatRule } from '../placement/routing/routing-rules.js';
 import { closedIn, newestRevision } from '../txn/read-snapshots.js';
 import { reportedBy, VERSION } from '../version.js';
 import { cut, type Moment } from './cluster-snapshot.js';
 import { encodeEtcdSnapshot } from './etcd/export.js';
+import { headTablesOf } from './head-tables.js';
 import { partsOf, type ReadPart, spoolOf } from './partition-sources.js';
 import { encodeSnapshot, SnapshotFormat } from './snapshot-file.js';
 
@@ -112,13 +111,8 @@ export class SnapshotService {
     const head = { ...(first.head as SnapshotHead), clusterId, memberId, partitions: router.groups.length, grows };
     runtime.logger.info({ revision: head.revision, unconfirmed }, 'sending a snapshot to a client');
     try {
-      const { store } = router.system;
-      const users = withUsers ? usersForSnapshot(store.users) : undefined;
-      const { revision, limits: named } = store.limits;
-      const limitTable = revision > 0 ? { revision, limits: [...named] } : undefined;
-      const { rules } = router.routes.view.table;
-      const routing = rules.length > 0 ? { rules: rules.map(formatRule) } : undefined;
-      const tables = { users, limits: limitTable, routing };
+      const all = headTablesOf(router.system.store, router.routes.view.table);
+      const tables = withUsers ? all : { ...all, users: undefined };
       const timeMs = Math.floor(runtime.clock.wallMs());
       yield { ...first, head: { ...head, ...tables, serverVersion: VERSION, unconfirmed, timeMs } };
       yield* blocks;

@@ -109,7 +109,7 @@ function startAutoCompaction(services: WithRuntime): void {
         lastMs = beganMs;
       },
     });
-  if (mode.mode === 'revision') return start(REVISION_CHECK_MS, () => newest() - mode.retention);
+  if (mode.mode === 'revision') return start(REVISION_CHECK_MS, () => store.abandoned.before(newest(), mode.retention));
   const { retentionMs } = mode;
   const intervalMs = Math.min(retentionMs, HOUR_MS);
   // Every member takes samples, so that a new leader knows the age of the history.

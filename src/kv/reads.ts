@@ -85,6 +85,7 @@ export class Reads {
   readonly range = (request: RangeRequest, context: CallContext): Encoded => {
     checkRange(request);
     const { router, revisions } = this.#services;
+    if (request.revision > 0) router.system.store.abandoned.check(request.revision);
     const { routes } = router;
     const ageMsMax = ageMsMaxOf(request.serializable, context);
     const groups = routes.forRange(request.key, request.rangeEnd, request.revision);

@@ -167,8 +167,11 @@ export class Writes {
   }
 
   readonly txn = (request: TxnRequest, context: CallContext, leftMs?: number): Encoded => {
-    if (isReadOnly(request)) return this.#reads.txn(request, context);
     const { config, router } = this.#services;
+    const { abandoned } = router.system.store;
+    // Partitions do not know the abandoned revisions, so both branches are checked before the transaction runs.
+    if (abandoned.ranges.length > 0) for (const { revision } of spansOf(request)) abandoned.check(revision);
+    if (isReadOnly(request)) return this.#reads.txn(request, context);
     checkTxn(request, config.maxTxnOps);
     const groups = groupsOfTxn(router, request, true);
     this.#checkSize(context);

@@ -3,7 +3,7 @@
 import { EventType, type KeyValue } from '../../proto/gen/kv.js';
 import type { LimitTable } from '../../proto/gen/limits.js';
 import type { RoutingTable } from '../../proto/gen/routing.js';
-import type { SnapshotBlock, SnapshotChange, SnapshotLease } from '../../proto/gen/snapshot.js';
+import type { AbandonedRange, SnapshotBlock, SnapshotChange, SnapshotLease } from '../../proto/gen/snapshot.js';
 import type { UserTable } from '../../proto/gen/users.js';
 import { fromName, toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
@@ -33,6 +33,7 @@ import {
 import { scanChanges } from './format/version-blocks.js';
 import { Versions } from './state/versions.js';
 import { type LeaseLife, type LeaseRecord, SUB_BY_KEY } from './state-machine-types.js';
+import { AbandonedRevisions } from './tables/abandoned-revisions.js';
 import { ATTACHED } from './tables/lease-table.js';
 import { putFirstLimits } from './tables/limit-table.js';
 import { putFirstTable } from './tables/routing-record.js';
@@ -122,6 +123,7 @@ export async function* stateAt(view: StateSnapshot, revision: number): AsyncGene
       grows: false,
       routing: undefined,
       timeMs: 0,
+      abandoned: [],
     };
     yield { head: { revision, compactRevision, removedRevision, ...origin }, leases: NO_LEASES, events: NO_EVENTS };
     for await (const records of batches(view.iterate(leaseRange), limits.snapshotBlockRecords)) {
@@ -282,6 +284,11 @@ export class HistoryWriter {
   addAccess(users: UserTable | undefined, limits: LimitTable | undefined): void {
     putFirstUsers(this.#batch, users);
     putFirstLimits(this.#batch, limits);
+  }
+
+  /** System group only. */
+  addAbandoned(ranges: readonly AbandonedRange[]): void {
+    if (ranges.length > 0) new AbandonedRevisions().store(this.#batch, ranges);
   }
 
   /** Commits the state with `applied` as its only applied entry. Resolves when it is on disk. */

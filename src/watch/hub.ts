@@ -202,6 +202,10 @@ export class Hub implements StreamHost, ReroutingHost {
     return this.#mergedFeedWithout(groups.some(({ id }) => placedOwners.includes(id)) ? [] : placedOwners);
   }
 
+  notAbandoned(revision: number): number {
+    return this.#router.system.store.abandoned.next(revision);
+  }
+
   *allWatchers(): Generator<Watcher> {
     for (const { watchers } of [...this.#streams, ...this.#subscriptions]) yield* [...watchers];
   }

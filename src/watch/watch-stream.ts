@@ -28,6 +28,8 @@ export interface WatchSink {
 /** What a stream needs from the hub. */
 export interface StreamHost {
   feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): Feed;
+  /** The first revision at or after this one that no restore has abandoned. */
+  notAbandoned(revision: number): number;
   known(): number;
   revision(): number;
   nowMs(): number;
@@ -258,6 +260,8 @@ export class Stream implements Receiver {
     const created = response(watcher.id, feed.present);
     created.created = true;
     this.#outbox.control(created);
+    const resumesAt = this.#host.notAbandoned(startRevision);
+    if (resumesAt > startRevision) return this.compacted(watcher, Math.max(resumesAt, feed.source.compactRevision));
     feed.add(watcher);
     this.#host.added(watcher);
   }

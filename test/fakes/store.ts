@@ -31,6 +31,7 @@ import {
   type MvccEvent,
   type RevisionEvents,
 } from '../../src/mvcc/state-machine-types.js';
+import { AbandonedRevisions } from '../../src/mvcc/tables/abandoned-revisions.js';
 import { LeaseTable } from '../../src/mvcc/tables/lease-table.js';
 import { RoutingRecord } from '../../src/mvcc/tables/routing-record.js';
 import { StandbyTable } from '../../src/mvcc/tables/standby-table.js';
@@ -60,6 +61,7 @@ export class FakeStore {
   readonly standby = new StandbyTable();
   revision = 1;
   compactRevision = 0;
+  readonly abandoned = new AbandonedRevisions();
   appliedIndex = 0;
   readonly routing = new RoutingRecord();
   readonly txns: { prepared: Prepared | undefined } = { prepared: undefined };

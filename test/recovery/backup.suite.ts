@@ -45,7 +45,9 @@ it('survives the loss of its writer, and restores three members to a time before
   ];
   const first = restored.members[0] as Member;
   const advice = await failingKvctl([...restoreOf(first), `--to-time=${goodTime}`]);
-  const pinned = /--from-snapshot=\S+ --to-time=\S+/.exec(advice)?.[0].split(' ') ?? expect.unreachable(advice);
+  const pinned =
+    /--from-snapshot=\S+ --to-time=\S+ --continue-at=2000000000/.exec(advice)?.[0].split(' ') ??
+    expect.unreachable(advice);
   expect(await failingKvctl([...restoreOf(first), '--to-time=2 days ago'])).toContain('the backup begins at');
 
   const segment = join(target, files().find((name) => /log\/1\.\w+-0-0\.0-0-/.test(name)) as string);
@@ -59,7 +61,10 @@ it('survives the loss of its writer, and restores three members to a time before
   for (const member of restored.members) await kvctl([...restoreOf(member), ...pinned]);
   await restored.startAll();
   for (const member of restored.members) {
-    const { kvs } = await restored.caller(member).unary(KVService.range, { key });
+    const { kvs, header } = await restored.caller(member).unary(KVService.range, { key });
+    expect(header?.revision).toBe(2_000_000_000);
+    const abandoned = restored.caller(member).unary(KVService.range, { key, revision: revision + 1 });
+    await expect(abandoned).rejects.toThrow('compacted');
     expect(kvs).toMatchObject([{ value: key, modRevision: revision, lease }]);
   }
 });

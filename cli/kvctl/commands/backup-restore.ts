@@ -1,5 +1,6 @@
 // `backup restore`: creates a member's data directory from a continuous backup.
 
+import { continuationAfter, highestRevisionIn } from '../../../src/backup/continuation.js';
 import { fullId } from '../../../src/backup/repository/names.js';
 import { type BackupTarget, type OpenedBackup, openBackup } from '../../../src/backup/repository/restore-point.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
@@ -8,10 +9,11 @@ import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime, timeFlag } from '../point-in-time.js';
-import { write, writeError } from '../text.js';
-import { type RestoreFlags, restoreFrom } from './snapshot-restore.js';
+import { warn, write, writeError } from '../text.js';
+import { type Opened, type RestoreFlags, restoreFrom } from './snapshot-restore.js';
 
 interface Flags extends RestoreFlags, BackupSourceFlags {
+  readonly continueAt: number;
   readonly fromSnapshot: string;
   readonly toRevision: number;
   readonly toTime: string;
@@ -32,7 +34,12 @@ function targetOf({ history, fromSnapshot, toRevision, toTime }: Flags): BackupT
 }
 
 /** Members that are restored to different points would reject each other, so this refuses before any is written. */
-function checkRepeatable(flags: Flags, target: BackupTarget, { range }: OpenedBackup): void {
+function checkRepeatable(
+  flags: Flags,
+  target: BackupTarget,
+  { range }: OpenedBackup,
+  continueAt: number | undefined,
+): void {
   const members = new Set(flags.initialCluster.split(',').map((member) => member.split('=')[0]));
   const isFixed = target.revision !== undefined || FIXED_TIME.test(flags.toTime);
   if (members.size === 1 || (isFixed && target.snapshot !== undefined)) return;
@@ -40,9 +47,15 @@ function checkRepeatable(flags: Flags, target: BackupTarget, { range }: OpenedBa
     target.revision === undefined
       ? `--to-time=${formatTime(target.timeMs ?? range.end.timeMs)}`
       : `--to-revision=${target.revision}`;
+  const continuation = continueAt === undefined ? '' : ` --continue-at=${continueAt}`;
   refuse(
-    `all members must get the same state, and the backup may still grow: restore each of them with --from-snapshot=${fullId(range.full)} ${point}`,
+    `all members must get the same state, and the backup may still grow: restore each of them with --from-snapshot=${fullId(range.full)} ${point}${continuation}`,
   );
+}
+
+/** The revision at which the cluster continues. Undefined if --bump-revision decides it. */
+function continuationOf({ continueAt, bumpRevision }: Flags, highest: number): number | undefined {
+  return bumpRevision > 0 ? undefined : continueAt || continuationAfter(highest);
 }
 
 export const restore: Run = async (context, args) => {
@@ -50,28 +63,48 @@ export const restore: Run = async (context, args) => {
   const isJson = printsJson(context);
   const flags = context.options<Flags>();
   const target = targetOf(flags);
-  const reached = { history: '', snapshot: '', time: '' };
-  const open = async (): Promise<SnapshotSource> => {
-    const opened = await openBackup(await openRepository(context, location), target, new AbortController().signal);
-    checkRepeatable(flags, target, opened);
-    const { source, history, range } = opened;
-    return {
+  if (flags.continueAt < 0) refuse(`--continue-at=${flags.continueAt}: write 1 or more`);
+  if (flags.continueAt > 0 && flags.bumpRevision > 0)
+    refuse('--continue-at and --bump-revision are mutually exclusive: give one');
+  const reached = { history: '', snapshot: '', time: '', revision: 0 };
+  let highest = 0;
+  const open = async (): Promise<Opened> => {
+    const { signal } = new AbortController();
+    const repository = await openRepository(context, location);
+    const opened = await openBackup(repository, target, signal);
+    highest = highestRevisionIn(await repository.catalogs(signal));
+    const continueAt = continuationOf(flags, highest);
+    checkRepeatable(flags, target, opened, continueAt);
+    const { history, range } = opened;
+    const source: SnapshotSource = {
       async *blocks() {
-        for await (const block of source.blocks()) {
+        for await (const block of opened.source.blocks()) {
           const { head } = block;
-          if (head) Object.assign(reached, { history, snapshot: fullId(range.full), time: formatTime(head.timeMs) });
+          const point = head && { time: formatTime(head.timeMs), revision: head.revision };
+          if (point) Object.assign(reached, { history, snapshot: fullId(range.full), ...point });
           yield block;
         }
       },
       get digest() {
-        return source.digest;
+        return opened.source.digest;
       },
     };
+    return { source, continueAt };
   };
-  const { revision, keys, leases, identity } = await restoreFrom(flags, open).catch((error: unknown) => {
+  const restored = await restoreFrom(flags, open).catch((error: unknown) => {
     throw asBackupExit(error);
   });
+  const { revision: continuesAt, keys, leases, identity } = restored;
+  if (continuesAt < highest) {
+    warn(
+      `the cluster continues at revision ${continuesAt}, but the backup has reached ${highest}. Unless this member joins a cluster that was restored with the same flags, revisions and fencing tokens repeat: restart all clients, or restore without --continue-at and --bump-revision`,
+    );
+  }
   const clusterId = identity.clusterId.toString(16);
-  if (isJson) write(`${JSON.stringify({ ...reached, revision, keys, leases, clusterId })}\n`);
-  else writeError(`it has every change that the backup had copied by ${reached.time}\n`);
+  const revision = reached.revision + flags.bumpRevision;
+  if (isJson) return write(`${JSON.stringify({ ...reached, revision, continuesAt, keys, leases, clusterId })}\n`);
+  writeError(`it has every change that the backup had copied by ${reached.time}, up to revision ${reached.revision}\n`);
+  if (continuesAt > revision) {
+    writeError(`revisions ${revision + 1} to ${continuesAt - 1} count as compacted (--continue-at=${continuesAt})\n`);
+  }
 };

@@ -31,6 +31,12 @@ export interface RestoreFlags {
   readonly rootPasswordFile: string;
 }
 
+export interface Opened {
+  readonly source: SnapshotSource;
+  /** See RestoreOptions. */
+  readonly continueAt?: number | undefined;
+}
+
 /** The value of --routing-rules that drops the snapshot's rules. */
 const NO_RULES = 'none';
 
@@ -73,7 +79,7 @@ export async function passwordIn(path: string): Promise<string> {
  * Restores any source as the flags say, with a progress bar, and reports the result on standard error. `open` is called
  * once the flags are known to be valid. Throws ExitError.
  */
-export async function restoreFrom(flags: RestoreFlags, open: () => Promise<SnapshotSource>): Promise<Restored> {
+export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opened>): Promise<Restored> {
   check(flags);
   let signal: AbortSignal | undefined;
   try {
@@ -97,10 +103,10 @@ export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Snaps
       rootPassword,
     };
     const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr' });
-    const source = await open();
+    const { source, continueAt } = await open();
     signal = untilInterrupted();
     const restored = await withProgress('Restoring', 'revisions', ({ update }) =>
-      restoreInto(source, { ...options, signal, onProgress: update }, runtime),
+      restoreInto(source, { ...options, continueAt, signal, onProgress: update }, runtime),
     );
     const { identity, revision, leases } = restored;
     const what = `revision ${revision}, keys ${restored.keys}, leases ${leases}, partitions ${identity.grows ? 'auto' : identity.partitions}`;
@@ -119,5 +125,5 @@ export const restore: Run = async (context, args) => {
   const flags = context.options<RestoreFlags & KeyFlag & { readonly skipHashCheck: boolean }>();
   const [name] = args;
   if (name === undefined || args.length !== 1) refuse('snapshot restore requires exactly one argument');
-  await restoreFrom(flags, () => openSnapshot(name, flags));
+  await restoreFrom(flags, async () => ({ source: await openSnapshot(name, flags) }));
 };

@@ -9,12 +9,12 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
-import { formatRule } from '../../placement/routing/routing-rules.js';
 import { isRequestFailure, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { newestRevision } from '../../txn/read-snapshots.js';
 import { VERSION } from '../../version.js';
 import { cut, type Moment } from '../cluster-snapshot.js';
+import { headTablesOf, routingOf } from '../head-tables.js';
 import { partsOf } from '../partition-sources.js';
 import { BATCH_SPAN_MS, EventQueue } from './event-queue.js';
 import { type LeaseDelta, LeaseFollower } from './lease-follower.js';
@@ -64,8 +64,6 @@ async function status(services: Services): Promise<SourceStatus> {
   return { clusterId, incarnation: router.system.store.memberTable.incarnation, revision };
 }
 
-const rulesOf = ({ router }: Services): string[] => router.system.store.routing.table.rules.map(formatRule);
-
 /** Unlike Maintenance.Snapshot, this needs a quorum: a stream must not start from stale data. */
 async function* base(services: Services, signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
   await services.router.system.readIndex();
@@ -84,8 +82,6 @@ async function* base(services: Services, signal: AbortSignal): AsyncGenerator<Sn
 async function withCluster(services: Services, head: SnapshotHead): Promise<SnapshotHead> {
   const { clusterId, memberId, router, runtime } = services;
   await router.system.readIndex();
-  const { users, limits: named } = router.system.store;
-  const rules = rulesOf(services);
   return {
     ...head,
     clusterId,
@@ -93,9 +89,7 @@ async function withCluster(services: Services, head: SnapshotHead): Promise<Snap
     partitions: router.groups.length,
     grows: router.routes.view.table.leaseHomes > 0,
     serverVersion: VERSION,
-    users: users.revision > 1 ? usersForSnapshot(users) : undefined,
-    limits: named.revision > 0 ? { revision: named.revision, limits: [...named.limits] } : undefined,
-    routing: rules.length > 0 ? { rules } : undefined,
+    ...headTablesOf(router.system.store),
     timeMs: Math.ceil(runtime.clock.wallMs()),
   };
 }
@@ -173,13 +167,13 @@ class Follower {
     const { router, runtime } = this.#services;
     await router.system.readIndex();
     const { users, limits: named } = router.system.store;
-    const rules = rulesOf(this.#services);
-    const versions = { users: users.revision, limits: named.revision, rules: JSON.stringify(rules) };
+    const routing = routingOf(router.system.store);
+    const versions = { users: users.revision, limits: named.revision, rules: JSON.stringify(routing) };
     const sent = this.#sent;
     const tables = {
       users: versions.users === sent.users ? undefined : usersForSnapshot(users),
       limits: versions.limits === sent.limits ? undefined : { revision: named.revision, limits: [...named.limits] },
-      routing: versions.rules === sent.rules ? undefined : { rules },
+      routing: versions.rules === sent.rules ? undefined : routing,
     };
     const { revision } = await newest(this.#services);
     const timeMs = runtime.clock.wallMs();

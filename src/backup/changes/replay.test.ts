@@ -70,9 +70,18 @@ describe('replay', () => {
   });
 
   it('takes users and rules only from batches up to the target', async () => {
-    const log = [batch(3, 5, { users: { ...UserTable.empty(), revision: 4 }, routing: { rules: ['a/ +1'] } })];
+    const log = [
+      batch(3, 5, { users: { ...UserTable.empty(), revision: 4 }, routing: { rules: ['a/ +1'], placement: [] } }),
+    ];
     expect((await run(log, { revision: 4 })).head).toMatchObject({ users: undefined, routing: undefined });
     expect((await run(log, 'latest')).head).toMatchObject({ users: { revision: 4 }, routing: { rules: ['a/ +1'] } });
+  });
+
+  it('keeps placement rules without routing rules, and drops them with the last one', async () => {
+    const routing = { rules: [], placement: [{ prefixes: [Buffer.from('a/')], regions: ['eu'], leaderRegion: '' }] };
+    const log = [batch(3, 4, { routing }), batch(4, 5, { routing: { rules: [], placement: [] } })];
+    expect((await run(log, { revision: 4 })).head?.routing).toEqual(routing);
+    expect((await run(log, 'latest')).head?.routing).toBeUndefined();
   });
 
   it('has a digest that depends on the contents but not on the batching', async () => {

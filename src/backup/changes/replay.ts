@@ -5,6 +5,7 @@ import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { SnapshotBlock, SnapshotChange, SnapshotHead, SnapshotLease } from '../../../proto/gen/snapshot.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { unlessEmpty } from '../head-tables.js';
 import type { SnapshotSource } from '../snapshot-source.js';
 
 /** With `timeMs`, the result has no write that was made after that time. */
@@ -147,7 +148,7 @@ function headAfter(head: SnapshotHead, { revision, timeMs, users, limits, routin
     // etcd's users can change without a new auth revision.
     users: users !== undefined && users.revision >= (head.users?.revision ?? 2) ? users : head.users,
     limits: limits !== undefined && limits.revision > (head.limits?.revision ?? 0) ? limits : head.limits,
-    routing: routing === undefined ? head.routing : routing.rules.length > 0 ? routing : undefined,
+    routing: routing === undefined ? head.routing : unlessEmpty(routing),
   };
 }
 

@@ -71,8 +71,11 @@ export class EtcdSnapshot implements SnapshotSource {
   async *blocks(): AsyncGenerator<SnapshotBlock, void, void> {
     const db = await BoltReader.open(this.#file);
     const digest = await verifyChecksum(this.#file, this.#options.skipHashCheck !== true);
-    const { finished, compacted } = await this.#compactions(db);
+    const compactions = await this.#compactions(db);
     const own = await this.#ownRecords(db);
+    // An export may tell etcd a later compaction than the one that has removed history.
+    const removed = own.head && Math.max(0, own.head.compactRevision);
+    const { finished, compacted } = removed === undefined ? compactions : { finished: removed, compacted: removed };
     const leases = await this.#leases(db, own.leases);
     const survey = await this.#survey(db, leases, finished, compacted);
     const head: SnapshotHead = {

@@ -3,6 +3,7 @@
 import type { SnapshotHead, SnapshotLease } from '../../../proto/gen/snapshot.js';
 import type { User, UserTable } from '../../../proto/gen/users.js';
 import { bcryptCostOf } from '../../auth/passwords.js';
+import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
 import { ROOT } from '../../mvcc/tables/user-table.js';
 
 /** The default of etcd's --quota-backend-bytes. */
@@ -40,6 +41,14 @@ export function lossesOf(head: SnapshotHead, leases: readonly SnapshotLease[], f
     head.limits?.limits.map(({ name }) => name),
   );
   named('etcd has no partitions, and ignores these routing rules', head.routing?.rules);
+  named(
+    'etcd has no regions, and ignores the placement rules of these prefixes',
+    head.routing?.placement.flatMap(({ prefixes }) => prefixes.map((prefix) => Buffer.from(prefix).toString())),
+  );
+  const compacted = compactionCovering(head.abandoned, head.compactRevision);
+  if (compacted > head.compactRevision) {
+    losses.push(`etcd treats all history before the last restore, at revision ${compacted}, as compacted`);
+  }
   counted('TTLs are rounded up to whole seconds', ({ ttlMs }) => ttlMs > 0);
   counted('etcd does not record which user granted a lease', ({ owner }) => owner !== '');
   counted('a revocation was in progress, and etcd completes it after its minimum TTL', ({ ending }) => ending);

@@ -82,13 +82,24 @@ describe('an export', () => {
     expect(blocks.at(-1)?.events.map(({ came }) => came)).toEqual([0, 0, 10, 11, 0, 0]);
   });
 
+  it('marks abandoned revisions as compacted for etcd, and keeps the older history for Hexkeep', async () => {
+    const given = { revision: 101, abandoned: [{ after: 3, until: 100 }] };
+    const { file, summary, head, blocks } = await roundTrip(given, [put('a', 2), put('a', 3), put('a', 101)]);
+    expect(blocks[0]?.head).toEqual(head);
+    expect(historyOf(blocks)).toEqual(['put a@2', 'put a@3', 'put a@101']);
+    for (const name of ['finishedCompactRev', 'scheduledCompactRev'])
+      expect(file.includes(Buffer.concat([Buffer.from(name), encodeRevision(100)]))).toBe(true);
+    expect(summary.losses).toEqual([expect.stringContaining('at revision 100, as compacted')]);
+  });
+
   it('says what etcd loses, and keeps it for Hexkeep', async () => {
     const root = { ...User.empty(), name: 'root', password: 'scrypt:hash', roles: ['root'] };
     const users = { ...UserTable.empty(), revision: 4, enabled: true, users: [root] };
     const limits = { revision: 1, limits: [{ name: 'tenant', limit: Buffer.of(1) }] };
     const owned = { ...plainLease(7n, 2), ttlMs: 1_500, owner: 'root', ownerRevision: 2 };
     const events = [put('a', 2, { lease: 5n }), del('a', 3), put('b', 4, { lease: 9n })];
-    const given = { revision: 4, users, limits, routing: { rules: ['cells/ +1'] } };
+    const placement = [{ prefixes: [Buffer.from('vienna/')], regions: ['eu'], leaderRegion: '' }];
+    const given = { revision: 4, users, limits, routing: { rules: ['cells/ +1'], placement } };
     const { summary, head, blocks } = await roundTrip(given, events, [owned]);
     expect(blocks[0]?.head).toEqual(head);
     expect(blocks[1]?.leases).toEqual([owned, { ...plainLease(9n, 1), ending: true }]);
@@ -98,6 +109,7 @@ describe('an export', () => {
         /scrypt.*"root"/,
         /limits: "tenant"/,
         /rules: "cells\/ \+1"/,
+        /placement rules.*"vienna\/"/,
         /rounded up.*1 lease/,
         /granted.*1 lease/,
         /revocation.*1 lease/,

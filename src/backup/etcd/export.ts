@@ -8,6 +8,7 @@ import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
 import { SHA256_BYTES } from './bolt-format.js';
 import { BOLT_START, BoltWriter } from './bolt-writer.js';
 import { type ExportSpool, revisionOf, withoutCompacted, withoutMoves } from './export-history.js';
@@ -136,7 +137,9 @@ class Exporter {
     else if (this.#orphans.size > 0) this.#orphans.delete(toName(kv.key));
   }
 
-  #putRevisions({ revision, compactRevision }: SnapshotHead): void {
+  #putRevisions({ revision, abandoned, compactRevision: ownCompaction }: SnapshotHead): void {
+    // etcd can refuse abandoned revisions only with all older ones. Their changes stay in the file, for Hexkeep.
+    const compactRevision = compactionCovering(abandoned, ownCompaction);
     // etcd takes its revision from the last entry. An empty one raises it, as etcd's own --bump-revision does.
     if (revision > Math.max(1, this.#revision)) this.#db.put(Bucket.key, encodeRevision(revision), EMPTY);
     if (compactRevision <= 0) return;

@@ -12,12 +12,11 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { stateAt } from '../../mvcc/state-transfer.js';
 import { firstTable, storedTable } from '../../mvcc/tables/routing-record.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
-import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
-import { formatRule } from '../../placement/routing/routing-rules.js';
 import { RoutingView } from '../../placement/routing/routing-view.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
 import { cut } from '../cluster-snapshot.js';
+import { headTablesOf } from '../head-tables.js';
 import { SnapshotFormat } from '../snapshot-file.js';
 import { finishTransactions, isNewerTable } from './finish-transactions.js';
 import { commandsFrom, replay, type StoppedReplica, systemGroupOf } from './stopped-replica.js';
@@ -169,12 +168,7 @@ export class SurvivingData {
         grows: table.leaseHomes > 0,
         serverVersion: VERSION,
         unconfirmed: true,
-        users: system.users.revision > 1 ? usersForSnapshot(system.users) : undefined,
-        limits:
-          system.limits.revision > 0
-            ? { limits: [...system.limits.limits], revision: system.limits.revision }
-            : undefined,
-        routing: table.rules.length > 0 ? { rules: table.rules.map(formatRule) } : undefined,
+        ...headTablesOf(system, table),
         timeMs: Math.floor(this.#runtime.clock.wallMs()),
       };
       yield { ...block, head };

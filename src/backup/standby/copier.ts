@@ -7,12 +7,14 @@ import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { TimeSample } from '../../../proto/gen/time.js';
 import { SECRET_BYTES } from '../../auth/auth.js';
 import { randomBytes } from '../../auth/passwords.js';
+import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { encodePieces, encodeSource, encodeStep } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { parseRule, sameRules } from '../../placement/routing/routing-rules.js';
 import type { SourceStatus } from '../changes/source.js';
@@ -130,8 +132,11 @@ export class Copier {
     }
   }
 
-  async finishLoad({ removedRevision, compactRevision }: SnapshotHead): Promise<void> {
-    await this.#logStep(CommandKind.standbyLoaded, removedRevision, compactRevision);
+  async finishLoad({ removedRevision, compactRevision, abandoned }: SnapshotHead): Promise<void> {
+    const storesRanges = isEnabled(this.system.store, features.abandonedRevisions);
+    if (storesRanges && abandoned.length > 0) await this.#enqueue(() => this.#toSystem({ abandoned }));
+    const compacted = storesRanges ? compactRevision : compactionCovering(abandoned, compactRevision);
+    await this.#logStep(CommandKind.standbyLoaded, removedRevision, compacted);
   }
 
   /** Makes the partition writable. Its next write gets a revision above `revision`. */

@@ -124,6 +124,7 @@ function applyBatch(state: StandbyState, changes: ChangeBatch): void {
   const { leases, batch, registry } = memory;
   if (changes.users !== undefined) registry.users.copy(batch, changes.users);
   if (changes.limits !== undefined) registry.limits.copy(batch, changes.limits);
+  if (changes.abandoned.length > 0) registry.abandoned.store(batch, changes.abandoned);
   for (const lease of changes.leases) copyLease(memory, lease);
   const listed = new Set(changes.leases.map(({ ID }) => ID));
   const touched = new Set(listed);

@@ -26,6 +26,7 @@ import type {
   RevisionPage,
   TakeKeys,
 } from '../state-machine-types.js';
+import type { AbandonedView } from '../tables/abandoned-revisions.js';
 import type { IdempotencyTableView } from '../tables/idempotency-table.js';
 import type { LimitTableView } from '../tables/limit-table.js';
 import type { MemberTableView } from '../tables/member-table.js';
@@ -165,6 +166,11 @@ export class MvccReads {
   /** The map from time to revision. System group only. */
   get times(): TimeTableView {
     return this.memory.registry.times;
+  }
+
+  /** The revisions that restores have skipped. System group only. */
+  get abandoned(): AbandonedView {
+    return this.memory.registry.abandoned;
   }
 
   get placement(): PlacementView {

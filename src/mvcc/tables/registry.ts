@@ -22,6 +22,7 @@ import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { callerIn, checkAdministrator } from '../apply/authorization.js';
 import { getConf, metaKey, pack, putConf, unpack } from '../format/state-records.js';
 import { type Command, CommandKind } from '../state-machine-types.js';
+import { AbandonedRevisions } from './abandoned-revisions.js';
 import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
 import { checkRecoveryStep } from './recovery-step.js';
@@ -122,6 +123,7 @@ export class Registry {
   readonly limits = new LimitTable();
   readonly times = new TimeTable();
   readonly standby = new StandbyTable();
+  readonly abandoned = new AbandonedRevisions();
   readonly routing: RoutingRecord;
   alarms: AlarmMember[] = [];
   #conf: ConfState = NO_CONF;
@@ -138,6 +140,7 @@ export class Registry {
     this.users.load(state);
     this.limits.load(state);
     this.times.load(state);
+    this.abandoned.load(state);
     this.standby.load(state);
     this.alarms = unpack(state.getSync(ALARMS)).map(AlarmMember.decode);
     this.#conf = getConf(state);

@@ -19,7 +19,9 @@ export const createKvMethods = (api: Api): RpcMethod[] => {
     interceptor.unary(KVService.put, rerouted(services, writes.put)),
     interceptor.unary(KVService.deleteRange, rerouted(services, writes.deleteRange)),
     interceptor.unary(KVService.txn, rerouted(services, writes.txn)),
-    interceptor.unary(KVService.compact, async ({ revision, physical }, context) => {
+    interceptor.unary(KVService.compact, async ({ revision: wanted, physical }, context) => {
+      // Clients resume at the compaction revision, so it must not be an abandoned one.
+      const revision = services.router.system.store.abandoned.next(wanted);
       const payload = withCaller(CompactionRequest.encode({ revision }), services.auth.callerOf(context));
       const compacted = await compact(services, revision, payload);
       if (physical) await untilCancelled(compacted.physical(), context);

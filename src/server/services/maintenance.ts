@@ -32,6 +32,7 @@ import { callSignal, pacedSend, untilCancelled } from '../streams.js';
  */
 async function hashKv(services: NodeServices, requestedRevision: number): Promise<HashResult> {
   const { router, revisions } = services;
+  router.system.store.abandoned.check(requestedRevision);
   if (revisions === undefined) return router.system.store.hashKv(requestedRevision);
   const now = await revisions.current();
   if (requestedRevision > now) throw errors.futureRevision();
