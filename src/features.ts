@@ -42,6 +42,7 @@ export const features = {
   userIdempotencyKeys: { since: 5, name: 'separating the idempotency keys of users' },
   abandonedRevisions: { since: 6, name: 'storing the revisions that a restore has skipped' },
   deferredReads: { since: 6, name: 'omitting large reads from idempotency records' },
+  homeKeyDeletion: { since: 6, name: "deleting a lease's keys before its record" },
   storedVersion: { since: 6, name: 'storing the cluster version' },
 } as const satisfies Record<string, Feature>;
 

@@ -18,8 +18,7 @@ function damaged(): Services {
   const [first, second] = [1, 2].map((id) => ({ id, propose, reader: { closedRevision: async () => 9 } }));
   const groups = [first, second] as unknown as [GroupHandle, GroupHandle];
   const ways = { forKey: () => groups[0], forRange: () => groups, forLease: () => groups[0] };
-  const rerouting = { run: <T>(attempt: (leftMs: number) => Promise<T>) => attempt(1) };
-  return { router: fakeRouter(groups, ways), rerouting, revisions: { known: 9 } } as unknown as Services;
+  return { router: fakeRouter(groups, ways), revisions: { known: 9 } } as unknown as Services;
 }
 
 describe('compaction of several partitions', () => {

@@ -2,12 +2,13 @@
 
 import { CompactionRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
+import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-import { withGroupsInUse } from '../placement/routing/router.js';
+import { isUnavailable } from '../runtime/retry.js';
 import type { NodeServices } from './node-services.js';
 
-type Services = Pick<NodeServices, 'router' | 'revisions' | 'rerouting'>;
+type Services = Pick<NodeServices, 'router' | 'revisions'>;
 
 /**
  * `physical` resolves when the compacted history is removed from this member's disk. It is a function so that the
@@ -21,8 +22,9 @@ interface Compacted {
 const DONE: Compacted = { physical: async () => {} };
 
 /**
- * Resolves when no reader can see history below `revision`. Throws RpcError: compacted, futureRevision. `raw` is the
- * encoded request with its caller, if the request came from a client.
+ * Resolves when no available partition serves history below `revision`. The others follow when they have a leader again.
+ * Throws RpcError: compacted, futureRevision. `raw` is the encoded request with its caller, if the request came from a
+ * client.
  */
 export async function compact(services: Services, revision: number, raw?: Uint8Array): Promise<Compacted> {
   const { router, revisions } = services;
@@ -32,22 +34,27 @@ export async function compact(services: Services, revision: number, raw?: Uint8A
   }
   const decided = await propose(router.system, payload);
   if (revisions === undefined) return decided;
-  const followed = await withGroupsInUse(services, (groups) =>
-    Promise.all(groups.map((group) => follow(group, payload))),
+  // This member has applied the system group's log up to the compaction, so it knows every partition with older history.
+  const followed = await Promise.all(
+    router.inUse.map((group) =>
+      follow(group, payload, limits.compactionFollowTimeoutMs).catch((error: unknown) =>
+        isUnavailable(error) ? DONE : Promise.reject(error),
+      ),
+    ),
   );
   return { physical: () => Promise.all([decided, ...followed].map((c) => c.physical())) };
 }
 
-async function propose(group: GroupHandle, payload: Uint8Array): Promise<Compacted> {
-  const { error, response } = await group.propose(CommandKind.compact, payload);
+async function propose(group: GroupHandle, payload: Uint8Array, timeoutMs?: number): Promise<Compacted> {
+  const { error, response } = await group.propose(CommandKind.compact, payload, timeoutMs);
   if (error !== undefined) throw error;
   return response.kind === 'compact' ? { physical: () => response.physical } : DONE;
 }
 
 /** Compacts a partition. It counts as success if the partition is already compacted that far. */
-async function follow(group: GroupHandle, payload: Uint8Array): Promise<Compacted> {
+async function follow(group: GroupHandle, payload: Uint8Array, timeoutMs?: number): Promise<Compacted> {
   try {
-    return await propose(group, payload);
+    return await propose(group, payload, timeoutMs);
   } catch (error) {
     if (errors.compacted.is(error)) return DONE;
     throw error;
@@ -58,7 +65,7 @@ type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime' | 'jobs'>;
 
 const FOLLOW_MS = 1_000;
 
-/** Starts auto-compaction, and the job that completes a compaction whose coordinating node failed midway. */
+/** Starts auto-compaction, and the job that completes a compaction in the partitions that missed it. */
 export function startCompaction(services: WithRuntime): void {
   const { router, revisions, jobs } = services;
   const { store } = router.system;

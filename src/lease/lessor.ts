@@ -128,9 +128,10 @@ class NodeLessor {
       isSupported: (): boolean =>
         this.#knowsOwners || isEnabled({ clusterVersion: knownVersion() }, features.leaseOwners),
     };
+    const canDeleteKeys = (): boolean => isEnabled({ clusterVersion: knownVersion() }, features.homeKeyDeletion);
     const homeIn = (group: GroupHandle): Home => ({
       group,
-      home: new LeaseHome({ home: group, partition, runtime, transactions, checkpoints, onExpired }),
+      home: new LeaseHome({ home: group, partition, runtime, transactions, checkpoints, onExpired, canDeleteKeys }),
       keepAlives: new LeaderCalls(group, PeerMethod.leaseKeepAlive, KEEP_ALIVE_FIGURES, timers),
       timesToLive: new LeaderCalls(group, PeerMethod.leaseTimeToLive, TIME_TO_LIVE_FIGURES, timers),
     });

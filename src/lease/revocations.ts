@@ -23,6 +23,8 @@ export interface RevocationsOptions {
   readonly partition: (id: number) => GroupHandle;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly transactions: Pick<Transactions, 'endLeases'>;
+  /** Whether all members can apply leaseDeleteKeys. */
+  readonly canDeleteKeys: () => boolean;
 }
 
 /** A revocation in progress. */
@@ -53,6 +55,8 @@ export class Revocations {
    */
   readonly #forgets: Batches<LeaseLife>;
   readonly #drops: Batches<LeaseLife>;
+  /** Deletions of the home's own keys, which must not wait for the other partitions as the lease's record does. */
+  readonly #keyDeletions: Batches<LeaseLife>;
   /** Leases added in this event-loop tick that have keys in several partitions. */
   #spread: LeaseRecord[] = [];
 
@@ -61,6 +65,7 @@ export class Revocations {
     this.#options = options;
     this.#forgets = this.#logged(CommandKind.leaseForget);
     this.#drops = this.#logged(CommandKind.leaseDrop);
+    this.#keyDeletions = this.#logged(CommandKind.leaseDeleteKeys);
     for (const lease of options.home.store.leases()) if (lease.revoking) this.add(lease);
   }
 
@@ -125,8 +130,10 @@ export class Revocations {
   }
 
   #revokePerPartition({ id, incarnation, partitions }: LeaseRecord): void {
-    if (partitions.length === 0) this.#forget({ id, incarnation });
-    for (const partition of partitions) this.#cutsIn(partition).add({ id, incarnation });
+    const life = { id, incarnation };
+    if (partitions.length === 0) this.#forget(life);
+    else if (this.#endingOf(life)?.mayHaveKeys && this.#options.canDeleteKeys()) this.#keyDeletions.add(life);
+    for (const partition of partitions) this.#cutsIn(partition).add(life);
   }
 
   #forget(life: LeaseLife): void {

@@ -112,6 +112,8 @@ export const placementLimits = {
   replicaKeepMs: 3_000,
   /** A replica ignores all messages for this long before it is deleted, so that none of its own messages are still in flight. */
   replicaDormantMs: 1_000,
+  /** How long a compaction request waits for a partition: longer than an election, and less than etcdctl's 5 s. */
+  compactionFollowTimeoutMs: 3_000,
   /** How long a partition recovery waits for the system group, and for a member's response. */
   recoveryCallTimeoutMs: 2_000,
   /** The pause before a step of a partition recovery is retried. */

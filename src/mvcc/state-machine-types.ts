@@ -62,6 +62,8 @@ export const CommandKind = {
    * revision, which saves a request to the sequencer.
    */
   leaseDrop: 26,
+  /** At the partition that stores the leases: deletes its own keys of leases that are being revoked, and keeps the leases. */
+  leaseDeleteKeys: 36,
   /** Like leaseGrant, with a TTL that may be fractional. See `encodeGrant`. */
   leaseGrantExact: 27,
   /** Like leaseGrantExact, with an owner. See `encodeOwnedGrant`. */

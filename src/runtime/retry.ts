@@ -1,6 +1,6 @@
 // The server's retry loop. It adds no jitter, so that it draws no random numbers in a simulation.
 
-import { errors, RpcError } from '../errors.js';
+import { Code, errors, RpcError } from '../errors.js';
 import type { Runtime } from './ports.js';
 import { sleep } from './sleep.js';
 
@@ -28,6 +28,10 @@ type Time = Pick<Runtime, 'clock' | 'timers'>;
 
 /** Whether a request failed for a reason other than a bug or the stop of this node. */
 export const isRequestFailure = (error: unknown): boolean => error instanceof RpcError && !errors.stopped.is(error);
+
+/** Whether a request failed because a group or a member did not respond. */
+export const isUnavailable = (error: unknown): boolean =>
+  isRequestFailure(error) && (error as RpcError).code === Code.unavailable;
 
 /** Runs `attempt` at once, and then after pauses until it has a result. Resolves to undefined if it is stopped. */
 export function retry<T>(time: Time, policy: RetryPolicy, attempt: Attempt<T>): Promise<T>;

@@ -317,6 +317,7 @@ export class FakeStore {
       case CommandKind.leaseRevoking:
       case CommandKind.leaseForget:
       case CommandKind.leaseDrop:
+      case CommandKind.leaseDeleteKeys:
       case CommandKind.leaseStub:
       case CommandKind.leaseCut:
       case CommandKind.leaseCheckpoint:

@@ -166,6 +166,7 @@ export class Executor {
       case CommandKind.leaseRevoking:
       case CommandKind.leaseForget:
       case CommandKind.leaseDrop:
+      case CommandKind.leaseDeleteKeys:
       case CommandKind.leaseStub:
       case CommandKind.leaseCut:
       case CommandKind.leaseRevokeChecked:

@@ -71,7 +71,10 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       for (const life of decodeLeaseIncarnations(payload)) state.table.revoking(state.batch(), life);
       return NONE;
     case CommandKind.leaseForget:
-      end(state, idsOf(decodeLeaseIncarnations(payload).filter((life) => state.table.isEnding(life))), revision);
+      end(state, endingIn(state, payload), revision);
+      return NONE;
+    case CommandKind.leaseDeleteKeys:
+      state.deleteKeysOf(endingIn(state, payload), revision);
       return NONE;
     case CommandKind.leaseDrop:
       for (const life of decodeLeaseIncarnations(payload)) {
@@ -92,6 +95,9 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
 }
 
 const idsOf = (lives: readonly LeaseLife[]): bigint[] => lives.map(({ id }) => id);
+
+const endingIn = ({ table }: LeaseState, payload: Uint8Array): bigint[] =>
+  idsOf(decodeLeaseIncarnations(payload).filter((life) => table.isEnding(life)));
 
 /** F3: a lease that may have keys in other partitions is revoked in several steps, not by a single command. */
 const needsStagedRevocation = ({ partitions, revoking }: LeaseRecord): boolean => partitions.length > 0 || revoking;

@@ -47,6 +47,7 @@ const COMMANDS: Readonly<Record<keyof typeof CommandKind, Row>> = {
   leaseCut:                 ['write',      'none',  'refuses', 'exempt',  2],
   leaseExpireIncarnations:  ['write',      'none',  'refuses', 'exempt',  2],
   leaseDrop:                ['none',       'none',  'refuses', 'exempt',  2],
+  leaseDeleteKeys:          ['write',      'none',  'refuses', 'exempt',  'refuse'],
   leaseGrantExact:          ['none',       'fence', 'refuses', 'grows',   2],
   leaseGrantOwned:          ['none',       'fence', 'refuses', 'grows',   'refuse'],
   leaseRevokeChecked:       ['write',      'fence', 'refuses', 'exempt',  'refuse'],
