@@ -31,6 +31,13 @@ const demoPage = join('examples', 'dispatch', 'page');
 for (const file of readdirSync(demoPage))
   if (/\.(html|css)$/.test(file)) copyFileSync(join(demoPage, file), join('dist', demoPage, file));
 
+// Inline the AWS SDK's credential chain. Its ES modules let the bundler drop what is not used.
+const awsSdk = join('dist', 'src', 'net', 's3', 'aws-sdk.js');
+const resolve = { mainFields: ['module', 'main'], conditionNames: ['module', 'node', 'import', 'default'] };
+const chain = await rolldown({ input: awsSdk, platform: 'node', resolve });
+bundles.push(await chain.write({ file: awsSdk, format: 'esm', codeSplitting: false }));
+await chain.close();
+
 // Bundle the server, because loading six hundred modules would take half of its startup time. The bundle replaces its
 // entry module, so relative file paths still resolve.
 const server = join('dist', 'cli', 'kvd', 'main.js');
@@ -38,8 +45,9 @@ const bundle = await rolldown({
   input: server,
   platform: 'node',
   // These packages load native addons from their own directories. The OpenTelemetry SDK stays out so that only a
-  // member with tracing reads it; its API is bundled, because prom-client loads that anyway.
-  external: ['classic-level', 'snappy', /^@node-rs\//, /^@opentelemetry\/(?!api$)/],
+  // member with tracing reads it; its API is bundled, because prom-client loads that anyway. So do the AWS SDK and the
+  // proxy agents, which only some S3 targets need.
+  external: ['classic-level', 'snappy', /^@node-rs\//, /^@opentelemetry\/(?!api$)/, /\/aws-sdk\.js$/, /-proxy-agent$/],
 });
 const serverBundle = await bundle.write({
   file: server,

@@ -5,7 +5,7 @@ export const BACKUP_FLAGS = [
     'backup-target',
     'string',
     '',
-    'Write a continuous backup to this directory or s3://BUCKET/FOLDER. Set it on every member; one writes at a time. S3 credentials come from the AWS_* variables or ~/.aws/credentials.',
+    'Write a continuous backup to this directory or s3://BUCKET/FOLDER. Set it on every member; one writes at a time. S3 credentials come from the standard AWS credential chain.',
   ],
   ['backup-s3-endpoint', 'string', '', 'URL of the S3 server. Default: AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL.'],
   ['backup-encryption-key-file', 'string', '', 'Encrypt the backup with the first key in this file.'],

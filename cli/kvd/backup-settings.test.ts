@@ -5,7 +5,6 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { findCredentials } from '../../src/net/s3/credentials.js';
 import { issue } from '../../src/net/tls/issue.js';
 import { backupOf } from './backup-settings.js';
 
@@ -58,15 +57,14 @@ describe('the backup settings', () => {
     expect(await list(env)).toEqual([]);
   });
 
-  it("take credentials from the environment, or else from a file's profile", async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const env = { AWS_SHARED_CREDENTIALS_FILE: join(folder, 'file'), AWS_PROFILE: 'backup' };
-    await expect(read(S3, env)).rejects.toThrow('no S3 credentials');
-    const profile = (name: string) => `[${name}]\r\naws_access_key_id = ${name}\r\naws_secret_access_key=s=\r\n`;
-    writeFileSync(env.AWS_SHARED_CREDENTIALS_FILE, profile('backup') + profile('default'));
-    expect(await findCredentials(env)).toEqual({ accessKeyId: 'backup', secretAccessKey: 's=' });
-    expect(await findCredentials({ ...env, ...ENV })).toEqual({ accessKeyId: 'id', secretAccessKey: 'secret' });
-    await expect(findCredentials({ ...ENV, AWS_SESSION_TOKEN: 'a\nb' })).rejects.toThrow('contain whitespace');
+  it('check an access key and a proxy at once, but look for other credentials only when they are needed', async () => {
+    await expect(read(S3, { AWS_ACCESS_KEY_ID: 'id' })).rejects.toThrow('both an access key ID and a secret key');
+    await expect(read(S3, { ...ENV, AWS_SESSION_TOKEN: 'a\nb' })).rejects.toThrow('contain whitespace');
+    const remote = { ...S3, 'backup-s3-endpoint': 'http://127.0.0.2:1' };
+    await expect(read(remote, { ...ENV, HTTP_PROXY: 'socks5://user:secret@127.0.0.1' })).rejects.toThrow(
+      /^HTTP_PROXY must be an http or https URL$/,
+    );
+    const settings = await read(S3, {});
+    await expect(settings?.repository.catalogs(new AbortController().signal)).rejects.toThrow('no S3 credentials');
   });
 });

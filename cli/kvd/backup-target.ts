@@ -4,9 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { Repository } from '../../src/backup/repository/repository.js';
 import { DirectoryStore } from '../../src/disk/directory-store.js';
 import { ConfigError } from '../../src/errors.js';
-import { findCredentials } from '../../src/net/s3/credentials.js';
+import { credentialSource } from '../../src/net/s3/credentials.js';
+import { proxyOf, Transport } from '../../src/net/s3/transport.js';
 import type { ObjectStore } from '../../src/runtime/object-store.js';
-import { realRandom } from '../../src/runtime/real.js';
+import { realRandom, realTimers } from '../../src/runtime/real.js';
 import type { Environment } from '../../src/x509/system-store.js';
 import { keysInFile } from './encryption-key.js';
 
@@ -20,7 +21,7 @@ export interface TargetSettings {
   readonly endpointFlag: string;
 }
 
-/** Rejects with ConfigError. It does not contact the target. */
+/** Rejects with ConfigError. It contacts neither the target nor a token service, so a member starts without them. */
 export async function openTarget(settings: TargetSettings, env: Environment): Promise<Repository> {
   const keys = settings.keyFile === '' ? undefined : await keysInFile(settings.keyFile);
   return new Repository(await openStore(settings, env), { keys, random: realRandom });
@@ -46,10 +47,12 @@ async function openStore(
   const endpoint = new URL(text);
   const [, inHost] = /(?:^|\.)s3\.(?:dualstack\.)?([a-z]+(?:-[a-z]+)+-\d+)\./.exec(endpoint.hostname) ?? [];
   const region = inHost || env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1';
-  await findCredentials(env);
-  const ca = await caBundleOf(env);
+  // Report an invalid proxy variable now rather than at the first request.
+  proxyOf(endpoint, env);
+  const transport = new Transport(env, await caBundleOf(env));
+  const credentials = credentialSource(env, region, transport);
   const { S3Store } = await import('../../src/net/s3/s3-store.js');
-  return new S3Store({ endpoint, region, bucket, ca, credentials: () => findCredentials(env) }, names.join('/'));
+  return new S3Store({ endpoint, region, bucket, credentials, transport, timers: realTimers }, names.join('/'));
 }
 
 async function caBundleOf({ AWS_CA_BUNDLE: path }: Environment): Promise<string | undefined> {

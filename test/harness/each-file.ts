@@ -2,6 +2,7 @@
 
 import { afterAll } from 'vitest';
 import { limits } from '../../src/limits.js';
+import './no-aws.js';
 
 const usual = { ...limits };
 afterAll(() => void Object.assign(limits, usual));

@@ -8,5 +8,11 @@ const HANG_MS = 900_000;
 /** `folder` is the suite's folder in test/. */
 export const suiteConfig = (folder: string): ViteUserConfig =>
   defineConfig({
-    test: { include: [`test/${folder}/*.suite.ts`], maxWorkers: 1, testTimeout: HANG_MS, hookTimeout: HANG_MS },
+    test: {
+      include: [`test/${folder}/*.suite.ts`],
+      setupFiles: ['test/harness/no-aws.ts'],
+      maxWorkers: 1,
+      testTimeout: HANG_MS,
+      hookTimeout: HANG_MS,
+    },
   });

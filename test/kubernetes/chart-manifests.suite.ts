@@ -130,7 +130,7 @@ const MISTAKES: readonly [values: object, message: string][] = [
   [{ tls: { client: { enabled: true, existingSecret: 'a', issuerRef: { name: 'b' } } } }, 'conflict with'],
   [{ backup: { enabled: true } }, 'exactly one of'],
   [{ backup: { existingClaim: 'backups' } }, 'without backup.enabled'],
-  [{ backup: { enabled: true, s3: { url: 's3://bucket/a' } } }, 'needs credentials'],
+  [{ serviceAccount: { annotations: { a: 1 } } }, 'serviceAccount'],
   [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, 'selects the pods'],
   [{ extraArgs: ['--data-dir=/a'] }, 'must not contain --data-dir'],
   [{ extraArgs: ['--bootstrap-expect=1'] }, 'must not contain --bootstrap-expect'],
@@ -202,6 +202,15 @@ describe('the chart', () => {
     const manifests = await helm.template({}, '--kube-version=1.35.0');
     expect(manifests).toContain('--zone=$(POD_ZONE)');
     expect(parseAllDocuments(manifests).map((document) => document.get('kind'))).not.toContain('ClusterRole');
+  });
+
+  it('annotates the service account, and needs no Secret for a backup with a role', async () => {
+    const annotations = { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::111122223333:role/backup' };
+    const backup = { enabled: true, s3: { url: 's3://bucket/a', endpoint: 'https://s3.example.com' } };
+    await install('role', { backup, serviceAccount: { annotations } });
+    expect(await api.get('/api/v1/namespaces/role/serviceaccounts/hexkeep')).toMatchObject({
+      metadata: { annotations },
+    });
   });
 
   it('keeps the join token and the pod template when it is scaled', async () => {

@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { track } from '../harness/cleanup.js';
+import { NO_AWS } from '../harness/no-aws.js';
 import { ROOT } from '../harness/paths.js';
 
 export interface Outcome {
@@ -14,7 +15,10 @@ export interface Outcome {
 
 /** The process gets only `env`, so it sees none of this machine's AWS settings. */
 export function startKvctl(args: readonly string[], env = {}): { child: ChildProcess; ended: Promise<Outcome> } {
-  const child = spawn(process.execPath, [join(ROOT, 'dist/cli/kvctl.js'), ...args], { env, stdio: 'pipe' });
+  const child = spawn(process.execPath, [join(ROOT, 'dist/cli/kvctl.js'), ...args], {
+    env: { ...NO_AWS, ...env },
+    stdio: 'pipe',
+  });
   track(child);
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {

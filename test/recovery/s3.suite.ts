@@ -10,6 +10,8 @@ import { KVService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { elements, S3Client, type S3Options } from '../../src/net/s3/s3-client.js';
 import { S3Store } from '../../src/net/s3/s3-store.js';
+import { Transport } from '../../src/net/s3/transport.js';
+import { realTimers } from '../../src/runtime/real.js';
 import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
 import { Cluster } from '../harness/cluster.js';
 import type { Member } from '../harness/member.js';
@@ -41,7 +43,8 @@ beforeAll(async () => {
   const exited = once(server, 'exit');
   stopServer = () => Promise.all([server.kill('SIGKILL'), exited]);
   const endpoint = new URL(`http://127.0.0.1:${ports[0]}`);
-  options = { endpoint, region: 'us-east-1', bucket: 'backups', credentials: async () => credentials };
+  const access = { credentials: async () => credentials, transport: new Transport(), timers: realTimers };
+  options = { endpoint, region: 'us-east-1', bucket: 'backups', ...access };
   const createBucket = () => new S3Client(options).send({ method: 'PUT', key: '' }, signal).catch(() => undefined);
   await until('SeaweedFS to create the bucket', createBucket, 120_000, 500);
 });

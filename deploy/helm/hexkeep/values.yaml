@@ -99,6 +99,7 @@ backup:
     url: ''
     endpoint: ''
     # A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, if needed, AWS_REGION.
+    # Leave it empty to use the role of the service account, the pod or the node.
     existingSecret: ''
   # A PersistentVolumeClaim that all pods can mount (ReadWriteMany).
   existingClaim: ''
@@ -109,6 +110,10 @@ backup:
 
 service:
   type: ClusterIP
+  annotations: {}
+
+serviceAccount:
+  # For example eks.amazonaws.com/role-arn, which gives the backup an IAM role.
   annotations: {}
 
 networkPolicy:

@@ -222,7 +222,7 @@ export class BackupWriter {
     // A clock that is wrong on this machine alone must not expire the backup, so the log's own time counts too.
     const cutoffMs = Math.min(nowMs, progressOf(catalog.segments)) - retentionMs;
     const old = new Set([...(retentionMs === 0 ? [] : expired(catalog, cutoffMs)), ...catalog.merged].map(keyOf));
-    for (const key of old) await store.remove(key, signal);
+    await this.#remove(old, signal);
     this.#startFullIfDue(catalog, fullsWritten);
     const isUsable = (key: string): boolean => !old.has(key) && !this.#damaged.has(`${store.location}/${key}`);
     for (const group of mergeGroups(catalog, isUsable)) {
@@ -231,6 +231,16 @@ export class BackupWriter {
     if (runtime.clock.monotonicMs() < this.#nextSweepMs) return;
     this.#nextSweepMs = runtime.clock.monotonicMs() + backupLimits.unfinishedMsMax;
     await store.removeUnfinished(`${history}/`, nowMs - backupLimits.unfinishedMsMax, signal);
+  }
+
+  /** Credentials that may not delete are a usual protection of a backup, so a failure ends only the removals. */
+  async #remove(keys: Iterable<string>, signal: AbortSignal): Promise<void> {
+    try {
+      for (const key of keys) await this.#options.repository.store.remove(key, signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      this.#options.onFailure('maintenance', error);
+    }
   }
 
   /** Whether a newer run has grown between two rounds. One that has stopped is no reason to pause. */

@@ -119,6 +119,20 @@ describe('the backup runner', () => {
     expect((await restore({})).revision).toBeGreaterThan(900);
   });
 
+  it('takes full snapshots and merges segments although the target refuses deletions', async () => {
+    const { world, cluster, store, start, catalog, restore } = scene(2_000);
+    store.before = (operation) => {
+      if (operation === 'remove') throw new StoreError('access denied');
+    };
+    const { stats } = start({ fullIntervalMs: 5 * MINUTE, retentionMs: MINUTE });
+    await world.advance(18 * MINUTE);
+    const { ranges, log } = await catalog();
+    expect(ranges).toHaveLength(4);
+    expect(log.length).toBeLessThan(cluster.revision / 4);
+    expect(stats.failures).toEqual({ log: 0, full: 0, maintenance: expect.toSatisfy((count: number) => count > 0) });
+    expect((await restore({})).revision).toBeGreaterThan(cluster.revision - 3);
+  });
+
   it('records compacted history as a gap, and continues from a new snapshot', async () => {
     const { world, cluster, start, catalog, restore } = scene();
     const first = start();

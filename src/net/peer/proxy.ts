@@ -12,7 +12,8 @@ function isExcepted(host: string, exceptions: string): boolean {
   return parts.some((part) => part !== '' && (host.endsWith(part) || isWithin(host, part)));
 }
 
-function isWithin(host: string, network: string): boolean {
+/** Whether `host` is an address in the CIDR range `network`. False if either is something else. */
+export function isWithin(host: string, network: string): boolean {
   const [address = '', bits = ''] = network.split('/');
   const family = isIP(address);
   if (family === 0 || family !== isIP(host) || !/^\d{1,3}$/.test(bits) || Number(bits) > (family === 4 ? 32 : 128))

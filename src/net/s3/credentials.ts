@@ -1,15 +1,42 @@
-// Finds S3 credentials where the AWS tools keep them. It never asks a metadata service.
+// Finds S3 credentials as the AWS tools do, and renews temporary ones. The AWS SDK is loaded only if the environment has
+// no access key.
 
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { ConfigError } from '../../errors.js';
+import { ConfigError, messageOf } from '../../errors.js';
+import { StoreError } from '../../runtime/object-store.js';
+import { escapeControlCharacters } from '../../terminal-text.js';
 import type { Environment } from '../../x509/system-store.js';
+import type { Transport } from './transport.js';
 
 export interface S3Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken?: string;
 }
+
+/** Rejects with ConfigError if no source has ever had credentials, and with StoreError if a source fails. */
+export type CredentialSource = () => Promise<S3Credentials>;
+
+interface Found {
+  readonly credentials: S3Credentials;
+  /** On the wall clock. Undefined if the source does not say, as a file that another program rewrites. */
+  readonly expiresMs: number | undefined;
+}
+
+/** The parts of the SDK's HTTP request that its token clients set. */
+interface SdkRequest {
+  readonly protocol: string;
+  readonly hostname: string;
+  readonly port?: number;
+  readonly path: string;
+  readonly query?: Record<string, string>;
+  readonly method: string;
+  readonly headers: Record<string, string>;
+  readonly body?: Uint8Array | string;
+}
+
+const REUSE_MS = 60_000;
+const RENEW_BEFORE_EXPIRY_MS = 5 * 60_000;
+const MESSAGE_CHARACTERS_MAX = 300;
 
 function checked(from: string, id = '', secret = '', token = ''): S3Credentials {
   if (id === '' || secret === '') throw new ConfigError(`${from}: both an access key ID and a secret key are needed`);
@@ -20,29 +47,61 @@ function checked(from: string, id = '', secret = '', token = ''): S3Credentials 
   return { accessKeyId: id, secretAccessKey: secret, ...(token !== '' && { sessionToken: token }) };
 }
 
-function profileIn(text: string, profile: string): Map<string, string> {
-  const values = new Map<string, string>();
-  let section = '';
-  for (const line of text.split('\n').map((each) => each.trim())) {
-    section = /^\[\s*(.*?)\s*\]/.exec(line)?.[1] ?? section;
-    const [, name, value = ''] = /^(\w+)\s*=\s*(.*)$/.exec(line) ?? [];
-    if (section === profile && name !== undefined) values.set(name.toLowerCase(), value);
-  }
-  return values;
+/**
+ * An access key in `env` takes precedence, as in the AWS CLI; the SDK would prefer AWS_PROFILE. The other sources are
+ * configured by the environment of the process. Throws ConfigError for an invalid key, and contacts nothing.
+ */
+export function credentialSource(env: Environment, region: string, transport: Transport): CredentialSource {
+  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token } = env;
+  if (!id && !secret) return renewing(() => fromChain(region, transport));
+  const credentials = checked('AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY', id, secret, token);
+  return async () => credentials;
 }
 
-/** The environment takes precedence over the shared credentials file. Rejects with a ConfigError that has no secret. */
-export async function findCredentials(env: Environment): Promise<S3Credentials> {
-  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token } = env;
-  if (id || secret) return checked('AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY', id, secret, token);
-  const path = env['AWS_SHARED_CREDENTIALS_FILE'] || join(env['HOME'] || '/', '.aws/credentials');
-  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+function renewing(find: () => Promise<Found>): CredentialSource {
+  let last: Found | undefined;
+  let askedAtMs = 0;
+  let finding: Promise<S3Credentials> | undefined;
+  const leftMs = (): number => (last?.expiresMs ?? 0) - Date.now();
+  const renew = async (): Promise<S3Credentials> => {
+    try {
+      last = await find();
+    } catch (error) {
+      if (last === undefined) throw error;
+      // An outage of the token service is harmless while the previous credentials are valid.
+      if (leftMs() <= 0) throw new StoreError(messageOf(error));
+    }
+    askedAtMs = performance.now();
+    return last.credentials;
+  };
+  return async () => {
+    const isRecent = performance.now() - askedAtMs < REUSE_MS && (last?.expiresMs === undefined || leftMs() > 0);
+    if (last !== undefined && (isRecent || leftMs() > RENEW_BEFORE_EXPIRY_MS)) return last.credentials;
+    finding ??= renew().finally(() => {
+      finding = undefined;
+    });
+    return finding;
+  };
+}
+
+/** Uses a new chain each time, because a chain never reads a changed credentials file again. */
+async function fromChain(region: string, transport: Transport): Promise<Found> {
+  const { defaultProvider } = await import('./aws-sdk.js');
+  // Requests to STS and SSO need the same proxy and CA as those to S3. Metadata services are contacted directly.
+  const handle = async ({ protocol, hostname, port, path, query, ...rest }: SdkRequest) => {
+    const search = String(new URLSearchParams(query)).replaceAll('+', '%20');
+    const url = `${protocol}//${hostname}${port ? `:${port}` : ''}${path}${search && `?${search}`}`;
+    const { status, headers, body } = await transport.send({ ...rest, url });
+    return { response: { statusCode: status, headers, body } };
+  };
+  const options = { ignoreCache: true, clientConfig: { requestHandler: { handle } }, parentClientConfig: { region } };
+  const found = await defaultProvider(options)().catch((error: unknown) => {
+    const message = escapeControlCharacters(messageOf(error).slice(0, MESSAGE_CHARACTERS_MAX));
+    if (!message.includes('from any providers')) throw new StoreError(`cannot get S3 credentials: ${message}`);
     throw new ConfigError(
-      `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or provide ${path} (${error.code})`,
+      'no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or provide a profile in ~/.aws, a web identity token, or a container or instance role',
     );
   });
-  const profile = env['AWS_PROFILE'] || 'default';
-  const values = profileIn(text, profile);
-  const found = ['aws_access_key_id', 'aws_secret_access_key', 'aws_session_token'].map((name) => values.get(name));
-  return checked(`profile ${profile} in ${path}`, ...found);
+  const credentials = checked('the AWS credential chain', found.accessKeyId, found.secretAccessKey, found.sessionToken);
+  return { credentials, expiresMs: found.expiration?.getTime() };
 }

@@ -1,23 +1,23 @@
 // Signed S3 requests to one bucket, with retries. Requests and responses are held in memory, so callers bound their size.
 
 import { createHash } from 'node:crypto';
-import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
 import { AwsV4Signer } from 'aws4fetch';
 import { MissingObjectError, StoreError } from '../../runtime/object-store.js';
+import type { Timers } from '../../runtime/ports.js';
+import { sleep } from '../../runtime/sleep.js';
 import { escapeControlCharacters } from '../../terminal-text.js';
-import { pause } from '../../timer.js';
-import type { S3Credentials } from './credentials.js';
+import type { CredentialSource, S3Credentials } from './credentials.js';
+import type { HttpResponse, Transport } from './transport.js';
 
 export interface S3Options {
   /** Buckets are addressed by path. */
   readonly endpoint: URL;
   readonly region: string;
   readonly bucket: string;
-  /** CA certificates in PEM. They replace the default ones. */
-  readonly ca?: string | undefined;
-  /** Called again every minute, because temporary credentials are replaced. */
-  readonly credentials: () => Promise<S3Credentials>;
+  readonly credentials: CredentialSource;
+  readonly transport: Transport;
+  /** For the pauses between attempts. */
+  readonly timers: Timers;
 }
 
 export interface S3Request {
@@ -29,18 +29,15 @@ export interface S3Request {
   readonly body?: Uint8Array;
 }
 
-export interface S3Response {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly body: Buffer;
-}
-
-const ATTEMPTS_MAX = 3;
-const RETRY_MS = 100;
-/** A request fails if its connection is silent for this long. */
-const SILENCE_MS_MAX = 20_000;
-const CREDENTIALS_REUSE_MS = 60_000;
-const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
+/** How long a request is retried while the server asks its clients to slow down. */
+const THROTTLED_MS_MAX = 5 * 60_000;
+/** The same for other server errors and lost connections. */
+const FAILING_MS_MAX = 30_000;
+/** The same until the first request has succeeded, so that a wrong endpoint is reported at once. */
+const FIRST_CONTACT_MS_MAX = 300;
+const PAUSE_MS_MIN = 100;
+const PAUSE_MS_MAX = 10_000;
+const SIGNING_KEYS_MAX = 16;
 const MESSAGE_CHARACTERS_MAX = 300;
 
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
@@ -58,27 +55,31 @@ export const textOf = (xml: string, name: string): string =>
 export class S3Client {
   readonly #options: S3Options;
   readonly #signingKeys = new Map<string, ArrayBuffer>();
-  #credentials: { readonly value: S3Credentials; readonly atMs: number } | undefined;
+  #hasSucceeded = false;
 
   constructor(options: S3Options) {
     this.#options = options;
   }
 
-  /** Rejects with StoreError. Server errors and lost connections are retried first. */
-  async send(request: S3Request, signal: AbortSignal): Promise<S3Response> {
-    const { endpoint, bucket } = this.#options;
+  /** Rejects with StoreError. Throttling, server errors and lost connections are retried first. */
+  async send(request: S3Request, signal: AbortSignal): Promise<HttpResponse> {
+    const { endpoint, bucket, timers } = this.#options;
     const what = `${request.method} s3://${bucket}/${request.key} at ${endpoint.origin}`;
-    for (let attempt = 1; ; attempt++) {
+    const spentMs = { throttled: 0, failing: 0 };
+    for (let backoffMs = PAUSE_MS_MIN; ; backoffMs = Math.min(2 * backoffMs, PAUSE_MS_MAX)) {
       signal.throwIfAborted();
-      const credentials = await this.#currentCredentials();
+      const credentials = await this.#credentials(signal);
+      const startMs = performance.now();
       const response = await this.#attempt(request, credentials, signal).catch((error: NodeJS.ErrnoException) => error);
       signal.throwIfAborted();
       let problem: string;
+      let isThrottled = false;
       if (response instanceof Error) problem = response.message || String(response.code);
       else {
         const { status, body } = response;
         // The completion of a multipart upload can fail after its status 200 has been sent.
         const xml = status >= 300 || request.method === 'POST' ? String(body) : '';
+        this.#hasSucceeded ||= status < 300;
         if (status < 300 && !xml.includes('<Error>')) return response;
         const code = textOf(xml, 'Code');
         // An empty object has no range, and some servers report the deletion of an absent object as an error.
@@ -86,51 +87,50 @@ export class S3Client {
         if (isHarmless) return { ...response, body: Buffer.alloc(0) };
         if (code === 'NoSuchKey') throw new MissingObjectError(`s3://${bucket}/${request.key} does not exist`);
         problem = withoutSecrets(`HTTP ${status} ${code} ${textOf(xml, 'Message')}`.trim(), credentials);
-        const isTransient = status < 300 || status >= 500 || status === 429 || code === 'RequestTimeout';
+        isThrottled = status === 429 || code === 'SlowDown';
+        const isTransient = isThrottled || status < 300 || status >= 500 || code === 'RequestTimeout';
         if (!isTransient) throw new StoreError(`${what} failed: ${problem}`);
       }
-      if (attempt === ATTEMPTS_MAX) throw new StoreError(`${what} failed: ${problem}`);
-      await pause(RETRY_MS * attempt);
+      const kind = isThrottled ? 'throttled' : 'failing';
+      const failingMsMax = this.#hasSucceeded ? FAILING_MS_MAX : FIRST_CONTACT_MS_MAX;
+      // A request is repeated at least once, even if its first attempt has used up the time.
+      if (spentMs[kind] >= (isThrottled ? THROTTLED_MS_MAX : failingMsMax))
+        throw new StoreError(`${what} failed: ${problem}`);
+      // The jitter keeps the clients of a throttled bucket from retrying in step.
+      const pauseMs = backoffMs * (1 - Math.random() / 2);
+      spentMs[kind] += performance.now() - startMs + pauseMs;
+      await sleep(timers, pauseMs, signal);
     }
   }
 
-  async #currentCredentials(): Promise<S3Credentials> {
-    const nowMs = performance.now();
-    if (this.#credentials === undefined || nowMs - this.#credentials.atMs > CREDENTIALS_REUSE_MS) {
-      this.#credentials = { value: await this.#options.credentials(), atMs: nowMs };
-      this.#signingKeys.clear();
-    }
-    return this.#credentials.value;
+  /** Other requests share the lookup, so an abort ends only the wait for it. */
+  #credentials(signal: AbortSignal): Promise<S3Credentials> {
+    return new Promise((resolve, reject) => {
+      const onAbort = (): void => reject(signal.reason);
+      signal.addEventListener('abort', onAbort);
+      const found = this.#options.credentials().then(resolve, reject);
+      void found.finally(() => signal.removeEventListener('abort', onAbort));
+    });
   }
 
-  async #attempt(request: S3Request, credentials: S3Credentials, signal: AbortSignal): Promise<S3Response> {
-    const { endpoint, bucket, region, ca } = this.#options;
+  async #attempt(request: S3Request, credentials: S3Credentials, signal: AbortSignal): Promise<HttpResponse> {
+    const { endpoint, bucket, region, transport } = this.#options;
     const { method, key, query = {}, body = Buffer.alloc(0) } = request;
     const path = [bucket, ...(key === '' ? [] : key.split('/'))].map(encodeURIComponent).join('/');
     const search = Object.entries(query).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
     const url = `${endpoint.href.replace(/\/$/, '')}/${path}${search.length > 0 ? `?${search.join('&')}` : ''}`;
     // The server verifies this hash, so a body that is damaged on the way is not stored.
     const given = { ...request.headers, 'x-amz-content-sha256': createHash('sha256').update(body).digest('hex') };
+    // A bucket with Object Lock requires a checksum header too, and this is the one that every S3 server knows.
+    const checksum = method === 'PUT' ? { 'content-md5': createHash('md5').update(body).digest('base64') } : {};
+    if (this.#signingKeys.size >= SIGNING_KEYS_MAX) this.#signingKeys.clear();
     const signing = { ...credentials, service: 's3', region, cache: this.#signingKeys };
-    const signed = await new AwsV4Signer({ ...signing, method, url, headers: given }).sign();
+    const signed = await new AwsV4Signer({ ...signing, method, url, headers: { ...given, ...checksum } }).sign();
     const headers: Record<string, string> = method === 'GET' ? {} : { 'content-length': String(body.length) };
     signed.headers.forEach((value: string, name: string) => {
       headers[name] = value;
     });
-    const send = endpoint.protocol === 'https:' ? httpsRequest : httpRequest;
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const outgoing = send(url, { method, headers, signal, timeout: SILENCE_MS_MAX, ...(ca && { ca }) }, resolve);
-      outgoing.on('timeout', () => outgoing.destroy(new Error(`no response for ${SILENCE_MS_MAX / 1_000} s`)));
-      outgoing.on('error', reject).end(body);
-    });
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    for await (const chunk of response) {
-      bytes += chunk.length;
-      if (bytes > RESPONSE_BYTES_MAX) throw new Error('the response is too large');
-      chunks.push(chunk);
-    }
-    return { status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks) };
+    return transport.send({ url, method, headers, body }, signal);
   }
 }
 

@@ -1,26 +1,51 @@
 // How the S3 target handles responses that a real server rarely sends. test/recovery/s3.suite.ts uses a real one.
 
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Timers } from '../../runtime/ports.js';
+import { realTimers } from '../../runtime/real.js';
 import { S3Store } from './s3-store.js';
+import { Transport } from './transport.js';
 
 const { signal } = new AbortController();
 const credentials = { accessKeyId: 'the-id', secretAccessKey: 'the-secret', sessionToken: 'the-token' };
 
-/** A store whose server sends these responses in order, and the requests that it has received. */
+const SLOW_DOWN = [503, '<Error><Code>SlowDown</Code></Error>'] as const;
+const BEGUN = [200, '<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>'] as const;
+
+/** A store whose server sends these responses in order, and then repeats the last. Its pauses take no time. */
 async function scripted(...responses: (readonly [status: number, body: string])[]) {
   const requests: string[] = [];
+  /** For each upload, whether its Content-MD5 was correct. */
+  const checksums: boolean[] = [];
   const server = createServer((request, response) => {
-    const [status, body] = responses[requests.push(`${request.method} ${request.url}`) - 1] ?? [500, ''];
-    request.resume().on('end', () => response.writeHead(status, { etag: '"1"' }).end(body));
+    const count = requests.push(`${request.method} ${request.url}`);
+    const [status, body] = responses[Math.min(count, responses.length) - 1] ?? [500, ''];
+    const md5 = createHash('md5');
+    request.on('data', (chunk: Buffer) => md5.update(chunk));
+    request.on('end', () => {
+      if (request.method === 'PUT') checksums.push(request.headers['content-md5'] === md5.digest('base64'));
+      response.writeHead(status, { etag: '"1"' }).end(body);
+    });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => server.close().closeAllConnections());
   const endpoint = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  const store = new S3Store({ endpoint, region: 'r', bucket: 'b', credentials: async () => credentials }, 'f');
-  return { store, requests };
+  const pauses = { totalMs: 0, delayMs: 0, onPause: (): void => {} };
+  const timers: Timers = {
+    ...realTimers,
+    after: (ms, fn) => {
+      pauses.totalMs += ms;
+      queueMicrotask(pauses.onPause);
+      return realTimers.after(pauses.delayMs, fn);
+    },
+  };
+  const access = { credentials: async () => credentials, transport: new Transport(), timers };
+  const store = new S3Store({ endpoint, region: 'r', bucket: 'b', ...access }, 'f');
+  return { store, requests, checksums, pauses };
 }
 
 describe('the S3 store', () => {
@@ -68,10 +93,50 @@ describe('the S3 store', () => {
   });
 
   it('aborts an upload whose completion fails with status 200', async () => {
-    const begun = '<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>';
     const failed = [200, '<Error><Code>InternalError</Code></Error>'] as const;
-    const { store, requests } = await scripted([200, begun], [200, ''], [200, ''], failed, failed, failed, [204, '']);
+    const { store, requests } = await scripted(BEGUN, [200, ''], [200, ''], failed);
     await expect(store.put('k', [Buffer.alloc(9 * 2 ** 20)], signal)).rejects.toThrow('InternalError');
     expect(requests.at(-1)).toBe('DELETE /b/f/k?uploadId=u');
+  });
+
+  it('sends the checksum that Object Lock requires with every object and every part', async () => {
+    const { store, checksums } = await scripted([200, ''], BEGUN, [200, '']);
+    await store.put('small', [Buffer.from('x')], signal);
+    await store.put('large', [Buffer.alloc(9 * 2 ** 20, 1)], signal);
+    expect(checksums).toEqual([true, true, true]);
+  });
+
+  it('outlasts minutes of SlowDown, and a server error after them', async () => {
+    const { store, pauses } = await scripted(...Array(33).fill(SLOW_DOWN), [500, ''], [200, 'data']);
+    expect(String((await store.get('k', signal).next()).value)).toBe('data');
+    expect(pauses.totalMs).toBeGreaterThan(120_000);
+  });
+
+  it.each([
+    ['throttling', [SLOW_DOWN], 290_000, 310_000],
+    ['status 429', [[429, '']], 290_000, 310_000],
+    [
+      'errors of a server that has worked',
+      [
+        [204, ''],
+        [500, ''],
+      ],
+      25_000,
+      40_000,
+    ],
+    ['errors of a server that has never worked', [[500, '']], 50, 1_000],
+  ] as const)('gives up after a limited time of %s', async (_, responses, msMin, msMax) => {
+    const { store, pauses } = await scripted(...responses);
+    await expect(store.remove('a', signal).then(() => store.remove('b', signal))).rejects.toThrow('failed: HTTP');
+    expect(pauses.totalMs).toBeGreaterThan(msMin);
+    expect(pauses.totalMs).toBeLessThan(msMax);
+  });
+
+  it('ends a pause when it is aborted', async () => {
+    const { store, requests, pauses } = await scripted(SLOW_DOWN);
+    const stop = new AbortController();
+    Object.assign(pauses, { delayMs: 3_600_000, onPause: () => stop.abort(new Error('stopped')) });
+    await expect(store.remove('k', stop.signal)).rejects.toThrow('stopped');
+    expect(requests).toHaveLength(1);
   });
 });

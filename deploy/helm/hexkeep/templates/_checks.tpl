@@ -36,9 +36,6 @@
 {{- if and (not .enabled) (or .s3.url .existingClaim) -}}
 {{- fail "no backup is written without backup.enabled=true: set it, or remove backup.s3.url and backup.existingClaim" -}}
 {{- end -}}
-{{- if and .s3.url (not (or .s3.existingSecret $.Values.extraEnv)) -}}
-{{- fail "backup.s3.url needs credentials in backup.s3.existingSecret or extraEnv" -}}
-{{- end -}}
 {{- end -}}
 
 {{- if and .Values.networkPolicy.clients (not .Values.networkPolicy.enabled) -}}

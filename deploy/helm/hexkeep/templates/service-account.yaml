@@ -2,6 +2,10 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- include "hexkeep.metadata" (list . "") | nindent 2 }}
+  {{- with (.Values.serviceAccount).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 automountServiceAccountToken: false
 {{- if eq (include "hexkeep.zoneFrom" .) "node" }}
 {{- $role := printf "hexkeep:%s:%s" .Release.Namespace (include "hexkeep.fullname" .) }}

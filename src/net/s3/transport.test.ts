@@ -1,0 +1,70 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import { type AddressInfo, connect, type Socket } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { issue } from '../tls/issue.js';
+import { proxyOf, Transport } from './transport.js';
+
+/** On loopback, but not one of the addresses that always bypass the proxy. */
+const HOST = '127.0.0.2';
+
+async function listen(server: Server, host: string): Promise<number> {
+  const sockets: Socket[] = [];
+  server.on('connection', (socket) => sockets.push(socket.on('error', () => {})));
+  await once(server.listen(0, host), 'listening');
+  onTestFinished(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  return (server.address() as AddressInfo).port;
+}
+
+it.each([
+  ['https://s3.example.com', '', true],
+  ['https://s3.example.com', 'a, example.com', false],
+  ['https://s3.example.com', '.example.com', false],
+  ['https://s3.example.com', '*.EXAMPLE.com', false],
+  ['https://s3.example.com', 'ample.com', true],
+  ['https://s3.example.com', 's3.example.com:443', false],
+  ['https://s3.example.com', 's3.example.com:9000', true],
+  ['https://s3.example.com', '*', false],
+  ['https://10.1.2.3:9000', '10.0.0.0/8', false],
+  ['https://[fd00::1]', 'fd00::1', false],
+  ['https://localhost:9000', '', false],
+  ['http://s3.example.com', '', false],
+])('selects HTTPS_PROXY for %s with NO_PROXY=%s: %s', (url, NO_PROXY, isProxied) => {
+  const proxy = proxyOf(new URL(url), { HTTPS_PROXY: 'proxy:3128', NO_PROXY });
+  expect(proxy?.href).toBe(isProxied ? 'http://proxy:3128/' : undefined);
+});
+
+it('reuses one tunnel through the proxy, and verifies the server behind it', async () => {
+  const valid = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) };
+  const ca = issue({ ...valid, commonName: 'CA', usages: ['ca'] });
+  const certificate = issue({ ...valid, commonName: 's3', hosts: [HOST], usages: ['server'] }, ca);
+  const port = await listen(
+    createSecureServer(certificate, (_, response) => response.end('data')),
+    HOST,
+  );
+  const tunnels: string[] = [];
+  const proxy = createServer().on('connect', ({ url, headers }, client: Socket) => {
+    tunnels.push(`${url} ${headers['proxy-authorization']}`);
+    const server = connect(port, HOST, () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
+    client.pipe(server.on('error', () => {})).pipe(client);
+  });
+  const env = { https_proxy: `http://user:p%40ss@127.0.0.1:${await listen(proxy, '127.0.0.1')}` };
+  const request = { url: `https://${HOST}:${port}/`, method: 'GET', headers: {} };
+  const transport = new Transport(env, ca.cert);
+  for (let i = 0; i < 2; i++) expect(String((await transport.send(request)).body)).toBe('data');
+  expect(tunnels).toEqual([`${HOST}:${port} Basic ${btoa('user:p@ss')}`]);
+  await expect(new Transport(env).send(request)).rejects.toThrow('unable to verify the first certificate');
+});
+
+it('stops waiting for a silent proxy when it is aborted', async () => {
+  const stop = new AbortController();
+  const port = await listen(createServer(), HOST);
+  const proxy = createServer().on('connect', () => stop.abort(new Error('stopped')));
+  const transport = new Transport({ HTTPS_PROXY: `127.0.0.1:${await listen(proxy, '127.0.0.1')}` });
+  const request = { url: `https://${HOST}:${port}/`, method: 'GET', headers: {} };
+  await expect(transport.send(request, stop.signal)).rejects.toThrow('stopped');
+});

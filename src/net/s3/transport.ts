@@ -1,0 +1,99 @@
+// One HTTP request to an S3 server or a token service, directly or through the proxy that the environment names.
+
+import { type Agent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { ConfigError } from '../../errors.js';
+import type { Environment } from '../../x509/system-store.js';
+import { isWithin } from '../peer/proxy.js';
+
+export interface HttpRequest {
+  readonly url: string;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array | string | undefined;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+}
+
+/** A request fails if its connection is silent for this long. */
+const SILENCE_MS_MAX = 20_000;
+const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
+/** A proxy would take these for its own machine. */
+const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1'];
+
+/** An entry of NO_PROXY is `*`, a CIDR range, or a host with its subdomains and an optional port. */
+function bypassesProxy(url: URL, env: Environment): boolean {
+  const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+  const port = url.port || (url.protocol === 'https:' ? '443' : '80');
+  const names = [host, url.hostname, `${url.hostname}:${port}`];
+  const entries = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().match(/[^\s,]+/g) ?? [];
+  const matches = (entry: string): boolean =>
+    entry === '*' || isWithin(host, entry) || names.some((name) => `.${name}`.endsWith(entry.replace(/^\*?\.?/, '.')));
+  return LOCAL_HOSTS.includes(host) || entries.some(matches);
+}
+
+/** Returns undefined for a direct connection. Throws a ConfigError that omits the URL, which may have a password. */
+export function proxyOf(url: URL, env: Environment): URL | undefined {
+  const lower = `${url.protocol.slice(0, -1)}_proxy`;
+  const name = env[lower] ? lower : lower.toUpperCase();
+  const value = env[name];
+  if (!value || bypassesProxy(url, env)) return undefined;
+  const text = value.includes('://') ? value : `http://${value}`;
+  if (!/^https?:/i.test(text) || !URL.canParse(text)) throw new ConfigError(`${name} must be an http or https URL`);
+  return new URL(text);
+}
+
+export class Transport {
+  readonly #env: Environment;
+  readonly #trust: { readonly ca?: string };
+  /** By the protocol of the target, which selects the proxy. */
+  readonly #agents = new Map<string, Promise<Agent>>();
+
+  /** `ca` has certificates in PEM, which replace the default ones. */
+  constructor(env: Environment = {}, ca?: string) {
+    this.#env = env;
+    this.#trust = ca ? { ca } : {};
+  }
+
+  /** Resolves for any status. The response is held in memory. */
+  async send({ url, method, headers, body }: HttpRequest, signal?: AbortSignal): Promise<HttpResponse> {
+    const target = new URL(url);
+    const agent = await this.#agentFor(target);
+    const send = target.protocol === 'https:' ? httpsRequest : httpRequest;
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const options = { method, headers, agent, timeout: SILENCE_MS_MAX, ...(signal && { signal }), ...this.#trust };
+      const outgoing = send(url, options, resolve);
+      // A request that waits for its tunnel does not report the abort until the proxy responds.
+      const onAbort = (): void => reject(signal?.reason);
+      signal?.addEventListener('abort', onAbort);
+      outgoing.on('close', () => signal?.removeEventListener('abort', onAbort));
+      outgoing.on('timeout', () => outgoing.destroy(new Error(`no response for ${SILENCE_MS_MAX / 1_000} s`)));
+      outgoing.on('error', reject).end(body);
+    });
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    for await (const chunk of response) {
+      bytes += chunk.length;
+      if (bytes > RESPONSE_BYTES_MAX) throw new Error('the response is too large');
+      chunks.push(chunk);
+    }
+    return { status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks) };
+  }
+
+  #agentFor(target: URL): Promise<Agent> | undefined {
+    const proxy = proxyOf(target, this.#env);
+    if (proxy === undefined) return undefined;
+    const options = { keepAlive: true, timeout: SILENCE_MS_MAX, ...this.#trust };
+    const create = async (): Promise<Agent> =>
+      target.protocol === 'https:'
+        ? new (await import('https-proxy-agent')).HttpsProxyAgent(proxy, options)
+        : new (await import('http-proxy-agent')).HttpProxyAgent(proxy, options);
+    const agent = this.#agents.get(target.protocol) ?? create();
+    this.#agents.set(target.protocol, agent);
+    return agent;
+  }
+}
