@@ -43,6 +43,7 @@ export const features = {
   abandonedRevisions: { since: 6, name: 'storing the revisions that a restore has skipped' },
   deferredReads: { since: 6, name: 'omitting large reads from idempotency records' },
   homeKeyDeletion: { since: 6, name: "deleting a lease's keys before its record" },
+  standbyDivergence: { since: 6, name: "recording that a standby's source has gone back" },
   storedVersion: { since: 6, name: 'storing the cluster version' },
 } as const satisfies Record<string, Feature>;
 

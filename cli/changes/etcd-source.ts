@@ -42,7 +42,7 @@ export function etcdSource(
   const untilClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closing.signal]);
   return {
     base: (signal) => base(client, untilClosed(signal)),
-    follow: (after, signal) => new Follower(client, after).run(untilClosed(signal)),
+    follow: (after, signal, beforeResume) => new Follower(client, after).run(untilClosed(signal), beforeResume),
     status: async (signal) => {
       const revision = await client.revision(signal);
       return { clusterId: client.clusterId, revision };
@@ -102,11 +102,14 @@ class Follower {
     return Math.max(1, this.#after);
   }
 
-  async *run(signal: AbortSignal): AsyncGenerator<ChangeBatch, void, void> {
+  async *run(signal: AbortSignal, beforeResume?: () => Promise<unknown>): AsyncGenerator<ChangeBatch, void, void> {
     for (let failures = 0; !signal.aborted; ) {
       const ending = new AbortController();
       try {
-        if (failures > 0) await pause(this.#client.connection.environment, RETRY_PAUSE_MS, signal);
+        if (failures > 0) {
+          await pause(this.#client.connection.environment, RETRY_PAUSE_MS, signal);
+          await beforeResume?.();
+        }
         for await (const batch of this.#watch(AbortSignal.any([signal, ending.signal]))) {
           failures = 0;
           yield batch;

@@ -59,7 +59,11 @@ class RemoteSource implements ChangeSource {
     }
   }
 
-  async *follow(from: number, given: AbortSignal): AsyncGenerator<ChangeBatch, void, void> {
+  async *follow(
+    from: number,
+    given: AbortSignal,
+    beforeResume?: () => Promise<unknown>,
+  ): AsyncGenerator<ChangeBatch, void, void> {
     const signal = AbortSignal.any([given, this.#closing.signal]);
     let after = from;
     for (let failures = 0; !signal.aborted; ) {
@@ -67,6 +71,7 @@ class RemoteSource implements ChangeSource {
         if (failures > 0) await pause(this.#connection.environment, RETRY_PAUSE_MS, signal);
         // This request has a deadline, so it fails if no endpoint is reachable. It also renews an expired token.
         await this.status(signal);
+        if (failures > 0) await beforeResume?.();
         const request = { ...this.#identity, after };
         for await (const bytes of this.#messages(ChangesService.follow, request, signal, SILENCE_MS_MAX)) {
           const batch = ChangeBatch.decode(bytes);

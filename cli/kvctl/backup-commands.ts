@@ -82,7 +82,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'backup verify',
     usage: 'backup verify <target> [flags]',
-    summary: 'Reads a whole backup, and fails if it has a gap or a damaged object',
+    summary: 'Reads a whole backup, and fails if it has a gap, a damaged object or a mix of two timelines',
     description: TARGET,
     examples: ['kvctl backup verify /mnt/backup --encryption-key-file=backup.key'],
     flags: BACKUP_SOURCE_FLAGS,

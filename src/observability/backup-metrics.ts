@@ -31,4 +31,9 @@ export function addBackupMetrics(sources: Sources, stats: BackupStats, clock: Cl
     'Times that history was compacted before it was copied.',
     () => stats.gaps,
   );
+  sources.counter(
+    'hexkeep_backup_divergences_total',
+    'Times that the cluster had gone back to an earlier state, so that the backup started a new history.',
+    () => stats.divergences,
+  );
 }

@@ -56,6 +56,7 @@ const inspecting =
 
 const catalogJson = (catalog: Catalog) => ({
   history: catalog.history,
+  ...(catalog.hasDiverged && { diverged: true }),
   restorable: restorable(catalog).map(({ from, to }) => ({ from: pointJson(from), to: pointJson(to) })),
   gaps: catalog.gaps.map(({ from, to, cause }) => ({ from: pointJson(from), to: pointJson(to), cause })),
   snapshots: catalog.ranges.map(({ full }) => ({ id: fullId(full), ...pointJson(full), bytes: full.bytes })),
@@ -64,6 +65,7 @@ const catalogJson = (catalog: Catalog) => ({
 
 const catalogLines = (catalog: Catalog): string[] => [
   `History ${catalog.history}`,
+  ...(catalog.hasDiverged ? ['  ended       the cluster went back to an earlier state, and a new history began'] : []),
   ...(catalog.ranges.length === 0 ? ['  restorable  nothing: no full snapshot has been completed'] : []),
   ...restorable(catalog).map(({ from, to }) => `  restorable  ${pointText(from)} to ${pointText(to)}`),
   ...catalog.gaps.map((gap) => `  GAP         ${gapText(gap)}`),

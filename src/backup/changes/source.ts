@@ -22,8 +22,13 @@ export interface ChangeSource {
    *   change to them from then on. A lease that a key refers to is sent no later than that key, unless it has ended.
    * - An idle source yields an empty batch about once a second, so that the consumer knows its lag.
    * - Throws `errors.compacted` if the source no longer has some of those changes. It never skips them.
+   * - A source that reconnects by itself awaits `beforeResume` first, because the cluster may have gone back meanwhile.
    */
-  follow(after: number, signal: AbortSignal): AsyncGenerator<ChangeBatch, void, void>;
+  follow(
+    after: number,
+    signal: AbortSignal,
+    beforeResume?: () => Promise<unknown>,
+  ): AsyncGenerator<ChangeBatch, void, void>;
   status(signal: AbortSignal): Promise<SourceStatus>;
   close(): Promise<void>;
 }

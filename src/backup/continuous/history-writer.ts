@@ -1,12 +1,14 @@
 // The active writer of one history: its change log, its full snapshots, merging and retention.
 
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
-import { ConfigError, CorruptionError, errors } from '../../errors.js';
+import { CorruptionError, errors } from '../../errors.js';
 import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
+import { checkTrail, DivergenceError, Trail, wentBack } from '../changes/trail.js';
 import { type Catalog, expired } from '../repository/catalog.js';
-import { compareRuns, epochOf, historyName, NO_RUN, type Run, type Segment } from '../repository/names.js';
+import { compareRuns, epochOf, NO_RUN, type Run, type Segment, timelineOf } from '../repository/names.js';
+import { readTrails } from '../repository/stored-trails.js';
 import { copyFull } from './full-snapshot.js';
 import { type LogTarget, LogWriter } from './log-writer.js';
 import { merge, mergeGroups } from './merge.js';
@@ -18,7 +20,7 @@ export interface HistoryOptions extends LogTarget, BackupSchedule {
   readonly onFailure: (task: BackupTask, error: unknown) => void;
 }
 
-/** Why a writer stopped: it was told to, a newer writer is active, or the source is now another cluster. */
+/** Why a writer stopped: it was told to, a newer writer is active, or the source is now another cluster or timeline. */
 export type Ending = 'stopped' | 'superseded' | 'other history';
 
 /** The end of what `segments` hold. It changes as long as a writer appends to them, but not by merging or retention. */
@@ -31,15 +33,21 @@ export class BackupWriter {
   #ending: Ending = 'stopped';
   /** The current run, or the last one if the log has failed. */
   #log: LogWriter | undefined;
+  /** The end of the timeline that the log has copied. */
+  #trail = new Trail(0);
+  /** Kept until it is recorded in the target, because the evidence may be compacted while the target fails. */
+  #divergence: DivergenceError | undefined;
   /** The source has compacted the changes after this revision. */
   #compactedAfter: number | undefined;
   #full: { readonly cancel: () => void; readonly done: Promise<void> } | undefined;
   #fullsWritten = 0;
   #fullFailures = 0;
   #nextFullAttemptMs = 0;
-  /** The paths of damaged segments. A full snapshot is due until one has begun after the last was found. */
+  /** The paths of damaged objects. */
   readonly #damaged = new Set<string>();
-  #damagedBeforeFull = 0;
+  /** Counts the reasons to distrust the log. A full snapshot is due until one has begun after the last. */
+  #doubts = 0;
+  #doubtsBeforeFull = 0;
   #rivalProgress = 0;
   #nextSweepMs = 0;
 
@@ -65,7 +73,7 @@ export class BackupWriter {
     const { signal } = this.#scope;
     const attempt: Attempt<never> = async (pause) => {
       const { lastWriteMs } = stats;
-      await scoped(signal, (scope) => this.#writeRun(scope)).finally(() => {
+      await scoped(signal, (scope) => this.#continueHistory(scope)).finally(() => {
         if (stats.lastWriteMs !== lastWriteMs) pause.ms = BACKOFF.pauseMs;
       });
       return AGAIN;
@@ -73,34 +81,58 @@ export class BackupWriter {
     await retry(runtime, { ...BACKOFF, onRetry: (error) => onFailure('log', error) }, attempt, { signal });
   }
 
-  /** Continues the log from what the target holds, until the source or the target fails. */
-  async #writeRun(scope: AbortController): Promise<void> {
-    const { source, repository, history, runtime, stats } = this.#options;
+  /** Writes one run, or ends the history if the source has left its timeline. */
+  async #continueHistory(scope: AbortController): Promise<void> {
+    const { repository, history, runtime, stats } = this.#options;
     const { signal } = scope;
     const fullsWritten = this.#fullsWritten;
     const catalog = await repository.catalog(history, signal);
+    if (catalog.hasDiverged) return this.#end('other history');
+    if (this.#divergence === undefined) {
+      return this.#writeRun(catalog, fullsWritten, scope).catch((error: unknown) => {
+        if (!(error instanceof DivergenceError)) throw error;
+        this.#divergence = error;
+        this.#log = undefined;
+        this.#full?.cancel();
+      });
+    }
+    await repository.markDiverged(history, lastEpochOf(catalog), signal);
+    stats.divergences++;
+    runtime.logger.error(
+      { history, reason: this.#divergence.message },
+      'backup: the cluster has lost changes that the backup holds; keeping that history and starting a new one',
+    );
+    this.#end('other history');
+  }
+
+  /** Continues the log from what the target holds, until the source or the target fails. */
+  async #writeRun(catalog: Catalog, fullsWritten: number, scope: AbortController): Promise<void> {
+    const { source, runtime, stats } = this.#options;
+    const { signal } = scope;
     const tail = catalog.log.at(-1)?.segment;
-    await this.#checkSource(tail?.revision ?? 0, signal);
+    await this.#checkSource(signal);
     if (tail !== undefined) {
       await this.#checkKey(tail, signal);
       stats.revision = tail.revision;
       stats.coveredMs = tail.toMs;
     }
-    const epoch = catalog.segments.reduce((most, { run }) => Math.max(most, epochOf(run.id)), 0) + 1;
-    const id = `${epoch}.${runtime.random.uint64().toString(16)}`;
+    await this.#checkTimeline(catalog, signal);
+    const id = `${lastEpochOf(catalog) + 1}.${runtime.random.uint64().toString(16)}`;
     const run: Run = { id, start: tail === undefined ? 0 : tail.last + 1, parent: tail?.run.id ?? NO_RUN };
     const canResume = tail !== undefined && tail.revision !== this.#compactedAfter;
     const after = canResume ? tail.revision : await this.#restartFromFull(run);
+    if (!canResume) this.#trail = new Trail(after);
     const log = new LogWriter(this.#options, run, after, scope);
     this.#log = log;
     this.#rivalProgress = 0;
     let revision = after;
     try {
       let isFirst = true;
-      for await (const batch of source.follow(after, signal)) {
+      for await (const batch of source.follow(after, signal, () => this.#checkBeforeResume(signal))) {
         // The endpoint may have become another cluster since the last check.
-        if (isFirst) await this.#checkSource(0, signal);
+        if (isFirst) await this.#checkSource(signal);
         await log.add(batch);
+        this.#trail.add(batch);
         revision = batch.revision;
         if (isFirst && canResume) this.#startFullIfDue(catalog, fullsWritten);
         isFirst = false;
@@ -110,6 +142,7 @@ export class BackupWriter {
     } catch (error) {
       await log.flush();
       signal.throwIfAborted();
+      if (errors.futureRevision.is(error)) throw wentBack(revision);
       if (!errors.compacted.is(error)) throw error;
       this.#compactedAfter = revision;
       stats.gaps++;
@@ -120,16 +153,29 @@ export class BackupWriter {
     }
   }
 
-  /** Throws unless the source is still this history, and has reached `revision`. */
-  async #checkSource(revision: number, signal: AbortSignal): Promise<void> {
-    const { source, repository, history } = this.#options;
-    const status = await source.status(signal);
-    if (historyName(status.clusterId, status.incarnation) !== history) this.#end('other history');
+  /** Throws unless the source is still this cluster and incarnation. */
+  async #checkSource(signal: AbortSignal): Promise<void> {
+    const { source, history } = this.#options;
+    const { clusterId, incarnation } = await source.status(signal);
+    if (timelineOf(history, clusterId, incarnation) === undefined) this.#end('other history');
     signal.throwIfAborted();
-    if (status.revision >= revision) return;
-    throw new ConfigError(
-      `${repository.store.location}/${history} has revision ${revision}, but the cluster is at revision ${status.revision}, so it is the backup of another cluster or of lost data: use another target`,
-    );
+  }
+
+  /** Throws DivergenceError unless the source still has the timeline that the target holds. */
+  async #checkTimeline(catalog: Catalog, signal: AbortSignal): Promise<void> {
+    const { source, repository } = this.#options;
+    const { log, full } = await readTrails(repository, catalog, (error) => this.#noteDamage(error), signal);
+    this.#trail = log;
+    const hasLog = await checkTrail(source, log, signal);
+    const hasFull = full !== undefined && (await checkTrail(source, full, signal)) && full.revision >= log.revision;
+    // With nothing left to compare, a new snapshot keeps later restores from depending on the log so far.
+    if (!hasLog && !hasFull) this.#doubts++;
+  }
+
+  async #checkBeforeResume(signal: AbortSignal): Promise<void> {
+    if (await checkTrail(this.#options.source, this.#trail, signal)) return;
+    // The next run also compares the full snapshot.
+    throw new Error('the change stream was interrupted');
   }
 
   /** Refuses to append to a log that the given keys cannot read, because no key could then restore it. */
@@ -142,7 +188,9 @@ export class BackupWriter {
   /** Throws any other error. */
   #noteDamage(error: unknown): void {
     if (!(error instanceof CorruptionError)) throw error;
+    if (this.#damaged.has(error.file)) return;
     this.#damaged.add(error.file);
+    this.#doubts++;
     this.#options.onFailure('maintenance', error);
   }
 
@@ -161,7 +209,7 @@ export class BackupWriter {
     stats.lastFullMs = newest?.full.timeMs ?? 0;
     const isDue =
       newest?.to !== log.length ||
-      this.#damaged.size > this.#damagedBeforeFull ||
+      this.#doubts > this.#doubtsBeforeFull ||
       runtime.clock.wallMs() - stats.lastFullMs >= fullIntervalMs;
     if (!isDue || this.#log === undefined || this.#full !== undefined) return;
     if (runtime.clock.monotonicMs() >= this.#nextFullAttemptMs) this.#startFull(this.#log.run.id, this.#log.nextSeq);
@@ -170,11 +218,13 @@ export class BackupWriter {
   /** A failure before the head goes to `onNoHead` if that is given. */
   #startFull(runId: string, seq: number, onHead?: (at: number) => void, onNoHead?: (error: unknown) => void): void {
     const { source, runtime, onFailure } = this.#options;
-    const damaged = this.#damaged.size;
+    const doubts = this.#doubts;
     let cancel = (): void => {};
     let reportInstead = onNoHead;
     const checkHead = async ({ revision }: SnapshotHead, signal: AbortSignal): Promise<void> => {
-      await this.#checkSource(0, signal);
+      await this.#checkSource(signal);
+      // The source may have gone back while the log is waiting to reconnect.
+      await checkTrail(source, this.#trail, signal);
       reportInstead = undefined;
       onHead?.(revision);
     };
@@ -185,7 +235,7 @@ export class BackupWriter {
         await copyFull(source, this.#options, { runId, seq }, (head) => checkHead(head, signal), signal);
         this.#fullsWritten++;
         this.#fullFailures = 0;
-        this.#damagedBeforeFull = damaged;
+        this.#doubtsBeforeFull = doubts;
       } catch (error) {
         if (reportInstead !== undefined) return reportInstead(error);
         if (signal.aborted) return;
@@ -250,5 +300,11 @@ export class BackupWriter {
     return before > 0 && this.#rivalProgress > before;
   }
 }
+
+const lastEpochOf = ({ segments, ranges }: Catalog): number =>
+  [...segments.map(({ run }) => run.id), ...ranges.map(({ full }) => full.runId)].reduce(
+    (most, id) => Math.max(most, epochOf(id)),
+    0,
+  );
 
 const keyOf = ({ key }: { readonly key: string }): string => key;

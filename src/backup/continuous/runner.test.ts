@@ -23,8 +23,6 @@ const { signal: NEVER } = new AbortController();
 /** The revisions in (`after`, `upTo`]. */
 const between = (after: number, upTo: number): number[] =>
   Array.from({ length: upTo - after }, (_, i) => after + 1 + i);
-const eventsOf = (revisions: readonly number[]): SnapshotChange[] =>
-  revisions.map((modRevision) => ({ ...SnapshotChange.empty(), kv: { ...KeyValue.empty(), modRevision } }));
 
 /** A cluster that writes one revision every `writeMs`, and a target. */
 function scene(writeMs = 200, seed = 1) {
@@ -36,6 +34,13 @@ function scene(writeMs = 200, seed = 1) {
   runtime.timers.every(writeMs, () => {
     if (!cluster.isIdle) cluster.revision++;
   });
+  /** The value that a revision wrote, unless it is empty. */
+  const values = new Map<number, string>();
+  const eventsOf = (revisions: readonly number[]): SnapshotChange[] =>
+    revisions.map((modRevision) => ({
+      ...SnapshotChange.empty(),
+      kv: { ...KeyValue.empty(), modRevision, version: modRevision, value: Buffer.from(values.get(modRevision) ?? '') },
+    }));
   const source: ChangeSource = {
     status: async () => ({ ...cluster }),
     async *base() {
@@ -78,7 +83,7 @@ function scene(writeMs = 200, seed = 1) {
   const full = (operation: string): void => {
     if (operation === 'put') throw new StoreError('no space left');
   };
-  return { world, runtime, cluster, store, repository, start, catalog, restore, nowMs, full };
+  return { world, runtime, values, cluster, store, repository, start, catalog, restore, nowMs, full };
 }
 
 describe('the backup runner', () => {
@@ -191,20 +196,69 @@ describe('the backup runner', () => {
     expect((await restore({})).revision).toBeGreaterThan(900);
   });
 
-  it('keeps another incarnation apart, and refuses a cluster that is behind its backup', async () => {
+  it('keeps another incarnation apart', async () => {
     const { world, cluster, start, store, restore } = scene();
     const first = start();
     await world.advance(10_000);
     first.stop();
     const objects = [...store.objects.keys()];
-    cluster.revision = 1;
-    const { failures } = start();
-    await world.advance(1_000);
-    expect(failures[0]).toContain('the backup of another cluster or of lost data');
-    cluster.incarnation = 2n;
-    await world.advance(5_000);
+    Object.assign(cluster, { revision: 1, incarnation: 2n });
+    start();
+    await world.advance(6_000);
     expect([...store.objects.keys()].filter((key) => key.startsWith('v1-1-1/'))).toEqual(objects);
     await restore({ history: 'v1-1-2', revision: 25 });
+  });
+
+  it.each([
+    ['is behind', 20, 0],
+    ['has caught up, with one other change', 70, 0],
+    ['has caught up and compacted', 70, 25],
+  ])('starts a new history for a cluster that went back and %s', async (_, revision, compacted) => {
+    const { world, cluster, values, start, store, repository, restore } = scene();
+    const first = start();
+    await world.advance(10_000);
+    first.stop();
+    const objects = [...store.objects.keys()];
+    Object.assign(cluster, { revision, compacted });
+    values.set(40, 'other');
+    const second = start();
+    await world.advance(20_000);
+    second.stop();
+    expect([second.failures, second.stats.divergences]).toEqual([[], 1]);
+    const old = () => [...store.objects.keys()].filter((key) => key.startsWith('v1-1-1/'));
+    expect(old()).toEqual([...objects, 'v1-1-1/diverged/1']);
+    await restore({ history: 'v1-1-1', revision: 45 });
+    // The next writer continues the new history, also after the old one has been deleted.
+    for (const key of old()) store.objects.delete(key);
+    start();
+    await world.advance(10_000);
+    expect(await repository.catalogs(NEVER)).toMatchObject([{ history: 'v1-1-00000000000000010001', gaps: [] }]);
+    expect((await restore({})).revision).toBeGreaterThan(cluster.revision - 5);
+  });
+
+  it('compares the full snapshot if the log has no changes', async () => {
+    const { world, cluster, values, start } = scene();
+    Object.assign(cluster, { revision: 9, isIdle: true });
+    const first = start();
+    await world.advance(5_000);
+    first.stop();
+    values.set(7, 'other');
+    const { stats } = start();
+    await world.advance(5_000);
+    expect(stats.divergences).toBe(1);
+  });
+
+  it('takes a full snapshot if the cluster has compacted all that could be compared', async () => {
+    const { world, cluster, start, catalog } = scene();
+    const first = start();
+    await world.advance(5_000);
+    cluster.isIdle = true;
+    await world.advance(1_000);
+    first.stop();
+    cluster.compacted = cluster.revision;
+    start();
+    await world.advance(2 * MINUTE);
+    expect(await catalog()).toMatchObject({ gaps: [], hasDiverged: false, ranges: { length: 2 } });
   });
 
   it('appends to an encrypted backup only with its key, which may be a previous one', async () => {

@@ -4,7 +4,6 @@ import { messageOf } from '../../errors.js';
 import { type Attempt, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
-import { historyName } from '../repository/names.js';
 import type { Repository } from '../repository/repository.js';
 import { BackupWriter, progressOf } from './history-writer.js';
 import { scoped } from './scoped.js';
@@ -44,21 +43,24 @@ export class BackupRunner {
    * `isBackstop` is set: then it waits until the backup has stopped growing. Runs must not overlap.
    */
   async run(signal: AbortSignal, isBackstop = false): Promise<void> {
-    const { source, runtime } = this.#options;
+    const { source, repository, runtime } = this.#options;
     const onFailure = (task: BackupTask, error: unknown): void => {
       this.#options.onFailure?.(error);
       if (signal.aborted) return;
       this.stats.failures[task]++;
       runtime.logger.warn({ error: messageOf(error) }, FAILURE_MESSAGES[task]);
     };
+    const currentHistory = async (): Promise<string> => repository.currentHistory(await source.status(signal), signal);
     let mustWait = isBackstop;
     const attempt: Attempt<void> = async (pause) => {
       while (!signal.aborted) {
         if (!mustWait) this.#activate();
-        const { clusterId, incarnation } = await source.status(signal);
-        const history = historyName(clusterId, incarnation);
-        if (mustWait) await this.#untilIdle(history, signal);
-        mustWait = !mustWait && (await this.#write(history, onFailure, signal));
+        const history = await currentHistory();
+        if (mustWait) {
+          await this.#untilIdle(history, signal);
+          // The active writer may have moved on to a new history.
+          mustWait = history !== (await currentHistory());
+        } else mustWait = await this.#write(history, onFailure, signal);
         pause.ms = BACKOFF.pauseMs;
       }
     };

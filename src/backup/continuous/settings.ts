@@ -53,5 +53,7 @@ export class BackupStats {
   /** The time of the newest full snapshot in the target. */
   lastFullMs = 0;
   gaps = 0;
+  /** How often the cluster was found to have gone back, which starts a new history. */
+  divergences = 0;
   readonly failures: Record<BackupTask, number> = { log: 0, full: 0, maintenance: 0 };
 }

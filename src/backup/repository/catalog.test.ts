@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Catalog, catalogOf, expired } from './catalog.js';
-import { fullKey, historyName, historyOf, NO_RUN, type Run, segmentKey } from './names.js';
+import { divergedKey, fullKey, historyName, historyOf, NO_RUN, type Run, segmentKey } from './names.js';
 
 const HISTORY = historyName(0xabn, 7n);
 const A: Run = { id: '1.a', start: 0, parent: NO_RUN };
@@ -47,6 +47,17 @@ describe('the catalog', () => {
     const catalog = listed([...start, full(B, 2, 70), segment(B, 2, 2, 70, 80)]);
     expect(rangesOf(catalog)).toEqual(['10-30', '70-80']);
     expect(catalog.gaps).toMatchObject([{ cause: 'compacted', from: { revision: 30 }, to: { revision: 70 } }]);
+  });
+
+  it('joins nothing to a history that the cluster has left, if an earlier release appends to it', () => {
+    const catalog = listed([
+      ...start,
+      divergedKey(HISTORY, 1),
+      segment(B, 2, 2, 30, 40),
+      segment(B, 3, 3, 40, 50),
+      full(B, 3, 45),
+    ]);
+    expect([rangesOf(catalog), catalog.gaps.map(({ cause }) => cause)]).toEqual([['10-30', '45-50'], ['diverged']]);
   });
 
   it('finds a missing segment even if it changed no key', () => {

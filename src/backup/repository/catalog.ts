@@ -1,7 +1,7 @@
 // Derives from the listing of one history its change log, its gaps and the ranges that can be restored.
 
 import type { StoredObject } from '../../runtime/object-store.js';
-import { compareRuns, type Full, parseFull, parseSegment, type Segment } from './names.js';
+import { compareRuns, epochOf, type Full, parseDiverged, parseFull, parseSegment, type Segment } from './names.js';
 
 /** The batches `from` to `to` of a segment. Its other batches are read from another segment, or were superseded. */
 export interface Slice {
@@ -25,8 +25,11 @@ export interface Range {
 }
 
 export interface Gap {
-  /** The cluster compacted the changes before they were copied, or objects have disappeared from the target. */
-  readonly cause: 'compacted' | 'missing';
+  /**
+   * The cluster compacted the changes before they were copied, objects have disappeared from the target, or an earlier
+   * release has appended to a history that the cluster had left.
+   */
+  readonly cause: 'compacted' | 'missing' | 'diverged';
   /** The last point before the gap, and the first one after it. */
   readonly from: Point;
   readonly to: Point;
@@ -43,9 +46,14 @@ export interface Catalog {
   readonly segments: readonly Segment[];
   /** Segments whose batches are all in a larger segment of the same run. */
   readonly merged: readonly Segment[];
+  /** The cluster has gone back and left this timeline, so no writer may append to it. */
+  readonly hasDiverged: boolean;
 }
 
 export const endOf = ({ segment }: Slice): Point => ({ revision: segment.revision, timeMs: segment.toMs });
+
+/** Whether two runs belong to different timelines. */
+type AreApart = (runId: string, otherRunId: string) => boolean;
 
 /** Ignores objects with unknown names. */
 export function catalogOf(history: string, objects: readonly StoredObject[]): Catalog {
@@ -59,17 +67,19 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
     (segment.last <= (run.at(-1)?.last ?? -1) ? merged : run).push(segment);
   }
   const log = logOf(runs);
-  const gaps = log.flatMap((slice, i) => gapBetween(log[i - 1], slice) ?? []);
+  const lastEpoch = Math.min(...objects.flatMap((object) => parseDiverged(object) ?? []));
+  const areApart: AreApart = (a, b) => epochOf(a) > lastEpoch !== epochOf(b) > lastEpoch;
+  const gaps = log.flatMap((slice, i) => gapBetween(log[i - 1], slice, areApart) ?? []);
   const fulls = objects.flatMap((object) => parseFull(object) ?? []);
   fulls.sort((a, b) => a.revision - b.revision || a.timeMs - b.timeMs || compareRuns(a.runId, b.runId));
-  const ranges = fulls.map((full) => rangeOf(full, log));
+  const ranges = fulls.map((full) => rangeOf(full, log, areApart));
   const [[oldest], [first]] = [ranges, log];
   // No slice precedes a gap directly after the oldest snapshot.
   if (oldest?.to === 0 && first !== undefined) {
     const to = { revision: first.segment.after, timeMs: first.segment.fromMs };
     gaps.unshift({ cause: first.from > oldest.full.seq ? 'missing' : 'compacted', from: oldest.end, to });
   }
-  return { history, ranges, log, gaps, segments, merged };
+  return { history, ranges, log, gaps, segments, merged, hasDiverged: Number.isFinite(lastEpoch) };
 }
 
 /**
@@ -96,11 +106,12 @@ function logOf(runs: ReadonlyMap<string, readonly Segment[]>): Slice[] {
   return parts.reverse().flat();
 }
 
-function gapBetween(before: Slice | undefined, { segment, from }: Slice): Gap | undefined {
+function gapBetween(before: Slice | undefined, { segment, from }: Slice, areApart: AreApart): Gap | undefined {
   if (before === undefined) return undefined;
   const isMissing = from !== before.to + 1;
-  if (!isMissing && segment.after <= before.segment.revision) return undefined;
   const to = { revision: segment.after, timeMs: segment.fromMs };
+  if (areApart(before.segment.run.id, segment.run.id)) return { cause: 'diverged', from: endOf(before), to };
+  if (!isMissing && segment.after <= before.segment.revision) return undefined;
   return { cause: isMissing ? 'missing' : 'compacted', from: endOf(before), to };
 }
 
@@ -116,7 +127,7 @@ function entryOf(full: Full, log: readonly Slice[]): number {
   return other === undefined ? full.seq : Math.max(other.segment.run.start, log[0]?.from ?? 0);
 }
 
-function rangeOf(full: Full, log: readonly Slice[]): Range {
+function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Range {
   const entry = entryOf(full, log);
   const found = log.findIndex(({ to }) => to >= entry);
   let from = found < 0 ? log.length : found;
@@ -124,7 +135,7 @@ function rangeOf(full: Full, log: readonly Slice[]): Range {
   let end: Point = { revision: full.revision, timeMs: full.timeMs };
   for (let next = entry; to < log.length; to++) {
     const slice = log[to] as Slice;
-    if (slice.from > next || slice.segment.after > end.revision) break;
+    if (slice.from > next || slice.segment.after > end.revision || areApart(full.runId, slice.segment.run.id)) break;
     next = slice.to + 1;
     // The log may lag behind the snapshot, which then includes its first slices.
     if (slice.segment.revision >= full.revision) {

@@ -2,6 +2,7 @@
 //
 //   v1-CLUSTER-INCARNATION/full/TIME-REVISION-RUN-SEQ.db
 //   v1-CLUSTER-INCARNATION/log/RUN-START-PARENT-FIRST-LAST-AFTER-REVISION-FROM-TO.log
+//   v1-CLUSTER-INCARNATION/diverged/EPOCH
 
 import type { StoredObject } from '../../runtime/object-store.js';
 
@@ -47,11 +48,36 @@ const RUN = String.raw`(\d{1,15}\.[0-9a-f]{1,16})`;
 const N = String.raw`(\d{1,16})`;
 const SEGMENT = new RegExp(`^[^/]+/log/${[RUN, N, RUN, N, N, N, N, N, N].join('-')}\\.log$`);
 const FULL = new RegExp(`^[^/]+/full/${[N, N, RUN, N].join('-')}\\.db$`);
+const DIVERGED = /^[^/]+\/diverged\/(\d{1,15})$/;
 const HISTORY = /^v(\d+)-[0-9a-f]+-[0-9a-f]+(?=\/)/;
 
 /** A history is the life of one incarnation of one cluster. Each has its own folder, so two never mix. */
 export const historyName = (clusterId: bigint, incarnation = 0n): string =>
   `v${LAYOUT}-${clusterId.toString(16)}-${incarnation.toString(16)}`;
+
+/**
+ * The history that an incarnation starts after it has gone back `count` times. The count extends the incarnation beyond
+ * its 16 digits, so that releases without timelines list and restore it like any other history.
+ */
+export const timelineName = (clusterId: bigint, incarnation: bigint | undefined, count: number): string =>
+  count === 0
+    ? historyName(clusterId, incarnation)
+    : `v${LAYOUT}-${clusterId.toString(16)}-${(incarnation ?? 0n).toString(16).padStart(16, '0')}${count.toString(16).padStart(4, '0')}`;
+
+/** The `count` of a history of this incarnation; undefined for any other. */
+export function timelineOf(history: string, clusterId: bigint, incarnation: bigint | undefined): number | undefined {
+  if (history === historyName(clusterId, incarnation)) return 0;
+  const count = Number.parseInt(history.split('-')[2]?.slice(16) ?? '', 16);
+  return count > 0 && history === timelineName(clusterId, incarnation, count) ? count : undefined;
+}
+
+/** An empty object which records that the cluster has left the timeline of the runs up to `epoch`. */
+export const divergedKey = (history: string, epoch: number): string => `${history}/diverged/${epoch}`;
+
+export function parseDiverged({ key }: StoredObject): number | undefined {
+  const match = DIVERGED.exec(key);
+  return match === null ? undefined : Number(match[1]);
+}
 
 export function historyOf(key: string): { readonly name: string; readonly layout: number } | undefined {
   const match = HISTORY.exec(key);

@@ -5,10 +5,22 @@ import { openFile, sealFile } from '../../disk/encryption/sealed-file.js';
 import { ConfigError, CorruptionError } from '../../errors.js';
 import type { Chunks, ObjectStore } from '../../runtime/object-store.js';
 import type { Random } from '../../runtime/ports.js';
+import type { SourceStatus } from '../changes/source.js';
 import { encodeSnapshot, SnapshotFormat, SnapshotReader } from '../snapshot-file.js';
 import type { SnapshotSource } from '../snapshot-source.js';
 import { type Catalog, catalogOf } from './catalog.js';
-import { type Full, historyOf, LAYOUT, type Segment, type SegmentName, segmentKey } from './names.js';
+import {
+  divergedKey,
+  type Full,
+  historyOf,
+  LAYOUT,
+  parseDiverged,
+  type Segment,
+  type SegmentName,
+  segmentKey,
+  timelineName,
+  timelineOf,
+} from './names.js';
 import { DAMAGE_ADVICE, decodeSegment, encodeSegment } from './segment-file.js';
 
 export interface RepositoryOptions {
@@ -44,6 +56,21 @@ export class Repository {
 
   async catalog(history: string, signal: AbortSignal): Promise<Catalog> {
     return catalogOf(history, await this.store.list(`${history}/`, signal));
+  }
+
+  /** The history to which a writer of this cluster appends: its newest one, or a new one if the cluster has left that. */
+  async currentHistory({ clusterId, incarnation }: SourceStatus, signal: AbortSignal): Promise<string> {
+    let newest = 0;
+    for (const object of await this.store.list('', signal)) {
+      const count = timelineOf(historyOf(object.key)?.name ?? '', clusterId, incarnation);
+      if (count !== undefined) newest = Math.max(newest, count + Number(parseDiverged(object) !== undefined));
+    }
+    return timelineName(clusterId, incarnation, newest);
+  }
+
+  /** Records that the cluster has left the timeline of the runs up to `epoch`. */
+  markDiverged(history: string, epoch: number, signal: AbortSignal): Promise<void> {
+    return this.store.put(divergedKey(history, epoch), [], signal);
   }
 
   writeFull(key: string, blocks: AsyncIterable<SnapshotBlock>, signal: AbortSignal): Promise<void> {

@@ -29,6 +29,7 @@ export interface OpenedBackup {
 export const GAP_CAUSES = {
   compacted: 'history was compacted before it was copied',
   missing: 'objects are missing',
+  diverged: 'the cluster went back, and the later changes belong to another timeline',
 } as const;
 
 const pointText = ({ revision, timeMs }: Point): string => `revision ${revision} (${timeText(timeMs)})`;
@@ -55,7 +56,8 @@ export function chooseHistory(location: string, catalogs: readonly Catalog[], na
   const [found, other] = catalogs.filter(({ history }) => name === undefined || history === name);
   if (found !== undefined && other === undefined) return found;
   if (catalogs.length === 0) throw new ConfigError(`${location} holds no backup`);
-  const problem = name === undefined ? 'holds backups of several clusters or restores' : `has no history ${name}`;
+  const problem =
+    name === undefined ? 'holds backups of several clusters, restores or timelines' : `has no history ${name}`;
   const names = catalogs.map(({ history }) => history).join(', ');
   throw new ConfigError(`${location} ${problem}: choose one of ${names} with --history; see "kvctl backup list"`);
 }

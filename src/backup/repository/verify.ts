@@ -1,59 +1,129 @@
-// Reads everything that a restore from one history could need.
+// Reads everything that a restore from one history could need, and checks that it all belongs to one timeline.
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { CorruptionError } from '../../errors.js';
 import { MissingObjectError } from '../../runtime/object-store.js';
 import type { Catalog, Slice } from './catalog.js';
-import type { Full } from './names.js';
+import { KeyVersions } from './key-versions.js';
+import { type Full, fullId } from './names.js';
 import type { Repository } from './repository.js';
 import { readLog } from './restore-point.js';
 import { DAMAGE_ADVICE } from './segment-file.js';
 
 /**
- * Resolves to a message for each damaged or missing object; gaps are in the catalog. `onRead` gets the size of each
- * object when it is done. Rejects for a wrong key, a newer format or a failing target.
+ * Resolves to a message for each damaged or missing object, and for each mix of two timelines; gaps are in the catalog.
+ * `onRead` gets the size of each object when it is done. Rejects for a wrong key, a newer format or a failing target.
  */
-export async function verifyHistory(
+export function verifyHistory(
   repository: Repository,
-  { history, ranges, log }: Catalog,
+  catalog: Catalog,
   onRead: (bytes: number) => void,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const problems: string[] = [];
-  const check = async (reading: Promise<void>, hasExpired: (now: Catalog) => boolean): Promise<void> => {
+  return new Verification(repository, catalog, onRead, signal).run();
+}
+
+/** Replays the log in order, and reads each full snapshot when the log reaches its revision. */
+class Verification {
+  readonly #repository: Repository;
+  readonly #catalog: Catalog;
+  readonly #onRead: (bytes: number) => void;
+  readonly #signal: AbortSignal;
+  readonly #problems: string[] = [];
+  /** The snapshots that have not been read yet, oldest first. */
+  readonly #fulls: Full[];
+  /** The last snapshot with the log up to `revision`. Undefined after a gap or a problem, until the next snapshot. */
+  #state: { readonly base: Full; readonly keys: KeyVersions; revision: number } | undefined;
+
+  constructor(repository: Repository, catalog: Catalog, onRead: (bytes: number) => void, signal: AbortSignal) {
+    this.#repository = repository;
+    this.#catalog = catalog;
+    this.#onRead = onRead;
+    this.#signal = signal;
+    this.#fulls = catalog.ranges.map(({ full }) => full);
+  }
+
+  async run(): Promise<string[]> {
+    for (const slice of this.#catalog.log) {
+      await this.#check(this.#readSlice(slice), (now) => (now.log[0]?.from ?? 0) > slice.to);
+      this.#onRead(slice.segment.bytes);
+    }
+    await this.#readFullsUpTo(Number.POSITIVE_INFINITY);
+    return this.#problems;
+  }
+
+  /** Resolves to whether the object was read. */
+  async #check(reading: Promise<void>, hasExpired: (now: Catalog) => boolean): Promise<boolean> {
     try {
       await reading;
+      return true;
     } catch (error) {
       const isMissing = error instanceof MissingObjectError;
       if (!isMissing && !(error instanceof CorruptionError)) throw error;
       // Retention may have removed the object since the listing.
-      if (!isMissing || !hasExpired(await repository.catalog(history, signal))) problems.push(error.message);
+      if (!isMissing || !hasExpired(await this.#repository.catalog(this.#catalog.history, this.#signal)))
+        this.#problems.push(error.message);
+      return false;
     }
-  };
-  for (const { full } of ranges) {
-    await check(readFull(repository, full, signal), (now) => (now.ranges[0]?.full.timeMs ?? 0) > full.timeMs);
-    onRead(full.bytes);
   }
-  for (const slice of log) {
-    await check(readSlice(repository, history, slice, signal), (now) => (now.log[0]?.from ?? 0) > slice.to);
-    onRead(slice.segment.bytes);
-  }
-  return problems;
-}
 
-async function readFull(repository: Repository, full: Full, signal: AbortSignal): Promise<void> {
-  for await (const _ of repository.readFull(full, signal).blocks());
-}
-
-async function readSlice(repository: Repository, history: string, slice: Slice, signal: AbortSignal): Promise<void> {
-  const { segment, from } = slice;
-  let revision = from === segment.first ? segment.after : undefined;
-  for await (const encoded of readLog(repository, history, [slice], signal)) {
-    const batch = ChangeBatch.decode(encoded);
-    if (batch.after !== (revision ?? batch.after)) {
-      const path = `${repository.store.location}/${segment.key}`;
-      throw new CorruptionError(path, -1, `it does not continue after revision ${revision}`, DAMAGE_ADVICE);
+  async #readSlice(slice: Slice): Promise<void> {
+    const { segment, from } = slice;
+    let revision = from === segment.first ? segment.after : undefined;
+    for await (const encoded of readLog(this.#repository, this.#catalog.history, [slice], this.#signal)) {
+      const batch = ChangeBatch.decode(encoded);
+      if (batch.after !== (revision ?? batch.after)) {
+        const path = `${this.#repository.store.location}/${segment.key}`;
+        throw new CorruptionError(path, -1, `it does not continue after revision ${revision}`, DAMAGE_ADVICE);
+      }
+      revision = batch.revision;
+      await this.#replay(batch);
     }
-    revision = batch.revision;
+  }
+
+  async #replay({ after, revision, events }: ChangeBatch): Promise<void> {
+    await this.#readFullsUpTo(after);
+    if (after > (this.#state?.revision ?? 0)) this.#state = undefined;
+    for (const event of events) {
+      const at = event.kv?.modRevision ?? 0;
+      if (at > (this.#fulls[0]?.revision ?? at)) await this.#reach(at - 1);
+      const state = this.#state;
+      if (state === undefined || at <= state.base.revision || state.keys.apply(event)) continue;
+      this.#reportMix(state.base, `the change at revision ${at} does not follow from`);
+    }
+    await this.#reach(revision);
+  }
+
+  /** Notes that the log has been applied up to `revision`, with no change after the next snapshot. */
+  async #reach(revision: number): Promise<void> {
+    const advance = (): void => {
+      if (this.#state !== undefined) this.#state.revision = Math.max(this.#state.revision, revision);
+    };
+    for (advance(); (this.#fulls[0]?.revision ?? Number.POSITIVE_INFINITY) <= revision; advance())
+      await this.#readFull(this.#fulls.shift() as Full);
+  }
+
+  async #readFullsUpTo(revision: number): Promise<void> {
+    while (this.#fulls[0] !== undefined && this.#fulls[0].revision <= revision)
+      await this.#readFull(this.#fulls.shift() as Full);
+  }
+
+  async #readFull(full: Full): Promise<void> {
+    const keys = new KeyVersions();
+    const reading = keys.load(this.#repository.readFull(full, this.#signal).blocks());
+    const isRead = await this.#check(reading, (now) => (now.ranges[0]?.full.seq ?? 0) > full.seq);
+    this.#onRead(full.bytes);
+    if (!isRead) return;
+    const state = this.#state;
+    if (state !== undefined && state.revision >= full.revision && !state.keys.equals(keys))
+      this.#reportMix(state.base, `snapshot ${fullId(full)} differs from`);
+    this.#state = { base: full, keys, revision: full.revision };
+  }
+
+  #reportMix(base: Full, what: string): void {
+    this.#state = undefined;
+    this.#problems.push(
+      `${this.#catalog.history} mixes two timelines: ${what} snapshot ${fullId(base)} and the log after it. A restore that starts from that snapshot may give a state that the cluster never had`,
+    );
   }
 }

@@ -7,6 +7,7 @@ import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { TimeSample } from '../../../proto/gen/time.js';
 import { SECRET_BYTES } from '../../auth/auth.js';
 import { randomBytes } from '../../auth/passwords.js';
+import { errors } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
@@ -22,8 +23,8 @@ import type { SourceStatus } from '../changes/source.js';
 export type StandbyServices = Pick<NodeServices, 'router' | 'runtime'>;
 
 const SAMPLE_INTERVAL_MS = 1_000;
-/** Replaces the unknown incarnation of a source that has been restored, so that `bind` rejects it from then on. */
-const RESTORED = 1n;
+/** Replaces the incarnation of a source that has gone back, so that `bind` rejects it from then on. */
+const DIVERGED = 1n;
 
 export async function proposeTo(group: GroupHandle, kind: CommandKind, payload: Uint8Array): Promise<void> {
   const { error } = await group.propose(kind, payload);
@@ -39,6 +40,7 @@ export class Copier {
   #last: Promise<unknown> = Promise.resolve();
   /** The source's time in the last sample that this leader has proposed. */
   #sampledMs = 0;
+  #hasDiverged = false;
 
   constructor(services: StandbyServices, term: LeaderTerm) {
     this.partition = services.router.groups[0] as GroupHandle;
@@ -58,20 +60,38 @@ export class Copier {
     return this.#enqueue(async () => {});
   }
 
-  /** Records the source's identity. Rejects if the standby follows another cluster or incarnation. */
-  async bind({ clusterId, incarnation = 0n }: Pick<SourceStatus, 'clusterId' | 'incarnation'>): Promise<void> {
+  /** Records the source's identity. Rejects if the standby follows another cluster or, unless `replaces`, incarnation. */
+  async bind(
+    { clusterId, incarnation = 0n }: Pick<SourceStatus, 'clusterId' | 'incarnation'>,
+    replaces = false,
+  ): Promise<void> {
     const { standby } = this.partition.store;
     if (standby.source === clusterId && standby.incarnation === incarnation) return;
-    await this.#enqueue(() => this.#term.log(CommandKind.standbyBegin, encodeSource(clusterId, incarnation)));
+    await this.#enqueue(() => this.#term.log(CommandKind.standbyBegin, encodeSource(clusterId, incarnation, replaces)));
+  }
+
+  /** Whether the source has left the timeline that the standby has copied. */
+  get hasDiverged(): boolean {
+    return this.#hasDiverged || this.partition.store.standby.incarnation === DIVERGED;
   }
 
   /**
-   * Records that the source has gone back to an earlier revision. A restored etcd may keep its cluster ID and has no
-   * incarnation, so once it passes the standby's revision again, nothing else shows that its history is another one.
+   * Records that the source has gone back. It keeps its identity after the rollback of a volume, and etcd may after a
+   * restore, so nothing else would show it once the source has compacted the revisions that differ.
    */
-  async markRestored(): Promise<void> {
+  async markDiverged(): Promise<void> {
+    this.#hasDiverged = true;
     const { source, incarnation } = this.partition.store.standby;
-    if (incarnation === 0n) await this.bind({ clusterId: source, incarnation: RESTORED });
+    // Earlier releases replace only an unknown incarnation.
+    if (incarnation === 0n || isEnabled(this.system.store, features.standbyDivergence))
+      await this.bind({ clusterId: source, incarnation: DIVERGED }, incarnation !== 0n);
+  }
+
+  /** Also repeats a `markDiverged` that has failed. */
+  async checkNotDiverged(): Promise<void> {
+    if (!this.hasDiverged) return;
+    await this.markDiverged();
+    throw errors.standbyDiverged('the source has gone back to an earlier state, or has been restored');
   }
 
   copy(batch: ChangeBatch): Promise<void> {

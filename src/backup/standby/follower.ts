@@ -6,8 +6,10 @@ import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
 import type { ChangeSource } from '../changes/source.js';
+import { checkTrail, DivergenceError, type Trail, wentBack } from '../changes/trail.js';
 import type { Copier } from './copier.js';
 import { firstLoad } from './first-load.js';
+import { ownTrail } from './own-trail.js';
 
 /** The cluster that a standby follows. */
 export interface StandbySource {
@@ -30,6 +32,8 @@ export class Follower {
   /** The monotonic time at which the standby last had everything; undefined if it has not in this term. */
   #currentAtMs: number | undefined;
   readonly #createdAtMs: number;
+  /** The end of the standby's timeline, if it ends at the standby's revision. */
+  #trail: Trail | undefined;
   /** The newest revision that the source has reported in this term. */
   sourceRevision = 0;
   /** Why copying has stopped. Empty while it works. */
@@ -98,6 +102,7 @@ export class Follower {
 
   /** Connects to the source, checks its identity, and runs `use` with the source's current revision. */
   async withSource<T>(signal: AbortSignal, use: (source: ChangeSource, revision: number) => Promise<T>): Promise<T> {
+    await this.copier.checkNotDiverged();
     if (this.#source === undefined)
       throw errors.standbyRejected('the leader was started without --standby-of; give that flag to every member');
     const source = await this.#source.open(signal);
@@ -117,16 +122,22 @@ export class Follower {
   async *changes(source: ChangeSource, signal: AbortSignal): AsyncGenerator<ChangeBatch, void, void> {
     const { store } = this.copier.partition;
     try {
-      for await (const batch of source.follow(store.revision, signal)) {
+      const trail = this.#trail?.revision === store.revision ? this.#trail : await ownTrail(store);
+      this.#trail = trail;
+      const check = (): Promise<boolean> => checkTrail(source, trail, signal);
+      await check();
+      for await (const batch of source.follow(trail.revision, signal, check)) {
         signal.throwIfAborted();
+        trail.add(batch);
         yield batch;
       }
     } catch (error) {
       if (errors.compacted.is(error))
         throw errors.standbyDiverged(`the source has compacted the changes after revision ${store.revision}`);
-      if (!errors.futureRevision.is(error)) throw error;
-      await this.copier.markRestored();
-      throw errors.standbyDiverged(`the source has gone back to a revision before ${store.revision}`);
+      const cause = errors.futureRevision.is(error) ? wentBack(store.revision) : error;
+      if (!(cause instanceof DivergenceError)) throw cause;
+      await this.copier.markDiverged();
+      throw errors.standbyDiverged(cause.message);
     }
     throw errors.contextCanceled();
   }

@@ -23,6 +23,8 @@ import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion
 const RETRY_MS = 100;
 /** By StandbyPhase. */
 const STATES = ['none', 'loading', 'following', 'promoted'] as const;
+const DIVERGED =
+  'The source has gone back or has been restored: this standby has changes that the source lost, and none that it made since';
 
 interface Leading {
   readonly term: LeaderTerm;
@@ -118,14 +120,17 @@ export class Standby {
     }
     if (leading.isPromoting) throw errors.standbyRejected('another promotion is in progress');
     checkPromotion(request, store.revision);
+    if (follower.copier.hasDiverged && !request.force)
+      throw errors.standbyRejected(`not promoted. ${DIVERGED}. To serve this older timeline instead, use --force`);
     leading.isPromoting = true;
     follower.stop();
     try {
       const done = await (request.force
         ? promoteByForce(follower, request)
         : promoteWhenCaughtUp(follower, request, runtime));
-      runtime.logger.warn({ revision: done.revision, warning: done.warning }, 'standby: promoted; accepting writes');
-      return done;
+      const warning = follower.copier.hasDiverged ? `${DIVERGED}. ${done.warning}` : (done.warning ?? '');
+      runtime.logger.warn({ revision: done.revision, warning }, 'standby: promoted; accepting writes');
+      return { ...done, warning };
     } catch (error) {
       // The next leader repeats the request.
       term.check();

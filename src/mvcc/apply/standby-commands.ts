@@ -63,7 +63,7 @@ function compact(state: StandbyState, wanted: number): void {
 /** A member proposes this without a source when it starts. The leader proposes it again once it has reached the source. */
 function begin({ registry, revision, leases, batch }: Memory, payload: Uint8Array): void {
   const { standby, users, limits } = registry;
-  const { source, incarnation } = decodeSource(payload);
+  const { source, incarnation, replaces } = decodeSource(payload);
   if (standby.phase === StandbyPhase.none) {
     if (revision > 1 || leases.size > 0 || users.revision > 1 || limits.revision > 0) throw errors.standbyHasData();
     return standby.advance(batch, { phase: StandbyPhase.loading, source, incarnation });
@@ -71,7 +71,7 @@ function begin({ registry, revision, leases, batch }: Memory, payload: Uint8Arra
   if (!standby.isReadOnly || source === 0n) return;
   if (![0n, source].includes(standby.source))
     throw errors.standbyRejected(`it follows cluster ${standby.source.toString(16)}, not ${source.toString(16)}`);
-  if (![0n, incarnation].includes(standby.incarnation))
+  if (!replaces && ![0n, incarnation].includes(standby.incarnation))
     throw errors.standbyDiverged('the source has been restored or recovered');
   standby.advance(batch, { source, incarnation });
 }

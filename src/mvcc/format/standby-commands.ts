@@ -46,17 +46,20 @@ export function decodePiece(payload: Uint8Array): Piece {
   };
 }
 
-/** Payload of standbyBegin: [the source's cluster ID u64][its incarnation u64]. 0 stands for unknown. */
-export function encodeSource(clusterId: bigint, incarnation = 0n): Buffer {
-  const out = Buffer.allocUnsafe(16);
+/**
+ * Payload of standbyBegin: [the source's cluster ID u64][its incarnation u64]. 0 stands for unknown. One more byte says
+ * that the incarnation replaces a known one, which requires `features.standbyDivergence`.
+ */
+export function encodeSource(clusterId: bigint, incarnation = 0n, replaces = false): Buffer {
+  const out = Buffer.alloc(replaces ? 17 : 16, 1);
   out.writeBigUInt64LE(clusterId, 0);
   out.writeBigUInt64LE(incarnation, 8);
   return out;
 }
 
-export function decodeSource(payload: Uint8Array): { source: bigint; incarnation: bigint } {
+export function decodeSource(payload: Uint8Array): { source: bigint; incarnation: bigint; replaces: boolean } {
   const bytes = asBuffer(payload);
-  return { source: bytes.readBigUInt64LE(0), incarnation: bytes.readBigUInt64LE(8) };
+  return { source: bytes.readBigUInt64LE(0), incarnation: bytes.readBigUInt64LE(8), replaces: bytes[16] === 1 };
 }
 
 /**

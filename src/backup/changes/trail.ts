@@ -1,0 +1,155 @@
+// Checks by content that a source still has the timeline that a consumer has copied (docs/design/change-stream.md).
+
+import { crc32 } from 'node:zlib';
+import type { ChangeBatch } from '../../../proto/gen/changes.js';
+import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
+import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
+import { getOrAdd } from '../../collections.js';
+import { errors, invariant } from '../../errors.js';
+import { timelineLimits } from '../../limits/timelines.js';
+import type { ChangeSource } from './source.js';
+
+/** The source has lost revisions that the consumer has, and may have issued them again for other changes. */
+export class DivergenceError extends Error {
+  override readonly name = 'DivergenceError';
+}
+
+export const wentBack = (revision: number): DivergenceError =>
+  new DivergenceError(`the source has gone back to a revision before ${revision}`);
+
+/** The checksums of one revision. They are sums, because each partition orders its own events. */
+interface Mark {
+  readonly revision: number;
+  puts: number;
+  deletions: number;
+  bytes: number;
+}
+
+type Changes = Pick<ChangeBatch, 'revision'> & { readonly events: readonly Pick<SnapshotChange, 'type' | 'kv'>[] };
+
+/** The lease is left out, because the import of an etcd snapshot drops one that does not exist. */
+export const checksumOfPut = ({ key, value, createRevision, modRevision, version }: KeyValue): number =>
+  crc32(value, crc32(key, crc32(`${key.length} ${createRevision} ${modRevision} ${version}`)));
+
+const emptyMark = (revision: number): Mark => ({ revision, puts: 0, deletions: 0, bytes: 0 });
+const bytesOf = ({ key, value }: KeyValue): number => key.length + value.length;
+
+function addTo(mark: Mark, type: SnapshotChange['type'], kv: KeyValue): void {
+  if (type === EventType.DELETE) mark.deletions = (mark.deletions + crc32(kv.key, 1)) >>> 0;
+  else mark.puts = (mark.puts + checksumOfPut(kv)) >>> 0;
+  mark.bytes += bytesOf(kv);
+}
+
+/** The checksums of the newest revisions of a timeline. */
+export class Trail {
+  /** Invariant: `#marks` has every revision in (`after`, `revision`] that changed a key, in order. */
+  after: number;
+  revision: number;
+  #marks: Mark[] = [];
+  #bytes = 0;
+  /** Whether older revisions have been dropped for lack of space. */
+  isFull = false;
+
+  constructor(after: number) {
+    this.after = after;
+    this.revision = after;
+  }
+
+  get isEmpty(): boolean {
+    return this.#marks.length === 0;
+  }
+
+  get marks(): readonly Readonly<Mark>[] {
+    return this.#marks;
+  }
+
+  /** Appends the changes up to `revision`. The last revision may continue in the next call. */
+  add({ revision, events }: Changes): void {
+    for (const { type, kv } of events) {
+      if (kv === undefined || kv.modRevision <= this.after) continue;
+      if (this.#marks.at(-1)?.revision !== kv.modRevision) this.#marks.push(emptyMark(kv.modRevision));
+      addTo(this.#marks.at(-1) as Mark, type, kv);
+      this.#bytes += bytesOf(kv);
+    }
+    this.revision = Math.max(this.revision, revision);
+    this.#trim();
+  }
+
+  prepend(older: Trail): void {
+    invariant(older.revision === this.after && !this.isFull, 'a trail must have no hole');
+    this.#marks = [...older.#marks, ...this.#marks];
+    this.#bytes += older.#bytes;
+    this.after = older.after;
+    this.isFull = older.isFull;
+    this.#trim();
+  }
+
+  #trim(): void {
+    const { trailRevisionsMax, trailBytesMax } = timelineLimits;
+    let count = 0;
+    for (const { revision, bytes } of this.#marks) {
+      const left = this.#marks.length - count;
+      if (left === 1 || (left <= trailRevisionsMax && this.#bytes <= trailBytesMax)) break;
+      this.#bytes -= bytes;
+      this.after = revision;
+      this.isFull = true;
+      count++;
+    }
+    this.#marks.splice(0, count);
+  }
+}
+
+/**
+ * Reads the trail's revisions from the source again, as far as it has not compacted them. Resolves to false if it has
+ * none of them. Rejects with DivergenceError if they differ, or if the source has not reached them.
+ */
+export async function checkTrail(source: ChangeSource, trail: Trail, signal: AbortSignal): Promise<boolean> {
+  // The trail may grow meanwhile.
+  const { revision, after: oldest } = trail;
+  const all = [...trail.marks];
+  if ((await source.status(signal)).revision < revision) throw wentBack(revision);
+  // Every cluster begins at revision 1, without keys.
+  if (revision <= 1) return true;
+  for (let count = all.length; count > 0; count = count === 1 ? 0 : Math.ceil(count / 4)) {
+    const marks = all.slice(-count);
+    const after = Math.max(oldest, (marks[0] as Mark).revision - 1);
+    try {
+      await compare(source.follow(after, signal), marks, revision);
+      return true;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (errors.futureRevision.is(error)) throw wentBack(revision);
+      if (!errors.compacted.is(error)) throw error;
+    }
+  }
+  return false;
+}
+
+async function compare(batches: AsyncIterable<ChangeBatch>, own: readonly Mark[], upTo: number): Promise<void> {
+  // The first revision may be the one at which either side has compacted, which removes its deletions.
+  const first = (own[0] as Mark).revision;
+  const expected = new Map(own.map((mark) => [mark.revision, mark]));
+  const checkSame = (revision: number, found: Mark | undefined): void => {
+    const mark = expected.get(revision);
+    expected.delete(revision);
+    if ((mark?.puts ?? 0) === (found?.puts ?? 0) && (revision === first || mark?.deletions === found?.deletions))
+      return;
+    throw new DivergenceError(`the source has gone back, and has other changes at revision ${revision}`);
+  };
+  for await (const batch of batches) {
+    const found = new Map<number, Mark>();
+    for (const { type, kv } of batch.events) {
+      if (kv === undefined || kv.modRevision > upTo) continue;
+      addTo(
+        getOrAdd(found, kv.modRevision, () => emptyMark(kv.modRevision)),
+        type,
+        kv,
+      );
+    }
+    for (const [revision, mark] of found) checkSame(revision, mark);
+    if (batch.revision < upTo) continue;
+    for (const revision of expected.keys()) checkSame(revision, undefined);
+    return;
+  }
+  throw new Error('the change stream ended');
+}
