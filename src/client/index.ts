@@ -68,8 +68,17 @@ export { Counters, type SequenceOptions } from './recipes/counters/counters.js';
 export { MergeableCounter, type MergeableCounterOptions } from './recipes/counters/mergeable.js';
 export { RateLimiter, type RateLimiterOptions } from './recipes/counters/rate-limiter.js';
 export { Outbox, Outboxes, type OutboxMessage } from './recipes/outbox/outbox.js';
+export { OwnerDirectory, type OwnerWaitOptions } from './recipes/ownership/directory.js';
 export { OwnedResource } from './recipes/ownership/owned.js';
 export { type JoinOptions, Ownership, OwnershipGroup, type ResourceSpec } from './recipes/ownership/ownership.js';
+export type {
+  GroupStatus,
+  Owner,
+  ResourceState,
+  ResourceStatus,
+  WorkerState,
+  WorkerStatus,
+} from './recipes/ownership/status.js';
 export { OwnershipWorker } from './recipes/ownership/worker.js';
 export { type FailOptions, Job } from './recipes/queue/job.js';
 export {

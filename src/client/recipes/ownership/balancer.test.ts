@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Balancer, type Move } from './balancer.js';
-import type { Traits } from './layout.js';
+import type { Traits } from './records.js';
 
 /** A balancer whose moves are stored at once. */
 class Group {

@@ -4,8 +4,9 @@
 // A resource costs its worker's utilization (load divided by weight, counting half of the resource itself), plus a
 // penalty outside its preferred zone. It moves only to where it costs less. Each move lowers the sum of
 // load² / (2 × weight) and of the weighted penalties, so moves end, and a resource never moves back and forth.
+// `#makeRoom` is the one exception: its move pays off only together with those that follow.
 
-import type { Traits } from './layout.js';
+import type { Traits } from './records.js';
 
 /** A move must gain this fraction of the mean utilization, so that small changes move nothing. */
 const TOLERANCE = 0.02;
@@ -13,6 +14,12 @@ const TOLERANCE = 0.02;
 const ZONE_PENALTY = 0.08;
 /** The least penalty, in units of the resource's own weight. Above 1, two evenly loaded workers exchange misplaced resources. */
 const ZONE_PENALTY_RESOURCES = 1.5;
+/** With measured loads, workers exchange resources only if they differ by this fraction of the mean, which exceeds the noise. */
+const MEASURED_GAP = 0.08;
+/** A worker makes room for a heavy resource by giving away those that are at least this many times lighter. */
+const LIGHTER_TIMES = 4;
+/** The heaviest of this many unassigned resources are placed first. */
+const SORTED_MAX = 2_000;
 /** Gains below this are rounding errors. */
 const EPSILON = 1e-9;
 
@@ -21,7 +28,38 @@ export interface Move {
   readonly resource: string;
   readonly from?: string;
   readonly to?: string;
+  /** The new worker is overloaded until it has given away lighter resources, so this one must be pinned meanwhile. */
+  readonly needsRoom?: true;
 }
+
+/**
+ * Which resources a worker takes:
+ * - `all`: also those that even out the load.
+ * - `displaced`: only those that need another worker anyway.
+ * - `trial`: one at a time, and otherwise like `last`.
+ * - `last`: only those without a worker, and only if no other worker can take them.
+ * - `none`: none, and its own move away.
+ */
+export type Intake = 'all' | 'displaced' | 'trial' | 'last' | 'none';
+
+export interface Capacity extends Traits {
+  readonly resourcesMax?: number | undefined;
+  readonly intake?: Intake;
+}
+
+/** The decisions that depend on time and history, which the balancer does not know. */
+export interface Policy {
+  /** The weights come from measurements, so they fluctuate. */
+  readonly isMeasured: boolean;
+  /** The resources that must leave their workers, each with the workers that must not get it. */
+  readonly failed: ReadonlyMap<string, ReadonlySet<string>>;
+  /** For a resource without a worker: the workers that it prefers, or `wait` to leave it unassigned. */
+  homesOf(resource: string): readonly string[] | 'wait';
+  /** Whether a resource is exempt from moves that even out the load. */
+  isPinned(resource: string): boolean;
+}
+
+const NO_POLICY: Policy = { isMeasured: false, failed: new Map(), homesOf: () => [], isPinned: () => false };
 
 interface Resource extends Traits {
   readonly id: string;
@@ -31,6 +69,8 @@ interface Resource extends Traits {
 
 interface Worker extends Traits {
   readonly id: string;
+  readonly resourcesMax: number;
+  readonly intake: Intake;
   /** Invariant: the sum of the weights in `classes`. */
   load: number;
   /** The IDs that are assigned to the worker, including those that are no longer resources. */
@@ -39,7 +79,17 @@ interface Worker extends Traits {
   readonly classes: Map<string, Set<Resource>>;
 }
 
-const firstOf = <T>(set: ReadonlySet<T>): T => set.values().next().value as T;
+const hasRoom = ({ assigned, resourcesMax }: Worker): boolean => assigned.size < resourcesMax;
+const isHealthy = ({ intake }: Worker): boolean => intake === 'all' || intake === 'displaced';
+const evensOut = ({ intake, assigned }: Worker): boolean =>
+  intake === 'all' || (intake === 'trial' && assigned.size === 0);
+const heaviestFirst = (a: Resource, b: Resource): number => b.weight - a.weight;
+const resourcesOf = ({ classes }: Worker): Resource[] => [...classes.values()].flatMap((members) => [...members]);
+
+function firstUnpinned(members: ReadonlySet<Resource>, policy: Policy): Resource | undefined {
+  for (const resource of members) if (!policy.isPinned(resource.id)) return resource;
+  return undefined;
+}
 
 export class Balancer {
   readonly #workers = new Map<string, Worker>();
@@ -52,29 +102,31 @@ export class Balancer {
   #resourceWeight = 0;
 
   /** Adds, changes or (without `traits`) removes a worker. Removing it also removes its assignments. */
-  setWorker(id: string, traits: Traits | undefined): void {
+  setWorker(id: string, traits: Capacity | undefined): void {
     const old = this.#workers.get(id);
     const assigned = [...(old?.assigned ?? [])];
     for (const resource of assigned) this.setAssigned(id, resource, false);
     this.#workers.delete(id);
     this.#workerWeight += (traits?.weight ?? 0) - (old?.weight ?? 0);
     if (traits === undefined) return;
-    const { weight, zone } = traits;
-    this.#workers.set(id, { id, weight, zone, load: 0, assigned: new Set(), classes: new Map() });
+    const { weight, zone, resourcesMax = Number.POSITIVE_INFINITY, intake = 'all' } = traits;
+    this.#workers.set(id, { id, weight, zone, resourcesMax, intake, load: 0, assigned: new Set(), classes: new Map() });
     for (const resource of assigned) this.setAssigned(id, resource, true);
   }
 
   /** Adds, changes or (without `traits`) removes a resource. */
   setResource(id: string, traits: Traits | undefined): void {
+    const old = this.#resources.get(id);
+    if (old?.weight === traits?.weight && old?.zone === traits?.zone) return;
     const assignees = this.#assignees.get(id) ?? [];
-    for (const worker of assignees) this.setAssigned(worker.id, id, false);
-    this.#resourceWeight += (traits?.weight ?? 0) - (this.#resources.get(id)?.weight ?? 0);
+    for (const worker of assignees) this.#count(worker, id, false);
+    this.#resourceWeight += (traits?.weight ?? 0) - (old?.weight ?? 0);
     if (traits === undefined) this.#resources.delete(id);
     else {
       const { weight, zone } = traits;
-      this.#resources.set(id, { id, weight, zone, class: `${Math.clz32(weight)}/${zone}` });
+      this.#resources.set(id, { id, weight, zone, class: `${Math.floor(Math.log2(weight))}/${zone}` });
     }
-    for (const worker of assignees) this.setAssigned(worker.id, id, true);
+    for (const worker of assignees) this.#count(worker, id, true);
     this.#review(id);
   }
 
@@ -90,6 +142,19 @@ export class Balancer {
     if (assignees.length > 0) this.#assignees.set(id, assignees);
     else this.#assignees.delete(id);
     this.#review(id);
+    this.#count(worker, id, isAssigned);
+  }
+
+  /** The worker that a resource is assigned to. */
+  workerOf(id: string): string | undefined {
+    return this.#assignees.get(id)?.[0]?.id;
+  }
+
+  assignedTo(worker: string): ReadonlySet<string> {
+    return this.#workers.get(worker)?.assigned ?? new Set();
+  }
+
+  #count(worker: Worker, id: string, isAssigned: boolean): void {
     const resource = this.#resources.get(id);
     if (resource === undefined) return;
     worker.load += isAssigned ? resource.weight : -resource.weight;
@@ -108,21 +173,35 @@ export class Balancer {
    * Returns the next moves, which take at most `writesMax` puts and deletes and name no resource twice. Resources without
    * a worker come first. The model is left unchanged: report the moves with `setAssigned` once they are stored.
    */
-  plan(writesMax: number): Move[] {
+  plan(writesMax: number, policy = NO_POLICY): Move[] {
     if (this.#workers.size === 0) return [];
     const moves = new Map<string, Move>();
-    const add = (move: Move): void => {
+    let writes = 0;
+    for (const move of this.#moves(policy)) {
+      writes += move.from === undefined || move.to === undefined ? 1 : 2;
+      if (writes > writesMax || moves.has(move.resource)) break;
       moves.set(move.resource, move);
       this.#apply(move, true);
-    };
-    for (const id of this.#nextUnsettled(writesMax)) add(this.#settle(id));
-    for (let writes = moves.size + 2; writes <= writesMax && this.#unsettled.size === 0; writes += 2) {
-      const move = this.#bestMove();
-      if (move === undefined || moves.has(move.resource)) break;
-      add(move);
+      if (move.needsRoom) break;
     }
     for (const move of moves.values()) this.#apply(move, false);
     return [...moves.values()];
+  }
+
+  /** Generates moves by urgency. The caller applies each one before it takes the next. */
+  *#moves(policy: Policy): Generator<Move> {
+    yield* this.#settle(policy);
+    for (const [id, avoided] of policy.failed) {
+      const [resource, from] = [this.#resources.get(id), this.workerOf(id)];
+      const to = resource && this.#cheapest(resource, (worker) => isHealthy(worker) && !avoided.has(worker.id));
+      if (from !== undefined && to !== undefined && to.id !== from) yield { resource: id, from, to: to.id };
+    }
+    for (const worker of this.#workers.values()) yield* this.#evict(worker);
+    for (;;) {
+      const move = this.#bestMove(policy) ?? (policy.isMeasured ? this.#makeRoom(policy) : undefined);
+      if (move === undefined) return;
+      yield move;
+    }
   }
 
   #apply({ resource, from, to }: Move, isForward: boolean): void {
@@ -130,33 +209,58 @@ export class Balancer {
     if (to !== undefined) this.setAssigned(to, resource, isForward);
   }
 
-  /** The heaviest come first, so that the light ones can even out the loads. */
-  #nextUnsettled(count: number): string[] {
-    const ids: string[] = [];
-    for (const id of this.#unsettled) if (ids.push(id) === count) break;
-    const weightOf = (id: string): number => this.#resources.get(id)?.weight ?? 0;
-    return ids.sort((a, b) => weightOf(b) - weightOf(a));
+  /** Removes surplus assignments, and places the unassigned: the heaviest first, so that the light ones even out the loads. */
+  *#settle(policy: Policy): Generator<Move> {
+    const unassigned: Resource[] = [];
+    const surplus: Move[] = [];
+    for (const id of this.#unsettled) {
+      const from = this.#assignees.get(id)?.at(-1);
+      if (from !== undefined) surplus.push({ resource: id, from: from.id });
+      else {
+        const homes = policy.homesOf(id);
+        const resource = this.#resources.get(id) as Resource;
+        if (homes === 'wait') continue;
+        // A restarted worker gets its own resources before it looks empty enough to attract others.
+        const home = homes.length > 0 && this.#cheapest(resource, (one) => isHealthy(one) && homes.includes(one.id));
+        if (home) yield { resource: id, to: home.id };
+        else if (unassigned.length < SORTED_MAX) unassigned.push(resource);
+      }
+    }
+    yield* surplus;
+    for (const resource of unassigned.sort(heaviestFirst)) {
+      const to = this.#cheapest(resource, isHealthy) ?? this.#cheapest(resource, ({ intake }) => intake !== 'none');
+      if (to === undefined) return;
+      yield { resource: resource.id, to: to.id };
+    }
   }
 
-  #settle(id: string): Move {
-    const surplus = this.#assignees.get(id)?.at(-1);
-    if (surplus !== undefined) return { resource: id, from: surplus.id };
-    return { resource: id, to: this.#cheapest(this.#resources.get(id) as Resource).id };
+  /** A draining worker keeps what no other can take. A worker above its cap gives up the excess in any case. */
+  *#evict(from: Worker): Generator<Move> {
+    const isAboveCap = (): boolean => from.assigned.size > from.resourcesMax;
+    if (from.intake !== 'none' && !isAboveCap()) return;
+    for (const resource of resourcesOf(from).sort(heaviestFirst)) {
+      const to = this.#cheapest(resource, isHealthy);
+      if (!isAboveCap() && (from.intake !== 'none' || to === undefined)) return;
+      yield { resource: resource.id, from: from.id, ...(to && { to: to.id }) };
+    }
   }
 
   /** Tries one resource of each class of each worker. Of two equal improvements, it takes the one that moves more weight. */
-  #bestMove(): Move | undefined {
+  #bestMove(policy: Policy): Move | undefined {
     const targets = new Map<string, Worker>();
     const tolerance = TOLERANCE * this.#meanUtilization + EPSILON;
     let best: Move | undefined;
     let bestGain = 0;
     for (const from of this.#workers.values()) {
       for (const [name, members] of from.classes) {
-        const resource = firstOf(members);
-        const to = targets.get(name) ?? this.#cheapest(resource);
+        const resource = firstUnpinned(members, policy);
+        if (resource === undefined) continue;
+        const to = targets.get(name) ?? this.#cheapest(resource, evensOut);
+        if (to === undefined) return undefined;
         targets.set(name, to);
         const saving = this.#cost(resource, from, from.load - resource.weight) - this.#cost(resource, to, to.load);
         if (saving <= tolerance || saving * resource.weight <= bestGain) continue;
+        if (policy.isMeasured && !this.#isWorthMoving(resource, from, to, saving)) continue;
         bestGain = saving * resource.weight;
         best = { resource: resource.id, from: from.id, to: to.id };
       }
@@ -164,16 +268,53 @@ export class Balancer {
     return best;
   }
 
-  #cheapest(resource: Resource): Worker {
+  /** The best move closes about half of a gap, so the gap must grow considerably before the next one. */
+  #isWorthMoving({ weight, zone }: Resource, from: Worker, to: Worker, saving: number): boolean {
+    if (zone !== '' && zone === to.zone && zone !== from.zone) return true;
+    // A resource that would overload its new worker as well stays, and the others leave instead.
+    if (2 * weight > from.load && to.weight <= from.weight) return false;
+    return saving + weight / from.weight > MEASURED_GAP * this.#meanUtilization;
+  }
+
+  /** Relieves a worker whose resources are each too heavy for any other worker, by way of one that has light ones. */
+  #makeRoom(policy: Policy): Move | undefined {
+    const open = [...this.#workers.values()].filter(({ intake }) => intake === 'all');
+    const level = open.reduce((sum, { load }) => sum + load, 0) / open.reduce((sum, { weight }) => sum + weight, 0);
+    for (const from of open) {
+      if (from.assigned.size < 2 || from.load / from.weight <= (1 + MEASURED_GAP) * level) continue;
+      const movable = resourcesOf(from).filter(
+        ({ id, weight }) => !policy.isPinned(id) && weight > TOLERANCE * from.load,
+      );
+      const resource = movable.sort(heaviestFirst).at(-1);
+      if (resource === undefined || 2 * resource.weight > from.load) continue;
+      let least = this.#cost(resource, from, from.load - resource.weight) - MEASURED_GAP * level;
+      let best: Worker | undefined;
+      for (const to of open.filter((other) => other !== from && hasRoom(other))) {
+        const light = resourcesOf(to).filter(({ weight }) => weight * LIGHTER_TIMES <= resource.weight);
+        const lightLoad = light.reduce((sum, { weight }) => sum + weight, 0);
+        const cost = this.#cost(resource, to, to.load - lightLoad);
+        // The relieved worker must be able to take light resources of the same weight in return.
+        const returned = (light.length * resource.weight) / lightLoad;
+        if (cost >= least || lightLoad < resource.weight || from.assigned.size + returned > from.resourcesMax) continue;
+        least = cost;
+        best = to;
+      }
+      if (best !== undefined) return { resource: resource.id, from: from.id, to: best.id, needsRoom: true };
+    }
+    return undefined;
+  }
+
+  /** Considers only workers that are below their caps. */
+  #cheapest(resource: Resource, isEligible: (worker: Worker) => boolean): Worker | undefined {
     let cheapest: Worker | undefined;
     let least = Number.POSITIVE_INFINITY;
     for (const worker of this.#workers.values()) {
       const cost = this.#cost(resource, worker, worker.load);
-      if (cost >= least) continue;
+      if (cost >= least || !hasRoom(worker) || !isEligible(worker)) continue;
       least = cost;
       cheapest = worker;
     }
-    return cheapest as Worker;
+    return cheapest;
   }
 
   get #meanUtilization(): number {

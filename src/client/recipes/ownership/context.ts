@@ -2,6 +2,7 @@
 
 import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import type { Connection } from '../../connection/connection.js';
+import { grpcEnvironment } from '../../connection/grpc-environment.js';
 import { backoffMs, pause } from '../../connection/timing.js';
 import type { Kv } from '../../kv.js';
 import type { Session } from '../../lease/session.js';
@@ -33,6 +34,9 @@ const RETRY_MS_MAX = 1_000;
 /** Waits before the retry after `failures` consecutive failures. Resolves early when `signal` aborts. */
 export const backOff = ({ environment }: Connection, failures: number, signal: AbortSignal): Promise<void> =>
   pause(environment, backoffMs(environment, failures, RETRY_MS_MIN, RETRY_MS_MAX), signal).catch(() => {});
+
+/** The time of day only aligns load reports and shortens reservations, so a wrong clock cannot affect safety. */
+export const wallMsOf = ({ environment }: Connection): number => environment.wallMs?.() ?? grpcEnvironment.wallMs();
 
 /** Sends a transaction whose comparisons make it safe to repeat, so it is retried like a read, also on etcd. */
 export const commit = (

@@ -3,14 +3,12 @@
 //
 // Assignments only decide who tries to acquire a resource. Mutual exclusion depends on the owner keys alone.
 
-import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { errors } from '../../../errors.js';
-import { whenAborted } from '../../connection/timing.js';
-import { op, when } from '../../txn.js';
+import { untilWoken } from '../../connection/timing.js';
+import { when } from '../../txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
-import { Balancer, type Move } from './balancer.js';
-import { backOff, type Context, commit, WRITES_PER_TXN_MAX } from './context.js';
-import { decode } from './layout.js';
+import { backOff, type Context, commit, wallMsOf } from './context.js';
+import { Planner } from './planner.js';
 
 /** A worker's key and its create revision. */
 export interface Registration {
@@ -18,20 +16,25 @@ export interface Registration {
   readonly token: number;
 }
 
+/** The longest wait without a change of the keys or a deadline of the planner. */
+const IDLE_MS_MAX = 60_000;
+
 export class Coordinator {
   readonly #context: Context;
   readonly #self: Registration;
   readonly #signal: AbortSignal;
-  readonly #balancer = new Balancer();
-  /** The lease and create revision of each worker in the balancer. */
-  readonly #workers = new Map<string, { readonly lease: bigint; readonly token: number }>();
-  #wake: () => void = () => {};
+  readonly #planner: Planner;
+  readonly #waiting = new Set<() => void>();
 
   constructor(context: Context, self: Registration, signal: AbortSignal) {
     this.#context = context;
     this.#self = self;
     this.#signal = signal;
-    whenAborted(signal, () => this.#wake());
+    const { connection, layout } = context;
+    this.#planner = new Planner(layout, {
+      nowMs: () => connection.environment.nowMs(),
+      wallMs: () => wallMsOf(connection),
+    });
   }
 
   /** Resolves when the signal aborts. It never rejects. */
@@ -61,55 +64,28 @@ export class Coordinator {
   }
 
   #apply(changes: readonly CacheChange[]): void {
-    const parsed = changes.map(({ key, kv }) => ({ key: this.#context.layout.parse(key), kv }));
-    // Workers come first, because a snapshot is in key order and the balancer ignores assignments of unknown workers.
-    for (const { key, kv } of parsed) {
-      if (key?.kind !== 'worker') continue;
-      // A key without a lease was not written by a worker, and would never go away.
-      const worker = kv?.lease === 0n ? undefined : kv;
-      if (worker === undefined) this.#workers.delete(key.worker);
-      else this.#workers.set(key.worker, { lease: worker.lease, token: worker.createRevision });
-      this.#balancer.setWorker(key.worker, worker && decode(worker.value));
-    }
-    for (const { key, kv } of parsed) {
-      if (key?.kind === 'resource') this.#balancer.setResource(key.resource, kv && decode(kv.value));
-      else if (key?.kind === 'assignment') this.#balancer.setAssigned(key.worker, key.resource, kv !== undefined);
-    }
-    this.#wake();
+    this.#planner.apply(changes);
+    for (const wake of this.#waiting) wake();
   }
 
-  get #isOldest(): boolean {
-    for (const { token } of this.#workers.values()) if (token < this.#self.token) return false;
-    return true;
+  async #nextChange(withinMs = IDLE_MS_MAX): Promise<void> {
+    if (this.#signal.aborted) return;
+    const { environment } = this.#context.connection;
+    await untilWoken(environment, this.#waiting, Math.min(withinMs, IDLE_MS_MAX), this.#signal);
   }
 
-  #nextChange(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-      if (this.#signal.aborted) resolve();
-    });
-  }
-
-  /** Writes one batch of moves and waits until the view shows it, or waits for a change if there is nothing to do. */
+  /** Writes one batch and waits until the view shows it, or waits for a change if there is nothing to do. */
   async #step(view: NearCache): Promise<void> {
     const { connection, layout } = this.#context;
-    const moves = this.#isOldest ? this.#balancer.plan(WRITES_PER_TXN_MAX) : [];
-    if (moves.length === 0) return this.#nextChange();
+    if (!this.#planner.isOldest(this.#self.token)) return this.#nextChange();
+    const { writes, againInMs } = this.#planner.plan();
+    if (writes.length === 0) return this.#nextChange(againInMs);
     const planRevision = (): number => view.get(layout.plan)?.modRevision ?? 0;
     const seen = planRevision();
     // The plan key orders the batches. One that was computed before the view showed its predecessor has no effect, and
     // neither has a delayed attempt.
     const compare = [when.held(this.#self), when.modRevision(layout.plan, '=', seen)];
-    const success = [...moves.flatMap((move) => this.#writesOf(move)), op.put(layout.plan, '')];
-    await commit(connection, { compare, success }, this.#signal);
+    await commit(connection, { compare, success: writes }, this.#signal);
     while (planRevision() === seen && !this.#signal.aborted) await this.#nextChange();
-  }
-
-  #writesOf({ resource, from, to }: Move): RequestOpInit[] {
-    const { layout } = this.#context;
-    const writes = from === undefined ? [] : [op.delete(layout.assignment(from, resource))];
-    if (to === undefined) return writes;
-    const { lease } = this.#workers.get(to) as { readonly lease: bigint };
-    return [...writes, op.put(layout.assignment(to, resource), '', { lease })];
   }
 }

@@ -12,7 +12,10 @@ import { op, when } from '../../txn.js';
 import { firstEvent } from '../../watch/watcher.js';
 import { Batches } from './batches.js';
 import { backOff, type Context } from './context.js';
+import type { Health } from './health.js';
+import { Meter } from './meter.js';
 import { OwnedResource } from './owned.js';
+import type { Progress } from './records.js';
 
 /** How often a worker checks that nobody has deleted its owner keys. */
 const AUDIT_EVERY_MS = 5_000;
@@ -25,6 +28,13 @@ export interface Handling {
   readonly handoverTimeoutMs: number;
 }
 
+interface Running {
+  readonly resource: OwnedResource;
+  readonly meter: Meter;
+  /** Resolves when the key may be released. */
+  readonly finished: Promise<unknown>;
+}
+
 interface Slot {
   readonly id: string;
   readonly key: Uint8Array;
@@ -33,8 +43,8 @@ interface Slot {
   isUncertain: boolean;
   /** Interrupts the current step of the loop. While a handler runs, this is its signal. */
   step: AbortController;
-  /** Set while the handler runs. `finished` resolves when the key may be released. */
-  running: { readonly token: number; readonly finished: Promise<unknown> } | undefined;
+  /** Set while the handler runs. */
+  running: Running | undefined;
 }
 
 const isCancellation = (error: unknown, { reason }: AbortSignal): boolean =>
@@ -46,9 +56,14 @@ export class Holdings {
   readonly #handling: Handling;
   readonly #batches: Batches;
   readonly #slots = new Map<string, Slot>();
+  readonly #health: Health;
+  readonly #onProgress: (id: string) => void;
   #isStopped = false;
 
-  constructor(context: Context, handling: Handling) {
+  /** `onProgress` is called when the result of `progressOf` may have changed. */
+  constructor(context: Context, handling: Handling, health: Health, onProgress: (id: string) => void) {
+    this.#health = health;
+    this.#onProgress = onProgress;
     this.#context = context;
     this.#handling = handling;
     this.#batches = new Batches(context.connection, context.session.signal);
@@ -57,11 +72,34 @@ export class Holdings {
 
   /** The resources whose handlers are running and have not been told to finish. */
   get owned(): string[] {
-    return [...this.#slots.values()].filter(({ running, step }) => running && !step.signal.aborted).map(({ id }) => id);
+    return [...this.meters.keys()];
+  }
+
+  /** The meters of the resources in `owned`. */
+  get meters(): Map<string, Meter> {
+    const meters = new Map<string, Meter>();
+    for (const { id, running } of this.#slots.values())
+      if (running?.resource.signal.aborted === false) meters.set(id, running.meter);
+    return meters;
+  }
+
+  /** Whether no resource is assigned and no handler runs. */
+  get isEmpty(): boolean {
+    return [...this.#slots.values()].every(({ isAssigned, running }) => !isAssigned && running === undefined);
+  }
+
+  get(id: string): OwnedResource | undefined {
+    const resource = this.#slots.get(id)?.running?.resource;
+    return resource?.signal.aborted === false ? resource : undefined;
+  }
+
+  progressOf(id: string): Progress {
+    return { token: this.get(id)?.token, error: this.#health.errorOf(id) };
   }
 
   setAssigned(id: string, isAssigned: boolean): void {
     if (this.#isStopped) return;
+    this.#health.setAssigned(id, isAssigned);
     const slot = this.#slots.get(id);
     if (slot === undefined) {
       if (isAssigned) void this.#loop(id);
@@ -119,6 +157,7 @@ export class Holdings {
     };
     const { response, revision } = await this.#batches.send({ request, isAlone, onUncertain });
     const existing = response.succeeded ? undefined : (response.responses[0]?.responseRange?.kvs[0] as KeyValue);
+    if (existing?.lease === 0n) return this.#removeUnleased(slot, existing);
     // An existing key with this session's lease comes from an earlier attempt, whose response was lost.
     if (existing !== undefined && existing.lease !== lease) return this.#nextChange(slot, revision);
     const token = existing?.createRevision ?? revision;
@@ -129,18 +168,28 @@ export class Holdings {
     }
   }
 
+  /** No worker writes an owner key without a lease, and such a key would block its resource forever. */
+  async #removeUnleased({ id, key }: Slot, { modRevision }: KeyValue): Promise<void> {
+    const request = { compare: [when.modRevision(key, '=', modRevision)], success: [op.delete(key)] };
+    const { response } = await this.#batches.send({ request, isAlone: true });
+    if (response.succeeded) this.#context.report(ownershipErrors.ownerKeyWithoutLease(id));
+  }
+
   /** Resolves when the step has been interrupted and the handler has returned. Rejects if the handler fails before. */
   async #run(slot: Slot, token: number): Promise<void> {
     const { id, key, step } = slot;
     const { connection, session, report } = this.#context;
     const { run, handoverTimeoutMs } = this.#handling;
     let failure: { readonly error: unknown } | undefined;
+    const meter = new Meter(connection.environment.nowMs());
+    const resource = new OwnedResource(id, key, token, step.signal, session, meter);
     // The handler starts after `running` is set, because it may call `leave` at once.
-    const returned = Promise.resolve(new OwnedResource(id, key, token, step.signal, session))
+    const returned = Promise.resolve(resource)
       .then(run)
       .catch((error: unknown) => {
         if (!step.signal.aborted) {
           failure = { error };
+          this.#health.failed(id, error);
           step.abort(ownershipErrors.handlerFailed(error));
         } else if (!isCancellation(error, step.signal)) report(error);
       });
@@ -161,7 +210,10 @@ export class Holdings {
         void returned.then(finish);
       });
     });
-    slot.running = { token, finished };
+    slot.running = { resource, meter, finished };
+    this.#health.started(id, step.signal);
+    this.#onProgress(id);
+    whenAborted(step.signal, () => this.#onProgress(id));
     await finished;
     slot.running = undefined;
     if (failure !== undefined) throw failure.error;
@@ -218,16 +270,22 @@ export class Holdings {
   async #audit(): Promise<void> {
     const { connection, kv, session } = this.#context;
     const { lease: ID, signal } = session;
-    const held = [...this.#slots.values()].flatMap(({ key, step, running }) =>
-      running ? [{ key, step, ...running }] : [],
+    const held = [...this.#slots.values()].flatMap(({ id, key, step, running }) =>
+      running ? [{ id, key, step, token: running.resource.token }] : [],
     );
     if (held.length === 0) return;
     const { keys } = await connection.unary(LeaseService.leaseTimeToLive, { ID, keys: true }, 'read', { signal });
     const attached = new Set(keys.map(nameOf));
-    for (const { key, step, token } of held) {
+    for (const { id, key, step, token } of held) {
       if (attached.has(nameOf(key)) || step.signal.aborted) continue;
       // The list of keys is not linearizable.
-      if ((await kv.get(key, { signal }))?.createRevision !== token) step.abort(ownershipErrors.ownerKeyDeleted());
+      const found = await kv.get(key, { signal });
+      if (found?.createRevision !== token) step.abort(ownershipErrors.ownerKeyDeleted());
+      else if (found.lease === 0n) {
+        // The key was overwritten, so its guard would outlast the session.
+        step.abort(ownershipErrors.ownerKeyWithoutLease(id));
+        this.#context.report(step.signal.reason);
+      }
     }
   }
 }

@@ -1,7 +1,11 @@
-// The keys of an ownership group.
-//   NAME/.group/workers/LEASE             a worker's name, weight and zone, under its lease
+// The keys of an ownership group. records.ts describes their values.
+//   NAME/.group/workers/LEASE             a worker's settings and state, under its lease
 //   NAME/.group/resources/RESOURCE        a resource's weight and preferred zone
-//   NAME/.group/assigned/LEASE/RESOURCE   tells a worker to acquire a resource, under the worker's lease
+//   NAME/.group/assigned/LEASE/RESOURCE   tells a worker to acquire a resource, under the worker's lease; the worker
+//                                         writes its token and its handler's failure into the value
+//   NAME/.group/loads/LEASE               the measured load of a worker's resources, under its lease
+//   NAME/.group/homes/RESOURCE            the worker that gets the resource back after a restart
+//   NAME/.group/drained/WORKER            drains the workers with this name, which is percent-encoded
 //   NAME/.group/plan                      rewritten with every change of the assignments
 //   NAME/RESOURCE/owner                   the owner's name, under its lease; the create revision is the fencing token
 // With the routing rule `NAME/ +1`, the group's keys share one partition, and each owner key shares one with the other
@@ -10,22 +14,12 @@
 /** The segment that holds the group's own keys. No resource may have this ID. */
 export const GROUP_SEGMENT = '.group';
 
-/** Weights are whole numbers, so that sums of them are exact. */
-export const WEIGHT_MAX = 1_000_000;
-
-export const isWeight = (value: unknown): value is number =>
-  Number.isInteger(value) && (value as number) >= 1 && (value as number) <= WEIGHT_MAX;
-
-/** What the balancer knows about a worker or a resource. An empty zone means none. */
-export interface Traits {
-  readonly weight: number;
-  readonly zone: string;
-}
-
 export type GroupKey =
-  | { readonly kind: 'worker'; readonly worker: string }
-  | { readonly kind: 'resource'; readonly resource: string }
-  | { readonly kind: 'assignment'; readonly worker: string; readonly resource: string };
+  | { readonly kind: 'worker' | 'loads'; readonly worker: string }
+  | { readonly kind: 'resource' | 'home'; readonly resource: string }
+  | { readonly kind: 'assignment'; readonly worker: string; readonly resource: string }
+  | { readonly kind: 'drained'; readonly name: string }
+  | { readonly kind: 'plan' };
 
 export const workerIdOf = (lease: bigint): string => BigInt.asUintN(64, lease).toString(16);
 
@@ -33,6 +27,7 @@ export class Layout {
   readonly group: string;
   readonly workers: string;
   readonly resources: string;
+  readonly assignments: string;
   readonly plan: string;
   readonly #name: string;
   readonly #groupBytes: number;
@@ -42,6 +37,7 @@ export class Layout {
     this.group = `${name}/${GROUP_SEGMENT}/`;
     this.workers = `${this.group}workers/`;
     this.resources = `${this.group}resources/`;
+    this.assignments = `${this.group}assigned/`;
     this.plan = `${this.group}plan`;
     this.#groupBytes = Buffer.byteLength(this.group);
   }
@@ -56,34 +52,40 @@ export class Layout {
 
   /** Without `resource`, this is the prefix of the worker's assignments. */
   assignment(worker: string, resource = ''): string {
-    return `${this.group}assigned/${worker}/${resource}`;
+    return `${this.assignments}${worker}/${resource}`;
   }
 
   owner(resource: string): string {
     return `${this.#name}/${resource}/owner`;
   }
 
-  /** Parses a key under `group`. Returns undefined for the plan key and for keys that the recipe does not write. */
+  loads(worker: string): string {
+    return `${this.group}loads/${worker}`;
+  }
+
+  home(resource: string): string {
+    return `${this.group}homes/${resource}`;
+  }
+
+  drained(name: string): string {
+    return `${this.group}drained/${encodeURIComponent(name)}`;
+  }
+
+  /** Parses a key under `group`. Returns undefined for keys that the recipe does not write. */
   parse(key: Uint8Array): GroupKey | undefined {
     const [kind, first, second, ...rest] = Buffer.from(key.subarray(this.#groupBytes)).toString().split('/');
+    if (kind === 'plan' && first === undefined) return { kind };
     if (!first || rest.length > 0) return undefined;
     if (second !== undefined)
       return kind === 'assigned' && second ? { kind: 'assignment', worker: first, resource: second } : undefined;
     if (kind === 'workers') return { kind: 'worker', worker: first };
-    return kind === 'resources' ? { kind: 'resource', resource: first } : undefined;
+    if (kind === 'loads') return { kind, worker: first };
+    if (kind === 'resources') return { kind: 'resource', resource: first };
+    if (kind === 'homes') return { kind: 'home', resource: first };
+    try {
+      return kind === 'drained' ? { kind, name: decodeURIComponent(first) } : undefined;
+    } catch {
+      return undefined;
+    }
   }
-}
-
-/** Reads the value of a worker or resource. Invalid fields get their defaults, so that one bad key cannot stop the group. */
-export function decode(value: Uint8Array): Traits & { readonly name: string } {
-  let fields: { readonly name?: unknown; readonly weight?: unknown; readonly zone?: unknown } = {};
-  try {
-    fields = JSON.parse(Buffer.from(value).toString()) ?? {};
-  } catch {}
-  const { name, weight, zone } = fields;
-  return {
-    name: typeof name === 'string' ? name : '',
-    weight: isWeight(weight) ? weight : 1,
-    zone: typeof zone === 'string' ? zone : '',
-  };
 }

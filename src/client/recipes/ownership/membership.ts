@@ -3,13 +3,22 @@
 
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
-import { whenAborted } from '../../connection/timing.js';
+import { pause, whenAborted } from '../../connection/timing.js';
 import { op, when } from '../../txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
-import { type Context, commit } from './context.js';
+import { type Context, commit, wallMsOf } from './context.js';
 import { Coordinator, type Registration } from './coordinator.js';
+import { Health } from './health.js';
 import { type Handling, Holdings } from './holdings.js';
-import { type Traits, workerIdOf } from './layout.js';
+import { workerIdOf } from './layout.js';
+import { LoadSampler } from './meter.js';
+import { Publisher } from './publisher.js';
+import { decodeWorker, encodeLoads, encodeProgress, encodeWorker, type Offer, type Phase } from './records.js';
+
+export interface MemberSettings extends Handling, Offer {
+  readonly joinDelayMs: number;
+  readonly loadEveryMs: number;
+}
 
 /** The oldest worker coordinates, and the next one is its standby. */
 const COORDINATORS = 2;
@@ -19,16 +28,25 @@ export class Membership {
   readonly holdings: Holdings;
   readonly #context: Context;
   readonly #id: string;
-  readonly #value: string;
+  readonly #settings: MemberSettings;
+  readonly #health: Health;
+  readonly #publisher: Publisher;
   readonly #ending = new AbortController();
+  #assignments: NearCache | undefined;
+  #workers: NearCache | undefined;
+  #isJoining = false;
+  #isDraining = false;
   #coordinator: Coordinator | undefined;
   #ended: Promise<void> | undefined;
 
-  constructor(context: Context, handling: Handling, { weight, zone }: Traits) {
+  constructor(context: Context, settings: MemberSettings) {
     this.#context = context;
+    this.#settings = settings;
     this.#id = workerIdOf(context.session.lease);
-    this.#value = JSON.stringify({ name: handling.name, weight, zone });
-    this.holdings = new Holdings(context, handling);
+    this.#publisher = new Publisher(context, this.signal);
+    const onProgress = (resource: string): void => this.#publishProgress(resource);
+    this.#health = new Health(context.connection.environment, this.signal, onProgress, () => this.#publishPhase());
+    this.holdings = new Holdings(context, settings, this.#health, onProgress);
     const { signal } = context.session;
     whenAborted(signal, () => this.#endInBackground(signal.reason));
   }
@@ -45,7 +63,10 @@ export class Membership {
     const options = { signal, onError: (error: unknown) => this.#refused(error) };
     // The assignments are watched before any can exist.
     const assignments = await NearCache.open(connection, kv, watches, layout.assignment(this.#id), options);
+    this.#assignments = assignments;
     assignments.onChange((changes) => this.#assign(changes));
+    const joiningMs = await this.#joiningMs();
+    this.#isJoining = joiningMs > 0;
     const key = layout.worker(this.#id);
     const success = [op.put(key, this.#value, { lease: session.lease })];
     const response = await commit(
@@ -55,14 +76,82 @@ export class Membership {
     );
     const token = response.responses[0]?.responseRange?.kvs[0]?.createRevision ?? response.header?.revision ?? 0;
     const workers = await NearCache.open(connection, kv, watches, layout.workers, options);
+    this.#workers = workers;
     workers.onChange(() => this.#review(workers, { key, token }));
     this.#review(workers, { key, token });
+    void this.#reportLoads();
+    if (this.#isJoining) void this.#finishJoining(joiningMs);
+  }
+
+  /** After a crash, the worker's former session may still exist. Its resources come back when it ends, so others must not. */
+  async #joiningMs(): Promise<number> {
+    const { kv, layout } = this.#context;
+    const { name, joinDelayMs, restartDelayMs } = this.#settings;
+    if (restartDelayMs <= joinDelayMs) return joinDelayMs;
+    const { kvs } = await kv.prefix(layout.workers, { signal: this.signal });
+    return kvs.some(({ value }) => decodeWorker(value).name === name) ? restartDelayMs : joinDelayMs;
+  }
+
+  async #finishJoining(afterMs: number): Promise<void> {
+    await pause(this.#context.connection.environment, afterMs, this.signal).catch(() => {});
+    this.#isJoining = false;
+    this.#publishPhase();
+  }
+
+  /** Asks the coordinator to move all resources away. */
+  drain(): void {
+    this.#isDraining = true;
+    this.#publishPhase();
+  }
+
+  /** Whether the group knows that the worker is draining, and has taken all its resources. */
+  get isDrained(): boolean {
+    const own = this.#workers?.get(this.#context.layout.worker(this.#id));
+    return own !== undefined && decodeWorker(own.value).phase === 'draining' && this.holdings.isEmpty;
+  }
+
+  get #value(): string {
+    const healthy: Phase = this.#isJoining ? 'joining' : 'active';
+    return encodeWorker(this.#settings, this.#isDraining ? 'draining' : (this.#health.phase ?? healthy));
+  }
+
+  #publishPhase(): void {
+    this.#publisher.review(this.#workers, this.#context.layout.worker(this.#id), () => this.#value);
+  }
+
+  #publishProgress(resource: string): void {
+    const key = this.#context.layout.assignment(this.#id, resource);
+    this.#publisher.review(this.#assignments, key, () => encodeProgress(this.holdings.progressOf(resource)));
+  }
+
+  /** All workers sample at the same times of day, so that a change of the whole group's load does not look like an imbalance. */
+  async #reportLoads(): Promise<void> {
+    const { connection, layout, session, report } = this.#context;
+    const { loadEveryMs } = this.#settings;
+    const { signal } = this;
+    const sampler = new LoadSampler(loadEveryMs);
+    while (!signal.aborted) {
+      try {
+        // A timer that fires slightly early must not cause a second sample.
+        const leftMs = loadEveryMs - (wallMsOf(connection) % loadEveryMs);
+        await pause(connection.environment, leftMs < loadEveryMs / 2 ? leftMs + loadEveryMs : leftMs, signal);
+        const loads = sampler.sample(this.holdings.meters, connection.environment.nowMs());
+        if (loads === undefined) continue;
+        const put = op.put(layout.loads(this.#id), encodeLoads(loads), { lease: session.lease });
+        await commit(connection, { success: [put] }, signal);
+        sampler.stored(loads);
+      } catch (error) {
+        if (!signal.aborted) report(error);
+      }
+    }
   }
 
   #assign(changes: readonly CacheChange[]): void {
     for (const { key, kv } of changes) {
       const parsed = this.#context.layout.parse(key);
-      if (parsed?.kind === 'assignment') this.holdings.setAssigned(parsed.resource, kv !== undefined);
+      if (parsed?.kind !== 'assignment') continue;
+      this.holdings.setAssigned(parsed.resource, kv !== undefined);
+      this.#publishProgress(parsed.resource);
     }
   }
 
@@ -71,6 +160,7 @@ export class Membership {
       this.#endInBackground(ownershipErrors.workerKeyDeleted());
       return;
     }
+    this.#publishPhase();
     if (this.#coordinator !== undefined) return;
     const older = [...workers.values()].filter(
       ({ lease, createRevision }) => lease !== 0n && createRevision < self.token,

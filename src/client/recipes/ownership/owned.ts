@@ -1,9 +1,13 @@
 // One acquisition of a resource, as its handler sees it.
 
 import type { CompareInit } from '../../../../proto/gen/rpc.js';
-import { refuseOptions } from '../../arguments.js';
+import { check, type Kind, refuseOptions } from '../../arguments.js';
 import type { Session } from '../../lease/session.js';
 import { when } from '../../txn.js';
+import { Meter } from './meter.js';
+import { isLoad, LOAD_MAX } from './records.js';
+
+const loadKind: Kind = { takes: `a number from 0 to ${LOAD_MAX}`, accepts: isLoad };
 
 /** A resource that this worker owns. States: owned; being handed over (`signal` has aborted, but the guard holds); ended. */
 export class OwnedResource {
@@ -15,13 +19,15 @@ export class OwnedResource {
   /** Aborts when the handler must finish: the resource moves or is removed, the worker leaves, or its session ends. */
   readonly signal: AbortSignal;
   readonly #session: Session;
+  readonly #meter: Meter;
 
-  constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session) {
+  constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session, meter = new Meter(0)) {
     this.id = id;
     this.key = key;
     this.token = token;
     this.signal = signal;
     this.#session = session;
+    this.#meter = meter;
   }
 
   /** Whether to start new work. It checks the clock, so it is correct even after the event loop was blocked. */
@@ -36,6 +42,18 @@ export class OwnedResource {
   guard(): CompareInit {
     return when.held(this);
   }
+
+  /** Counts work, such as one request or its milliseconds of CPU time. The load is the amount per second. It sends no request. */
+  countLoad(amount = 1): void {
+    check('amount', amount, loadKind);
+    this.#meter.count(amount);
+  }
+
+  /** Sets a load that lasts until the next call, such as the number of connections. It adds to the counted load. */
+  reportLoad(load: number): void {
+    check('load', load, loadKind);
+    this.#meter.set(load);
+  }
 }
 
-refuseOptions(OwnedResource.prototype, ['guard']);
+refuseOptions(OwnedResource.prototype, ['guard', 'reportLoad']);

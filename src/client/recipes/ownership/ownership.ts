@@ -1,6 +1,7 @@
 // Balanced ownership: the workers of a group share a changing set of resources. See docs/design/ownership.md.
 
 import {
+  atLeast,
   callback,
   check,
   checkOptions,
@@ -17,29 +18,46 @@ import { type CallOptions, callOptions } from '../../connection/options.js';
 import type { Kv } from '../../kv.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
+import { type CacheOptions, cacheOptions } from '../../watch/near-cache.js';
 import type { Watches } from '../../watch/watch.js';
 import { type GroupAccess, NESTED_PER_TXN_MAX, WRITES_PER_TXN_MAX } from './context.js';
-import { decode, GROUP_SEGMENT, isWeight, Layout, WEIGHT_MAX } from './layout.js';
+import { OwnerDirectory } from './directory.js';
+import { GROUP_SEGMENT, Layout } from './layout.js';
 import type { OwnedResource } from './owned.js';
+import { DELAY_MS_MAX, decodeTraits, decodeWorker, isDelay, isWeight, WEIGHT_MAX } from './records.js';
+import { type GroupStatus, readStatus } from './status.js';
 import { OwnershipWorker } from './worker.js';
 
 export interface ResourceSpec {
   /** A non-empty string without `/`. */
   readonly id: string;
-  /** The load that the resource puts on its owner, as a whole number. Default: 1. */
+  /** The load that the resource puts on its owner until that is measured, as a whole number. Default: 1. */
   readonly weight?: number;
   /** The zone whose workers should own the resource, as far as the balance allows. */
   readonly zone?: string;
 }
 
 export interface JoinOptions {
-  /** Identifies the worker in `ownerOf` and `workers`. It need not be unique. */
+  /** Identifies the worker to readers, to `drain` and after a restart. It need not be unique. */
   readonly name: string;
   /** Opens a new session. It is called again whenever one is lost, and the worker closes the sessions. */
   readonly session: () => Promise<Session>;
   /** The worker's capacity, as a whole number: twice the weight gets twice the load. Default: 1. */
   readonly weight?: number;
   readonly zone?: string;
+  /** Where the worker accepts requests, in any format. Directories return it. */
+  readonly address?: string;
+  /** The most resources that are assigned to the worker, even if others then have no owner. Default: no limit. */
+  readonly resourcesMax?: number;
+  /** After the worker leaves or crashes, its resources wait this long, without an owner, for a worker of its name. Default: 0. */
+  readonly restartDelayMs?: number;
+  /**
+   * For this long after it joins, the worker takes no resources from running workers. If all workers are that new, the
+   * group waits for more before it assigns anything. Default: 0.
+   */
+  readonly joinDelayMs?: number;
+  /** How often the worker samples the loads of its resources. It writes them only if they have changed. Default: 5,000. */
+  readonly loadEveryMs?: number;
   /** How long a handler may run after its signal has aborted, before its resource is released anyway. Default: 10,000. */
   readonly handoverTimeoutMs?: number;
   /** Receives the errors of handlers, lost sessions and failed requests. The worker retries. Default: a process warning. */
@@ -47,6 +65,8 @@ export interface JoinOptions {
 }
 
 const HANDOVER_TIMEOUT_MS_DEFAULT = 10_000;
+const LOAD_EVERY_MS_DEFAULT = 5_000;
+const LOAD_EVERY_MS_MIN = 100;
 
 const resourceId: Kind = {
   takes: `${keySegment.takes}, other than "${GROUP_SEGMENT}"`,
@@ -63,12 +83,23 @@ const duration: Kind = {
   accepts: (value) => Number.isFinite(value) && (value as number) >= 0,
 };
 
+const delay: Kind = { takes: `a number of milliseconds from 0 to ${DELAY_MS_MAX}`, accepts: isDelay };
+const period: Kind = {
+  takes: `a number of milliseconds from ${LOAD_EVERY_MS_MIN} to ${DELAY_MS_MAX}`,
+  accepts: (value) => isDelay(value) && value >= LOAD_EVERY_MS_MIN,
+};
+
 const resourceFields: Fields<ResourceSpec> = { id: resourceId, weight, zone: text };
 const joinOptions: Fields<JoinOptions> = {
   name: nonEmptyText,
   session: sessionOpener,
   weight,
   zone: text,
+  address: text,
+  resourcesMax: atLeast(1),
+  restartDelayMs: delay,
+  joinDelayMs: delay,
+  loadEveryMs: period,
   handoverTimeoutMs: duration,
   onError: callback,
 };
@@ -87,7 +118,7 @@ export class Ownership {
     return new OwnershipGroup({ ...this.#access, layout: new Layout(name) }, this.#closing.signal);
   }
 
-  /** Stops all workers without a handover, so their resources move when their leases expire. `Keys.close` calls it. */
+  /** Closes the directories, and stops all workers without a handover, so their resources move when their leases expire. */
   close(): void {
     this.#closing.abort();
   }
@@ -142,7 +173,8 @@ export class OwnershipGroup {
 
   /**
    * Joins the group, and calls `run` for each resource that the worker acquires. The resource is released when its signal
-   * has aborted and `run` has returned. If `run` fails before that, the resource is acquired anew after a backoff.
+   * has aborted and `run` has returned. If `run` fails before that, the resource is acquired anew after a backoff,
+   * and after repeated failures it moves to another worker.
    *
    * Resolves once the worker is registered, and rejects if that fails. From then on the worker recovers from every error
    * until `leave` is called or the client is closed.
@@ -153,8 +185,48 @@ export class OwnershipGroup {
     check('options.name', name, nonEmptyText);
     check('options.session', session, sessionOpener);
     check('run', run, callback);
-    const settings = { name, session, weight, zone, handoverTimeoutMs, onError, run };
+    const {
+      address = '',
+      resourcesMax,
+      restartDelayMs = 0,
+      joinDelayMs = 0,
+      loadEveryMs = LOAD_EVERY_MS_DEFAULT,
+    } = options;
+    const offer = { name, weight, zone, address, resourcesMax, restartDelayMs };
+    const settings = { ...offer, session, joinDelayMs, loadEveryMs, handoverTimeoutMs, onError, run };
     return OwnershipWorker.start(this.#access, settings, this.#closed);
+  }
+
+  /**
+   * Moves the resources of the workers with this name to others, and gives them no new ones until `undrain`, also after
+   * a restart. Resolves when the request is stored, whether or not such a worker exists. `status` shows the progress.
+   */
+  async drain(name: string, options: CallOptions = {}): Promise<void> {
+    check('name', name, nonEmptyText);
+    checkOptions(options, callOptions);
+    await this.#access.kv.put(this.#access.layout.drained(name), '', options);
+  }
+
+  /** Reverses `drain`. It does nothing for a name that is not drained. */
+  async undrain(name: string, options: CallOptions = {}): Promise<void> {
+    check('name', name, nonEmptyText);
+    checkOptions(options, callOptions);
+    await this.#access.kv.delete(this.#access.layout.drained(name), options);
+  }
+
+  /** Reads the workers and resources with their owners and loads, and the reason why a resource has no owner. */
+  async status(options: CallOptions = {}): Promise<GroupStatus> {
+    checkOptions(options, callOptions);
+    return readStatus(this.#access, options);
+  }
+
+  /**
+   * Loads the owners of all resources into memory and keeps them up to date. It needs only read permission. `timeoutMs`
+   * limits the initial read, and `signal` closes the directory.
+   */
+  async directory(options: CacheOptions = {}): Promise<OwnerDirectory> {
+    checkOptions(options, cacheOptions);
+    return OwnerDirectory.open(this.#access, options, this.#closed);
   }
 
   /** Reads the name and fencing token of a resource's owner. Resolves to undefined while it has none. */
@@ -171,7 +243,7 @@ export class OwnershipGroup {
     const { kv, layout } = this.#access;
     const found: Required<ResourceSpec>[] = [];
     for await (const { key, value } of kv.scan(layout.resources, options)) {
-      const [parsed, { weight, zone }] = [layout.parse(key), decode(value)];
+      const [parsed, { weight, zone }] = [layout.parse(key), decodeTraits(value)];
       if (parsed?.kind === 'resource') found.push({ id: parsed.resource, weight, zone });
     }
     return found;
@@ -182,7 +254,10 @@ export class OwnershipGroup {
     checkOptions(options, callOptions);
     const { kvs } = await this.#access.kv.prefix(this.#access.layout.workers, options);
     const workers = kvs.filter(({ lease }) => lease !== 0n).sort((a, b) => a.createRevision - b.createRevision);
-    return workers.map(({ value, lease }) => ({ ...decode(value), lease }));
+    return workers.map(({ value, lease }) => {
+      const { name, weight, zone } = decodeWorker(value);
+      return { name, weight, zone, lease };
+    });
   }
 }
 

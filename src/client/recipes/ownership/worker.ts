@@ -2,22 +2,25 @@
 
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { clientErrors } from '../../../errors.js';
-import { check, session as sessionKind } from '../../arguments.js';
+import { check, checkOptions, session as sessionKind, text } from '../../arguments.js';
 import { reporterOf } from '../../callbacks.js';
-import { whenAborted } from '../../connection/timing.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import { pause, whenAborted, withCancellation } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { backOff, type GroupAccess } from './context.js';
-import type { Handling } from './holdings.js';
-import type { Traits } from './layout.js';
-import { Membership } from './membership.js';
+import { type MemberSettings, Membership } from './membership.js';
+import type { OwnedResource } from './owned.js';
 
-export interface WorkerSettings extends Handling, Traits {
+export interface WorkerSettings extends MemberSettings {
   readonly session: () => Promise<Session>;
   readonly onError: ((error: unknown) => void) | undefined;
 }
 
 /** A worker's keys are identified by its lease, so two workers must never share a session. */
 const usedSessions = new WeakSet<Session>();
+
+/** How often `drain` looks at the worker's own state. */
+const DRAINED_POLL_MS = 50;
 
 /** A member of a group. States: joined; rejoining (its session was lost); left. */
 export class OwnershipWorker {
@@ -26,6 +29,7 @@ export class OwnershipWorker {
   readonly #leaving = new AbortController();
   readonly #report: (error: unknown) => void;
   #membership: Membership | undefined;
+  #isDraining = false;
 
   private constructor(access: GroupAccess, settings: WorkerSettings) {
     this.#access = access;
@@ -55,6 +59,30 @@ export class OwnershipWorker {
     return this.#membership?.holdings.owned ?? [];
   }
 
+  /** Returns a resource that is in `owned`, for example to serve a request that was routed to this worker. */
+  get(id: string): OwnedResource | undefined {
+    check('id', id, text);
+    return this.#membership?.holdings.get(id);
+  }
+
+  /**
+   * Stops taking resources for good, and resolves when the worker has handed over all of them or has left. It keeps those
+   * that no other worker can take. If `timeoutMs` or `signal` ends the wait, the call rejects and the draining continues.
+   */
+  async drain(options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callOptions);
+    this.#isDraining = true;
+    this.#membership?.drain();
+    const { environment } = this.#access.connection;
+    const timedOut = ownershipErrors.drainTimedOut;
+    await withCancellation(environment, [options.signal], options.timeoutMs, timedOut, async (signal) => {
+      while (!this.#leaving.signal.aborted && this.#membership?.isDrained !== true) {
+        await pause(environment, DRAINED_POLL_MS, signal).catch(() => {});
+        signal.throwIfAborted();
+      }
+    });
+  }
+
   async #join(): Promise<Membership> {
     const session = await this.#settings.session();
     check('the result of options.session', session, sessionKind);
@@ -62,7 +90,8 @@ export class OwnershipWorker {
       throw new TypeError('options.session must open a new session each time it is called');
     usedSessions.add(session);
     const context = { ...this.#access, session, report: this.#report };
-    const membership = new Membership(context, this.#settings, this.#settings);
+    const membership = new Membership(context, this.#settings);
+    if (this.#isDraining) membership.drain();
     this.#membership = membership;
     try {
       this.#leaving.signal.throwIfAborted();

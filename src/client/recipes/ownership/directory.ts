@@ -1,0 +1,168 @@
+// A local copy of who owns which resource. Owner keys lie among the application's keys, so one watch cannot follow only
+// them. Workers therefore copy their tokens into their assignments, and the directory watches those.
+
+import { ownershipErrors } from '../../../errors/ownership.js';
+import { clientErrors } from '../../../errors.js';
+import { callback, check, checkOptions, type Fields, refuseOptions, text, wholeNumber } from '../../arguments.js';
+import { callSafely, reporterOf } from '../../callbacks.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
+import { type CacheChange, type CacheOptions, NearCache } from '../../watch/near-cache.js';
+import type { GroupAccess } from './context.js';
+import { LegacyTokens } from './legacy-tokens.js';
+import { decodeProgress, decodeWorker, type WorkerRecord } from './records.js';
+import type { Owner } from './status.js';
+
+export interface OwnerWaitOptions extends CallOptions {
+  /** Waits for an owner with a larger token, for example after the one with this token has refused a request. */
+  readonly afterToken?: number;
+}
+
+const waitOptions: Fields<OwnerWaitOptions> = { ...callOptions, afterToken: wholeNumber };
+
+/** The owners of a group's resources. It may be stale: while the store is unreachable, it keeps the last known owners. */
+export class OwnerDirectory implements Disposable {
+  readonly #access: GroupAccess;
+  readonly #closing = new AbortController();
+  readonly #legacy: LegacyTokens;
+  readonly #workers = new Map<string, WorkerRecord>();
+  /** For each assigned resource, its workers and their published tokens. No inner map is empty. */
+  readonly #assignments = new Map<string, Map<string, number | undefined>>();
+  readonly #owners = new Map<string, Owner>();
+  readonly #listeners = new Set<(ids: readonly string[]) => void>();
+
+  private constructor(access: GroupAccess, onError: CacheOptions['onError']) {
+    this.#access = access;
+    const report = reporterOf('the directory of an ownership group', onError);
+    this.#legacy = new LegacyTokens(access, this.#closing.signal, report, (id) => this.#review([id]));
+  }
+
+  /** Resolves once the owners are loaded. The directory closes when `closed` aborts. */
+  static async open(access: GroupAccess, options: CacheOptions, closed: AbortSignal): Promise<OwnerDirectory> {
+    const { connection, kv, watches, layout } = access;
+    if (closed.aborted) throw clientErrors.closed();
+    const directory = new OwnerDirectory(access, options.onError);
+    const { signal } = directory.#closing;
+    for (const other of [closed, options.signal])
+      whenAborted(
+        signal,
+        whenAborted(other, () => directory.close()),
+      );
+    if (options.signal?.aborted === true) directory.close();
+    try {
+      for (const prefix of [layout.workers, layout.assignments]) {
+        const cache = await NearCache.open(connection, kv, watches, prefix, { ...options, signal });
+        directory.#apply([...cache.values()].map((one) => ({ key: one.key, kv: one })));
+        cache.onChange((changes) => directory.#apply(changes));
+      }
+      await directory.#legacy.attempted();
+      return directory;
+    } catch (error) {
+      directory.close();
+      throw error;
+    }
+  }
+
+  /** The number of resources that have an owner. */
+  get size(): number {
+    return this.#owners.size;
+  }
+
+  /** Returns the owner without sending a request, or undefined while the resource has none or is being handed over. */
+  lookup(id: string): Owner | undefined {
+    check('id', id, text);
+    return this.#owners.get(id);
+  }
+
+  /**
+   * Like `lookup`, but waits for an owner. Rejects with DEADLINE_EXCEEDED after `timeoutMs`, with the reason of `signal`,
+   * and with CANCELLED if the directory is closed.
+   */
+  async waitFor(id: string, options: OwnerWaitOptions = {}): Promise<Owner> {
+    check('id', id, text);
+    checkOptions(options, waitOptions);
+    const { afterToken = 0, signal, timeoutMs } = options;
+    let stop = (): void => {};
+    const found = new Promise<Owner>((resolve) => {
+      const look = (): void => {
+        const owner = this.#owners.get(id);
+        if (owner !== undefined && owner.token > afterToken) resolve(owner);
+      };
+      stop = this.onChange(look);
+      if (!this.#closing.signal.aborted) look();
+    });
+    const timedOut = (ms: number) => ownershipErrors.noOwner(id, ms);
+    const { environment } = this.#access.connection;
+    return withCancellation(environment, [this.#closing.signal, signal], timeoutMs, timedOut, (either) =>
+      unlessAborted(found, either),
+    ).finally(stop);
+  }
+
+  /** Calls `fn` with the IDs of the resources whose owners have changed. Returns a function that unsubscribes. */
+  onChange(fn: (ids: readonly string[]) => void): () => void {
+    check('fn', fn, callback);
+    this.#listeners.add(fn);
+    return () => void this.#listeners.delete(fn);
+  }
+
+  #apply(changes: readonly CacheChange[]): void {
+    const [resources, workers] = [new Set<string>(), new Set<string>()];
+    for (const { key: bytes, kv } of changes) {
+      const key = this.#access.layout.parse(bytes);
+      if (key?.kind === 'worker') {
+        workers.add(key.worker);
+        if (kv === undefined || kv.lease === 0n) this.#workers.delete(key.worker);
+        else this.#workers.set(key.worker, decodeWorker(kv.value));
+      } else if (key?.kind === 'assignment') {
+        resources.add(key.resource);
+        const tokens = this.#assignments.get(key.resource) ?? new Map<string, number | undefined>();
+        if (kv !== undefined)
+          this.#assignments.set(key.resource, tokens.set(key.worker, decodeProgress(kv.value).token));
+        else if (tokens.delete(key.worker) && tokens.size === 0) this.#assignments.delete(key.resource);
+      }
+    }
+    if (workers.size > 0) {
+      for (const [id, tokens] of this.#assignments)
+        for (const worker of tokens.keys()) if (workers.has(worker)) resources.add(id);
+    }
+    this.#review([...resources]);
+  }
+
+  #review(ids: readonly string[]): void {
+    const changed = ids.filter((id) => {
+      const [before, owner] = [this.#owners.get(id), this.#find(id)];
+      if (owner === undefined) this.#owners.delete(id);
+      else this.#owners.set(id, owner);
+      return before?.token !== owner?.token;
+    });
+    if (changed.length === 0) return;
+    for (const listener of [...this.#listeners]) callSafely('a listener of a directory', () => listener(changed));
+  }
+
+  /** The assignments of a worker that is leaving outlast its key, and do not count. */
+  #find(id: string): Owner | undefined {
+    let owner: Owner | undefined;
+    let hasLegacyWorker = false;
+    for (const [workerId, published] of this.#assignments.get(id) ?? []) {
+      const worker = this.#workers.get(workerId);
+      if (worker === undefined) continue;
+      hasLegacyWorker ||= worker.isLegacy;
+      const token = worker.isLegacy ? this.#legacy.tokenOf(id, workerId) : published;
+      if (token !== undefined && token > (owner?.token ?? 0))
+        owner = { name: worker.name, address: worker.address, token };
+    }
+    this.#legacy.setFollowed(id, hasLegacyWorker);
+    return owner;
+  }
+
+  close(): void {
+    this.#closing.abort(clientErrors.canceled());
+    this.#listeners.clear();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}
+
+refuseOptions(OwnerDirectory.prototype, ['lookup', 'onChange']);

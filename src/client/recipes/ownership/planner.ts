@@ -1,0 +1,218 @@
+// Turns the keys of a group into the coordinator's next batch of writes. It sends nothing and sets no timer.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { op } from '../../txn.js';
+import type { CacheChange } from '../../watch/near-cache.js';
+import { Balancer, type Intake, type Move } from './balancer.js';
+import { WRITES_PER_TXN_MAX } from './context.js';
+import { Failures } from './failures.js';
+import { type Clock, Homes } from './homes.js';
+import type { GroupKey, Layout } from './layout.js';
+import {
+  decodeHome,
+  decodeLoads,
+  decodePlan,
+  decodeProgress,
+  decodeTraits,
+  decodeWorker,
+  type Home,
+  type Phase,
+  type WorkerRecord,
+} from './records.js';
+import { Weights } from './weights.js';
+
+/** The workers report at about the same time. Their reports take effect together, this long after the first. */
+const REPORTS_GATHERED_MS = 500;
+/** How long a resource stays where a worker is making room for it. */
+const PINNED_MS = 30_000;
+
+const INTAKES: Readonly<Record<Phase, Intake>> = {
+  active: 'all',
+  joining: 'displaced',
+  recovering: 'trial',
+  failing: 'last',
+  draining: 'none',
+};
+
+/** A snapshot is in key order, but assignments refer to workers, and reports refer to assignments and resources. */
+const STAGES: Readonly<Record<GroupKey['kind'], number>> = {
+  worker: 0,
+  drained: 1,
+  resource: 1,
+  assignment: 1,
+  home: 1,
+  plan: 1,
+  loads: 2,
+};
+
+interface Member extends WorkerRecord {
+  readonly lease: bigint;
+  /** The create revision of the worker's key. */
+  readonly token: number;
+}
+
+export interface Plan {
+  /** Empty if there is nothing to do. Otherwise the writes include the plan key. */
+  readonly writes: RequestOpInit[];
+  /** When to plan again even if no key changes. */
+  readonly againInMs: number;
+}
+
+export class Planner {
+  readonly #layout: Layout;
+  readonly #clock: Clock;
+  readonly #balancer = new Balancer();
+  readonly #weights = new Weights(this.#balancer);
+  readonly #failures = new Failures();
+  readonly #homes: Homes;
+  readonly #workers = new Map<string, Member>();
+  readonly #drained = new Set<string>();
+  readonly #pinnedUntilMs = new Map<string, number>();
+  /** Every worker seen so far was within its join delay. */
+  #isColdStart = true;
+  #refreshAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(layout: Layout, clock: Clock) {
+    this.#layout = layout;
+    this.#clock = clock;
+    this.#homes = new Homes(clock);
+  }
+
+  /** Whether no worker's key is older than the one created at `token`. */
+  isOldest(token: number): boolean {
+    return [...this.#workers.values()].every((worker) => worker.token >= token);
+  }
+
+  apply(changes: readonly CacheChange[]): void {
+    const parsed = changes.flatMap(({ key: bytes, kv }) => {
+      const key = this.#layout.parse(bytes);
+      return key === undefined ? [] : [{ key, kv }];
+    });
+    for (const { key, kv } of parsed.sort((a, b) => STAGES[a.key.kind] - STAGES[b.key.kind])) this.#change(key, kv);
+  }
+
+  #change(key: GroupKey, kv: KeyValue | undefined): void {
+    switch (key.kind) {
+      case 'worker':
+        // A key without a lease was not written by a worker, and would never go away.
+        this.#setWorker(key.worker, kv?.lease === 0n ? undefined : kv);
+        break;
+      case 'drained':
+        if (kv === undefined) this.#drained.delete(key.name);
+        else this.#drained.add(key.name);
+        for (const [id, worker] of this.#workers) if (worker.name === key.name) this.#offer(id, worker);
+        break;
+      case 'resource':
+        this.#weights.setResource(key.resource, kv && decodeTraits(kv.value));
+        this.#homes.recheck(key.resource);
+        break;
+      case 'assignment': {
+        const isFailing =
+          kv !== undefined && this.#workers.has(key.worker) && decodeProgress(kv.value).error !== undefined;
+        this.#balancer.setAssigned(key.worker, key.resource, kv !== undefined);
+        this.#failures.set(key.worker, key.resource, isFailing, this.#clock.nowMs());
+        this.#homes.recheck(key.resource);
+        break;
+      }
+      case 'home':
+        this.#homes.set(key.resource, kv && decodeHome(kv.value));
+        break;
+      case 'plan':
+        this.#homes.setPublished(kv === undefined ? new Map() : decodePlan(kv.value));
+        break;
+      case 'loads':
+        this.#weights.setReport(key.worker, kv && decodeLoads(kv.value));
+        this.#refreshAtMs = Math.min(this.#refreshAtMs, this.#clock.nowMs() + REPORTS_GATHERED_MS);
+    }
+  }
+
+  #setWorker(id: string, kv: KeyValue | undefined): void {
+    if (kv === undefined) {
+      for (const resource of this.#balancer.assignedTo(id))
+        this.#failures.set(id, resource, false, this.#clock.nowMs());
+      this.#workers.delete(id);
+      this.#balancer.setWorker(id, undefined);
+      return;
+    }
+    const worker = { ...decodeWorker(kv.value), lease: kv.lease, token: kv.createRevision };
+    this.#workers.set(id, worker);
+    this.#isColdStart &&= worker.phase === 'joining';
+    this.#homes.returned(worker.name);
+    this.#offer(id, worker);
+  }
+
+  #intakeOf({ name, phase }: Member): Intake {
+    return this.#drained.has(name) ? 'none' : INTAKES[phase];
+  }
+
+  #offer(id: string, worker: Member): void {
+    this.#balancer.setWorker(id, { ...worker, intake: this.#intakeOf(worker) });
+  }
+
+  /** The model is left unchanged until `apply` reports the writes. */
+  plan(): Plan {
+    const nowMs = this.#clock.nowMs();
+    // A new coordinator must not balance by the declared weights while it has reports.
+    if (this.#refreshAtMs <= nowMs || (this.#refreshAtMs < Infinity && !this.#weights.isMeasured)) {
+      this.#refreshAtMs = Number.POSITIVE_INFINITY;
+      this.#weights.refresh();
+    }
+    let againAtMs = this.#refreshAtMs;
+    const moves = this.#moves(nowMs, (atMs) => {
+      againAtMs = Math.min(againAtMs, atMs);
+    });
+    const writes = moves.flatMap((move) => this.#writesOf(move));
+    const homes = this.#homes.corrections(WRITES_PER_TXN_MAX - writes.length, (resource) => this.#homeFor(resource));
+    for (const [resource, value] of homes) {
+      const key = this.#layout.home(resource);
+      writes.push(value === undefined ? op.delete(key) : op.put(key, value));
+    }
+    if (writes.length > 0 || !this.#homes.isPublished) writes.push(op.put(this.#layout.plan, this.#homes.plan));
+    return { writes, againInMs: againAtMs - nowMs };
+  }
+
+  #moves(nowMs: number, wakeAt: (atMs: number) => void): Move[] {
+    for (const [resource, untilMs] of this.#pinnedUntilMs) {
+      if (untilMs <= nowMs) this.#pinnedUntilMs.delete(resource);
+      else wakeAt(untilMs);
+    }
+    const named = new Map<string, string[]>();
+    const healthy: string[] = [];
+    for (const [id, worker] of this.#workers) {
+      named.set(worker.name, [...(named.get(worker.name) ?? []), id]);
+      if (['all', 'displaced'].includes(this.#intakeOf(worker))) healthy.push(id);
+    }
+    const homesOf = (resource: string): readonly string[] | 'wait' => {
+      const home = this.#homes.get(resource);
+      const present = home && named.get(home.name);
+      if (present !== undefined) return present;
+      const untilMs = home === undefined || this.#drained.has(home.name) ? nowMs : this.#homes.awaitedUntilMs(home);
+      if (untilMs > nowMs) wakeAt(untilMs);
+      return untilMs > nowMs || this.#isColdStart ? 'wait' : [];
+    };
+    const moves = this.#balancer.plan(WRITES_PER_TXN_MAX, {
+      isMeasured: this.#weights.isMeasured,
+      failed: this.#failures.due(nowMs, healthy, wakeAt),
+      homesOf,
+      isPinned: (resource) => this.#pinnedUntilMs.has(resource) || this.#failures.isPinned(resource, nowMs),
+    });
+    for (const { resource, needsRoom } of moves) if (needsRoom) this.#pinnedUntilMs.set(resource, nowMs + PINNED_MS);
+    return moves;
+  }
+
+  /** A resource keeps its home while it has no worker. */
+  #homeFor(resource: string): Home | undefined {
+    if (!this.#weights.has(resource)) return undefined;
+    const worker = this.#workers.get(this.#balancer.workerOf(resource) ?? '');
+    if (worker === undefined) return this.#homes.get(resource);
+    return worker.restartDelayMs > 0 ? worker : undefined;
+  }
+
+  #writesOf({ resource, from, to }: Move): RequestOpInit[] {
+    const writes = from === undefined ? [] : [op.delete(this.#layout.assignment(from, resource))];
+    if (to === undefined) return writes;
+    const { lease } = this.#workers.get(to) as Member;
+    return [...writes, op.put(this.#layout.assignment(to, resource), '', { lease })];
+  }
+}

@@ -1,0 +1,191 @@
+// Reads the state of a group for operators.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { CallOptions } from '../../connection/options.js';
+import { withToJson } from '../../json.js';
+import { op } from '../../txn.js';
+import { type GroupAccess, WRITES_PER_TXN_MAX } from './context.js';
+import { type GroupKey, workerIdOf } from './layout.js';
+import {
+  decodeHome,
+  decodeLoads,
+  decodePlan,
+  decodeProgress,
+  decodeTraits,
+  decodeWorker,
+  type LoadReport,
+  type Progress,
+  type Traits,
+  type WorkerRecord,
+} from './records.js';
+
+export interface Owner {
+  readonly name: string;
+  /** Empty if the worker has published none. */
+  readonly address: string;
+  /** The fencing token. */
+  readonly token: number;
+}
+
+/** `joining`: within its `joinDelayMs`. `failing`: most of its handlers have failed, and none has worked since. */
+export type WorkerState = 'active' | 'joining' | 'draining' | 'failing';
+
+export interface WorkerStatus {
+  readonly name: string;
+  readonly lease: bigint;
+  readonly address: string;
+  readonly zone: string;
+  readonly weight: number;
+  readonly resourcesMax: number | undefined;
+  readonly state: WorkerState;
+  readonly isCoordinator: boolean;
+  /** The worker's library is older. As the coordinator, it ignores loads, caps, draining, delays and failures. */
+  readonly isLegacy: boolean;
+  /** The number of resources that are assigned to the worker or that it is still handing over. */
+  readonly resources: number;
+  /** The sum of the loads of the resources that it owns. Undefined if it reports none. */
+  readonly load: number | undefined;
+}
+
+/**
+ * - `owned`: a worker has it.
+ * - `acquiring`: it is assigned, and its worker is about to claim it.
+ * - `failing`: its handler fails repeatedly.
+ * - `blocked`: its owner key does not belong to a worker.
+ * - `reserved`: it waits for a restarting worker.
+ * - `unassigned`: no worker can take it, or the group is starting.
+ */
+export type ResourceState = 'owned' | 'acquiring' | 'failing' | 'blocked' | 'reserved' | 'unassigned';
+
+export interface ResourceStatus {
+  readonly id: string;
+  readonly weight: number;
+  readonly zone: string;
+  readonly state: ResourceState;
+  /** Set exactly if the state is `owned`. */
+  readonly owner: Owner | undefined;
+  /** The name of the worker that the resource is assigned to or reserved for. */
+  readonly worker: string | undefined;
+  /** Undefined until its owner has reported it. */
+  readonly load: number | undefined;
+  /** The message of the handler's last error, if the state is `failing`. */
+  readonly error: string | undefined;
+}
+
+export interface GroupStatus {
+  /** Oldest first. */
+  readonly workers: readonly WorkerStatus[];
+  /** Ordered by ID. */
+  readonly resources: readonly ResourceStatus[];
+  /** The IDs of the resources whose state is not `owned`. */
+  readonly unowned: readonly string[];
+  /** The names that were passed to `drain`, including those that no worker has. */
+  readonly drained: readonly string[];
+}
+
+interface Member extends WorkerRecord {
+  readonly id: string;
+  readonly lease: bigint;
+  readonly token: number;
+}
+
+class Snapshot {
+  readonly workers = new Map<string, Member>();
+  readonly resources = new Map<string, Traits>();
+  /** The assignments of each resource by worker, including workers that are leaving. */
+  readonly assignments = new Map<string, Map<string, Progress>>();
+  readonly reports = new Map<string, LoadReport>();
+  readonly homes = new Map<string, string>();
+  readonly drained = new Set<string>();
+  awaited = new Map<string, number>();
+
+  add(key: GroupKey | undefined, { value, lease, createRevision: token }: KeyValue): void {
+    if (key?.kind === 'worker' && lease !== 0n)
+      this.workers.set(key.worker, { ...decodeWorker(value), id: key.worker, lease, token });
+    else if (key?.kind === 'resource') this.resources.set(key.resource, decodeTraits(value));
+    else if (key?.kind === 'loads') this.reports.set(key.worker, decodeLoads(value));
+    else if (key?.kind === 'home') this.homes.set(key.resource, decodeHome(value).name);
+    else if (key?.kind === 'drained') this.drained.add(key.name);
+    else if (key?.kind === 'plan') this.awaited = decodePlan(value);
+    else if (key?.kind === 'assignment') {
+      const byWorker = this.assignments.get(key.resource) ?? new Map<string, Progress>();
+      this.assignments.set(key.resource, byWorker.set(key.worker, decodeProgress(value)));
+    }
+  }
+
+  assignmentOf(resource: string): (Progress & { readonly worker: Member }) | undefined {
+    for (const [id, progress] of this.assignments.get(resource) ?? []) {
+      const worker = this.workers.get(id);
+      if (worker !== undefined) return { ...progress, worker };
+    }
+    return undefined;
+  }
+
+  /** Returns the status, and the ID of the owner. `key` is the owner key, if no worker has published a token. */
+  describe(id: string, traits: Traits, key: KeyValue | undefined): [ResourceStatus, string | undefined] {
+    const assigned = this.assignmentOf(id);
+    const status = {
+      id,
+      ...traits,
+      owner: undefined,
+      worker: assigned?.worker.name,
+      load: undefined,
+      error: assigned?.error,
+    };
+    if (assigned?.error !== undefined) return [{ ...status, state: 'failing' }, undefined];
+    const token = assigned?.token ?? key?.createRevision;
+    const holder = key === undefined ? assigned?.worker.id : workerIdOf(key.lease);
+    if (token !== undefined && holder !== undefined) {
+      const worker = this.workers.get(holder);
+      if (worker === undefined && !this.assignments.get(id)?.has(holder))
+        return [{ ...status, state: 'blocked' }, undefined];
+      const name = worker?.name ?? Buffer.from(key?.value ?? []).toString();
+      const report = this.reports.get(holder);
+      const load = report?.loads.get(id) ?? report?.rest;
+      return [{ ...status, state: 'owned', owner: { name, address: worker?.address ?? '', token }, load }, holder];
+    }
+    if (assigned !== undefined) return [{ ...status, state: 'acquiring' }, undefined];
+    const home = this.homes.get(id);
+    const isReserved = home !== undefined && this.awaited.has(home);
+    return [
+      isReserved ? { ...status, state: 'reserved', worker: home } : { ...status, state: 'unassigned' },
+      undefined,
+    ];
+  }
+}
+
+/** Scans the group's keys, and reads the owner keys of only those resources for which no token is published. */
+export async function readStatus({ kv, layout }: GroupAccess, options: CallOptions): Promise<GroupStatus> {
+  const group = new Snapshot();
+  for await (const one of kv.scan(layout.group, options)) group.add(layout.parse(one.key), one);
+  const unknown = [...group.resources.keys()].filter((id) => group.assignmentOf(id)?.token === undefined);
+  const ownerKeys = new Map<string, KeyValue | undefined>();
+  for (let at = 0; at < unknown.length; at += WRITES_PER_TXN_MAX) {
+    const ids = unknown.slice(at, at + WRITES_PER_TXN_MAX);
+    const { responses } = await kv
+      .txn()
+      .do(...ids.map((id) => op.get(layout.owner(id))))
+      .commit(options);
+    for (const [i, id] of ids.entries()) ownerKeys.set(id, responses[i]?.responseRange?.kvs[0]);
+  }
+  const [counts, loads] = [new Map<string, number>(), new Map<string, number>()];
+  const resources = [...group.resources].map(([id, traits]) => {
+    const [status, holder] = group.describe(id, traits, ownerKeys.get(id));
+    for (const worker of new Set([holder, group.assignmentOf(id)?.worker.id]))
+      if (worker !== undefined) counts.set(worker, (counts.get(worker) ?? 0) + 1);
+    if (holder !== undefined) loads.set(holder, (loads.get(holder) ?? 0) + (status.load ?? 0));
+    return status;
+  });
+  const members = [...group.workers.values()].sort((a, b) => a.token - b.token);
+  const workers = members.map(({ id, name, lease, address, zone, weight, resourcesMax, phase, isLegacy }, i) =>
+    withToJson<WorkerStatus>({
+      ...{ name, lease, address, zone, weight, resourcesMax, isLegacy },
+      state: group.drained.has(name) ? 'draining' : phase === 'recovering' ? 'failing' : phase,
+      isCoordinator: i === 0,
+      resources: counts.get(id) ?? 0,
+      load: group.reports.has(id) ? (loads.get(id) ?? 0) : undefined,
+    }),
+  );
+  const unowned = resources.filter(({ state }) => state !== 'owned').map(({ id }) => id);
+  return { workers, resources, unowned, drained: [...group.drained] };
+}

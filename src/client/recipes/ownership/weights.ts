@@ -1,0 +1,75 @@
+// Combines the declared weights of resources and the workers' load reports into the weights that the balancer uses.
+
+import type { Balancer } from './balancer.js';
+import { NOISE_WANTED } from './meter.js';
+import type { LoadReport, Traits } from './records.js';
+
+/** The balancer's units for one unit of declared weight, once loads are measured. */
+const UNITS = 1_000;
+/** The most that measurements decide. The rest is the declared weight, so that idle resources spread out too. */
+const TRUST_MAX = 0.97;
+
+export class Weights {
+  readonly #balancer: Balancer;
+  readonly #declared = new Map<string, Traits>();
+  /** The last known load of each resource. It outlasts a move, until the new owner has measured it. */
+  readonly #loads = new Map<string, number>();
+  /** The standard error of each reporting worker's load. */
+  readonly #noise = new Map<string, number>();
+  /** The mean load for one unit of declared weight, and the share of a weight that is measured. */
+  #scale: { readonly load: number; readonly trust: number } | undefined;
+
+  constructor(balancer: Balancer) {
+    this.#balancer = balancer;
+  }
+
+  get isMeasured(): boolean {
+    return this.#scale !== undefined;
+  }
+
+  has(resource: string): boolean {
+    return this.#declared.has(resource);
+  }
+
+  setResource(id: string, traits: Traits | undefined): void {
+    if (traits === undefined) {
+      this.#declared.delete(id);
+      this.#loads.delete(id);
+    } else this.#declared.set(id, traits);
+    this.#balancer.setResource(id, traits && this.#weigh(id, traits));
+  }
+
+  /** Records or removes a worker's report. It takes effect at the next `refresh`. */
+  setReport(worker: string, report: LoadReport | undefined): void {
+    if (report === undefined) return void this.#noise.delete(worker);
+    this.#noise.set(worker, report.noise);
+    for (const id of this.#balancer.assignedTo(worker)) {
+      const load = report.loads.get(id) ?? report.rest;
+      if (load !== undefined && this.has(id)) this.#loads.set(id, load);
+    }
+  }
+
+  refresh(): void {
+    if (this.#noise.size === 0) this.#loads.clear();
+    let [total, weight] = [0, 0];
+    for (const [id, load] of this.#loads) {
+      total += load;
+      weight += (this.#declared.get(id) as Traits).weight;
+    }
+    // The noise of a typical worker, relative to its load. Few requests say little, so the declared weights count more.
+    const noises = [...this.#noise.values()];
+    const noise = Math.sqrt(noises.reduce((sum, one) => sum + one ** 2, 0) * noises.length) / total;
+    const trust = Math.min(TRUST_MAX, (2 * NOISE_WANTED) / noise);
+    this.#scale = total > 0 ? { load: total / weight, trust } : undefined;
+    for (const [id, traits] of this.#declared) this.#balancer.setResource(id, this.#weigh(id, traits));
+  }
+
+  /** A resource without a measurement is assumed to have the mean load of its declared weight. */
+  #weigh(id: string, declared: Traits): Traits {
+    if (this.#scale === undefined) return declared;
+    const { load: unit, trust } = this.#scale;
+    const load = this.#loads.get(id);
+    const weight = load === undefined ? declared.weight : (trust * load) / unit + (1 - trust) * declared.weight;
+    return { weight: Math.round(UNITS * weight), zone: declared.zone };
+  }
+}
