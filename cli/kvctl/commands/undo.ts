@@ -1,10 +1,12 @@
 import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { PlacementService } from '../../../proto/gen/hexkeep.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../../src/errors.js';
 import type { KeyRange } from '../../../src/queue/candidate.js';
+import { isUnimplemented } from '../../changes/etcd-client.js';
 import { asBackupExit, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
@@ -99,6 +101,7 @@ async function previewAndApply(context: Context, point: Point | undefined, spool
     range,
     earlier: earlier.keys,
     present: keysAt(context, range, previewed),
+    placed: await placedPrefixes(context),
     // Each transaction also has one comparison and one count of its range.
     writesMax: options.maxTxnOps - 1,
     restoresLeased: options.restoreLeased,
@@ -130,6 +133,13 @@ async function previewAndApply(context: Context, point: Point | undefined, spool
   );
   finish(`Undone at revision ${revision}. The previous state is revision ${previewed}.`, revision);
 }
+
+/** etcd has no placement rules. */
+const placedPrefixes = (context: Context): Promise<Uint8Array[]> =>
+  context.ask(PlacementService.list, {}, 'read').then(
+    ({ rules }) => rules.map(({ prefix }) => prefix),
+    (error: unknown) => (isUnimplemented(error) ? [] : Promise.reject(error)),
+  );
 
 function leaseChecker(context: Context): (ID: bigint) => Promise<boolean> {
   const known = new Map<bigint, boolean>();

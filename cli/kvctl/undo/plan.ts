@@ -1,6 +1,7 @@
 // Compares an earlier state with the present one, and divides the differences into transactions.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
+import { startsWith } from '../../../proto/slots.js';
 import type { KeyRange } from '../../../src/queue/candidate.js';
 import { fromBytes } from '../text.js';
 import type { Spool, Stored } from './spool.js';
@@ -32,7 +33,10 @@ export interface Write {
   readonly put: { readonly value: Uint8Array; readonly lease: bigint } | undefined;
 }
 
-/** Invariant: the ranges of a plan's steps are adjacent and together cover the prefix. */
+/**
+ * Invariant: the ranges of a plan's steps are in order and disjoint, and contain their writes. The range of a step that
+ * puts a placed key lies within that key's placed prefix, because the cluster refuses it otherwise.
+ */
 export interface Step extends KeyRange {
   readonly writes: readonly Write[];
   /** The number of keys in the range at the preview. */
@@ -50,6 +54,8 @@ export interface PlanOptions {
   readonly range: KeyRange;
   readonly earlier: AsyncIterator<KeyValue, undefined>;
   readonly present: AsyncIterator<KeyValue, undefined>;
+  /** The prefixes that have placement rules. Each ends with a slash. */
+  readonly placed: readonly Uint8Array[];
   readonly writesMax: number;
   readonly restoresLeased: boolean;
   readonly spool: Spool;
@@ -88,14 +94,24 @@ async function* pairs(options: PlanOptions): AsyncGenerator<Difference> {
 const isSame = ({ earlier, present }: Difference): boolean =>
   earlier !== undefined && earlier.lease === present?.lease && Buffer.compare(earlier.value, present.value) === 0;
 
+/** The first key after all that begin with a placed prefix. */
+const endOf = (prefix: Uint8Array): Buffer => Buffer.concat([prefix.subarray(0, -1), Buffer.from('0')]);
+
 export async function makePlan(options: PlanOptions): Promise<Plan> {
   const { range, spool, writesMax } = options;
   const steps: Stored<Step>[] = [];
   const totals = { create: 0, update: 0, delete: 0, skip: 0 };
   let step = { key: range.key, writes: [] as Write[], count: 0 };
+  /** The placed prefix that the step must not leave. */
+  let confinedTo: Uint8Array | undefined;
   let [bytes, count] = [0, 0];
+  const endStep = async (rangeEnd: Uint8Array): Promise<void> => {
+    if (step.writes.length > 0) steps.push(await spool.store({ ...step, rangeEnd }));
+    [step, bytes, confinedTo] = [{ key: Buffer.from(rangeEnd), writes: [], count: 0 }, 0, undefined];
+  };
   for await (const pair of pairs(options)) {
     const { key, earlier, present } = pair;
+    if (confinedTo !== undefined && !startsWith(key, confinedTo)) await endStep(endOf(confinedTo));
     const verdict = isSame(pair) ? undefined : await judge(pair, options);
     if (verdict !== undefined) {
       totals[isAction(verdict) ? verdict : 'skip']++;
@@ -103,10 +119,10 @@ export async function makePlan(options: PlanOptions): Promise<Plan> {
     }
     if (verdict !== undefined && isAction(verdict)) {
       const added = 2 * key.length + (earlier?.value.length ?? 0);
-      if (step.writes.length === writesMax || (bytes > 0 && bytes + added > STEP_BYTES_MAX)) {
-        steps.push(await spool.store({ ...step, rangeEnd: key }));
-        [step, bytes] = [{ key: Buffer.from(key), writes: [], count: 0 }, 0];
-      }
+      const placed = earlier && options.placed.find((prefix) => startsWith(key, prefix));
+      const isFull = step.writes.length === writesMax || (bytes > 0 && bytes + added > STEP_BYTES_MAX);
+      if (isFull || (placed !== undefined && !startsWith(step.key, placed))) await endStep(key);
+      confinedTo ??= placed;
       // Copy the bytes, which would otherwise keep a whole response in memory.
       const put = earlier && { value: Buffer.from(earlier.value), lease: earlier.lease };
       step.writes.push({ key: Buffer.from(key), modRevision: present?.modRevision ?? 0, put });
@@ -116,6 +132,6 @@ export async function makePlan(options: PlanOptions): Promise<Plan> {
     step.count++;
     count++;
   }
-  if (step.writes.length > 0) steps.push(await spool.store({ ...step, rangeEnd: range.rangeEnd }));
+  await endStep(confinedTo === undefined || startsWith(range.key, confinedTo) ? range.rangeEnd : endOf(confinedTo));
   return { steps, totals, count };
 }

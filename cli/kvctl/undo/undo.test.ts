@@ -1,9 +1,12 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
 import type { Client } from '../../../src/client/index.js';
+import type { KeyRange } from '../../../src/queue/candidate.js';
 import type { Context } from '../context.js';
+import { keyRange } from '../key-range.js';
 import { applyPlan, keysAt } from './apply.js';
 import { makePlan } from './plan.js';
 import { snapshotKeys } from './snapshot-keys.js';
@@ -37,6 +40,7 @@ describe('the steps of an undo', () => {
       range,
       earlier: keysAt(context, range, to),
       present: keysAt(context, range, previewed),
+      placed: [],
       writesMax: 2,
       restoresLeased: false,
       spool,
@@ -51,6 +55,47 @@ describe('the steps of an undo', () => {
     const { kvs } = await wait(client.kv.prefix('p/'));
     expect(kvs.filter(({ value }) => `${value}` === 'old').map(({ key }) => `${key}`)).toEqual(['p/1', 'p/2']);
   });
+});
+
+it('divides an undo only where it puts placed keys', async () => {
+  const scene = await RegionsScene.start(['eu']);
+  const client = scene.client('eu');
+  const { kv } = client;
+  const context: Pick<Context, 'ask'> = {
+    ask: (method, request, kind) => scene.wait(client.call(method, request, kind)),
+  };
+  const placed = ['c/b/', 'c/d/'];
+  await scene.wait(client.placement.set(placed, { regions: ['eu'] }));
+  const keys = ['c/a', 'c/b/1', 'c/b/2', 'c/b/3', 'c/c', 'c/d/1', 'c/e'];
+  let to = 0;
+  for (const key of keys) to = (await scene.wait(kv.put(key, 'good'))).revision;
+  /** Deletes the keys, undoes that, and returns the keys of each step. */
+  const undo = async (prefix: string, deleted: readonly string[], writesMax = 10): Promise<string[]> => {
+    for (const key of deleted) await scene.wait(kv.delete(key));
+    const previewed = (await scene.wait(kv.prefix(''))).header?.revision ?? 0;
+    const range = keyRange(prefix, undefined, { prefix: true, fromKey: false }) as KeyRange;
+    const plan = await makePlan({
+      range,
+      earlier: keysAt(context, range, to),
+      present: keysAt(context, range, previewed),
+      placed: placed.map((text) => Buffer.from(text)),
+      writesMax,
+      restoresLeased: false,
+      spool,
+      isAlive: async () => false,
+      onDifference: async () => {},
+    });
+    await applyPlan(context, plan, previewed, { signal: new AbortController().signal, progress, rerun: '' });
+    expect((await scene.wait(kv.prefix(''))).kvs.map(({ key }) => `${key}`)).toEqual(keys);
+    const steps = await Promise.all(plan.steps.map((load) => load()));
+    return steps.map(({ writes }) => writes.map(({ key }) => Buffer.from(key)).join(' '));
+  };
+  expect(await undo('c/', keys, 2)).toEqual(['c/a', 'c/b/1 c/b/2', 'c/b/3', 'c/c', 'c/d/1', 'c/e']);
+  expect(await undo('', ['c/b/2', 'c/d/1'])).toEqual(['c/b/2', 'c/d/1']);
+  expect(await undo('c/b/', ['c/b/1', 'c/b/3'])).toEqual(['c/b/1 c/b/3']);
+  await scene.wait(kv.put('c/d/2', 'bad'));
+  expect(await undo('c/', ['c/a', 'c/e'])).toEqual(['c/a c/d/2 c/e']);
+  expect(scene.close()).toEqual([]);
 });
 
 describe('the keys of a snapshot', () => {
