@@ -227,6 +227,8 @@ export interface NodeConfig {
   readonly encryption?: EncryptionConfig | undefined;
   /** Makes this member a cluster of its own, with the data that it has (docs/design/lost-quorum.md). */
   readonly forceNewCluster?: boolean;
+  /** With `forceNewCluster`: skips this many revisions, which then count as compacted. Default 0. */
+  readonly forceBumpRevision?: number | undefined;
   /** Acknowledges writes without fsync. Acknowledged writes can be lost if the machine crashes. */
   readonly unsafeNoFsync: boolean;
 }

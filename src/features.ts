@@ -44,6 +44,7 @@ export const features = {
   deferredReads: { since: 6, name: 'omitting large reads from idempotency records' },
   homeKeyDeletion: { since: 6, name: "deleting a lease's keys before its record" },
   standbyDivergence: { since: 6, name: "recording that a standby's source has gone back" },
+  firstRegion: { since: 6, name: 'recording the region of a member that holds restored placed keys' },
   storedVersion: { since: 6, name: 'storing the cluster version' },
 } as const satisfies Record<string, Feature>;
 

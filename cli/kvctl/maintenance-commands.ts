@@ -195,9 +195,13 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
       'Run it for every member, with the same file and the same flags except --name, --data-dir and',
       '--initial-advertise-peer-urls. Then start kvd on each directory with these flags.',
       'The new cluster may differ from the old one in its members and its number of partitions.',
+      'By default, revisions and fencing tokens that were issued after the snapshot are issued again, and watches that',
+      'saw them miss changes. Unless all clients are restarted, add --bump-revision=1000000000 --mark-compacted.',
       'The file may also be a snapshot of etcd 3.4 to 3.7. If a restore is interrupted, run it again.',
     ].join('\n'),
-    examples: ['kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep'],
+    examples: [
+      'kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep --bump-revision=1000000000 --mark-compacted',
+    ],
     flags: [
       ...RESTORE_FLAGS,
       SNAPSHOT_KEY,

@@ -6,6 +6,7 @@ export const RESTORE_FLAGS: readonly Flag[] = [
   new Flag('bump-revision', 'int', '0', "add this to the snapshot's revision; needs --mark-compacted"),
   new Flag('data-dir', 'string', '', 'an empty or new directory for the member; the default is <name>.etcd'),
   new Flag('data-encryption-key-file', 'string', '', 'encrypt the data directory with the key in this file'),
+  switchFlag('drop-placement-rules', 'do not restore the placement rules, so that any member may store their keys'),
   new Flag('initial-advertise-peer-urls', 'string', 'http://localhost:2380', 'URLs at which other members reach it'),
   new Flag('initial-cluster', 'string', 'default=http://localhost:2380', 'all members, as name=URL,name=URL'),
   new Flag('initial-cluster-token', 'string', 'etcd-cluster', 'distinguishes clusters that have the same URLs'),

@@ -187,6 +187,7 @@ export function toNodeConfig(
     auditFilter: auditFilter(read),
     encryption: encryptionOf(read),
     forceNewCluster: read.bool('force-new-cluster'),
+    forceBumpRevision: forceBumpRevision(read),
     unsafeNoFsync: read.bool('unsafe-no-fsync'),
   };
 }
@@ -457,4 +458,10 @@ export function toLogSettings(settings: Settings, warn = noWarnings): LogSetting
   }
   const rotation = rotates ? parseLogRotation(read.text('log-rotation-config-json'), warn) : undefined;
   return { level: level as LogLevel, outputs, rotation, format };
+}
+
+function forceBumpRevision(read: Reader): number | undefined {
+  const bump = read.atLeast('force-new-cluster-bump-revision', 0);
+  if (bump > 2 ** 50) throw new ConfigError('--force-new-cluster-bump-revision is too large: the maximum is 2^50');
+  return bump || undefined;
 }

@@ -439,6 +439,12 @@ export const FLAGS: readonly Flag[] = [
       'After a loss of quorum, remove all other members. Writes that this member lacks are LOST. Ignored if the previous start had it too.',
     ],
     [
+      'force-new-cluster-bump-revision',
+      'int',
+      '0',
+      'With --force-new-cluster, skip this many revisions, such as 1000000000. Otherwise lost revisions and fencing tokens are issued again.',
+    ],
+    [
       'unsafe-no-fsync',
       'bool',
       'false',

@@ -61,6 +61,31 @@ describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, l
     expect([await scene.keys(), cluster.failures]).toEqual([[], []]);
   });
 
+  it('skips revisions on request, also if a start without the flags completes it', async () => {
+    const scene = await new Scene(1, layout).fill();
+    const { cluster, client } = scene;
+    const before = await scene.keys();
+    const revision = before[0]?.modRevision ?? 0;
+    scene.crashAll();
+    Object.assign(scene.config, { forceNewCluster: true, forceBumpRevision: 1_000_000 });
+    const { disk } = cluster.machine('n1');
+    let isRecorded = false;
+    disk.onData = (path) => {
+      isRecorded ||= path.endsWith('identity.json');
+    };
+    void cluster.start('n1');
+    await cluster.world.until('the run is recorded', CALL_MS, () => isRecorded);
+    let writes = 0;
+    disk.stop = { isAt: () => ++writes === 3, when: 'before', end: () => cluster.crash('n1') };
+    await cluster.world.until('the member crashes', CALL_MS, () => writes >= 3);
+    scene.config.forceBumpRevision = 0;
+    await scene.start('n1', false);
+    expect((await scene.wait(client.kv.put('next', ''))).revision).toBeGreaterThan(revision + 1_000_000);
+    expect((await scene.wait(client.kv.prefix('k', { revision }))).kvs).toEqual(before);
+    await expect(scene.wait(client.kv.get('k0', { revision: 999_999 }))).rejects.toThrow('compacted');
+    expect(cluster.failures).toEqual([]);
+  });
+
   it('survives crashes while it runs, and keeps a transaction in flight atomic', async () => {
     for (let seed = 1; seed <= 4; seed++) {
       const scene = await new Scene(seed, layout).fill();

@@ -32,12 +32,15 @@ export function watchRegions(cluster: SimCluster, fail: (why: string) => void): 
 
 export class RegionsScene {
   readonly cluster: SimCluster;
+  /** The members' settings, which apply from their next start. */
+  readonly config: { -readonly [K in keyof NodeConfig]?: NodeConfig[K] };
   readonly #writers = new Set<string>();
   readonly #delaysMs = new Map<string, number>();
 
   /** `regions` has the region of each member, from n1 on. */
-  private constructor(regions: readonly string[], config: Partial<NodeConfig>, seed: number) {
-    this.cluster = new SimCluster(seed, regions.length, { partitions: 0, grows: true, ...config });
+  constructor(regions: readonly string[], config: Partial<NodeConfig>, seed: number) {
+    this.config = { partitions: 0, grows: true, ...config };
+    this.cluster = new SimCluster(seed, regions.length, this.config);
     for (const [i, region] of regions.entries()) this.locate(`n${i + 1}`, region);
     this.cluster.network.mangle = (from, to, frame) => {
       const distanceMs = this.regionOf(from) === this.regionOf(to) ? 0 : ROUND_TRIP_MS / 2;

@@ -4,8 +4,13 @@
 // in each group, so the cluster needs no seed member and is consistent from the start.
 
 import { createHash } from 'node:crypto';
-import type { RoutingTable } from '../../proto/gen/routing.js';
-import type { AbandonedRange, SnapshotBlock, SnapshotHead, SnapshotLease } from '../../proto/gen/snapshot.js';
+import type {
+  AbandonedRange,
+  SnapshotBlock,
+  SnapshotHead,
+  SnapshotLease,
+  SnapshotPlacement,
+} from '../../proto/gen/snapshot.js';
 import type { UserTable } from '../../proto/gen/users.js';
 import { FIRST_PARTITION, homeOfLease, SlotMap, SYSTEM_GROUP } from '../../proto/slots.js';
 import type { EncryptionConfig } from '../config.js';
@@ -26,14 +31,15 @@ import { firstConf } from '../multiraft/replica/open.js';
 import { ENDED_LEASE, ttlSecondsOf } from '../mvcc/format/snapshot-lease.js';
 import { ownerOf } from '../mvcc/state-machine-types.js';
 import { type HistoryEnd, HistoryWriter } from '../mvcc/state-transfer.js';
-import { firstTable } from '../mvcc/tables/routing-record.js';
-import { parseRules } from '../placement/routing/routing-rules.js';
+import { CREATION_TERM } from '../placement/replicas/partition-groups.js';
+import type { ConfState } from '../raft/raft-types.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
 import { formsOf, LockedDirectory } from '../storage/locked-directory.js';
 import type { LogStore } from '../storage/shared-log.js';
 import type { StateStore } from '../storage/shared-state.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
+import { type FirstLayout, firstLayout, type LayoutOptions } from './first-layout.js';
 import { checkHasRoot, hashForRestore, withRootHash } from './root-password.js';
 import type { SnapshotSource } from './snapshot-source.js';
 
@@ -57,6 +63,8 @@ export interface RestoreOptions extends Founding {
    * this one count as compacted, and older history stays readable.
    */
   readonly continueAt?: number | undefined;
+  /** Omits the snapshot's placement rules. Otherwise a restore keeps them, or fails. */
+  readonly dropsPlacement?: boolean | undefined;
   /** Replaces root's password. All members must be given the same one. */
   readonly rootPassword?: string | undefined;
   /** Stops the restore, which then removes what it wrote and rejects with the signal's reason. */
@@ -70,10 +78,13 @@ export interface Restored {
   readonly revision: number;
   readonly keys: number;
   readonly leases: number;
+  /** The snapshot's placement rules, whether they were kept or dropped. */
+  readonly placement: readonly SnapshotPlacement[];
 }
 
 /** Every group's log starts after this entry, which represents the snapshot. */
 const BEGINNING = { index: 1, term: 1 };
+type Beginning = typeof BEGINNING;
 /**
  * The incarnation of every restored lease. A lease's incarnation is the log index of its grant; this value is unique
  * because no grant can be at the first index of a log (F6).
@@ -189,6 +200,7 @@ async function fill(
   const options = {
     ...given,
     routingRules: given.routingRules ?? head.routing?.rules,
+    placement: given.dropsPlacement === true ? [] : (head.routing?.placement ?? []),
     grows,
     partitions: grows ? limits.partitionsGrownMax : given.partitions || head.partitions,
   };
@@ -204,8 +216,10 @@ async function fill(
     const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
     const figures = await loader.finish(head, users);
     const identity = foundingIdentity(options, originOf(file, head, options, rootHash));
-    for (const group of loader.groups) await beginLog(log, group, identity);
-    return { identity, ...figures };
+    const conf = firstConf(identity.members.map(({ memberId }) => memberId));
+    await loader.foundCreatedGroups(conf);
+    for (const group of loader.groups) await beginLog(log, group, loader.beginningOf(group), conf);
+    return { identity, ...figures, placement: head.routing?.placement ?? [] };
   });
   // Reopening flushes LevelDB's own logs into synced tables, and checks every file once.
   await withStores(folder, runtime, async () => {});
@@ -236,7 +250,7 @@ async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Sto
 function originOf(
   file: SnapshotSource,
   head: SnapshotHead,
-  options: RestoreOptions,
+  options: LoadOptions,
   rootHash: string | undefined,
 ): string {
   const { partitions, grows, routingRules = [], bumpRevision, markCompacted, continueAt = head.revision } = options;
@@ -249,25 +263,23 @@ function originOf(
     // Hash the bump of the user table's revision too, because earlier releases restore users without it.
     ...(head.users === undefined ? [] : [AUTH_REVISION_BUMP]),
     ...(rootHash === undefined ? [] : [rootHash]),
+    ...(options.placement?.length ? ['placement'] : []),
     ...(continueAt === head.revision ? [] : [{ continueAt }]),
   ]);
   return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
 }
 
-async function beginLog(store: LogStore, group: number, { members }: Identity): Promise<void> {
+async function beginLog(store: LogStore, group: number, first: Beginning, confState: ConfState): Promise<void> {
   const log = await store.openGroup(group);
-  const confState = firstConf(members.map((member) => member.memberId));
-  const hardState = { term: BEGINNING.term, vote: 0n, commit: BEGINNING.index };
+  const hardState = { term: first.term, vote: 0n, commit: first.index };
   await new Promise<void>((resolve, reject) => {
     store.onFailure(reject);
-    log.submit({ entries: [], hardState, snapshot: { ...BEGINNING, confState, id: 0 } }, true, resolve);
+    log.submit({ entries: [], hardState, snapshot: { ...first, confState, id: 0 } }, true, resolve);
   });
 }
 
-type LoadOptions = Pick<
-  RestoreOptions,
-  'partitions' | 'grows' | 'routingRules' | 'bumpRevision' | 'markCompacted' | 'continueAt' | 'signal' | 'onProgress'
->;
+type LoadOptions = LayoutOptions &
+  Pick<RestoreOptions, 'bumpRevision' | 'markCompacted' | 'continueAt' | 'signal' | 'onProgress'>;
 
 /** The revisions of the new cluster. Throws ConfigError. */
 function endOf(head: SnapshotHead, options: LoadOptions): { end: HistoryEnd; abandoned: AbandonedRange[] } {
@@ -292,7 +304,7 @@ function endOf(head: SnapshotHead, options: LoadOptions): { end: HistoryEnd; aba
 export class SnapshotLoader {
   readonly #options: LoadOptions;
   readonly #state: Pick<StateStore, 'openGroup'>;
-  readonly #table: RoutingTable | undefined;
+  readonly #layout: FirstLayout;
   readonly #slots: SlotMap;
   readonly #writers: HistoryWriter[] = [];
   readonly #leases = new Map<bigint, Omit<SnapshotLease, 'ID'>>();
@@ -300,9 +312,9 @@ export class SnapshotLoader {
   constructor(options: LoadOptions, state: Pick<StateStore, 'openGroup'>) {
     this.#options = options;
     this.#state = state;
-    const rules = parseRules(options.routingRules?.join() ?? '');
-    this.#table = firstTable(rules, options.grows === true);
-    this.#slots = new SlotMap(options.partitions, rules, this.#table?.slots);
+    this.#layout = firstLayout(options);
+    const { table } = this.#layout;
+    this.#slots = new SlotMap(options.partitions, table?.rules ?? [], table?.slots, table?.placed);
   }
 
   /** The numbers of all groups that were written. */
@@ -311,12 +323,24 @@ export class SnapshotLoader {
     return this.#options.partitions === 1 ? partitions : [SYSTEM_GROUP, ...partitions];
   }
 
+  /** The entry that represents the snapshot. A member discards a created group whose term is below CREATION_TERM (M14). */
+  beginningOf(group: number): Beginning {
+    return this.#isCreated(group) ? { ...BEGINNING, term: CREATION_TERM } : BEGINNING;
+  }
+
+  #isCreated(group: number): boolean {
+    return this.#options.grows === true && group > FIRST_PARTITION;
+  }
+
+  /** Stores the voters of the groups of placement rules. The other groups get theirs at the member's first start. */
+  async foundCreatedGroups(conf: ConfState): Promise<void> {
+    for (const group of this.groups) if (this.#isCreated(group)) await this.#writer(group).writeConf(conf);
+  }
+
   async load(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<void> {
     // Fail before the history is written.
     endOf(head, this.#options);
-    // With automatic partitioning only the first partition is written. The other groups are created when they get keys.
-    const last = this.#options.grows === true ? FIRST_PARTITION : this.#options.partitions;
-    for (let partition = FIRST_PARTITION; partition <= last; partition++) {
+    for (let partition = FIRST_PARTITION; partition <= this.#layout.lastPartition; partition++) {
       this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition), head.unconfirmed));
     }
     for await (const block of blocks) {
@@ -349,7 +373,7 @@ export class SnapshotLoader {
     }
     for (const [id, all] of holders) {
       const { ending, owner, ownerRevision, ...ttl } = this.#leases.get(id) ?? ENDED_LEASE;
-      const home = homeOfLease(id, this.#table?.leaseHomes || this.#writers.length);
+      const home = homeOfLease(id, this.#layout.table?.leaseHomes || this.#writers.length);
       const partitions = [...all].filter((partition) => partition !== home);
       const life = { id, incarnation: INCARNATION };
       const lease = {
@@ -364,7 +388,10 @@ export class SnapshotLoader {
     }
   }
 
-  async finish(head: SnapshotHead, userTable: UserTable | undefined): Promise<Omit<Restored, 'identity'>> {
+  async finish(
+    head: SnapshotHead,
+    userTable: UserTable | undefined,
+  ): Promise<Omit<Restored, 'identity' | 'placement'>> {
     const { end, abandoned } = endOf(head, this.#options);
     const several = this.#options.partitions > 1;
     const system = several ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP))] : [];
@@ -372,10 +399,11 @@ export class SnapshotLoader {
     const users = userTable && { ...userTable, revision: userTable.revision + AUTH_REVISION_BUMP };
     all[0]?.addAccess(users, head.limits);
     all[0]?.addAbandoned(abandoned);
+    all[0]?.addPlacement(this.#layout.placement);
     let keys = 0;
-    for (const writer of all) {
-      writer.addRouting(this.#table);
-      await writer.finish(end, BEGINNING);
+    for (const [i, writer] of all.entries()) {
+      writer.addRouting(this.#layout.table);
+      await writer.finish(end, this.beginningOf(this.groups[i] as number));
       keys += writer.keyCount;
     }
     return { revision: end.revision, keys, leases: this.#leases.size };

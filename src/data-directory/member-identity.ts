@@ -50,6 +50,8 @@ export interface Identity {
   readonly name?: string;
   /** The phase of --force-new-cluster. `done` stays until the member starts without the flag. */
   readonly forcing?: 'applying' | 'installing' | 'cleaning' | 'done' | undefined;
+  /** The revisions that it skips. Recorded, because a start without the flags completes an interrupted run. */
+  readonly forcingBump?: number | undefined;
 }
 
 /** The settings that bootstrap a cluster. */
@@ -410,5 +412,6 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     lineage: parseLineage(record),
     ...(typeof record.name === 'string' && { name: record.name }),
     ...(record.forcing === undefined ? {} : { forcing: record.forcing }),
+    ...(record.forcingBump === undefined ? {} : { forcingBump: record.forcingBump }),
   };
 }

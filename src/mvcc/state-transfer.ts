@@ -2,12 +2,14 @@
 
 import { EventType, type KeyValue } from '../../proto/gen/kv.js';
 import type { LimitTable } from '../../proto/gen/limits.js';
+import type { Placement } from '../../proto/gen/placement.js';
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import type { AbandonedRange, SnapshotBlock, SnapshotChange, SnapshotLease } from '../../proto/gen/snapshot.js';
 import type { UserTable } from '../../proto/gen/users.js';
 import { fromName, toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import type { ConfState } from '../raft/raft-types.js';
 import type { GroupState, StateBatch, StateSnapshot } from '../storage/storage-types.js';
 import { batches, type Entry } from './format/feed.js';
 import { splitHistoryRecord } from './format/key-history.js';
@@ -24,6 +26,7 @@ import {
   leaseRange,
   newCounters,
   plainRanges,
+  putConf,
   putCounters,
   readCounters,
   revisionOfChange,
@@ -36,6 +39,7 @@ import { type LeaseLife, type LeaseRecord, SUB_BY_KEY } from './state-machine-ty
 import { AbandonedRevisions } from './tables/abandoned-revisions.js';
 import { ATTACHED } from './tables/lease-table.js';
 import { putFirstLimits } from './tables/limit-table.js';
+import { putFirstPlacement } from './tables/registry.js';
 import { putFirstTable } from './tables/routing-record.js';
 import { putFirstUsers } from './tables/user-table.js';
 
@@ -291,6 +295,11 @@ export class HistoryWriter {
     if (ranges.length > 0) new AbandonedRevisions().store(this.#batch, ranges);
   }
 
+  /** System group only. */
+  addPlacement(placement: Placement | undefined): void {
+    if (placement !== undefined) putFirstPlacement(this.#batch, placement);
+  }
+
   /** Commits the state with `applied` as its only applied entry. Resolves when it is on disk. */
   async finish(end: HistoryEnd, applied: { readonly index: number; readonly term: number }): Promise<void> {
     this.#endMoves();
@@ -301,6 +310,14 @@ export class HistoryWriter {
     putCounters(this.#batch, { ...this.#counters, ...end });
     this.#versions.writeUnwritten(this.#batch);
     await this.#state.commit(this.#batch, applied);
+    await this.#state.sync();
+  }
+
+  /** Stores the Raft configuration of the finished state. Resolves when it is on disk. */
+  async writeConf(conf: ConfState): Promise<void> {
+    const batch = this.#state.batch();
+    putConf(batch, conf);
+    await this.#state.write(batch);
     await this.#state.sync();
   }
 }

@@ -1,6 +1,7 @@
 // `snapshot restore`: creates the data directory for a member of a new cluster.
 
 import { readFile } from 'node:fs/promises';
+import { placementText } from '../../../src/backup/first-layout.js';
 import { type Restored, restore as restoreInto } from '../../../src/backup/restore.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
 import { ConfigError } from '../../../src/errors.js';
@@ -13,12 +14,13 @@ import { Exit, ExitError, refuse } from '../exit.js';
 import { withProgress } from '../progress.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
-import { fromUtf8, toUtf8, writeError } from '../text.js';
+import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
 
 /** The values of RESTORE_FLAGS. */
 export interface RestoreFlags {
   readonly dataEncryptionKeyFile: string;
   readonly dataDir: string;
+  readonly dropPlacementRules: boolean;
   readonly walDir: string;
   readonly name: string;
   readonly initialCluster: string;
@@ -75,6 +77,15 @@ export async function passwordIn(path: string): Promise<string> {
   return password;
 }
 
+function reportPlacement({ placement }: Restored, { dropPlacementRules }: RestoreFlags): void {
+  const rules = fromUtf8(placementText(placement));
+  if (dropPlacementRules) return warn(`dropped the placement rules, so any member may store these keys: ${rules}`);
+  writeError(`kept the placement rules: ${rules}\n`);
+  warn(
+    'this directory has the placed keys, wherever it is. They move once the cluster has members with a matching --region; check with "kvctl placement list"',
+  );
+}
+
 /**
  * Restores any source as the flags say, with a progress bar, and reports the result on standard error. `open` is called
  * once the flags are known to be valid. Throws ExitError.
@@ -101,6 +112,7 @@ export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opene
       bumpRevision,
       markCompacted,
       rootPassword,
+      dropsPlacement: flags.dropPlacementRules,
     };
     const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr' });
     const { source, continueAt } = await open();
@@ -112,6 +124,7 @@ export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opene
     const what = `revision ${revision}, keys ${restored.keys}, leases ${leases}, partitions ${identity.grows ? 'auto' : identity.partitions}`;
     const who = `member ${identity.memberId.toString(16)} of the new cluster ${identity.clusterId.toString(16)}`;
     writeError(fromUtf8(`restored ${config.dataDir}: ${what}; ${who}\n`));
+    if (restored.placement.length > 0) reportPlacement(restored, flags);
     return restored;
   } catch (error) {
     if (signal?.aborted === true && error === signal.reason) {
@@ -125,5 +138,9 @@ export const restore: Run = async (context, args) => {
   const flags = context.options<RestoreFlags & KeyFlag & { readonly skipHashCheck: boolean }>();
   const [name] = args;
   if (name === undefined || args.length !== 1) refuse('snapshot restore requires exactly one argument');
-  await restoreFrom(flags, async () => ({ source: await openSnapshot(name, flags) }));
+  const { revision } = await restoreFrom(flags, async () => ({ source: await openSnapshot(name, flags) }));
+  if (flags.bumpRevision > 0) return;
+  warn(
+    `revisions after ${revision} and their fencing tokens will be issued again, and watches that saw them will miss changes. Restart all clients, or restore with --bump-revision=1000000000 --mark-compacted`,
+  );
 };

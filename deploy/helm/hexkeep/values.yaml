@@ -43,8 +43,9 @@ leaveTimeoutSeconds: 180
 maintenance: false
 
 # After most volumes are lost: the name of a pod that still has its data, such as hexkeep-2. It becomes a cluster of its
-# own with --force-new-cluster, and the empty pods join it. Writes that it lacks are LOST. Never set this while the
-# cluster has a quorum. Delete all pods after setting it, and unset it when they are ready.
+# own with --force-new-cluster, and the empty pods join it. Writes that it lacks are LOST, and their revisions are
+# skipped. Never set this while the cluster has a quorum. Delete all pods after setting it, and unset it when they
+# are ready.
 recoverFrom: ""
 
 zone:

@@ -2,6 +2,7 @@
 //
 // The identity file records the phase, and every phase can be repeated, so any start completes an interrupted run.
 
+import type { AbandonedRange } from '../../../proto/gen/snapshot.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { NodeConfig } from '../../config.js';
 import { type Identity, writeIdentity } from '../../data-directory/member-identity.js';
@@ -17,6 +18,7 @@ import type { Runtime } from '../../runtime/ports.js';
 import type { GroupState } from '../../storage/storage-types.js';
 import { openStores, type Stores } from '../../storage/stores.js';
 import { SnapshotLoader } from '../restore.js';
+import { skipRevisions } from './skip-revisions.js';
 import { makeSoleMember } from './sole-member.js';
 import { failingWithLog } from './stopped-members.js';
 import { checkReplica, newestReplicas, openReplicas, type StoppedReplica, systemGroupOf } from './stopped-replica.js';
@@ -85,7 +87,7 @@ class Forcing {
       // waits for that deletion and syncs it.
       await this.#clearStaged();
     }
-    await this.#record({ forcing: 'done' });
+    await this.#record({ forcing: 'done', forcingBump: undefined });
     this.#runtime.logger.warn(
       {},
       'forced a new cluster with this member alone; add the others with "kvctl member add"',
@@ -124,7 +126,8 @@ class Forcing {
     const clusterVersion = versionWith(incarnation, known.clusterVersion);
     const lineage = { ...known, incarnation, clusterVersion, formerIncarnation: 0n };
     const members = [{ memberId, peerUrls: this.#config.advertisePeerUrls }];
-    await this.#record({ forcing: 'applying', lineage, members, changed: true });
+    const forcingBump = this.#config.forceBumpRevision || undefined;
+    await this.#record({ forcing: 'applying', forcingBump, lineage, members, changed: true });
   }
 
   async #apply(replicas: readonly StoppedReplica[]): Promise<void> {
@@ -132,6 +135,7 @@ class Forcing {
     const system = found.get(systemGroupOf(this.#identity)) as StoppedReplica;
     const data = await SurvivingData.open(this.#identity, found, this.#runtime);
     const isInPlace = this.#hasOnePartition(data);
+    const skipped = this.#skippedIn(data);
     try {
       for (const report of data.report()) {
         this.#runtime.logger.warn({ ...report }, `forcing a new cluster; this may lose ${report.mayBeLost}`);
@@ -141,18 +145,31 @@ class Forcing {
           {},
           'rebuilding the partitions; this drops idempotency records, alarms and auth tokens',
         );
-        await this.#stage(data);
+        await this.#stage(data, skipped.until);
       }
     } finally {
       await data.close();
     }
     const targets = isInPlace ? [...found.values()].map(({ state }) => state) : [...this.#staged.values()];
+    if (isInPlace && skipped.until > skipped.after) await skipRevisions(system.state, targets, skipped);
     for (const state of targets.filter(({ appliedIndex }) => appliedIndex > 0)) {
       const isSystem = state.group % STAGING === system.group;
       await makeSoleMember(state, isSystem ? system.state : undefined, this.#identity);
     }
     if (!isInPlace) return this.#record({ forcing: 'installing' });
     for (const replica of found.values()) await this.#restartLog(replica);
+  }
+
+  /** The revisions that the new cluster skips. A standby skips none, because its source's next changes need them. */
+  #skippedIn({ revision, system }: SurvivingData): AbandonedRange {
+    if (system.standby.isReadOnly) return { after: revision, until: revision };
+    const until = revision + (this.#identity.forcingBump ?? 0);
+    const message =
+      until > revision
+        ? 'the skipped revisions count as compacted, so running clients read their keys again'
+        : 'lost revisions and their fencing tokens will be issued again, and watches that saw them will miss changes; restart all clients. --force-new-cluster-bump-revision=1000000000 prevents this';
+    this.#runtime.logger.warn({ revision, continuesAt: until }, message);
+    return { after: revision, until };
   }
 
   /** Whether the state can be used as it is. Replicas of several partitions may end at different moments. */
@@ -166,14 +183,15 @@ class Forcing {
   }
 
   /** Distributes the data anew, as a restore does, so that routing, leases and transactions agree across partitions. */
-  async #stage(data: SurvivingData): Promise<void> {
+  async #stage(data: SurvivingData, continueAt: number): Promise<void> {
     await this.#clearStaged();
     const blocks = data.blocks();
     try {
       const head = (await blocks.next()).value?.head;
       invariant(head !== undefined, 'the snapshot has no header block');
       const { partitions, grows } = this.#identity;
-      const options = { partitions, grows, routingRules: head.routing?.rules, bumpRevision: 0, markCompacted: false };
+      const layout = { partitions, grows, routingRules: head.routing?.rules, placement: head.routing?.placement };
+      const options = { ...layout, continueAt, bumpRevision: 0, markCompacted: false };
       const loader = new SnapshotLoader(options, { openGroup: async (group) => this.#staged.get(group) as GroupState });
       await loader.load(head, blocks);
       await loader.finish(head, head.users);

@@ -1,12 +1,12 @@
 // Rewrites a group's state so that one member is the whole cluster.
 
-import { MemberRecords, Placement } from '../../../proto/gen/placement.js';
+import { MemberRecords } from '../../../proto/gen/placement.js';
 import { Member } from '../../../proto/gen/rpc.js';
 import type { Identity } from '../../data-directory/member-identity.js';
 import { metaKey, pack, putConf } from '../../mvcc/format/state-records.js';
 import { forgetCheckpoints } from '../../mvcc/tables/lease-table.js';
 import { MemberTable, putClusterVersion } from '../../mvcc/tables/member-table.js';
-import { PlacementTable } from '../../mvcc/tables/registry.js';
+import { PlacementTable, putFirstPlacement } from '../../mvcc/tables/registry.js';
 import { firstConf } from '../../raft/conf-change.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 
@@ -18,16 +18,18 @@ export async function makeSoleMember(
 ): Promise<void> {
   const batch = state.batch();
   putConf(batch, firstConf([identity.memberId]));
-  if (oldSystem !== undefined) putTables(batch, oldSystem, identity);
+  if (oldSystem !== undefined) {
+    putMembers(batch, oldSystem, identity);
+    putPlacement(batch, state, oldSystem);
+  }
   await forgetCheckpoints(state, batch);
   await state.write(batch);
   await state.sync();
 }
 
-function putTables(batch: StateBatch, old: GroupState, { memberId, members: [own], lineage }: Identity): void {
-  const [table, placement] = [new MemberTable(), new PlacementTable()];
+function putMembers(batch: StateBatch, old: GroupState, { memberId, members: [own], lineage }: Identity): void {
+  const table = new MemberTable();
   table.load(old);
-  placement.load(old);
   const known = table.members.get(memberId) ?? {
     ...Member.empty(),
     ID: memberId,
@@ -42,6 +44,14 @@ function putTables(batch: StateBatch, old: GroupState, { memberId, members: [own
     MemberRecords.encode({ records, removed, incarnationId: lineage?.incarnation ?? 0n }),
   );
   putClusterVersion(batch, Math.max(table.clusterVersion, lineage?.clusterVersion ?? 0));
-  const { replicationFactor, factorSource } = placement;
-  batch.put(metaKey('placement'), Placement.encode({ replicationFactor, factorSource }));
+}
+
+/** Keeps the old replication factor, and the placement rules with which `state` was rebuilt. */
+function putPlacement(batch: StateBatch, state: GroupState, old: GroupState): void {
+  const [own, former] = [new PlacementTable(), new PlacementTable()];
+  own.load(state);
+  former.load(old);
+  const { replicationFactor, factorSource } = former;
+  const created = [...own.founders.keys()].map((partition) => ({ partition }));
+  putFirstPlacement(batch, { replicationFactor, factorSource, created, regions: [...own.regions.values()] });
 }

@@ -31,3 +31,15 @@ it.each<[string, (table: MemberTable) => unknown]>([
   expect(() => checkRemoval(table, 1n)).toThrow('the last voting member in the regions');
   expect(() => checkRemoval(table, 3n)).not.toThrow();
 });
+
+it("lets a voter record a region outside the rule's only if it had none", () => {
+  const table = createTable();
+  const change = MemberChange.decode(MemberChange.encode({ located: { memberId: 1n, region: 'us' } }));
+  const regions = new Map([[2, { partition: 2, regions: ['eu'], leaderRegion: '' }]]);
+  const check = (isEnabled: boolean) => () =>
+    checkMemberChange(change, table, { regions, voters: new Map([[2, [1n]]]) }, isEnabled);
+  expect(check(true)).toThrow();
+  table.regions.delete(1n);
+  expect(check(false)).toThrow();
+  expect(check(true)).not.toThrow();
+});

@@ -18,12 +18,17 @@ export const mayHold = (restriction: PartitionRegions | undefined, region: strin
 export const votingMembers = ({ members, leaving }: Pick<MemberTableView, 'members' | 'leaving'>): NodeId[] =>
   [...members.values()].filter(({ ID, isLearner }) => !isLearner && !leaving.has(ID)).map(({ ID }) => ID);
 
-/** L2: throws RpcError if the change would take a partition's data out of its regions, or leave it no member there. */
+/**
+ * L2: throws RpcError if the change would take a partition's data out of its regions, or leave it no member there. With
+ * `allowsFirstRegion`, a member without a region may record any: a restore gives every member every partition.
+ */
 export function checkMemberChange(
   { action, member, located }: MemberChange,
   table: MemberTableView,
   { regions, voters }: Restrictions,
+  allowsFirstRegion = false,
 ): void {
+  if (allowsFirstRegion && located !== undefined && !table.regions.has(located.memberId)) return;
   for (const restriction of regions.values()) {
     const isInside = (id: NodeId): boolean => mayHold(restriction, table.regions.get(id));
     if (located !== undefined) {

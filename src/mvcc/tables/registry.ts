@@ -8,6 +8,7 @@ import {
   MemberChange,
   type PartitionRegions,
   Placement,
+  type PlacementInit,
   type Recovery,
 } from '../../../proto/gen/placement.js';
 import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../../proto/gen/rpc.js';
@@ -34,6 +35,10 @@ import { UserTable } from './user-table.js';
 
 const PLACEMENT = metaKey('placement');
 const ALARMS = metaKey('alarms');
+
+/** Writes the placement with which a restored or forced cluster starts. */
+export const putFirstPlacement = (batch: StateBatch, placement: PlacementInit): void =>
+  batch.put(PLACEMENT, Placement.encode(placement));
 
 /** Which members should be voters in each partition. */
 export interface PlacementView {
@@ -206,7 +211,7 @@ export class Registry {
   }
 
   #changeMember(batch: StateBatch, change: MemberChange): void {
-    checkMemberChange(change, this.members, this.placement);
+    checkMemberChange(change, this.members, this.placement, isEnabled(this, features.firstRegion));
     this.members.change(batch, change);
   }
 

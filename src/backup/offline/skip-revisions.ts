@@ -1,0 +1,28 @@
+// Raises the revision of a stopped member's groups, as a restore with `continueAt` does.
+
+import type { AbandonedRange } from '../../../proto/gen/snapshot.js';
+import { getCounters, putCounters } from '../../mvcc/format/state-records.js';
+import { AbandonedRevisions } from '../../mvcc/tables/abandoned-revisions.js';
+import type { GroupState } from '../../storage/storage-types.js';
+
+/**
+ * `states` includes `system`, which is written first. If a crash interrupts this, the next attempt therefore starts at
+ * `range.until`, and adds a range that continues this one.
+ */
+export async function skipRevisions(
+  system: GroupState,
+  states: readonly GroupState[],
+  range: AbandonedRange,
+): Promise<void> {
+  for (const state of new Set([system, ...states])) {
+    const batch = state.batch();
+    putCounters(batch, { ...getCounters(state), revision: range.until, revisionBound: range.until });
+    if (state === system) {
+      const abandoned = new AbandonedRevisions();
+      abandoned.load(state);
+      abandoned.store(batch, [...abandoned.ranges, range]);
+    }
+    await state.write(batch);
+    await state.sync();
+  }
+}
