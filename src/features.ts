@@ -45,6 +45,7 @@ export const features = {
   homeKeyDeletion: { since: 6, name: "deleting a lease's keys before its record" },
   standbyDivergence: { since: 6, name: "recording that a standby's source has gone back" },
   firstRegion: { since: 6, name: 'recording the region of a member that holds restored placed keys' },
+  recreatedPartitions: { since: 6, name: 'recovering a partition without a surviving replica' },
   storedVersion: { since: 6, name: 'storing the cluster version' },
 } as const satisfies Record<string, Feature>;
 

@@ -1,5 +1,6 @@
 // Help and flags of the commands for partitions and routing rules.
 
+import { BACKUP_SOURCE_FLAGS } from './backup-commands.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -75,16 +76,27 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
       'permanently and restarts each partition from its most up-to-date replica. Acknowledged writes that only the',
       'lost members had are gone, and so is the history of these partitions. Other partitions keep serving.',
       '',
+      'A partition without a surviving replica is restored from --from-backup, except for keys that have a lease.',
+      'Without that flag it starts empty and all its keys are given up; the plan then begins with "give-up-".',
+      '',
       'Switch the lost members off first. All other members must be running, and the system group needs a quorum.',
       'If the command is interrupted, the recovery continues; run it again to wait for the result.',
     ].join('\n'),
     examples: [
       'kvctl partition recover --lost=node4,node5',
       'kvctl partition recover --lost=node4,node5 --confirm=5f0c1a9e37b2',
+      'kvctl partition recover --lost=node3 --from-backup=s3://backups/prod',
     ],
     flags: [
       new Flag('lost', 'string', '', 'comma-separated names or IDs of all members that will not return'),
       new Flag('confirm', 'string', '', 'the plan that the preview printed; starts the recovery'),
+      new Flag(
+        'from-backup',
+        'string',
+        '',
+        'restore partitions without a replica from this directory or s3://BUCKET/FOLDER',
+      ),
+      ...BACKUP_SOURCE_FLAGS,
     ],
     refusesProtobuf: true,
     load: async () => (await import('./commands/partition-recover.js')).recover,

@@ -295,10 +295,25 @@ describe('partition recovery', { timeout: 120_000 }, () => {
     await scene.check();
   });
 
-  it('refuses a partition without a surviving replica', async () => {
-    const scene = await new Scene(4, FIXED, 7).start(3);
+  it.each([
+    ['four partitions', FIXED],
+    ['a partition that assigns its own revisions', GROWING],
+  ])('gives up a partition without a surviving replica, with %s', async (_, layout) => {
+    const scene = await new Scene(4, layout, 7).start(3);
+    const { router } = scene.services();
+    const old = await scene.wait(scene.client.kv.put('k0', 'first'));
+    await scene.cluster.world.advance(500);
     await scene.lose();
-    await expect(scene.recover()).rejects.toThrow('no intact replica of partition 1 survives');
+    const { plan, partitions } = await scene.begin();
+    expect(plan).toMatch(/^give-up-/);
+    const emptied = partitions.filter(({ founder }) => founder !== undefined).map(({ partition }) => partition);
+    expect(emptied).toContain(1);
+    await scene.finish();
+    const kept = KEYS.filter((key) => !emptied.includes(router.forKey(Buffer.from(key)).id));
+    expect([...(await scene.values()).keys()]).toEqual(kept.sort());
+    const { revision } = await scene.wait(scene.on(scene.survivors).kv.put(scene.keyIn(1), 'second'));
+    expect(revision).toBeGreaterThan(old.revision);
+    await scene.check();
   });
 
   it('refuses a replica that has missed a move of its keys', async () => {

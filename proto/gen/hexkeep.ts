@@ -1,6 +1,7 @@
 // Generated from proto/hexkeep.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readInt64, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
 import { ResponseHeader, type ResponseHeaderInit } from './rpc.js';
+import { KeyValue, type KeyValueInit } from './kv.js';
 
 export const RecoveryPhase = {
   PLANNED: 0,
@@ -1133,23 +1134,29 @@ export const PartitionBalanceResponse: Codec<PartitionBalanceResponse, Partition
 export interface PartitionRecoverRequest {
   lost: string[];
   confirm: string;
+  restores: boolean;
+  keys: RestoredKeys | undefined;
 }
 
 /** PartitionRecoverRequest as input to the encoder: omitted fields have their zero value. */
 export interface PartitionRecoverRequestInit {
   lost?: readonly string[] | undefined;
   confirm?: string | undefined;
+  restores?: boolean | undefined;
+  keys?: RestoredKeysInit | undefined;
 }
 
 export const PartitionRecoverRequest: Codec<PartitionRecoverRequest, PartitionRecoverRequestInit> = {
   name: 'hexkeep.v1.PartitionRecoverRequest',
-  fields: { lost: ['string'], confirm: 'string' },
+  fields: { lost: ['string'], confirm: 'string', restores: 'bool', keys: () => RestoredKeys },
   empty(): PartitionRecoverRequest {
-    return { lost: [], confirm: '' };
+    return { lost: [], confirm: '', restores: false, keys: undefined };
   },
   encodeTo(m: PartitionRecoverRequestInit, w: Writer): Writer {
     if (m.lost !== undefined) for (const v of m.lost) w.uint32(10).string(v);
     if (m.confirm !== undefined && m.confirm.length > 0) w.uint32(18).string(m.confirm);
+    if (m.restores === true) w.uint32(24).bool(m.restores);
+    if (m.keys !== undefined) RestoredKeys.encodeTo(m.keys, w.uint32(34).fork()).ldelim();
     return w;
   },
   encode(m: PartitionRecoverRequestInit): Uint8Array {
@@ -1170,11 +1177,84 @@ export const PartitionRecoverRequest: Codec<PartitionRecoverRequest, PartitionRe
         case 18:
           m.confirm = r.string();
           break;
+        case 24:
+          m.restores = r.bool();
+          break;
+        case 34:
+          m.keys = RestoredKeys.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PartitionRecoverRequest');
+    return m;
+  },
+};
+
+export interface RestoredKeys {
+  partition: number;
+  upload: number;
+  page: number;
+  kvs: KeyValue[];
+  last: boolean;
+}
+
+/** RestoredKeys as input to the encoder: omitted fields have their zero value. */
+export interface RestoredKeysInit {
+  partition?: number | undefined;
+  upload?: number | undefined;
+  page?: number | undefined;
+  kvs?: readonly KeyValueInit[] | undefined;
+  last?: boolean | undefined;
+}
+
+export const RestoredKeys: Codec<RestoredKeys, RestoredKeysInit> = {
+  name: 'hexkeep.v1.RestoredKeys',
+  fields: { partition: 'number', upload: 'number', page: 'number', kvs: [() => KeyValue], last: 'bool' },
+  empty(): RestoredKeys {
+    return { partition: 0, upload: 0, page: 0, kvs: [], last: false };
+  },
+  encodeTo(m: RestoredKeysInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.upload !== undefined && m.upload !== 0) w.uint32(16).uint32(m.upload);
+    if (m.page !== undefined && m.page !== 0) w.uint32(24).uint32(m.page);
+    if (m.kvs !== undefined) for (const v of m.kvs) KeyValue.encodeTo(v, w.uint32(34).fork()).ldelim();
+    if (m.last === true) w.uint32(40).bool(m.last);
+    return w;
+  },
+  encode(m: RestoredKeysInit): Uint8Array {
+    return encodeMessage(m, RestoredKeys.encodeTo);
+  },
+  decode(bytes: Uint8Array): RestoredKeys {
+    return RestoredKeys.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RestoredKeys {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.RestoredKeys');
+    const m = RestoredKeys.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 16:
+          m.upload = r.uint32();
+          break;
+        case 24:
+          m.page = r.uint32();
+          break;
+        case 34:
+          m.kvs.push(KeyValue.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 40:
+          m.last = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.RestoredKeys');
     return m;
   },
 };
@@ -1300,6 +1380,11 @@ export interface RecoveredPartition {
   voters: bigint[];
   replicas: SurvivingReplica[];
   slots: number[];
+  prefixes: Uint8Array[];
+  founder: RecoveryMember | undefined;
+  lostRegions: string[];
+  restores: boolean;
+  awaitsKeys: boolean;
 }
 
 /** RecoveredPartition as input to the encoder: omitted fields have their zero value. */
@@ -1308,13 +1393,18 @@ export interface RecoveredPartitionInit {
   voters?: readonly bigint[] | undefined;
   replicas?: readonly SurvivingReplicaInit[] | undefined;
   slots?: readonly number[] | undefined;
+  prefixes?: readonly Uint8Array[] | undefined;
+  founder?: RecoveryMemberInit | undefined;
+  lostRegions?: readonly string[] | undefined;
+  restores?: boolean | undefined;
+  awaitsKeys?: boolean | undefined;
 }
 
 export const RecoveredPartition: Codec<RecoveredPartition, RecoveredPartitionInit> = {
   name: 'hexkeep.v1.RecoveredPartition',
-  fields: { partition: 'number', voters: ['bigint'], replicas: [() => SurvivingReplica], slots: ['number'] },
+  fields: { partition: 'number', voters: ['bigint'], replicas: [() => SurvivingReplica], slots: ['number'], prefixes: ['bytes'], founder: () => RecoveryMember, lostRegions: ['string'], restores: 'bool', awaitsKeys: 'bool' },
   empty(): RecoveredPartition {
-    return { partition: 0, voters: [], replicas: [], slots: [] };
+    return { partition: 0, voters: [], replicas: [], slots: [], prefixes: [], founder: undefined, lostRegions: [], restores: false, awaitsKeys: false };
   },
   encodeTo(m: RecoveredPartitionInit, w: Writer): Writer {
     if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
@@ -1329,6 +1419,11 @@ export const RecoveredPartition: Codec<RecoveredPartition, RecoveredPartitionIni
       for (const v of m.slots) w.uint32(v);
       w.ldelim();
     }
+    if (m.prefixes !== undefined) for (const v of m.prefixes) w.uint32(42).bytes(v);
+    if (m.founder !== undefined) RecoveryMember.encodeTo(m.founder, w.uint32(50).fork()).ldelim();
+    if (m.lostRegions !== undefined) for (const v of m.lostRegions) w.uint32(58).string(v);
+    if (m.restores === true) w.uint32(64).bool(m.restores);
+    if (m.awaitsKeys === true) w.uint32(72).bool(m.awaitsKeys);
     return w;
   },
   encode(m: RecoveredPartitionInit): Uint8Array {
@@ -1365,8 +1460,23 @@ export const RecoveredPartition: Codec<RecoveredPartition, RecoveredPartitionIni
           while (r.pos < stop) m.slots.push(r.uint32());
           break;
         }
+        case 42:
+          m.prefixes.push(r.bytes());
+          break;
+        case 50:
+          m.founder = RecoveryMember.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 58:
+          m.lostRegions.push(r.string());
+          break;
+        case 64:
+          m.restores = r.bool();
+          break;
+        case 72:
+          m.awaitsKeys = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.RecoveredPartition');
@@ -1382,6 +1492,8 @@ export interface PartitionRecoverResponse {
   partitions: RecoveredPartition[];
   revision: number;
   waitingFor: string;
+  routing: Uint8Array;
+  partitionCount: number;
 }
 
 /** PartitionRecoverResponse as input to the encoder: omitted fields have their zero value. */
@@ -1393,13 +1505,15 @@ export interface PartitionRecoverResponseInit {
   partitions?: readonly RecoveredPartitionInit[] | undefined;
   revision?: number | undefined;
   waitingFor?: string | undefined;
+  routing?: Uint8Array | undefined;
+  partitionCount?: number | undefined;
 }
 
 export const PartitionRecoverResponse: Codec<PartitionRecoverResponse, PartitionRecoverResponseInit> = {
   name: 'hexkeep.v1.PartitionRecoverResponse',
-  fields: { header: () => ResponseHeader, phase: RecoveryPhase, plan: 'string', lost: [() => RecoveryMember], partitions: [() => RecoveredPartition], revision: 'number', waitingFor: 'string' },
+  fields: { header: () => ResponseHeader, phase: RecoveryPhase, plan: 'string', lost: [() => RecoveryMember], partitions: [() => RecoveredPartition], revision: 'number', waitingFor: 'string', routing: 'bytes', partitionCount: 'number' },
   empty(): PartitionRecoverResponse {
-    return { header: undefined, phase: 0, plan: '', lost: [], partitions: [], revision: 0, waitingFor: '' };
+    return { header: undefined, phase: 0, plan: '', lost: [], partitions: [], revision: 0, waitingFor: '', routing: EMPTY, partitionCount: 0 };
   },
   encodeTo(m: PartitionRecoverResponseInit, w: Writer): Writer {
     if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
@@ -1409,6 +1523,8 @@ export const PartitionRecoverResponse: Codec<PartitionRecoverResponse, Partition
     if (m.partitions !== undefined) for (const v of m.partitions) RecoveredPartition.encodeTo(v, w.uint32(42).fork()).ldelim();
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(48), m.revision);
     if (m.waitingFor !== undefined && m.waitingFor.length > 0) w.uint32(58).string(m.waitingFor);
+    if (m.routing !== undefined && m.routing.length > 0) w.uint32(66).bytes(m.routing);
+    if (m.partitionCount !== undefined && m.partitionCount !== 0) w.uint32(72).uint32(m.partitionCount);
     return w;
   },
   encode(m: PartitionRecoverResponseInit): Uint8Array {
@@ -1444,8 +1560,14 @@ export const PartitionRecoverResponse: Codec<PartitionRecoverResponse, Partition
         case 58:
           m.waitingFor = r.string();
           break;
+        case 66:
+          m.routing = r.bytes();
+          break;
+        case 72:
+          m.partitionCount = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PartitionRecoverResponse');

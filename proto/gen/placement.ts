@@ -1,7 +1,7 @@
 // Generated from proto/placement.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, encodeMessage, fromUnsigned, Reader, readUint64, skipField, toUnsigned, type Writer, writeNumber } from '../wire.js';
 import { Member, type MemberInit } from './rpc.js';
-import { RecoveredPartition, RecoveryMember, RecoveryPhase, type RecoveredPartitionInit, type RecoveryMemberInit } from './hexkeep.js';
+import { RecoveredPartition, RecoveryMember, RecoveryPhase, RestoredKeys, type RecoveredPartitionInit, type RecoveryMemberInit, type RestoredKeysInit } from './hexkeep.js';
 import { RoutingStamp, RoutingTable, type RoutingStampInit, type RoutingTableInit } from './routing.js';
 import { ConfState, type ConfStateInit } from './peer.js';
 
@@ -555,6 +555,8 @@ export interface RecoveryRequest {
   memberId: bigint;
   step: number;
   discard: boolean;
+  keys: RestoredKeys | undefined;
+  keysRevision: number;
 }
 
 /** RecoveryRequest as input to the encoder: omitted fields have their zero value. */
@@ -562,18 +564,22 @@ export interface RecoveryRequestInit {
   memberId?: bigint | undefined;
   step?: number | undefined;
   discard?: boolean | undefined;
+  keys?: RestoredKeysInit | undefined;
+  keysRevision?: number | undefined;
 }
 
 export const RecoveryRequest: Codec<RecoveryRequest, RecoveryRequestInit> = {
   name: 'hexkeep.placement.v1.RecoveryRequest',
-  fields: { memberId: 'bigint', step: 'number', discard: 'bool' },
+  fields: { memberId: 'bigint', step: 'number', discard: 'bool', keys: () => RestoredKeys, keysRevision: 'number' },
   empty(): RecoveryRequest {
-    return { memberId: 0n, step: 0, discard: false };
+    return { memberId: 0n, step: 0, discard: false, keys: undefined, keysRevision: 0 };
   },
   encodeTo(m: RecoveryRequestInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
     if (m.step !== undefined && m.step !== 0) writeNumber(w.uint32(16), m.step);
     if (m.discard === true) w.uint32(24).bool(m.discard);
+    if (m.keys !== undefined) RestoredKeys.encodeTo(m.keys, w.uint32(34).fork()).ldelim();
+    if (m.keysRevision !== undefined && m.keysRevision !== 0) writeNumber(w.uint32(40), m.keysRevision);
     return w;
   },
   encode(m: RecoveryRequestInit): Uint8Array {
@@ -597,8 +603,14 @@ export const RecoveryRequest: Codec<RecoveryRequest, RecoveryRequestInit> = {
         case 24:
           m.discard = r.bool();
           break;
+        case 34:
+          m.keys = RestoredKeys.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 40:
+          m.keysRevision = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.RecoveryRequest');

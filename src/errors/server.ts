@@ -275,6 +275,10 @@ export const errors = {
     Code.failedPrecondition,
     'hexkeep: partitions are being recovered: wait for "kvctl partition recover" to finish',
   ),
+  restoreInterrupted: define(
+    Code.failedPrecondition,
+    'hexkeep: the restore of the partition was interrupted: run the same command again',
+  ),
   recoveryPlanChanged: define(
     Code.failedPrecondition,
     'hexkeep: the recovery plan does not match the state of the cluster: preview it again, without --confirm',

@@ -116,6 +116,10 @@ export const placementLimits = {
   compactionFollowTimeoutMs: 3_000,
   /** How long a partition recovery waits for the system group, and for a member's response. */
   recoveryCallTimeoutMs: 2_000,
+  /** How long a partition recovery waits for a member to store a page of restored keys. */
+  recoveryPageTimeoutMs: 10_000,
+  /** A page of restored keys ends before it exceeds this size, unless it has only one key. */
+  recoveryPageBytes: 256 * 1024,
   /** The pause before a step of a partition recovery is retried. */
   recoveryRetryMs: 100,
   /**

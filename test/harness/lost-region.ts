@@ -1,7 +1,17 @@
 // A simulated cluster in which one member has the only replica of a placement rule's partition.
 
 import type { RegionsScene } from '../../jepsen-lite/sim/regions-scene.js';
-import { PartitionsService } from '../../proto/gen/hexkeep.js';
+import {
+  type PartitionRecoverRequestInit,
+  type PartitionRecoverResponse,
+  PartitionsService,
+  RecoveryPhase,
+} from '../../proto/gen/hexkeep.js';
+import { memberSource } from '../../src/backup/changes/member-source.js';
+import { BackupRunner } from '../../src/backup/continuous/runner.js';
+import type { BackupStats } from '../../src/backup/continuous/settings.js';
+import { MemoryStore } from '../../src/backup/repository/memory-store.js';
+import { Repository } from '../../src/backup/repository/repository.js';
 import type { Client } from '../../src/client/index.js';
 import { VIENNA } from './regions-test.js';
 
@@ -27,4 +37,25 @@ export async function placeInEu(scene: RegionsScene): Promise<Client> {
 export async function loseEu({ cluster }: RegionsScene): Promise<void> {
   cluster.crash('n3');
   await cluster.world.advance(5_000);
+}
+
+/** Sends a request of `kvctl partition recover --lost=n3`. */
+export const recoverEu = (
+  scene: RegionsScene,
+  fields: PartitionRecoverRequestInit = {},
+): Promise<PartitionRecoverResponse> =>
+  scene.wait(scene.client('us').call(PartitionsService.recover, { lost: ['n3'], ...fields }, 'write'));
+
+export async function untilRecovered(scene: RegionsScene): Promise<void> {
+  scene.cluster.forget('n3');
+  await scene.until('the recovery ends', () => scene.store.placement.recovery?.phase === RecoveryPhase.RECOVERED);
+}
+
+/** Starts a continuous backup through n1, which runs until the test ends. */
+export function startBackup(scene: RegionsScene): { repository: Repository; stats: BackupStats } {
+  const runtime = scene.cluster.machine('backup').runtime();
+  const repository = new Repository(new MemoryStore(), { random: runtime.random });
+  const runner = new BackupRunner({ source: memberSource(scene.services()), repository, runtime });
+  void runner.run(new AbortController().signal);
+  return { repository, stats: runner.stats };
 }

@@ -17,11 +17,12 @@ function addressesOf(n: number): string {
 }
 
 /** Starts the members n1, n2, … and waits until they serve. */
-function startCluster(shell: Shell, size: number, flags = ''): Promise<Job[]> {
+function startCluster(shell: Shell, size: number, flags: string | ((n: number) => string) = ''): Promise<Job[]> {
   const numbers = Array.from({ length: size }, (_, i) => i + 1);
   const all = numbers.map((n) => `n${n}=http://10.0.0.${n}:2380`).join();
+  const flagsOf = typeof flags === 'string' ? () => flags : flags;
   return Promise.all(
-    numbers.map((n) => shell.serve(`kvd --name=n${n} ${addressesOf(n)} --initial-cluster=${all} ${flags}`)),
+    numbers.map((n) => shell.serve(`kvd --name=n${n} ${addressesOf(n)} --initial-cluster=${all} ${flagsOf(n)}`)),
   );
 }
 
@@ -173,6 +174,24 @@ describe('Backup and recovery', () => {
     );
     for (const key of keys) await shell.run(at(1, `kvctl put ${key} 2`));
     expect(await shell.run(at(1, 'kvctl get a z --print-value-only'))).toBe(keys.map(() => '2').join('\n'));
+  });
+
+  it('restores the partition of a lost region from the backup', async () => {
+    const shell = await Shell.open();
+    const flags = (n: number) => `--region=${n === 3 ? 'eu' : 'us'} --replication-factor=1 --backup-target=backup`;
+    const members = await startCluster(shell, 3, flags);
+    await shell.waitFor(at(1, 'kvctl placement set vienna/ --regions=eu'), 'vienna/');
+    // The command fails harmlessly if the other keys are in us already.
+    await shell.start(at(1, 'kvctl partition move 1 --from=n3 --to=n1')).ended;
+    const { header } = JSON.parse(await shell.run(at(1, 'kvctl put vienna/ride 1 -w json')));
+    await shell.waitFor('kvctl backup list backup', `(revision ${header.revision})`);
+    await members[2]?.stop('SIGKILL');
+    await shell.waitFor(at(1, 'kvctl put boston/ride 2'), 'OK');
+    const preview = await shell.waitFor(at(1, guide.take('--lost=n3')), '--confirm=');
+    expect(preview).toContain('restore 1 keys from the backup');
+    const plan = /--confirm=\S+/.exec(preview)?.[0] ?? '';
+    await shell.run(at(1, guide.take('--confirm=restore-PLAN').replace('--confirm=restore-PLAN', plan)));
+    expect(await shell.run(at(1, 'kvctl get a z --print-value-only'))).toBe('2\n1');
   });
 
   it('resets the root password', async () => {

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  type PartitionRecoverRequestInit,
   type PartitionRecoverResponse,
   PartitionsService,
   type RecoveredPartition,
@@ -12,6 +13,8 @@ import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { ExitError, noArguments, refuse } from '../exit.js';
+import { type Backups, readBackups, sendKeys } from '../partition-backups.js';
+import { formatTime } from '../point-in-time.js';
 import { fromUtf8, toUtf8, warn } from '../text.js';
 
 const POLL_MS = 200;
@@ -22,13 +25,27 @@ const NO_QUORUM_HINT =
 
 export const recover: Run = async (context, args) => {
   noArguments(args, 'partition recover');
-  const options = context.options<{ readonly lost: string; readonly confirm: string }>();
+  const options = context.options<{ readonly lost: string; readonly confirm: string; readonly fromBackup: string }>();
   const lost = toUtf8(options.lost).split(',');
   if (lost.includes('')) refuse('--lost needs the names or IDs of the lost members, as "member list" shows them');
-  const { confirm } = options;
-  const request = (): Promise<PartitionRecoverResponse> =>
-    context.ask(PartitionsService.recover, { lost, confirm }, 'write');
-  let response = await request().catch(withHint);
+  const { confirm, fromBackup } = options;
+  const restores = fromBackup !== '';
+  if (confirm.startsWith('restore-') && !restores) refuse('this plan needs --from-backup, as in its preview');
+  if (confirm.startsWith('give-up-') && restores) refuse('this plan gives keys up: preview again with --from-backup');
+  const request = (fields: PartitionRecoverRequestInit = {}): Promise<PartitionRecoverResponse> =>
+    context.ask(PartitionsService.recover, { lost, confirm, restores, ...fields }, 'write');
+  // The backup is read before the recovery begins, so that an unusable one changes nothing.
+  let response = await request(restores ? { confirm: '' } : {}).catch(withHint);
+  const backups: Backups = restores ? await readBackups(context, fromBackup, response) : new Map();
+  if (restores && confirm !== '') {
+    response = await request();
+    for (const { partition, awaitsKeys } of response.partitions) {
+      const contents = backups.get(partition);
+      if (!awaitsKeys) continue;
+      if (contents === undefined) refuse('the recovery has changed: run this command again');
+      await sendKeys(partition, contents, (keys) => request({ keys }));
+    }
+  }
   for (let reported = ''; confirm !== '' && response.phase !== RecoveryPhase.RECOVERED; ) {
     if (response.waitingFor !== '' && response.waitingFor !== reported) warn(printable(response.waitingFor));
     reported = response.waitingFor;
@@ -38,7 +55,7 @@ export const recover: Run = async (context, args) => {
       throw error;
     });
   }
-  await print(context, response);
+  await print(context, response, backups);
 };
 
 function withHint(error: unknown): never {
@@ -52,7 +69,12 @@ const label = ({ memberId, name }: RecoveryMember): string =>
 const slotRanges = ({ slots }: RecoveredPartition): string =>
   slots.flatMap((first, i) => (i % 2 === 0 ? [`${first}-${slots[i + 1]}`] : [])).join(' ');
 
-async function print(context: Context, response: PartitionRecoverResponse): Promise<void> {
+const prefixesOf = ({ prefixes }: RecoveredPartition): string =>
+  prefixes.map((prefix) => escapeControlCharacters(Buffer.from(prefix).toString())).join(' ');
+const completeUpTo = ({ partition }: RecoveredPartition, backups: Backups): number =>
+  backups.get(partition)?.revision ?? 0;
+
+async function print(context: Context, response: PartitionRecoverResponse, backups: Backups): Promise<void> {
   const { header, phase, plan, lost, partitions, revision, waitingFor } = response;
   const lostIds = lost.map(({ memberId }) => memberId);
   const summary = [
@@ -68,8 +90,10 @@ async function print(context: Context, response: PartitionRecoverResponse): Prom
         ['partition', one.partition],
         ['voters', one.voters],
         ['lost_voters', one.voters.filter((id) => lostIds.includes(id))],
-        ['may_lose_after_revision', one.replicas[0]?.revision ?? 0],
+        ['may_lose_after_revision', one.replicas[0]?.revision ?? completeUpTo(one, backups)],
         ['slots', slotRanges(one)],
+        ['prefixes', fromUtf8(prefixesOf(one))],
+        ['source', one.founder === undefined ? 'replica' : one.restores ? 'backup' : 'none'],
       ] as const,
   );
   const replicaRecords = partitions.flatMap(({ partition, replicas }) =>
@@ -95,15 +119,38 @@ async function print(context: Context, response: PartitionRecoverResponse): Prom
     title: 'recovery',
     records: [summary],
     more,
-    picture: describe(response),
+    picture: describe(response, backups),
   });
 }
 
-function describe({ phase, plan, lost, partitions, revision, waitingFor }: PartitionRecoverResponse): string {
+/** What happens to a partition that `founder` creates again. */
+function describeCreation(one: RecoveredPartition, founder: RecoveryMember, backups: Backups): string[] {
+  const backup = backups.get(one.partition);
+  const lines = [`  no replica survives: it is created again on ${label(founder)}`];
+  if (!one.restores) lines.push('  ALL ITS KEYS ARE GIVEN UP. To restore them instead, preview with --from-backup');
+  else if (backup !== undefined) {
+    lines.push(
+      `  restore ${backup.keys} keys from the backup, which ends at ${formatTime(backup.head.timeMs)}`,
+      `  leave out ${backup.leasedKeys} keys with a lease, so that no former owner returns`,
+      `  writes after revision ${backup.revision} may be missing`,
+    );
+  }
+  if (one.lostRegions.length > 0) {
+    const regions = escapeControlCharacters(one.lostRegions.join(', '));
+    lines.push(`  ITS VALUES ARE STORED OUTSIDE ${regions}, until a member joins there`);
+  }
+  return lines;
+}
+
+function describe(response: PartitionRecoverResponse, backups: Backups): string {
+  const { phase, plan, lost, partitions, revision, waitingFor } = response;
   const lines = partitions.flatMap((one) => {
+    const keys = one.prefixes.length > 0 ? `prefixes: ${prefixesOf(one)}` : `slots: ${slotRanges(one) || 'none'}`;
+    const title = `Partition ${one.partition} (${keys})`;
+    if (one.founder !== undefined) return [title, ...describeCreation(one, one.founder, backups)];
     const lostVoters = lost.filter(({ memberId }) => one.voters.includes(memberId));
     return [
-      `Partition ${one.partition} (slots: ${slotRanges(one) || 'none'})`,
+      title,
       `  lost voters: ${lostVoters.map(label).join(', ') || 'none'} of ${one.voters.length}`,
       ...one.replicas.map(
         (r, i) =>

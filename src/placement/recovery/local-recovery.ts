@@ -1,5 +1,5 @@
 // One member's part of a partition recovery: it reports its replicas, restarts those that were chosen, and discards the
-// others (rules P2 to P4 of docs/design/rules.md). Every request may be repeated, and may come from a deposed leader.
+// others (rules P2 to P4 and P7 of docs/design/rules.md). Every request may be repeated, and may come from a deposed leader.
 
 import { RecoveryPhase } from '../../../proto/gen/hexkeep.js';
 import { type Recovery, RecoveryReport, RecoveryRequest } from '../../../proto/gen/placement.js';
@@ -17,6 +17,7 @@ import { clearingPayloads } from '../../mvcc/format/lease-checkpoints.js';
 import { encodeStep } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { Placement } from '../placement.js';
+import { discardReplica, NewReplicas } from './new-replicas.js';
 
 export interface LocalRecoveryOptions {
   readonly host: MultiRaft;
@@ -28,16 +29,18 @@ export interface LocalRecoveryOptions {
 
 export class LocalRecovery {
   readonly #options: LocalRecoveryOptions;
+  readonly #newReplicas: NewReplicas;
 
   constructor(options: LocalRecoveryOptions) {
     this.#options = options;
+    this.#newReplicas = new NewReplicas(options.host.self, options.system);
     const isServedByAnyMember = (): boolean => true;
     options.system.setLeaderHandler(PeerMethod.recoverReplicas, (body) => this.#serve(body), isServedByAnyMember);
   }
 
   async #serve(body: Uint8Array): Promise<Uint8Array> {
     const { host, system, groups, placement } = this.#options;
-    const { memberId, step, discard } = RecoveryRequest.decode(body);
+    const { memberId, step, discard, keys, keysRevision } = RecoveryRequest.decode(body);
     // The sender handles a request itself if the receiver is not connected.
     if (memberId !== host.self) throw errors.timeoutConnectionLost();
     if (step === 0) return this.#report();
@@ -45,12 +48,17 @@ export class LocalRecovery {
     // P2: after a restart, this member must still refuse the lost members and keep its replicas frozen.
     await system.forced.sync();
     for (const group of groups) {
-      const chosen = recovery.partitions.find(({ partition }) => partition === group.id)?.replicas[0];
-      if (chosen === undefined) continue;
+      const plan = recovery.partitions.find(({ partition }) => partition === group.id);
+      if (plan === undefined) continue;
       this.#recoveryAt(step);
+      const isChosen = (plan.founder ?? plan.replicas[0])?.memberId === host.self;
+      const page = keys?.partition === group.id ? keys : undefined;
+      if (page !== undefined) this.#newReplicas.checkOrder(group, recovery, page);
       await placement.lifecycle.whileFrozen(group.id, async () => {
+        if (page !== undefined) return this.#newReplicas.load(group, recovery, page, keysRevision);
         if (recovery.phase !== RecoveryPhase.CHOSEN) return;
-        if (chosen.memberId === host.self) await this.#restart(group, recovery);
+        if (isChosen && plan.founder !== undefined) await this.#newReplicas.createIfAbsent(group, recovery);
+        if (isChosen) await this.#restart(group, recovery);
         else if (discard) await this.#discard(group, recovery);
       });
     }
@@ -123,8 +131,7 @@ export class LocalRecovery {
   async #discard(group: Group, { term }: Recovery): Promise<void> {
     const isEmpty = group.voters.length === 0 && group.status().lastIndex === 0;
     if (isEmpty || group.forced.lastTerm >= term) return;
-    group.setElsewhere([]);
-    await group.discard();
+    await discardReplica(group);
     this.#options.host.runtime.logger.warn({ group: group.id }, 'discarded the local replica of a recovered partition');
   }
 }

@@ -3,13 +3,21 @@
 
 import {
   PartitionRecoverRequest,
+  type PartitionRecoverRequestInit,
   PartitionRecoverResponse,
   type PartitionRecoverResponseInit,
   type RecoveryMember,
   RecoveryPhase,
+  type RestoredKeys,
 } from '../../../proto/gen/hexkeep.js';
-import { Placement, type Recovery, RecoveryReport, RecoveryRequest } from '../../../proto/gen/placement.js';
-import { RoutingFollow } from '../../../proto/gen/routing.js';
+import {
+  Placement,
+  type Recovery,
+  RecoveryReport,
+  RecoveryRequest,
+  type RecoveryRequestInit,
+} from '../../../proto/gen/placement.js';
+import { RoutingFollow, RoutingTable } from '../../../proto/gen/routing.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
@@ -22,11 +30,14 @@ import { packNumbers } from '../../multiraft/transport/wire.js';
 import { callerIn, withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { isRecovering } from '../../mvcc/tables/recovery-step.js';
+import { votingMembers } from '../../mvcc/tables/region-checks.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
 import { stampOf } from '../../mvcc/tables/routing-stamp.js';
 import { AGAIN, retry } from '../../runtime/retry.js';
+import { CREATION_TERM } from '../replicas/partition-groups.js';
 import { RoutingView } from '../routing/routing-view.js';
 import { LocalRecovery, type LocalRecoveryOptions } from './local-recovery.js';
+import { checkRestoredKeys, TERM_GAP } from './new-replicas.js';
 import { planId, planRecovery, rankReplicas, refuse, type Survivor } from './recovery-plan.js';
 
 export interface PartitionRecoveryOptions extends LocalRecoveryOptions {
@@ -36,8 +47,6 @@ export interface PartitionRecoveryOptions extends LocalRecoveryOptions {
   readonly jobs: Jobs;
 }
 
-/** The distance from the highest known term to that of a recovery. No replica campaigns this often before it is frozen. */
-const TERM_GAP = 1_000_000;
 /** The revisions that are skipped if the partition assigned its own, since no survivor knows the last one. */
 const REVISION_GAP = 1_000_000_000;
 
@@ -52,6 +61,8 @@ const JOB = 'partition-recovery';
 const label = ({ memberId, name }: RecoveryMember): string => name || memberId.toString(16);
 const includes = (list: readonly RecoveryMember[], { memberId }: RecoveryMember): boolean =>
   list.some((one) => one.memberId === memberId);
+
+const awaitsKeys = ({ partitions }: Recovery): boolean => partitions.some((one) => one.awaitsKeys);
 
 export class PartitionRecovery {
   readonly #options: PartitionRecoveryOptions;
@@ -69,7 +80,8 @@ export class PartitionRecovery {
       name: JOB,
       intervalMs: limits.recoveryRetryMs,
       runsOnStandby: true,
-      due: () => isRecovering(this.#recovery) && this.#recovery,
+      due: () =>
+        this.#recovery !== undefined && isRecovering(this.#recovery) && !awaitsKeys(this.#recovery) && this.#recovery,
       run: (term, recovery) => this.#step(recovery, term),
     });
     let seen = this.#recovery?.step;
@@ -90,14 +102,20 @@ export class PartitionRecovery {
   }
 
   /** Previews a recovery, starts it, or reports its progress. Rejects with RpcError. */
-  async recover(request: PartitionRecoverRequest, caller?: Caller): Promise<PartitionRecoverResponse> {
-    const { system } = this.#options;
-    if (request.lost.length === 0) throw errors.placementRejected(Code.invalidArgument, 'no lost member is named');
+  async recover(request: PartitionRecoverRequestInit, caller?: Caller): Promise<PartitionRecoverResponse> {
+    const { system, groups } = this.#options;
+    if ((request.lost ?? []).length === 0)
+      throw errors.placementRejected(Code.invalidArgument, 'no lost member is named');
     await system.readIndex(limits.recoveryCallTimeoutMs).catch(() => {
       throw errors.placementRejected(Code.unavailable, NO_SYSTEM_QUORUM);
     });
     const body = withCaller(PartitionRecoverRequest.encode(request), caller);
-    return PartitionRecoverResponse.decode(await system.callLeader(PeerMethod.recoverPartitions, body));
+    const timeoutMs = limits.requestTimeoutMs + (request.keys === undefined ? 0 : limits.recoveryPageTimeoutMs);
+    const response = PartitionRecoverResponse.decode(
+      await system.callLeader(PeerMethod.recoverPartitions, body, timeoutMs),
+    );
+    if (!response.partitions.some((one) => one.awaitsKeys)) return response;
+    return { ...response, routing: RoutingTable.encode(system.store.routing.table), partitionCount: groups.length };
   }
 
   get #recovery(): Recovery | undefined {
@@ -122,11 +140,16 @@ export class PartitionRecovery {
       ...this.#recovery,
       waitingFor: jobs.statuses.get(JOB)?.problem ?? '',
     });
-    if (last !== undefined && request.confirm === last.plan) return progress();
+    if (last !== undefined && request.confirm === last.plan) {
+      if (request.keys !== undefined) await this.#load(last, request.keys, term, caller);
+      return progress();
+    }
+    if (request.keys !== undefined) throw errors.recoveryPlanChanged();
     const lost = this.#resolve(request.lost);
     const isRepeated = last !== undefined && lost.every((member) => includes(last.lost, member));
-    if (isRepeated && isRecovering(last) && request.confirm === '') return progress();
-    const plan = await this.#plan(lost, term);
+    // A recovery that waits for a backup can be planned again, because the backup may be unusable.
+    if (isRepeated && isRecovering(last) && !awaitsKeys(last) && request.confirm === '') return progress();
+    const plan = await this.#plan(lost, request.restores, term);
     if (plan.partitions.length === 0) {
       if (isRepeated && request.confirm === '') return progress();
       if (isRepeated) throw errors.recoveryPlanChanged();
@@ -160,7 +183,7 @@ export class PartitionRecovery {
   }
 
   /** Returns the first step of a recovery without the members `lost`. It replaces an unfinished recovery. */
-  async #plan(lost: RecoveryMember[], term: LeaderTerm): Promise<Recovery> {
+  async #plan(lost: RecoveryMember[], restores: boolean, term: LeaderTerm): Promise<Recovery> {
     const { host, system, groups, placement } = this.#options;
     const last = this.#recovery;
     const { table } = system.store.routing;
@@ -171,17 +194,24 @@ export class PartitionRecovery {
         refuse(`member ${label(reachable)} is reachable: leave it out of the lost members, or switch it off`);
     };
     checkUnreachable(({ memberId }) => memberId === host.self || host.peer(memberId)?.up === true);
-    const survivors = await this.#callAll(others, 0);
+    const survivors = await this.#callAll(others, { step: 0 });
     checkUnreachable((member) => survivors.some(({ report }) => includes(report.connected, member)));
     const partitions = planRecovery({
       survivors,
       existing: placement.existing.among(groups).map(({ id }) => id),
-      unfinished: groups.map(({ id }) => id).filter((id) => isRecovering(last, id)),
+      last,
+      regions: system.store.placement.regions,
+      restores,
       routes: new RoutingView(groups.length, table),
       partitions: groups.length,
     });
     const step = (last?.step ?? 0) + 1;
     const terms = survivors.flatMap(({ report }) => report.replicas.map((replica) => replica.term));
+    if (partitions.some(({ founder }) => founder !== undefined)) {
+      requireFeature(system.store, features.recreatedPartitions);
+      // M14: a replica with a lower term counts as one from before its group was created.
+      terms.push(CREATION_TERM);
+    }
     return {
       step,
       phase: RecoveryPhase.FENCED,
@@ -196,19 +226,23 @@ export class PartitionRecovery {
   }
 
   /** Sends a request to each member. Rejects, naming them, if some do not respond. */
-  async #callAll(members: readonly RecoveryMember[], step: number, discard = false): Promise<Survivor[]> {
+  async #callAll(members: readonly RecoveryMember[], request: RecoveryRequestInit): Promise<Survivor[]> {
     const { system } = this.#options;
     const call = async (member: RecoveryMember): Promise<Survivor> => {
       const { memberId } = member;
-      const body = RecoveryRequest.encode({ memberId, step, discard });
-      const timeoutMs = limits.recoveryCallTimeoutMs;
+      const body = RecoveryRequest.encode({ ...request, memberId });
+      const timeoutMs = request.keys === undefined ? limits.recoveryCallTimeoutMs : limits.recoveryPageTimeoutMs;
       const response = await system.callLeader(PeerMethod.recoverReplicas, body, timeoutMs, true, memberId);
       const isCorrupt = system.store.alarms.some((a) => a.alarm === AlarmType.CORRUPT && a.memberID === memberId);
-      return { ...member, isCorrupt, report: RecoveryReport.decode(response) };
+      const { memberTable } = system.store;
+      const [isVoting, region] = [votingMembers(memberTable).includes(memberId), memberTable.regions.get(memberId)];
+      return { ...member, isCorrupt, isVoting, region, report: RecoveryReport.decode(response) };
     };
     const outcomes = await Promise.allSettled(members.map(call));
     const errorOf = (i: number): unknown => (outcomes[i]?.status === 'rejected' ? outcomes[i].reason : undefined);
-    const silent = members.filter((_, i) => errorOf(i) !== undefined && !errors.recoveryNotReady.is(errorOf(i)));
+    const isRefusal = (error: unknown): boolean =>
+      errors.recoveryNotReady.is(error) || errors.restoreInterrupted.is(error);
+    const silent = members.filter((_, i) => errorOf(i) !== undefined && !isRefusal(errorOf(i)));
     if (silent.length > 0)
       refuse(`no response from ${silent.map(label).join(', ')}: start each such member, or name it as lost too`);
     return outcomes.map((outcome) => {
@@ -218,7 +252,36 @@ export class PartitionRecovery {
   }
 
   async #log(recovery: Recovery, term: LeaderTerm, caller?: Caller): Promise<void> {
-    await term.log(CommandKind.place, withCaller(Placement.encode({ recovery }), caller));
+    // The founder would otherwise discard its replica as one that is placed elsewhere.
+    const partitions = recovery.partitions.flatMap(({ partition, founder }) =>
+      founder === undefined || recovery.phase === RecoveryPhase.RECOVERED
+        ? []
+        : [{ partition, voters: [founder.memberId] }],
+    );
+    await term.log(CommandKind.place, withCaller(Placement.encode({ recovery, partitions }), caller));
+  }
+
+  /** P7: passes a page of keys to the partition's founder, and logs that it has them all after the last one. */
+  async #load(recovery: Recovery, keys: RestoredKeys, term: LeaderTerm, caller: Caller | undefined): Promise<void> {
+    const { host, system, groups, revisions } = this.#options;
+    const plan = recovery.partitions.find(({ partition }) => partition === keys.partition);
+    if (plan?.founder === undefined || !plan.restores) refuse(`partition ${keys.partition} is not being restored`);
+    if (!plan.awaitsKeys) return;
+    const { table } = system.store.routing;
+    const keysRevision = table.numbering === Numbering.settled ? ((await revisions?.take(1)) ?? 0) : 0;
+    checkRestoredKeys(keys, new RoutingView(groups.length, table), keysRevision);
+    const { founder } = plan;
+    const deadlineMs = host.runtime.clock.monotonicMs() + limits.recoveryCallTimeoutMs;
+    const policy = {
+      pauseMs: limits.recoveryRetryMs,
+      deadlineMs,
+      retries: (error: unknown) => errors.recoveryNotReady.is(error),
+    };
+    await retry(host.runtime, policy, () => this.#callAll([founder], { step: recovery.step, keys, keysRevision }));
+    if (!keys.last) return;
+    const partitions = recovery.partitions.map((one) => (one === plan ? { ...one, awaitsKeys: false } : one));
+    const plannedOn = stampOf(table, term.number);
+    await this.#log({ ...recovery, step: recovery.step + 1, partitions, plannedOn }, term, caller);
   }
 
   // ---- driving ----
@@ -231,8 +294,10 @@ export class PartitionRecovery {
   /** P2: once all survivors have frozen their replicas, logs which ones are kept and the revision to continue from. */
   async #choose(recovery: Recovery, term: LeaderTerm): Promise<void> {
     const { system, revisions } = this.#options;
-    const survivors = await this.#callAll(recovery.survivors, recovery.step);
-    const partitions = recovery.partitions.map((one) => ({ ...one, replicas: rankReplicas(survivors, one.partition) }));
+    const survivors = await this.#callAll(recovery.survivors, { step: recovery.step });
+    const partitions = recovery.partitions.map((one) =>
+      one.founder === undefined ? { ...one, replicas: rankReplicas(survivors, one.partition) } : one,
+    );
     const { table } = system.store.routing;
     let revision: number;
     if (table.numbering === Numbering.settled && revisions !== undefined) {
@@ -251,8 +316,8 @@ export class PartitionRecovery {
   /** P4: the other replicas are discarded only after the chosen ones have restarted, and none wakes before that. */
   async #finish(recovery: Recovery, term: LeaderTerm): Promise<void> {
     const { survivors, step, revision } = recovery;
-    await this.#callAll(survivors, step);
-    await this.#callAll(survivors, step, true);
+    await this.#callAll(survivors, { step });
+    await this.#callAll(survivors, { step, discard: true });
     await this.#log({ ...recovery, step: step + 1, phase: RecoveryPhase.RECOVERED }, term);
     const partitions = recovery.partitions.map(({ partition }) => partition);
     this.#options.host.runtime.logger.warn({ partitions, revision }, 'recovered the partitions');

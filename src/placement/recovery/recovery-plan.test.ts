@@ -19,8 +19,17 @@ const withRange = (version: number, active: boolean): RoutingTable => ({
 function recovered(own: RoutingTable, newest: RoutingTable): number[] {
   const replica = { partition: 2, configuration: { voters: [1n, 2n, 3n] }, routing: own };
   const report = RecoveryReport.decode(RecoveryReport.encode({ replicas: [replica] }));
-  const survivors = [{ memberId: 1n, name: 'n1', isCorrupt: false, report }];
-  const input = { survivors, existing: [2], unfinished: [], routes: new RoutingView(2, newest), partitions: 2 };
+  const survivors = [{ memberId: 1n, name: 'n1', isCorrupt: false, isVoting: true, region: undefined, report }];
+  const routes = new RoutingView(2, newest);
+  const input = {
+    survivors,
+    existing: [2],
+    last: undefined,
+    regions: new Map(),
+    restores: false,
+    routes,
+    partitions: 2,
+  };
   return planRecovery(input).map(({ partition }) => partition);
 }
 

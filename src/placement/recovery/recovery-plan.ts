@@ -1,16 +1,18 @@
 // Decides, from the reports of the surviving members, which partitions need a recovery and which replicas they keep.
 
 import { createHash } from 'node:crypto';
-import type { RecoveredPartition, RecoveryMember, SurvivingReplica } from '../../../proto/gen/hexkeep.js';
-import type { RecoveryReport, ReplicaReport } from '../../../proto/gen/placement.js';
+import { RecoveredPartition, type RecoveryMember, type SurvivingReplica } from '../../../proto/gen/hexkeep.js';
+import type { PartitionRegions, Recovery, RecoveryReport, ReplicaReport } from '../../../proto/gen/placement.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
 import { SLOTS } from '../../../proto/slots.js';
 import { Code, errors } from '../../errors.js';
+import { isRecovering } from '../../mvcc/tables/recovery-step.js';
+import { mayHold } from '../../mvcc/tables/region-checks.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import { isQuorum } from '../../raft/quorum.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
-import { changedPrefixes } from '../regions/placed-prefixes.js';
+import { changedPrefixes, findPrefix } from '../regions/placed-prefixes.js';
 import { sameRules } from '../routing/routing-rules.js';
 import { RoutingView } from '../routing/routing-view.js';
 
@@ -18,14 +20,21 @@ export interface Survivor extends RecoveryMember {
   readonly report: RecoveryReport;
   /** The member has a CORRUPT alarm, so its replicas are not kept. */
   readonly isCorrupt: boolean;
+  /** It is no learner, and is not being removed. */
+  readonly isVoting: boolean;
+  readonly region: string | undefined;
 }
 
 export interface PlanInput {
   readonly survivors: readonly Survivor[];
   /** The partitions that have a group. */
   readonly existing: readonly number[];
-  /** The partitions of an unfinished recovery, which the new one takes over. */
-  readonly unfinished: readonly number[];
+  /** The latest recovery. If it is unfinished, the new one takes over its partitions. */
+  readonly last: Recovery | undefined;
+  /** The partitions that placement rules restrict. */
+  readonly regions: ReadonlyMap<number, PartitionRegions>;
+  /** Partitions without a surviving replica get their keys from a backup. Otherwise they start empty. */
+  readonly restores: boolean;
   readonly routes: RoutingView;
   /** The cluster's number of partitions. */
   readonly partitions: number;
@@ -51,32 +60,57 @@ function replicasOf(survivors: readonly Survivor[], partition: number): Replica[
 
 /** The replicas that a partition may be restarted from, best first. Throws RpcError if there is none. */
 export function rankReplicas(survivors: readonly Survivor[], partition: number): SurvivingReplica[] {
-  return intactOf(replicasOf(survivors, partition), partition).map(
-    ({ memberId, name, lastTerm, lastIndex, revision }) => ({ memberId, name, lastTerm, lastIndex, revision }),
-  );
+  const intact = replicasOf(survivors, partition).filter(isIntact);
+  if (intact.length === 0) refuse(`no intact replica of partition ${partition} is left: preview the recovery again`);
+  return intact.map(positionOf);
 }
 
-function intactOf(replicas: readonly Replica[], partition: number): Replica[] {
-  const intact = replicas.filter(({ isCorrupt }) => !isCorrupt);
-  if (intact.length > 0) return intact;
-  return refuse(
-    `no intact replica of partition ${partition} survives: start one of its members again, or restore a backup`,
-  );
+const isIntact = ({ isCorrupt }: Pick<Survivor, 'isCorrupt'>): boolean => !isCorrupt;
+
+function positionOf({ memberId, name, lastTerm, lastIndex, revision }: Replica): SurvivingReplica {
+  return { memberId, name, lastTerm, lastIndex, revision };
 }
 
 /** The partitions to recover. Throws RpcError if one of them cannot be recovered. */
 export function planRecovery(input: PlanInput): RecoveredPartition[] {
-  const { survivors, existing, unfinished, routes } = input;
-  return existing.flatMap((partition) => {
-    const replicas = replicasOf(survivors, partition);
+  const { survivors, existing, last, routes } = input;
+  return existing.flatMap((partition): RecoveredPartition[] => {
+    const isUnfinished = isRecovering(last, partition);
+    const wasRecreated = isUnfinished && last?.partitions.some((one) => one.partition === partition && one.founder);
+    // P7: a replica that was being created may have only some of its keys.
+    const termMin = wasRecreated ? (last?.term ?? 0) : 0;
+    const replicas = replicasOf(survivors, partition).filter(({ term }) => term >= termMin);
     const conf = confOf([...replicas].sort((a, b) => b.appliedIndex - a.appliedIndex)[0]);
     const votes = (id: NodeId): boolean => replicas.some(({ memberId }) => memberId === id);
-    if (replicas.length > 0 && isQuorum(conf, votes) && !unfinished.includes(partition)) return [];
-    const [best] = intactOf(replicas, partition);
-    checkRouting(input, partition, best?.routing ?? RoutingTable.empty());
-    const voters = [...new Set([...conf.voters, ...conf.votersOutgoing])];
-    return [{ partition, voters, replicas: rankReplicas(survivors, partition), slots: slotsOf(routes, partition) }];
+    if (replicas.length > 0 && isQuorum(conf, votes) && !isUnfinished) return [];
+    const { placed, nextPlaced } = routes.table;
+    const rules = [...placed, ...nextPlaced.filter(({ prefix }) => findPrefix(placed, prefix) === undefined)];
+    const plan = {
+      ...RecoveredPartition.empty(),
+      partition,
+      voters: [...new Set([...conf.voters, ...conf.votersOutgoing])],
+      slots: slotsOf(routes, partition),
+      prefixes: rules.filter((one) => one.partition === partition).map(({ prefix }) => prefix),
+    };
+    const intact = replicas.filter(isIntact);
+    if (intact[0] === undefined) return [{ ...plan, ...planCreation(input, partition) }];
+    checkRouting(input, partition, intact[0].routing ?? RoutingTable.empty());
+    return [{ ...plan, replicas: intact.map(positionOf) }];
   });
+}
+
+/** Chooses the member that creates a partition again: one in the partition's regions, if any is left. */
+function planCreation({ survivors, regions, restores }: PlanInput, partition: number): Partial<RecoveredPartition> {
+  const able = survivors.filter((one) => one.isVoting && isIntact(one));
+  able.sort((a, b) => (a.memberId < b.memberId ? -1 : 1));
+  const restriction = regions.get(partition);
+  const inside = able.filter(({ region }) => mayHold(restriction, region));
+  const candidates = inside.length > 0 ? inside : able;
+  const { memberId, name } =
+    candidates[partition % candidates.length] ??
+    refuse(`no replica of partition ${partition} survives, and no intact voting member can create it again`);
+  const lostRegions = inside.length > 0 ? [] : (restriction?.regions ?? []);
+  return { founder: { memberId, name }, lostRegions, restores, awaitsKeys: restores };
 }
 
 /** P6: refuses a replica that may lack a page of a key move. Its keys would be in two partitions, or in none. */
@@ -125,9 +159,16 @@ function slotsOf({ slots }: RoutingView, partition: number): number[] {
   return pairs;
 }
 
-/** Identifies what the operator confirms: the lost members, and the replica and log position that each partition keeps. */
+/**
+ * Identifies what the operator confirms: the lost members, and the replica and log position that each partition keeps.
+ * If a partition keeps none, the ID says what happens to its keys.
+ */
 export function planId(step: number, lost: readonly RecoveryMember[], plan: readonly RecoveredPartition[]): string {
-  const kept = plan.map(({ partition, replicas: [r] }) => [partition, r?.memberId, r?.lastTerm, r?.lastIndex]);
+  const kept = plan.map(({ partition, founder, replicas: [r] }) =>
+    founder === undefined ? [partition, r?.memberId, r?.lastTerm, r?.lastIndex] : [partition, founder.memberId],
+  );
   const text = [step, lost.map(({ memberId }) => memberId).sort(), ...kept].join(';');
-  return createHash('sha256').update(text).digest('hex').slice(0, 12);
+  const recreated = plan.find(({ founder }) => founder !== undefined);
+  const action = recreated === undefined ? '' : recreated.restores ? 'restore-' : 'give-up-';
+  return action + createHash('sha256').update(text).digest('hex').slice(0, 12);
 }

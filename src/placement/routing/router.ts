@@ -37,7 +37,7 @@ class ViewRoutes implements Routes {
   }
 
   forKey(key: Uint8Array): GroupHandle {
-    return this.#groups[(this.view.ownerOf(key) ?? this.view.slots.partitionOf(key)) - 1] as GroupHandle;
+    return this.#groups[this.view.holderOf(key) - 1] as GroupHandle;
   }
 
   forPut(key: Uint8Array): GroupHandle {

@@ -119,6 +119,11 @@ export class RoutingView {
     return Buffer.compare(key, this.#moved) < 0 ? next : now;
   }
 
+  /** Like `ownerOf`, but a key without an owner belongs to its partition under the current rules. */
+  holderOf(key: Uint8Array): number {
+    return this.ownerOf(key) ?? this.slots.partitionOf(key);
+  }
+
   /** The partitions that may hold keys of [key, rangeEnd) now or held some since `revision` (0: now), by number. */
   partitionsOf(key: Uint8Array, rangeEnd: Uint8Array, revision = 0): readonly number[] {
     const now = this.slots.partitionOfRange(key, rangeEnd);
