@@ -47,6 +47,7 @@ export const features = {
   firstRegion: { since: 6, name: 'recording the region of a member that holds restored placed keys' },
   recreatedPartitions: { since: 6, name: 'recovering a partition without a surviving replica' },
   storedVersion: { since: 6, name: 'storing the cluster version' },
+  writeFence: { since: 6, name: 'fencing the source of a standby' },
 } as const satisfies Record<string, Feature>;
 
 /** The newest cluster version that this release supports. New clusters start at it. */

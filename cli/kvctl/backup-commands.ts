@@ -5,7 +5,7 @@ import { Flag } from './flag.js';
 import { RESTORE_FLAGS } from './restore-flags.js';
 
 const TARGET =
-  '<target> is a directory or s3://BUCKET/FOLDER. S3 credentials come from AWS_ACCESS_KEY_ID and\nAWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.';
+  '<target> is a directory or s3://BUCKET/FOLDER. S3 credentials come from the standard AWS chain: the AWS_*\nvariables, a profile in ~/.aws, a web identity token, or a container or instance role.';
 const S3_ENDPOINT = new Flag('s3-endpoint', 'string', '', 'URL of the S3 server; the default is AWS_ENDPOINT_URL');
 
 /** The flags of every command that reads a backup (backup-target.ts). */

@@ -13,11 +13,16 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
     usage: 'standby promote [flags]',
     summary: 'Stops following the source and makes the standby writable',
     description: [
-      "Stop the source's clients first. The command checks that the standby has all revisions, leases and users, and",
-      'that the source is no longer written. It does not stop the source. Every lease gets its full TTL.',
+      'The command checks that the standby has all revisions, leases and users, and that no client writes or renews a',
+      'lease at the source during --quiet-period. Every lease gets its full TTL.',
+      'With --fence-source, the source first gets a CORRUPT alarm and refuses writes, so none can be lost afterwards.',
+      'The alarm stays even if the promotion fails: "kvctl alarm disarm" at the source removes it.',
       'A promotion cannot be undone, and may complete even if kvctl is interrupted. Running it again is harmless.',
     ].join('\n'),
-    examples: ['kvctl standby promote', 'kvctl standby promote --force --bump-revision=1000000000 --mark-compacted'],
+    examples: [
+      'kvctl standby promote --fence-source',
+      'kvctl standby promote --force --bump-revision=1000000000 --mark-compacted',
+    ],
     flags: [
       new Flag(
         'bump-revision',
@@ -25,10 +30,11 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
         '0',
         "with --force: skip this many revisions, which the source's clients may have seen",
       ),
+      switchFlag('fence-source', 'first make the source refuse writes; the quiet period may then end early'),
       switchFlag('force', 'do not contact the source; changes that were not copied are lost'),
       switchFlag('mark-compacted', 'with --force: compact all history, so that watchers must read the keys again'),
-      new Flag('quiet-period', 'duration', '2s', 'how long the source must be without writes'),
-      new Flag('timeout', 'duration', '30s', 'how long the standby may take to catch up'),
+      new Flag('quiet-period', 'duration', '25s', 'how long the source must be without writes and keep-alives'),
+      new Flag('timeout', 'duration', '30s', 'how long the standby may take to catch up, besides the quiet period'),
     ],
     refusesProtobuf: true,
     load: async () => (await import('./commands/standby.js')).promote,

@@ -43,6 +43,10 @@ export function standbySourceOf(settings: Settings, config: NodeConfig): Standby
       if ((await detectServer(options, signal)) === 'etcd') return etcdSource(options, config.dataDir);
       return (await import('../changes/remote-source.js')).remoteSource(options);
     },
+    control: async (clusterId) => {
+      const { sourceControl } = await import('../changes/source-control.js');
+      return sourceControl(await connectionOptions(settings, urls), clusterId);
+    },
   };
 }
 

@@ -1,6 +1,7 @@
 // Two simulated clusters on one network: a source (n1 to n3) and its standby (s1 to s3).
 
 import { remoteSource } from '../../cli/changes/remote-source.js';
+import { sourceControl } from '../../cli/changes/source-control.js';
 import { KVService } from '../../proto/gen/rpc.js';
 import { type StandbyPromoteRequestInit, StandbyService } from '../../proto/gen/standby.js';
 import type { ChangeSource } from '../../src/backup/changes/source.js';
@@ -30,8 +31,8 @@ export class StandbyScene {
   wrap = (source: ChangeSource): ChangeSource => source;
   readonly #config: Partial<NodeConfig>;
 
-  constructor(seed: number, config = AUTO) {
-    this.source = new SimCluster(seed, 3, { partitions: 0, grows: true });
+  constructor(seed: number, config = AUTO, sourceConfig: Partial<NodeConfig> = { partitions: 0, grows: true }) {
+    this.source = new SimCluster(seed, 3, sourceConfig);
     this.#config = config;
     this.writer = this.source.client('writer', { retryWrites: true, callTimeoutMs: 20_000 });
     this.reader = this.standbyClient();
@@ -57,7 +58,8 @@ export class StandbyScene {
       ...this.#config,
     });
     const open = async () => this.wrap(remoteSource(this.source.connectionOptions(name, this.sourceOptions)));
-    const standbyOf = this.hasFlag ? { urls: [], open } : undefined;
+    const control = async (id: bigint) => sourceControl(this.source.connectionOptions(name, this.sourceOptions), id);
+    const standbyOf = this.hasFlag ? { urls: [], open, control } : undefined;
     const deps = { createFront: simListener(runtime), processMetrics: false, standbyOf };
     const node = await this.wait(startNode(config, runtime, deps));
     this.nodes.set(name, node);

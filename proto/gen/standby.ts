@@ -46,6 +46,7 @@ export interface StandbyStatus {
   sourceRevision: number;
   lagMs: number;
   problem: string;
+  canFenceSource: boolean;
 }
 
 /** StandbyStatus as input to the encoder: omitted fields have their zero value. */
@@ -57,13 +58,14 @@ export interface StandbyStatusInit {
   sourceRevision?: number | undefined;
   lagMs?: number | undefined;
   problem?: string | undefined;
+  canFenceSource?: boolean | undefined;
 }
 
 export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
   name: 'hexkeep.standby.v1.StandbyStatus',
-  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string' },
+  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool' },
   empty(): StandbyStatus {
-    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '' };
+    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false };
   },
   encodeTo(m: StandbyStatusInit, w: Writer): Writer {
     if (m.state !== undefined && m.state.length > 0) w.uint32(10).string(m.state);
@@ -73,6 +75,7 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
     if (m.sourceRevision !== undefined && m.sourceRevision !== 0) writeNumber(w.uint32(40), m.sourceRevision);
     if (m.lagMs !== undefined && m.lagMs !== 0) writeNumber(w.uint32(48), m.lagMs);
     if (m.problem !== undefined && m.problem.length > 0) w.uint32(58).string(m.problem);
+    if (m.canFenceSource === true) w.uint32(64).bool(m.canFenceSource);
     return w;
   },
   encode(m: StandbyStatusInit): Uint8Array {
@@ -108,8 +111,11 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
         case 58:
           m.problem = r.string();
           break;
+        case 64:
+          m.canFenceSource = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyStatus');
@@ -123,6 +129,7 @@ export interface StandbyPromoteRequest {
   markCompacted: boolean;
   quietMs: number;
   timeoutMs: number;
+  fenceSource: boolean;
 }
 
 /** StandbyPromoteRequest as input to the encoder: omitted fields have their zero value. */
@@ -132,13 +139,14 @@ export interface StandbyPromoteRequestInit {
   markCompacted?: boolean | undefined;
   quietMs?: number | undefined;
   timeoutMs?: number | undefined;
+  fenceSource?: boolean | undefined;
 }
 
 export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteRequestInit> = {
   name: 'hexkeep.standby.v1.StandbyPromoteRequest',
-  fields: { force: 'bool', bumpRevision: 'number', markCompacted: 'bool', quietMs: 'number', timeoutMs: 'number' },
+  fields: { force: 'bool', bumpRevision: 'number', markCompacted: 'bool', quietMs: 'number', timeoutMs: 'number', fenceSource: 'bool' },
   empty(): StandbyPromoteRequest {
-    return { force: false, bumpRevision: 0, markCompacted: false, quietMs: 0, timeoutMs: 0 };
+    return { force: false, bumpRevision: 0, markCompacted: false, quietMs: 0, timeoutMs: 0, fenceSource: false };
   },
   encodeTo(m: StandbyPromoteRequestInit, w: Writer): Writer {
     if (m.force === true) w.uint32(8).bool(m.force);
@@ -146,6 +154,7 @@ export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteR
     if (m.markCompacted === true) w.uint32(24).bool(m.markCompacted);
     if (m.quietMs !== undefined && m.quietMs !== 0) w.uint32(32).uint32(m.quietMs);
     if (m.timeoutMs !== undefined && m.timeoutMs !== 0) w.uint32(40).uint32(m.timeoutMs);
+    if (m.fenceSource === true) w.uint32(48).bool(m.fenceSource);
     return w;
   },
   encode(m: StandbyPromoteRequestInit): Uint8Array {
@@ -175,8 +184,11 @@ export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteR
         case 40:
           m.timeoutMs = r.uint32();
           break;
+        case 48:
+          m.fenceSource = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyPromoteRequest');

@@ -258,6 +258,11 @@ export class Auth {
     if (this.#table.fence > fenceBefore || action === UserAction.enable) await this.#raiseFences?.();
   }
 
+  /** Resolves when every partition rejects the commands that carry an older fence than this member's. */
+  async raiseFences(): Promise<void> {
+    await this.#raiseFences?.();
+  }
+
   close(): void {
     this.#permits.close();
   }

@@ -16,7 +16,7 @@ import { errors, invariant, type RpcError } from '../errors.js';
 import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { corruptionStopsWrites } from '../mvcc/apply/corrupt-alarm.js';
+import { corruptionStopsWrites, fenceForWrite } from '../mvcc/apply/corrupt-alarm.js';
 import {
   checkDelete,
   checkPut,
@@ -119,7 +119,7 @@ export class Writes {
   #fenceFor(context: CallContext): number {
     const { auth, router } = this.#services;
     if (auth.enabled) auth.reauthorize(context);
-    return router.system.store.users.fence;
+    return fenceForWrite(router.system.store);
   }
 
   readonly deleteRange = (request: DeleteRangeRequest, context: CallContext, leftMs = timeLeft(context)): Encoded => {

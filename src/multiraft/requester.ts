@@ -3,6 +3,7 @@
 
 import type { User } from '../../proto/gen/users.js';
 import { errors, type RpcError } from '../errors.js';
+import { fenceForWrite } from '../mvcc/apply/corrupt-alarm.js';
 import type { Interval } from '../mvcc/format/key-range.js';
 import type { GroupHandle } from './group-handle.js';
 
@@ -35,7 +36,7 @@ export async function authorized<T extends { readonly error: RpcError | undefine
 ): Promise<T> {
   for (;;) {
     const permissions = requester();
-    const { fence } = system.store.users;
+    const fence = fenceForWrite(system.store);
     const result = await attempt(fence, permissions);
     if (!errors.authRevisionOld.is(result.error)) return result;
     await system.readIndex();

@@ -231,6 +231,7 @@ describe('Migrating from etcd', () => {
     await shell.serve(guide.take('--standby-of'));
     await shell.waitFor(guide.take('standby status'), 'following');
     await shell.run(guide.take('standby promote'));
+    expect(await shell.run('etcdctl alarm list')).toContain('CORRUPT');
     await etcd.stop();
     expect(await keyAt(shell, '--endpoints=127.0.0.1:3379')).toBe(key);
     await shell.run('etcdctl put config/limit 30 --endpoints=127.0.0.1:3379');

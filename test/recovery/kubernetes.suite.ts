@@ -52,7 +52,7 @@ it('moves Kubernetes from etcd to a standby under a running controller manager',
 
   await oldApiServer.kill();
   const contents = await contentsOf(etcd);
-  await kvctl(standby, 'standby', 'promote');
+  await kvctl(standby, 'standby', 'promote', '--fence-source', '--quiet-period=0s');
   await etcd.close();
   expect(await contentsOf(standby)).toEqual(contents);
   await kubernetes.startApiServer(standby.endpoints);

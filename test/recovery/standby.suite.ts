@@ -81,7 +81,8 @@ it.each(['etcd', 'hexkeep'] as const)('follows %s and takes over from it', async
   await old.call(LeaseService.leaseGrant, { ID: 8n, TTL: 600 }, 'write');
   await old.users.add('late', 'other');
   await old.users.grantRole('late', 'root');
-  expect(await asRoot('promote')).toMatchObject({ code: 0, stdout: `Promoted at revision ${last}\n` });
+  const stdout = expect.stringMatching(`^Promoted at revision ${last}\n.*whether a client renews 2 of the leases`);
+  expect(await asRoot('promote', '--quiet-period=2s')).toMatchObject({ code: 0, stdout });
   expect((await asRoot('promote')).stdout).toMatch(/already/);
 
   const late = clientOf(standby, 'late', 'other');
@@ -94,6 +95,35 @@ it.each(['etcd', 'hexkeep'] as const)('follows %s and takes over from it', async
     if (resumed.push(...events.map(({ kv }) => String(Buffer.from(kv?.key ?? [])))) >= 2) break;
   }
   expect(resumed).toEqual(['unseen', 'own']);
+});
+
+it.each(['etcd', 'hexkeep'] as const)('fences %s, and waits for the holder of a lease', async (kind) => {
+  await using source = await Cluster.start({ kind, size: 1 });
+  await using standby = await Cluster.start({
+    kind: 'hexkeep',
+    size: 1,
+    flags: [`--standby-of=http://${source.endpoints[0]}`],
+  });
+  await expect.poll(async () => (await kvctl(standby, 'standby', 'status')).stdout, POLL).toMatch(/following/);
+  const [old, holder] = [clientOf(source), clientOf(source)];
+  const { lease: id } = await holder.lease.session(6);
+  await put(old, 'kept');
+  const renews = `a client still renews lease ${id.toString(16)}`;
+  expect((await kvctl(standby, 'standby', 'promote', '--quiet-period=6s')).stderr).toContain(renews);
+  let last = 0;
+  const writing = (async () => {
+    for (;;) last = await put(old, 'busy');
+  })().catch(String);
+  const refused = await kvctl(standby, 'standby', 'promote', '--fence-source');
+  expect(refused.stderr).toMatch(new RegExp(`${renews}.*alarm disarm`));
+  expect(await writing).toContain('corrupt cluster');
+  await holder.close();
+  const promoted = await kvctl(standby, 'standby', 'promote', '--fence-source');
+  expect(promoted).toMatchObject({ code: 0, stdout: `Promoted at revision ${last}\n` });
+  await expect(old.kv.delete('kept')).rejects.toThrow('corrupt cluster');
+  expect(await keysAt(clientOf(standby))).toEqual(await keysAt(old));
+  expect((await kvctl(source, 'alarm', 'disarm')).code).toBe(0);
+  await put(old, 'again');
 });
 
 it('loads etcd with a client certificate, reports its loss, and is promoted by force', async () => {

@@ -38,6 +38,7 @@ export const status: Run = async (context, args) => {
 
 interface PromoteOptions {
   readonly force: boolean;
+  readonly fenceSource: boolean;
   readonly bumpRevision: number;
   readonly markCompacted: boolean;
   readonly quietPeriod: number;
@@ -46,16 +47,25 @@ interface PromoteOptions {
 
 export const promote: Run = async (context, args) => {
   const isJson = wantsJson('standby', context, args);
-  const { force, bumpRevision, markCompacted, quietPeriod, timeout } = context.options<PromoteOptions>();
+  const { force, fenceSource, bumpRevision, markCompacted, quietPeriod, timeout } = context.options<PromoteOptions>();
   if (timeout <= 0 || timeout > DURATION_MS_MAX) refuse('--timeout must be positive and at most 1h');
   if (quietPeriod < 0 || quietPeriod > DURATION_MS_MAX) refuse('--quiet-period must be between 0s and 1h');
   const request = {
     force,
+    fenceSource,
     bumpRevision,
     markCompacted,
     quietMs: Math.ceil(quietPeriod),
-    timeoutMs: Math.ceil(timeout),
+    timeoutMs: Math.ceil(timeout + (force ? 0 : quietPeriod)),
   };
+  if (fenceSource) {
+    const { state, canFenceSource } = await context.ask(StandbyService.status, {}, 'read');
+    if (state !== 'none' && !canFenceSource)
+      throw new ExitError(
+        Exit.error,
+        '--fence-source needs cluster version 6 at the standby: finish its upgrade first',
+      );
+  }
   const connection = await context.connection();
   // A promotion is idempotent, so it is retried like a read.
   const { alreadyPromoted, revision, warning } = await connection

@@ -10,6 +10,7 @@ import { checkTrail, DivergenceError, type Trail, wentBack } from '../changes/tr
 import type { Copier } from './copier.js';
 import { firstLoad } from './first-load.js';
 import { ownTrail } from './own-trail.js';
+import type { SourceControl } from './source-control.js';
 
 /** The cluster that a standby follows. */
 export interface StandbySource {
@@ -17,6 +18,8 @@ export interface StandbySource {
   readonly urls: readonly string[];
   /** Connects anew. The caller closes the result. */
   open(signal: AbortSignal): Promise<ChangeSource>;
+  /** Connects anew, for a promotion. The caller closes the result. Without it, keep-alives are not detected. */
+  control?(clusterId: bigint): Promise<SourceControl>;
 }
 
 const RETRY_MS_MIN = 200;

@@ -1,4 +1,4 @@
-// Promotes a standby after checking that it has everything and that the source is no longer written.
+// Promotes a standby after checking that it has everything and that no client uses the source any more.
 
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType } from '../../../proto/gen/kv.js';
@@ -9,7 +9,9 @@ import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
-import type { Follower } from './follower.js';
+import type { Follower, StandbySource } from './follower.js';
+import { LeaseSample } from './lease-sample.js';
+import type { SourceControl } from './source-control.js';
 
 const TIMEOUT_MS_DEFAULT = 30_000;
 const TIMEOUT_MS_MAX = 3_600_000;
@@ -20,6 +22,8 @@ export const promotionTimeoutMs = ({ timeoutMs }: StandbyPromoteRequest): number
 export function checkPromotion(request: StandbyPromoteRequest, revision: number): void {
   if (!request.force && (request.bumpRevision > 0 || request.markCompacted))
     throw errors.standbyRejected('--bump-revision and --mark-compacted require --force');
+  if (request.force && request.fenceSource)
+    throw errors.standbyRejected('--fence-source conflicts with --force, which does not contact the source');
   // Leave at least as many revisions for later writes as are skipped.
   if (!Number.isSafeInteger(revision + 2 * request.bumpRevision))
     throw errors.standbyRejected('--bump-revision is too large: revisions must stay below 2^53');
@@ -54,44 +58,50 @@ export async function promoteByForce(
  */
 export async function promoteWhenCaughtUp(
   follower: Follower,
+  standbyOf: StandbySource | undefined,
   request: StandbyPromoteRequest,
   runtime: Runtime,
 ): Promise<StandbyPromoteResponseInit> {
-  const check = new CatchUp(follower, request.quietMs, runtime);
+  const check = new CatchUp(follower, request, runtime);
   const stop = new AbortController();
-  const checking = follower.withSource(stop.signal, (source, revision) => check.run(source, revision, stop.signal));
+  const checking = follower.withSource(stop.signal, async (source, revision) => {
+    const control = await standbyOf?.control?.(follower.copier.partition.store.standby.source);
+    return check.run(source, control, revision, stop.signal).finally(() => control?.close());
+  });
   let activity: string | undefined;
   try {
     activity = await within(checking, promotionTimeoutMs(request), runtime.timers);
   } catch (error) {
     throw errors.standbyRejected(
-      `not promoted: ${check.missing} (${messageOf(error)}). If the source is gone for good, use --force, which ${possibleLoss(follower)} Add --bump-revision=1000000000 --mark-compacted if its clients keep running`,
+      `not promoted: ${check.missing} (${messageOf(error)}). If the source is gone for good, use --force, which ${possibleLoss(follower)} Add --bump-revision=1000000000 --mark-compacted if its clients keep running${check.fenceNote}`,
     );
   } finally {
     stop.abort();
   }
   if (activity !== undefined)
-    throw errors.standbyRejected(
-      `not promoted: the source is still being written (${activity}). Stop its clients first`,
-    );
+    throw errors.standbyRejected(`not promoted: ${activity}. Stop its clients first${check.fenceNote}`);
   const { revision } = follower.copier.partition.store;
   await follower.copier.promote(revision, 0);
-  return { revision };
+  return { revision, warning: check.warnings.join(' ') };
 }
 
 class CatchUp {
   readonly #follower: Follower;
-  readonly #quietMs: number;
+  readonly #request: StandbyPromoteRequest;
   readonly #runtime: Runtime;
   readonly #store: MvccStore;
   /** The source's revision that the standby must reach. Undefined until the source has responded. */
   #target: number | undefined;
   #hasLeases = false;
   #hasUsers = false;
+  /** `requested` from the moment at which the source may have its alarm. `partial` if it still accepts deletions. */
+  #fence: 'none' | 'requested' | 'partial' | 'complete' = 'none';
+  /** What the check could not make sure of. */
+  readonly warnings: string[] = [];
 
-  constructor(follower: Follower, quietMs: number, runtime: Runtime) {
+  constructor(follower: Follower, request: StandbyPromoteRequest, runtime: Runtime) {
     this.#follower = follower;
-    this.#quietMs = quietMs;
+    this.#request = request;
     this.#runtime = runtime;
     this.#store = follower.copier.partition.store;
   }
@@ -112,25 +122,78 @@ class CatchUp {
     return lacking.length > 0 ? `the standby lacks ${lacking.join(', ')}` : 'the source has stopped responding';
   }
 
-  /** Resolves to undefined once the standby has everything, or to a description of a write that the source has had. */
-  async run(source: ChangeSource, start: number, signal: AbortSignal): Promise<string | undefined> {
+  /** Ends the message of a refusal. The alarm is never removed here, because the next leader may already rely on it. */
+  get fenceNote(): string {
+    if (this.#fence === 'none') return '';
+    const verb = this.#fence === 'requested' ? 'may refuse' : 'refuses';
+    return `. The source now ${verb} writes: promote again, or undo that with "kvctl alarm disarm" at the source`;
+  }
+
+  /** Resolves to undefined once the standby has everything, or to a description of a client's activity at the source. */
+  async run(
+    source: ChangeSource,
+    control: SourceControl | undefined,
+    revision: number,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
     const { clock } = this.#runtime;
-    const quietUntilMs = clock.monotonicMs() + this.#quietMs;
-    this.#target = start;
+    const { quietMs, fenceSource } = this.#request;
+    this.#target = revision;
+    if (fenceSource) this.#target = await this.#fenceSource(source, control, signal);
+    const start = this.#target;
+    let quietUntilMs = clock.monotonicMs() + quietMs;
+    let sample: LeaseSample | undefined;
     let isFinal = false;
     for await (const batch of this.#follower.changes(source, signal)) {
       const activity = this.#activityIn(batch, start);
       await this.#follower.copy(batch);
-      if (activity !== undefined) return activity;
+      if (activity !== undefined) return `the source is still being written (${activity})`;
       this.#hasLeases ||= batch.hasAllLeases;
       this.#hasUsers ||= batch.users !== undefined;
+      if (this.#hasLeases && control !== undefined && sample === undefined) {
+        const ids = [...this.#store.leases()].flatMap(({ id, revoking }) => (revoking ? [] : [id]));
+        sample = await LeaseSample.take(control, ids, clock, signal);
+        // A source that refuses all writes needs to be watched only for keep-alives.
+        if (this.#fence === 'complete') quietUntilMs = sample.takenAtMs + Math.min(quietMs, sample.conclusiveMs);
+        else if (ids.length > 0) quietUntilMs = sample.takenAtMs + quietMs;
+      }
       if (this.#lacking.length > 0 || clock.monotonicMs() < quietUntilMs) continue;
-      // The stream may lag, so ask for the revision once more, and see what the changes up to it are.
-      if (!isFinal) this.#target = (await source.status(signal)).revision;
+      if (!isFinal) {
+        const renewed = sample && (await this.#renewalSince(sample, signal));
+        if (renewed !== undefined) return `a client still renews lease ${renewed.toString(16)} at the source`;
+        // The stream may lag, so ask for the revision once more, and see what the changes up to it are.
+        this.#target = (await source.status(signal)).revision;
+      }
       isFinal = true;
       if (this.#lacking.length === 0) return undefined;
     }
     throw errors.contextCanceled();
+  }
+
+  /** Resolves to the source's revision once it refuses writes. */
+  async #fenceSource(source: ChangeSource, control: SourceControl | undefined, signal: AbortSignal): Promise<number> {
+    if (control === undefined) throw errors.standbyRejected('this source cannot be fenced');
+    // Do not stop the source for a standby that cannot continue to copy it.
+    for await (const batch of this.#follower.changes(source, signal)) {
+      await this.#follower.copy(batch);
+      break;
+    }
+    this.#fence = 'requested';
+    this.#fence = (await control.fence(signal)) ? 'complete' : 'partial';
+    if (this.#fence === 'partial')
+      this.warnings.push('The source refuses puts, but its release still accepts deletions, which are not copied.');
+    return (await source.status(signal)).revision;
+  }
+
+  /** Resolves to a lease that a client has renewed, if there is one. */
+  async #renewalSince(sample: LeaseSample, signal: AbortSignal): Promise<bigint | undefined> {
+    const { renewed, undecided } = await sample.compare(signal);
+    if (undecided > 0) {
+      this.warnings.push(
+        `The quiet period was too short to show whether a client renews ${undecided} of the leases. Make sure that no client uses the source again.`,
+      );
+    }
+    return renewed;
   }
 
   /** Deletions of leased keys do not count: the source expires the leases of the clients that have been stopped. */

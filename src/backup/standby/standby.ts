@@ -127,7 +127,7 @@ export class Standby {
     try {
       const done = await (request.force
         ? promoteByForce(follower, request)
-        : promoteWhenCaughtUp(follower, request, runtime));
+        : promoteWhenCaughtUp(follower, this.#source, request, runtime));
       const warning = follower.copier.hasDiverged ? `${DIVERGED}. ${done.warning}` : (done.warning ?? '');
       runtime.logger.warn({ revision: done.revision, warning }, 'standby: promoted; accepting writes');
       return { ...done, warning };

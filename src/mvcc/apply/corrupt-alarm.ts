@@ -1,6 +1,7 @@
 // Decides which members refuse writes under a CORRUPT alarm (docs/design/divergence.md).
 
-import { type AlarmMember, AlarmType } from '../../../proto/gen/rpc.js';
+import { AlarmAction, type AlarmMember, type AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
+import { errors } from '../../errors.js';
 import { features, isEnabled, type Versioned } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
@@ -10,8 +11,29 @@ export const WHOLE_CLUSTER = 0n;
 export const hasCorruptAlarm = (alarms: readonly AlarmMember[], member: NodeId): boolean =>
   alarms.length > 0 && alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && memberID === member);
 
+type Alarms = Versioned & { readonly alarms: readonly AlarmMember[] };
+
 /** Whether every member refuses writes. An alarm for one member stops only that member, once the cluster supports that. */
-export function corruptionStopsWrites(state: Versioned & { readonly alarms: readonly AlarmMember[] }): boolean {
+export function corruptionStopsWrites(state: Alarms): boolean {
   if (isEnabled(state, features.memberCorruptAlarms)) return hasCorruptAlarm(state.alarms, WHOLE_CLUSTER);
   return state.alarms.some(({ alarm }) => alarm === AlarmType.CORRUPT);
+}
+
+/**
+ * Whether the request raises the authorization fence (U6) with its alarm. Partitions then reject the writes that were
+ * admitted before the alarm, also those of a member that has not applied it.
+ */
+export const raisesFence = (state: Versioned, { action, alarm, memberID }: AlarmRequest): boolean =>
+  action === AlarmAction.ACTIVATE &&
+  alarm === AlarmType.CORRUPT &&
+  memberID === WHOLE_CLUSTER &&
+  isEnabled(state, features.writeFence);
+
+/**
+ * The fence to log with a client's command. Invariant: no command carries the fence that an alarm has raised while that
+ * alarm is active, because this throws instead.
+ */
+export function fenceForWrite(system: Alarms & { readonly users: { readonly fence: number } }): number {
+  if (hasCorruptAlarm(system.alarms, WHOLE_CLUSTER) && isEnabled(system, features.writeFence)) throw errors.corrupt();
+  return system.users.fence;
 }

@@ -32,7 +32,7 @@ import { once } from '../tables/idempotent-write.js';
 import { checkStamp } from '../tables/routing-stamp.js';
 import { nameIn } from '../tables/txn-table.js';
 import { type Changes, type CommitHost, Commits } from './commits.js';
-import { corruptionStopsWrites } from './corrupt-alarm.js';
+import { corruptionStopsWrites, raisesFence } from './corrupt-alarm.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
 import { isRefusedByStandby, runStandbyCommand } from './standby-commands.js';
 
@@ -194,8 +194,11 @@ export class Executor {
       case CommandKind.txnForget:
         txns.forget(TxnName.decode(payload));
         return NONE;
-      case CommandKind.alarm:
-        return { kind: 'alarm', alarms: registry.alarm(batch, AlarmRequest.decode(payload)) };
+      case CommandKind.alarm: {
+        const request = AlarmRequest.decode(payload);
+        if (raisesFence(registry, request)) registry.users.invalidateCommands(batch);
+        return { kind: 'alarm', alarms: registry.alarm(batch, request) };
+      }
       case CommandKind.route:
         return this.#route(RoutingTable.decode(payload));
       case CommandKind.publishMember:

@@ -59,8 +59,8 @@ export interface UserTableView {
   readonly enabled: boolean;
   /**
    * U6: commands that were authorized under a lower fence are rejected. In the system group, this is the revision of
-   * the last change that revoked a permission; partitions copy it. Invariant: it never decreases, and no partition's
-   * fence exceeds the system group's.
+   * the last change that revoked a permission or stopped all writes; partitions copy it. Invariant: it never decreases,
+   * and no partition's fence exceeds the system group's.
    */
   readonly fence: number;
   readonly secret: Uint8Array;
@@ -169,6 +169,12 @@ export class UserTable extends Followed implements UserTableView {
     if (fence <= this.fence) return;
     this.fence = fence;
     batch.put(USERS, this.encode());
+  }
+
+  /** In the system group: raises the fence above that of every command so far, without changing a permission. */
+  invalidateCommands(batch: StateBatch): void {
+    this.raiseFence(batch, ++this.revision);
+    this.changed();
   }
 
   encode(): Uint8Array {

@@ -1,6 +1,7 @@
 // Checks of what runs out or grows old: the quota, disk space, history, backups and certificates.
 
 import { type MemberReport, Severity, type StoreReport } from '../../../proto/gen/diagnostics.js';
+import { WHOLE_CLUSTER } from '../../mvcc/apply/corrupt-alarm.js';
 import {
   type Check,
   type Evidence,
@@ -125,6 +126,15 @@ export const alarms: Check = (evidence) => {
         summary: 'The NOSPACE alarm is active: writes that add data are refused.',
         cause: 'The store has reached its quota. The alarm stays until it is cleared.',
         action: 'Free space, then run "kvctl alarm disarm".',
+      };
+    }
+    if (active.some((each) => each.alarm === alarm && each.memberId === WHOLE_CLUSTER)) {
+      return {
+        severity: Severity.CRITICAL,
+        summary: 'The CORRUPT alarm is active for the whole cluster: writes are refused.',
+        cause: 'A standby has fenced this cluster to take over from it, or replicas differ and none has a majority.',
+        action:
+          'If a standby was promoted, point the clients at it. Otherwise replace any member whose data the logs report as different, then run "kvctl alarm disarm".',
       };
     }
     return {

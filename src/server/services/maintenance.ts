@@ -17,6 +17,7 @@ import { activeAlarms } from '../../kv/alarms.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
+import { raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
 import { CommandKind, type HashResult } from '../../mvcc/state-machine-types.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
@@ -78,6 +79,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     const payload = withCaller(AlarmRequest.encode(request), services.auth.callerOf(context));
     const result = await system.propose(CommandKind.alarm, payload);
     if (result.error !== undefined) throw result.error;
+    if (raisesFence(system.store, request)) await services.auth.raiseFences();
     return result.response.kind === 'alarm' ? result.response.alarms : [];
   }
 

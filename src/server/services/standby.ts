@@ -3,6 +3,7 @@
 import { StandbyCall, StandbyPromoteResponse, StandbyService, StandbyStatus } from '../../../proto/gen/standby.js';
 import { promotionTimeoutMs } from '../../backup/standby/promotion.js';
 import { errors } from '../../errors.js';
+import { features, isEnabled, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
@@ -20,10 +21,12 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
   return [
     interceptor.unary(StandbyService.status, async () => {
       if (!(await wasStandby())) return { state: 'none' };
-      return StandbyStatus.decode(await first.callLeader(PeerMethod.standby, StandbyCall.encode({})));
+      const status = StandbyStatus.decode(await first.callLeader(PeerMethod.standby, StandbyCall.encode({})));
+      return { ...status, canFenceSource: isEnabled(system.store, features.writeFence) };
     }),
     interceptor.unary(StandbyService.promote, async (promote) => {
       if (!(await wasStandby())) throw errors.standbyRejected('this cluster was not started with --standby-of');
+      if (promote.fenceSource) requireFeature(system.store, features.writeFence);
       const timeoutMs = promotionTimeoutMs(promote) + limits.requestTimeoutMs;
       const response = await first.callLeader(PeerMethod.standby, StandbyCall.encode({ promote }), timeoutMs);
       return StandbyPromoteResponse.decode(response);

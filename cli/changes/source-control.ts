@@ -1,0 +1,55 @@
+// Checks the leases of a standby's source, and fences it. It uses etcd's API, so the source may be etcd or Hexkeep.
+
+import {
+  AlarmAction,
+  AlarmType,
+  CompareResult,
+  CompareTarget,
+  KVService,
+  LeaseService,
+  MaintenanceService,
+} from '../../proto/gen/rpc.js';
+import type { LeaseTimes, SourceControl } from '../../src/backup/standby/source-control.js';
+import { EndpointsConnection } from '../../src/client/connection/connection.js';
+import type { ConnectionOptions } from '../../src/client/connection/options.js';
+import { errors } from '../../src/errors.js';
+import { WHOLE_CLUSTER } from '../../src/mvcc/apply/corrupt-alarm.js';
+import { EtcdClient, mapConcurrently, ZERO } from './etcd-client.js';
+
+/** The only alarm under which etcd refuses deletions too. */
+const FENCE = { action: AlarmAction.ACTIVATE, memberID: WHOLE_CLUSTER, alarm: AlarmType.CORRUPT };
+/** A deletion that never takes place, because no version is negative. */
+const PROBE = {
+  compare: [{ key: ZERO, target: CompareTarget.VERSION, result: CompareResult.LESS, version: 0 }],
+  success: [{ requestDeleteRange: { key: ZERO } }],
+};
+
+/** Opens its own connection. Its methods reject if the endpoints belong to a cluster other than `clusterId`. */
+export function sourceControl(options: ConnectionOptions, clusterId: bigint): SourceControl {
+  const connection = new EndpointsConnection({ ...options, pipelining: false, routing: false });
+  const client = new EtcdClient(connection, '', clusterId);
+  return {
+    async leaseTimes(ids, signal) {
+      const times = new Map<bigint, LeaseTimes>();
+      await mapConcurrently(ids, async (ID) => {
+        const { TTL, grantedTTL } = await client.read(LeaseService.leaseTimeToLive, { ID }, signal);
+        if (grantedTTL > 0) times.set(ID, { leftSeconds: TTL, ttlSeconds: grantedTTL });
+      });
+      return times;
+    },
+    // Both requests are idempotent, so they are retried like reads.
+    async fence(signal) {
+      // An alarm request names no cluster, so check first that this is the right one.
+      await client.revision(signal);
+      await client.read(MaintenanceService.alarm, FENCE, signal);
+      try {
+        await client.read(KVService.txn, PROBE, signal);
+        return false;
+      } catch (error) {
+        if (errors.corrupt.is(error)) return true;
+        throw error;
+      }
+    },
+    close: () => connection.close(),
+  };
+}
