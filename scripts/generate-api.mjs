@@ -17,7 +17,10 @@ const SECTIONS = {
     'textOf jsonOf FROM_KEY prefixRange prefixEnd',
   ],
   Transactions: ['Txn when Operator op SumBounds StmAttempt StmOptions StmPart'],
-  Regions: ['Placements PlacementOptions PlacementStatus'],
+  Regions: [
+    'RegionalClient RegionalOptions RegionOptions Region RegionLink LinkOptions LinkedKeys',
+    'Placements PlacementOptions PlacementStatus',
+  ],
   Watches: [
     'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError Followed NearCache CacheChange CacheOptions',
   ],

@@ -1,10 +1,11 @@
 // `kvctl cluster`: a local cluster of kvd processes, for experiments and demos.
 
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { errors } from '../../src/errors.js';
+import { join, resolve } from 'node:path';
+import { ConfigError, errors } from '../../src/errors.js';
 import { pause } from '../../src/timer.js';
-import { isHealthy, LocalCluster } from './cluster/local-cluster.js';
+import { isHealthy, LocalCluster, type UpOptions } from './cluster/local-cluster.js';
+import { LocalRegions } from './cluster/local-regions.js';
 import type { Run } from './command-spec.js';
 import type { Context } from './context.js';
 import { noArguments, onlyArgument } from './exit.js';
@@ -14,6 +15,12 @@ import { fromUtf8, toUtf8, write, writeError } from './text.js';
 
 const ADMIT_TIMEOUT_MS = 15_000;
 const ADMIT_RETRY_MS = 500;
+
+interface RegionFlags {
+  readonly regions: string[];
+  /** Milliseconds. */
+  readonly roundTrip: number;
+}
 
 interface DirOption {
   readonly dir: string;
@@ -27,7 +34,17 @@ const dirOf = ({ dir }: DirOption): string => {
 
 /** Returns the value of --dir as text. */
 const dirOption = (context: Context): DirOption => ({ dir: toUtf8(context.options<DirOption>().dir) });
-const open = (context: Context): LocalCluster => LocalCluster.open(resolve(dirOption(context).dir));
+const folderOf = (context: Context): string => resolve(dirOption(context).dir);
+const regionsIn = (context: Context): LocalRegions | undefined =>
+  LocalRegions.existIn(folderOf(context)) ? LocalRegions.open(folderOf(context)) : undefined;
+
+function open(context: Context): LocalCluster {
+  const [first] = regionsIn(context)?.clusters.keys() ?? [];
+  if (first === undefined) return LocalCluster.open(folderOf(context));
+  const { dir } = dirOption(context);
+  throw new ConfigError(`${dir} has a cluster for each region: choose one with${dirOf({ dir: join(dir, first) })}`);
+}
+
 const memberName = (args: readonly string[], command: string): string =>
   toUtf8(onlyArgument(args, `cluster ${command} needs one argument: the name of a member`));
 const print = (text: string): void => write(fromUtf8(text));
@@ -36,6 +53,8 @@ export const up: Run = async (context, args) => {
   noArguments(args, 'cluster up');
   const { nodes, basePort } = context.options<{ nodes: number; basePort: number }>();
   const options = { ...dirOption(context), nodes, basePort };
+  if (context.options<RegionFlags>().regions.length > 0 || LocalRegions.existIn(folderOf(context)))
+    return upRegions(context, options);
   const running = await LocalCluster.up(resolve(options.dir), options);
   printMembers(running);
   for (const { name } of running.removed) print(`${name}  not started: it was removed from the cluster\n`);
@@ -48,6 +67,36 @@ export const up: Run = async (context, args) => {
   printEndpoints(running);
 };
 
+async function upRegions(context: Context, options: UpOptions): Promise<void> {
+  const { regions, roundTrip: roundTripMs } = context.options<RegionFlags>();
+  const existing = regionsIn(context);
+  const running = existing ?? (await LocalRegions.create(folderOf(context), { ...options, regions, roundTripMs }));
+  await running.start();
+  running.startLinks();
+  for (const [name, cluster] of running.clusters) {
+    print(`region ${name}\n`);
+    printMembers(cluster);
+    print(`--endpoints=${cluster.endpoints.join(',')}\noptions of a RegionalClient: ${running.layoutFile(name)}\n\n`);
+  }
+  const dir = dirOf(dirOption(context));
+  print(`a round trip between regions takes ${running.roundTripMs} ms; "kvctl cluster cut${dir}" cuts the link\n`);
+  if (existing !== undefined && [...context.commandLine.given.keys()].some(({ title }) => title !== 'dir'))
+    writeError('Warning: the regions exist, so they keep their names, sizes, ports and round trip\n');
+}
+
+/** `cluster cut` and `cluster heal`. */
+export const changeLink =
+  (change: 'cut' | 'heal'): Run =>
+  async (context, args) => {
+    noArguments(args, `cluster ${change}`);
+    const state = await LocalRegions.open(folderOf(context)).link(change);
+    if (state === 'stopped')
+      throw new ConfigError(
+        `the regions are not running: start them with "kvctl cluster up${dirOf(dirOption(context))}"`,
+      );
+    print(`the link between the regions is ${state}\n`);
+  };
+
 export const add: Run = async (context, args) => {
   noArguments(args, 'cluster add');
   const running = open(context);
@@ -59,7 +108,7 @@ export const add: Run = async (context, args) => {
 export const down: Run = async (context, args) => {
   noArguments(args, 'cluster down');
   const { remove } = context.options<{ remove: boolean }>();
-  await open(context).down(remove);
+  await (regionsIn(context) ?? open(context)).down(remove);
   print(
     remove ? 'stopped and removed\n' : `stopped; start it again with "kvctl cluster up${dirOf(dirOption(context))}"\n`,
   );
@@ -67,14 +116,23 @@ export const down: Run = async (context, args) => {
 
 export const status: Run = async (context, args) => {
   noArguments(args, 'cluster status');
-  const cluster = open(context);
+  const regions = regionsIn(context);
+  if (regions === undefined) return printStatus(open(context));
+  for (const [name, cluster] of regions.clusters) {
+    print(`region ${name}\n`);
+    await printStatus(cluster);
+  }
+  print(`the link between the regions is ${await regions.link()}\n`);
+};
+
+async function printStatus(cluster: LocalCluster): Promise<void> {
   const rows: string[][] = [];
   for (const member of cluster.members) {
     const state = cluster.runs(member) ? ((await isHealthy(member.clientUrl)) ? 'serving' : 'not healthy') : 'stopped';
     rows.push([member.name, member.clientUrl, member.peerUrl, member.pid === 0 ? '-' : String(member.pid), state]);
   }
   print(formatTable(['member', 'clients', 'peers', 'pid', 'state'], rows));
-};
+}
 
 export const logs: Run = async (context, args) => {
   const name = memberName(args, 'logs');

@@ -9,6 +9,7 @@ import { LOCAL_COMMANDS, LOCAL_GROUPS } from './local-commands.js';
 import { MAINTENANCE_COMMANDS, MAINTENANCE_GROUPS } from './maintenance-commands.js';
 import { PARTITION_COMMANDS, PARTITION_GROUPS } from './partition-commands.js';
 import { PLACEMENT_COMMANDS, PLACEMENT_GROUP } from './placement-commands.js';
+import { REGION_COMMANDS, REGION_GROUP } from './region-commands.js';
 import { STANDBY_COMMANDS, STANDBY_GROUPS } from './standby-commands.js';
 import { TOOL_COMMANDS, TOOL_GROUPS } from './tool-commands.js';
 import { UPGRADE_COMMANDS, UPGRADE_GROUPS } from './upgrade-commands.js';
@@ -21,6 +22,7 @@ export const GROUPS: readonly GroupSpec[] = [
   ...MAINTENANCE_GROUPS,
   ...PARTITION_GROUPS,
   PLACEMENT_GROUP,
+  REGION_GROUP,
   ...STANDBY_GROUPS,
   ...UPGRADE_GROUPS,
   ...TOOL_GROUPS,
@@ -46,6 +48,7 @@ export const COMMANDS: readonly CommandSpec[] = [
   ...MAINTENANCE_COMMANDS,
   ...PARTITION_COMMANDS,
   ...PLACEMENT_COMMANDS,
+  ...REGION_COMMANDS,
   ...STANDBY_COMMANDS,
   ...UPGRADE_COMMANDS,
   ...TOOL_COMMANDS,

@@ -78,6 +78,20 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
     load: async () => (await cluster()).add,
   },
   {
+    path: 'cluster cut',
+    usage: 'cluster cut [flags]',
+    summary: 'Cuts the link between the local regions',
+    flags: [],
+    load: async () => (await cluster()).changeLink('cut'),
+  },
+  {
+    path: 'cluster heal',
+    usage: 'cluster heal [flags]',
+    summary: 'Restores the link between the local regions',
+    flags: [],
+    load: async () => (await cluster()).changeLink('heal'),
+  },
+  {
     path: 'cluster down',
     usage: 'cluster down [flags]',
     summary: 'Stops the local cluster and keeps its data',
@@ -120,11 +134,13 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
     usage: 'cluster up [flags]',
     summary: 'Starts a local cluster, or its stopped members',
     description:
-      'The members listen on the loopback. cluster.json in the directory records them for the other commands.',
-    examples: ['kvctl cluster up --nodes=5'],
+      'The members listen on the loopback. cluster.json in the directory records them for the other commands.\nWith --regions, each region gets a cluster in a subdirectory, the prefix REGION/, and a "region link".',
+    examples: ['kvctl cluster up --nodes=5', 'kvctl cluster up --regions=eu,us'],
     flags: [
       new Flag('nodes', 'count', '3', 'number of members of a new cluster'),
       new Flag('base-port', 'count', '0', 'first port of a new cluster; 0 picks free ports'),
+      new Flag('regions', 'list', '', 'start one cluster for each of these regions'),
+      new Flag('round-trip', 'duration', '80ms', 'the delay between new regions'),
     ],
     load: async () => (await cluster()).up,
   },
@@ -135,5 +151,15 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
     examples: ['kvctl dispatch demo --seconds=120'],
     flags: DEMO_OPTIONS.map(({ name, fallback = '', help }) => new Flag(name, 'string', fallback, help)),
     load: async () => (await import('./dispatch.js')).demo,
+  },
+  {
+    path: 'dispatch regions',
+    usage: 'dispatch regions [flags]',
+    summary: 'Dispatches rides in two regions with a cluster each, while the link between them is cut',
+    description:
+      'Authentication is enabled, and a dispatcher of each region is killed during the cut. The exit code is 1 if a\nride is not assigned exactly once, or if the regions disagree afterwards.',
+    examples: ['kvctl dispatch regions --cut=20s'],
+    flags: [new Flag('cut', 'duration', '1m', 'how long the link is cut')],
+    load: async () => (await import('./commands/dispatch-regions.js')).regions,
   },
 ];

@@ -3231,6 +3231,7 @@ export interface DescribeResponse {
   version: string;
   capabilities: string[];
   region: string;
+  promoted: boolean;
 }
 
 /** DescribeResponse as input to the encoder: omitted fields have their zero value. */
@@ -3238,18 +3239,20 @@ export interface DescribeResponseInit {
   version?: string | undefined;
   capabilities?: readonly string[] | undefined;
   region?: string | undefined;
+  promoted?: boolean | undefined;
 }
 
 export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
   name: 'hexkeep.v1.DescribeResponse',
-  fields: { version: 'string', capabilities: ['string'], region: 'string' },
+  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool' },
   empty(): DescribeResponse {
-    return { version: '', capabilities: [], region: '' };
+    return { version: '', capabilities: [], region: '', promoted: false };
   },
   encodeTo(m: DescribeResponseInit, w: Writer): Writer {
     if (m.version !== undefined && m.version.length > 0) w.uint32(10).string(m.version);
     if (m.capabilities !== undefined) for (const v of m.capabilities) w.uint32(18).string(v);
     if (m.region !== undefined && m.region.length > 0) w.uint32(26).string(m.region);
+    if (m.promoted === true) w.uint32(32).bool(m.promoted);
     return w;
   },
   encode(m: DescribeResponseInit): Uint8Array {
@@ -3273,8 +3276,11 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
         case 26:
           m.region = r.string();
           break;
+        case 32:
+          m.promoted = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.DescribeResponse');

@@ -2,8 +2,17 @@
 
 import { KVService, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
-import { check, checkMessage, checkOptions, method as methodKind, oneOf, refuseOptions, signal } from './arguments.js';
-import type { Bytes } from './bytes.js';
+import {
+  check,
+  checkMessage,
+  checkOptions,
+  method as methodKind,
+  oneOf,
+  refusal,
+  refuseOptions,
+  signal,
+} from './arguments.js';
+import { type Bytes, toBytes } from './bytes.js';
 import { Cluster } from './cluster.js';
 import { type Connection, EndpointsConnection } from './connection/connection.js';
 import { type CallKind, type CallOptions, type ConnectionOptions, callOptions } from './connection/options.js';
@@ -22,6 +31,11 @@ import { Ownership } from './recipes/ownership/ownership.js';
 import { Queues } from './recipes/queue/queue.js';
 import { Registry } from './recipes/registry/registry.js';
 import { Sagas } from './recipes/saga/saga.js';
+import { FailoverConnection } from './regions/failover.js';
+import { type Access, KeyMap } from './regions/key-map.js';
+import { type LinkOptions, RegionLink } from './regions/link.js';
+import { checkRegionalOptions, type RegionalOptions } from './regions/options.js';
+import { confined, RoutedKv, routedWatches } from './regions/routed.js';
 import { atomically, type StmAttempt, type StmOptions } from './stm.js';
 import { Times } from './time.js';
 import { Roles, Users } from './users.js';
@@ -95,6 +109,8 @@ export { Registry } from './recipes/registry/registry.js';
 export type { SagaState, SagaStatus } from './recipes/saga/progress.js';
 export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
 export { Saga, type SagaOptions, Sagas, type SagaWorkOptions } from './recipes/saga/saga.js';
+export { type LinkedKeys, type LinkOptions, RegionLink } from './regions/link.js';
+export type { RegionalOptions, RegionOptions } from './regions/options.js';
 export { StmAttempt, type StmOptions, type StmPart } from './stm.js';
 export { Times } from './time.js';
 export { type Operator, op, type SumBounds, Txn, when } from './txn.js';
@@ -249,3 +265,102 @@ export class Client extends Keys {
     this.close();
   }
 }
+
+/** The keys, recipes and leases of one region's cluster. Its reads and writes refuse keys that belong to another region. */
+export class Region extends Keys {
+  readonly name: string;
+  readonly lease: Leases;
+  readonly #failover: { readonly hasFailedOver: boolean };
+
+  constructor(name: string, connection: Connection, failover: { readonly hasFailedOver: boolean }) {
+    super(connection);
+    this.name = name;
+    this.lease = new Leases(connection);
+    this.#failover = failover;
+  }
+
+  /** Whether requests go to the region's promoted standby. */
+  get hasFailedOver(): boolean {
+    return this.#failover.hasFailedOver;
+  }
+
+  /** Closes watches and workers, and abandons sessions. */
+  override close(): void {
+    super.close();
+    this.lease.close();
+  }
+}
+
+/**
+ * A client of one cluster per region. It connects to a region at the first request for it. Revisions, tokens and leases
+ * have a meaning only in their own region.
+ */
+export class RegionalClient implements Disposable {
+  /**
+   * Sends each request to the region of its keys, and reads mirrored keys from the local copy. A request fails with
+   * FAILED_PRECONDITION if it needs two regions, and with INVALID_ARGUMENT if no region has its key.
+   */
+  readonly kv: Kv;
+  /** Starts each watch in the region of its keys. Throws like `kv`. */
+  readonly watch: Pick<Watches, 'key' | 'prefix' | 'range'>;
+  /** The region in which this process runs. */
+  readonly local: Region;
+  readonly #options: RegionalOptions;
+  readonly #map: KeyMap;
+  readonly #regions = new Map<string, { readonly region: Region; readonly connection: FailoverConnection }>();
+  readonly #links: RegionLink[] = [];
+
+  /** Throws TypeError if an option is invalid, or if prefixes overlap. */
+  constructor(options: RegionalOptions) {
+    checkRegionalOptions(options);
+    this.#options = options;
+    const map = new KeyMap(options);
+    this.#map = map;
+    for (const [name, settings] of Object.entries(options.regions)) {
+      const connection = new FailoverConnection(name, settings);
+      this.#regions.set(name, { region: new Region(name, confined(connection, name, map), connection), connection });
+    }
+    const route = (accesses: readonly Access[]) => this.#named(map.route(accesses));
+    this.local = this.region(options.local);
+    this.kv = new RoutedKv(this.#named(options.local).connection, (accesses) => route(accesses).connection);
+    this.watch = routedWatches((access) => route([access]).region.watch);
+  }
+
+  #named(name: string): { readonly region: Region; readonly connection: FailoverConnection } {
+    const found = this.#regions.get(name);
+    if (found !== undefined) return found;
+    throw refusal('name', name, { takes: `one of the regions (${[...this.#regions.keys()].join(', ')})` });
+  }
+
+  /** Throws TypeError for an unknown name. */
+  region(name: string): Region {
+    return this.#named(name).region;
+  }
+
+  /** The region that writes `key`. Throws INVALID_ARGUMENT if there is none. */
+  regionOf(key: Bytes): Region {
+    return this.region(this.#map.route([{ key: toBytes(key), writes: true }]));
+  }
+
+  /** Starts copying the other regions' mirrored prefixes and counters into the local one, as `kvctl region link` does. */
+  link(options: LinkOptions = {}): RegionLink {
+    const link = new RegionLink(this.#options, (name) => this.#named(name).connection, options);
+    this.#links.push(link);
+    return link;
+  }
+
+  /** Like `Client.close`, for all regions and links. */
+  close(): void {
+    for (const link of this.#links) link.close();
+    for (const { region, connection } of this.#regions.values()) {
+      region.close();
+      connection.close();
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}
+
+refuseOptions(RegionalClient.prototype, ['region', 'regionOf']);

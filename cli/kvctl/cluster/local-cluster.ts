@@ -1,15 +1,14 @@
 // A local cluster of kvd processes in one directory. `cluster.json` in that directory records the members, so that
 // later commands can find the cluster.
 
-import { spawn } from 'node:child_process';
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ConfigError, REMOVED } from '../../../src/errors.js';
 import { freePorts, isFree } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
-import { isAlive } from '../family.js';
+import { isRunning, lastLine, POLL_MS, startInBackground, untilExited } from './background.js';
 
 export interface LocalMember {
   readonly name: string;
@@ -57,24 +56,11 @@ export interface UpOptions {
 const NODES_MAX = 9;
 const PORT_MAX = 65_535;
 const READY_TIMEOUT_MS = 20_000;
-const STOP_TIMEOUT_MS = 10_000;
-const POLL_MS = 50;
 
 /** Path of the kvd executable in the build output. */
 const kvdPath = (): string => join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'kvd.cjs');
 
-/**
- * Whether the member's process is running. PIDs are reused, so the process must also have the member's data directory
- * in its command line.
- */
-function runs(member: LocalMember): boolean {
-  if (member.pid === 0 || !isAlive(member.pid)) return false;
-  try {
-    return readFileSync(`/proc/${member.pid}/cmdline`, 'utf8').includes(member.dataDir);
-  } catch {
-    return true; // without /proc, trust the recorded PID
-  }
-}
+const runs = ({ pid, dataDir }: LocalMember): boolean => isRunning(pid, dataDir);
 
 /** Returns a client port and a peer port for each member. Throws ConfigError if any is in use. */
 async function portsFrom(basePort: number, nodes: number): Promise<number[]> {
@@ -229,16 +215,7 @@ export class LocalCluster {
       `--initial-cluster-token=${this.#record.token}`,
       ...this.#record.flags,
     ];
-    const log = openSync(member.logFile, 'a');
-    const env = { ...process.env, ...this.environmentOf(member) };
-    const child = spawn(process.execPath, args, {
-      detached: true,
-      stdio: ['ignore', log, log],
-      env,
-    });
-    closeSync(log);
-    child.unref();
-    member.pid = child.pid ?? 0;
+    member.pid = startInBackground(args, member.logFile, { ...process.env, ...this.environmentOf(member) });
   }
 
   /**
@@ -264,11 +241,7 @@ export class LocalCluster {
 
   /** Waits for a signalled member to exit, and sends SIGKILL if that takes too long. */
   async ended(member: LocalMember): Promise<void> {
-    const deadline = Date.now() + STOP_TIMEOUT_MS;
-    while (runs(member)) {
-      if (Date.now() > deadline) process.kill(member.pid, 'SIGKILL');
-      await pause(POLL_MS);
-    }
+    await untilExited(member.pid, member.dataDir);
     member.pid = 0;
     this.#save();
   }
@@ -293,12 +266,6 @@ export class LocalCluster {
     for (const member of this.members) await this.ended(member);
     if (remove) rmSync(this.folder, { recursive: true, force: true });
   }
-}
-
-function lastLine(file: string): string {
-  if (!existsSync(file)) return 'it has no log';
-  const lines = readFileSync(file, 'utf8').trim().split('\n');
-  return lines.at(-1) ?? 'its log is empty';
 }
 
 export function isHealthy(clientUrl: string): Promise<boolean> {

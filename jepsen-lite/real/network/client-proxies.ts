@@ -3,8 +3,8 @@
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { Gate, tie } from '../../../cli/kvctl/cluster/pipe.js';
 import { CLIENTS, type Lines } from './lines.js';
-import { Gate, tie } from './pipe.js';
 
 interface ProxyOptions {
   /** Directory for the Unix sockets. */

@@ -3,9 +3,9 @@
 
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
+import { Gate, tie } from '../../../cli/kvctl/cluster/pipe.js';
 import { hostAndPort } from './client-proxies.js';
 import type { Lines } from './lines.js';
-import { Gate, tie } from './pipe.js';
 
 const ESTABLISHED = 'HTTP/1.1 200 Connection Established\r\n\r\n';
 const UNREACHABLE = 'HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n';

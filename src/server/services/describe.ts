@@ -1,8 +1,9 @@
 // hexkeep.v1.Server: tells clients which extensions to etcd's API this server supports, and how keys are routed.
 
-import { type RoutesResponseInit, ServerService } from '../../../proto/gen/hexkeep.js';
+import { type DescribeResponseInit, type RoutesResponseInit, ServerService } from '../../../proto/gen/hexkeep.js';
 import { IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY } from '../../../proto/metadata.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { VERSION } from '../../version.js';
 import type { Api } from '../api.js';
@@ -11,7 +12,12 @@ import { visibleRules } from '../limits/visibility.js';
 export function createDescribeMethods({ interceptor, services }: Api): RpcMethod[] {
   const { router } = services;
   const capabilities = [IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY];
-  const described = { version: VERSION, capabilities, region: services.config.region };
+  const describe = (): DescribeResponseInit => ({
+    version: VERSION,
+    capabilities,
+    region: services.config.region,
+    promoted: router.system.store.standby.phase === StandbyPhase.promoted,
+  });
   const routes = (_request: unknown, context: CallContext): RoutesResponseInit => {
     const { slots, rules: all, placed } = router.routes.view.table;
     const rules = visibleRules(services, context, all);
@@ -29,5 +35,5 @@ export function createDescribeMethods({ interceptor, services }: Api): RpcMethod
       placed: visibleRules(services, context, placed),
     };
   };
-  return [interceptor.unary(ServerService.describe, () => described), interceptor.unary(ServerService.routes, routes)];
+  return [interceptor.unary(ServerService.describe, describe), interceptor.unary(ServerService.routes, routes)];
 }

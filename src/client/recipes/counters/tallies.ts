@@ -1,6 +1,6 @@
 // The stored form of a mergeable counter. `NAME/ID` holds the tally of one process, as "INCREMENTS DECREMENTS".
 // `NAME/base` holds the sum of the tallies that were folded into it, then a line "ID INCREMENTS DECREMENTS" for each of
-// the latest of them.
+// the latest of them. `NAME/@REGION` holds a copy of the sum of another region's cluster.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { TxnRequestInit } from '../../../../proto/gen/rpc.js';
@@ -27,6 +27,7 @@ export interface Entry {
 }
 
 const BASE = 'base';
+const REGION_MARK = '@';
 const ID_LENGTH = 16;
 const ID = new RegExp(`^[0-9a-z]{${ID_LENGTH}}$`);
 const TALLY = /^(\d{1,40}) (\d{1,40})$/;
@@ -37,6 +38,8 @@ export const newId = (random: () => number): string =>
   Array.from({ length: ID_LENGTH }, () => Math.floor(random() * 36).toString(36)).join('');
 
 export const keyOf = (prefix: Uint8Array, id: string): Uint8Array => Buffer.concat([prefix, Buffer.from(id)]);
+
+export const regionKeyOf = (prefix: Uint8Array, region: string): Uint8Array => keyOf(prefix, REGION_MARK + region);
 
 function decodeTally(text: string, key: Uint8Array): Tally {
   const [, up, down] = TALLY.exec(text) ?? [];
@@ -52,6 +55,7 @@ export class Tallies {
   readonly #prefix: Uint8Array;
   #base = ZERO;
   #baseRevision = 0;
+  #otherRegions = ZERO;
 
   /** Throws FAILED_PRECONDITION for a malformed value. Ignores keys with other names, such as those of `NAME/other/`. */
   constructor(prefix: Uint8Array, kvs: readonly KeyValue[]) {
@@ -60,6 +64,8 @@ export class Tallies {
       const id = Buffer.from(key.subarray(prefix.length)).toString('latin1');
       const text = Buffer.from(value).toString('latin1');
       if (ID.test(id)) this.entries.set(id, { id, tally: decodeTally(text, key), createRevision, modRevision });
+      if (id.startsWith(REGION_MARK) && !id.includes('/'))
+        this.#otherRegions = plus(this.#otherRegions, decodeTally(text, key));
       if (id !== BASE) continue;
       const [sum = '', ...lines] = text.split('\n');
       this.#base = decodeTally(sum, key);
@@ -69,6 +75,11 @@ export class Tallies {
   }
 
   get sum(): Tally {
+    return plus(this.ownSum, this.#otherRegions);
+  }
+
+  /** What the processes of this cluster have counted. */
+  get ownSum(): Tally {
     return [...this.entries.values()].reduce((sum, { tally }) => plus(sum, tally), this.#base);
   }
 

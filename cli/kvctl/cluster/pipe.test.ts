@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { becomes, sleep } from '../wait.js';
+import { becomes, sleep } from '../../../jepsen-lite/real/wait.js';
 import { Gate, tie } from './pipe.js';
 
 const open: (Server | Socket)[] = [];

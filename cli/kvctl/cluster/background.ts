@@ -1,0 +1,43 @@
+// Node.js processes that outlive the command that starts them.
+
+import { spawn } from 'node:child_process';
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
+import { pause } from '../../../src/timer.js';
+import { isAlive } from '../family.js';
+
+const STOP_TIMEOUT_MS = 10_000;
+export const POLL_MS = 50;
+
+/** Runs a script with its output appended to `logFile`. Returns the PID, or 0 if there is no process. */
+export function startInBackground(args: readonly string[], logFile: string, env: NodeJS.ProcessEnv): number {
+  const log = openSync(logFile, 'a');
+  const child = spawn(process.execPath, args, { detached: true, stdio: ['ignore', log, log], env });
+  closeSync(log);
+  child.unref();
+  return child.pid ?? 0;
+}
+
+/** Whether the process is running. PIDs are reused, so it must also have `path` in its command line. */
+export function isRunning(pid: number, path: string): boolean {
+  if (pid === 0 || !isAlive(pid)) return false;
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(path);
+  } catch {
+    return true; // without /proc, trust the recorded PID
+  }
+}
+
+/** Waits for a signalled process to exit, and sends SIGKILL if that takes too long. */
+export async function untilExited(pid: number, path: string): Promise<void> {
+  const deadline = Date.now() + STOP_TIMEOUT_MS;
+  while (isRunning(pid, path)) {
+    if (Date.now() > deadline) process.kill(pid, 'SIGKILL');
+    await pause(POLL_MS);
+  }
+}
+
+export function lastLine(file: string): string {
+  if (!existsSync(file)) return 'it has no log';
+  const lines = readFileSync(file, 'utf8').trim().split('\n');
+  return lines.at(-1) ?? 'its log is empty';
+}

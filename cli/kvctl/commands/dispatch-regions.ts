@@ -1,0 +1,26 @@
+// `dispatch regions`: the demo of two regions that stand alone.
+
+import { RegionsDemo } from '../../../examples/dispatch/two-regions/demo.js';
+import { describe } from '../../../examples/dispatch/two-regions/report.js';
+import type { Run } from '../command-spec.js';
+import { Exit, noArguments, refuse, SilentExit } from '../exit.js';
+import { anyAbort, untilInterrupted } from '../signals.js';
+import { fromUtf8, write } from '../text.js';
+
+const CUT_MS_MIN = 5_000;
+
+export const regions: Run = async (context, args) => {
+  noArguments(args, 'dispatch regions');
+  const { cut } = context.options<{ readonly cut: number }>();
+  if (cut < CUT_MS_MIN) refuse('--cut must be 5s or more');
+  const say = (line: string): void => write(fromUtf8(`${line}\n`));
+  const demo = new RegionsDemo(cut, say);
+  try {
+    const reports = await Promise.race([demo.run(), anyAbort(untilInterrupted())]);
+    if (reports === undefined) throw new SilentExit(Exit.interrupted);
+    for (const report of reports) say(describe(report));
+    if (reports.some(({ problems }) => problems.length > 0)) throw new SilentExit(Exit.error);
+  } finally {
+    await demo.close();
+  }
+};

@@ -1,0 +1,53 @@
+// `region link`: copies the mirrored prefixes and the counters of the other regions into the local region's cluster.
+
+import { readFileSync } from 'node:fs';
+import { messageOf } from '../../../src/client/callbacks.js';
+import { type LinkedKeys, RegionalClient, type RegionalOptions } from '../../../src/client/index.js';
+import type { Run } from '../command-spec.js';
+import type { Context } from '../context.js';
+import { onlyArgument, refuse } from '../exit.js';
+import { credentials, tlsOptions } from '../identity.js';
+import { anyAbort, untilInterrupted } from '../signals.js';
+import { fromUtf8, toUtf8, write, writeError } from '../text.js';
+
+/** The regions without credentials or TLS settings of their own get those of the global flags. */
+async function connect({ global }: Context, file: string): Promise<RegionalClient> {
+  const who = await credentials(global);
+  try {
+    const layout: RegionalOptions = JSON.parse(readFileSync(file, 'utf8'));
+    // This checks the file, and opens no connection.
+    new RegionalClient(layout).close();
+    const regions = Object.entries(layout.regions).map(([name, region]) => {
+      const tls = tlsOptions(global, region.endpoints);
+      return [name, { ...(who && { credentials: who }), ...(tls && { tls }), ...region }];
+    });
+    const isCopied = (home: string): boolean => home !== layout.local;
+    const hasCounters = (layout.counters ?? []).length > 0 && Object.keys(layout.regions).some(isCopied);
+    if (!hasCounters && !Object.values(layout.mirrored ?? {}).some(isCopied))
+      throw new Error(`no counter or mirrored prefix needs copying into ${layout.local}`);
+    return new RegionalClient({ ...layout, regions: Object.fromEntries(regions) });
+  } catch (error) {
+    refuse(fromUtf8(`${file}: ${messageOf(error)}`));
+  }
+}
+
+export const link: Run = async (context, args) => {
+  const file = toUtf8(onlyArgument(args, 'region link needs one argument: the JSON file that describes the regions'));
+  const { interval } = context.options<{ readonly interval: number }>();
+  if (interval < 1) refuse('--interval must be 1ms or more');
+  const client = await connect(context, file);
+  const failures = new Map<string, string>();
+  const subjectOf = ({ name, region }: LinkedKeys): string => `${name} from ${region}`;
+  const onError = (error: unknown, keys: LinkedKeys): void => {
+    const [subject, text] = [subjectOf(keys), messageOf(error)];
+    if (failures.get(subject) !== text) writeError(fromUtf8(`Warning: copying ${subject} failed; retrying: ${text}\n`));
+    failures.set(subject, text);
+  };
+  const onSynced = (keys: LinkedKeys): void => {
+    failures.delete(subjectOf(keys));
+    write(fromUtf8(`${subjectOf(keys)} is up to date\n`));
+  };
+  client.link({ syncMs: Math.round(interval), onError, onSynced });
+  await anyAbort(untilInterrupted());
+  client.close();
+};

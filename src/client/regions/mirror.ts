@@ -1,0 +1,90 @@
+// Makes one cluster's keys under a prefix equal to another's. It compares states instead of replaying events, so it
+// recovers from any outage, compaction or failover in the same way.
+
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import type { RequestOpInit } from '../../../proto/gen/rpc.js';
+import { nameOf } from '../bytes.js';
+import type { Connection } from '../connection/connection.js';
+import { pause, whenAborted } from '../connection/timing.js';
+import { Kv } from '../kv.js';
+import { op, when } from '../txn.js';
+import { snapshotThenWatch } from '../watch/near-cache.js';
+import { Watches } from '../watch/watch.js';
+import { firstEvent } from '../watch/watcher.js';
+import { LINK_PREFIX } from './key-map.js';
+
+/** One transaction stays below the servers' default limits of 128 operations and 1.5 MiB. */
+const CHANGES_PER_TXN_MAX = 120;
+const BYTES_PER_TXN_MAX = 1024 * 1024;
+/** The keys are compared at least this often, because a watch of a restored cluster may miss changes. */
+const COMPARE_MS_MAX = 60_000;
+
+/** The transactions that turn `copy` into `original`. */
+export function changesBetween(copy: readonly KeyValue[], original: readonly KeyValue[]): RequestOpInit[][] {
+  const stale = new Map(copy.map((kv) => [nameOf(kv.key), kv]));
+  const batches: RequestOpInit[][] = [];
+  let batchBytes = 0;
+  const add = (change: RequestOpInit, bytes: number): void => {
+    const last = batches.at(-1);
+    batchBytes += bytes;
+    if (last !== undefined && last.length < CHANGES_PER_TXN_MAX && batchBytes <= BYTES_PER_TXN_MAX) last.push(change);
+    else {
+      batches.push([change]);
+      batchBytes = bytes;
+    }
+  };
+  for (const { key, value } of original) {
+    const found = stale.get(nameOf(key));
+    stale.delete(nameOf(key));
+    if (found === undefined || Buffer.compare(found.value, value) !== 0)
+      add(op.put(key, value), key.length + value.length);
+  }
+  for (const { key } of stale.values()) add(op.delete(key), key.length);
+  return batches;
+}
+
+export class Mirror {
+  readonly #source: Connection;
+  readonly #destination: Connection;
+  readonly #prefix: string;
+
+  constructor(source: Connection, destination: Connection, prefix: string) {
+    this.#source = source;
+    this.#destination = destination;
+    this.#prefix = prefix;
+  }
+
+  /**
+   * Updates the copy, calls `onEqual`, and waits until either side changes.
+   *
+   * Invariant: the copy never goes back, however many links run. Each reads the marker before the source, and writes only
+   * while the marker is unchanged, so what it writes is newer than what the previous writer had read.
+   */
+  async round(closed: AbortSignal, onEqual: () => void): Promise<void> {
+    const ended = new AbortController();
+    const { signal } = ended;
+    const stopListening = whenAborted(closed, () => ended.abort());
+    const snapshot = (side: Connection) => snapshotThenWatch(new Kv(side), new Watches(side), this.#prefix, signal);
+    const kv = new Kv(this.#destination);
+    const marker = `${LINK_PREFIX}mirrored/${this.#prefix}`;
+    try {
+      let markerRevision = (await kv.get(marker, { signal }))?.modRevision ?? 0;
+      const copy = await snapshot(this.#destination);
+      const original = await snapshot(this.#source);
+      for (const changes of changesBetween(copy.kvs, original.kvs)) {
+        const txn = kv.txn().if(when.modRevision(marker, '=', markerRevision));
+        const { succeeded, header } = await txn
+          .do(...changes, op.put(marker, String(original.revision)))
+          .commit({ signal });
+        if (!succeeded) return;
+        markerRevision = header?.revision ?? 0;
+      }
+      onEqual();
+      const timeout = pause(this.#source.environment, COMPARE_MS_MAX, signal);
+      await Promise.race([firstEvent(original.watch), firstEvent(copy.watch), timeout]);
+    } finally {
+      stopListening();
+      ended.abort();
+    }
+  }
+}

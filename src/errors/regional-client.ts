@@ -1,0 +1,22 @@
+// The errors of a client of several regional clusters (docs/guide/regions.md). Only `failedOver` follows a sent request.
+
+import { Code, RpcError } from './rpc-error.js';
+
+export const regionalErrors = {
+  noRegion: (key: string): RpcError =>
+    new RpcError(
+      Code.invalidArgument,
+      `no region has the key ${JSON.stringify(key)}: add its prefix to a region, to the mirrored prefixes or to the counters`,
+    ),
+  spansRegions: (first: string, second: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the request spans the clusters of two regions: ${first}, but ${second}; send one request to each region`,
+    ),
+  wrongRegion: (region: string, reason: string): RpcError =>
+    new RpcError(Code.failedPrecondition, `the request cannot go to region ${region}: ${reason}`),
+  withoutKeys: (): RpcError =>
+    new RpcError(Code.invalidArgument, 'the request has no key that selects a region: send it through one region'),
+  failedOver: (region: string): RpcError =>
+    new RpcError(Code.unavailable, `region ${region} has failed over to its standby cluster`),
+} as const;
