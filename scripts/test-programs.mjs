@@ -21,18 +21,21 @@ const PACKAGES = {
 };
 /** Debian's source of etcd's Go client. */
 const GO_CLIENT = '/usr/share/gocode/src/go.etcd.io/etcd/clientv3';
+/** Debian's etcd client for Python. */
+const PYTHON_CLIENT = '/usr/lib/python3/dist-packages/etcd3';
 /** Programs and folders that only suites need. */
 const SUITE_PACKAGES = {
   prometheus: 'prometheus',
   promtool: 'prometheus',
   go: 'golang-go',
   [GO_CLIENT]: 'golang-etcd-server-dev',
+  [PYTHON_CLIENT]: 'python3-etcd3',
 };
 
 /** The suites that `npm test` does not run, by their folder in test/, and what each needs from Debian. */
 export const SUITES = {
   workflows: [],
-  go: ['etcd', 'go', GO_CLIENT],
+  go: ['etcd', 'go', GO_CLIENT, PYTHON_CLIENT],
   procedures: ['etcd', 'etcdctl'],
   recovery: ['etcd', 'etcdctl'],
   observability: ['prometheus', 'promtool', 'cc'],

@@ -1,6 +1,7 @@
 // The table of all commands. Help, completion and the reference page are generated from it.
 
 import { ACCESS_COMMANDS, ACCESS_GROUPS } from './access-commands.js';
+import { AGENT_COMMANDS, AGENT_GROUP } from './agent-commands.js';
 import { BACKUP_COMMANDS, BACKUP_GROUPS } from './backup-commands.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { DOCTOR_COMMANDS } from './doctor-commands.js';
@@ -16,6 +17,7 @@ import { UPGRADE_COMMANDS, UPGRADE_GROUPS } from './upgrade-commands.js';
 
 export const GROUPS: readonly GroupSpec[] = [
   ...ACCESS_GROUPS,
+  AGENT_GROUP,
   ...BACKUP_GROUPS,
   ...KV_GROUPS,
   ...LOCAL_GROUPS,
@@ -41,6 +43,7 @@ const completion = (shell: 'bash' | 'zsh' | 'fish'): CommandSpec => ({
 /** Sorted by path. */
 export const COMMANDS: readonly CommandSpec[] = [
   ...ACCESS_COMMANDS,
+  ...AGENT_COMMANDS,
   ...BACKUP_COMMANDS,
   ...DOCTOR_COMMANDS,
   ...KV_COMMANDS,

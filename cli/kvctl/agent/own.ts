@@ -1,0 +1,69 @@
+// `agent own`: a worker of an ownership group, whose handler is a program.
+
+import {
+  type JoinOptions,
+  type OwnedResource,
+  type OwnershipWorker,
+  type ResourceSpec,
+  textOf,
+} from '../../../src/client/index.js';
+import type { Run } from '../command-spec.js';
+import { onlyArgument, refuse } from '../exit.js';
+import { anyAbort } from '../signals.js';
+import { toUtf8 } from '../text.js';
+import { Agent } from './agent.js';
+
+/** Durations are in milliseconds. */
+interface Options {
+  readonly name: string;
+  readonly address: string;
+  readonly weight: number;
+  readonly zone: string;
+  readonly resourcesMax: number;
+  readonly restartDelay: number;
+  readonly joinDelay: number;
+  readonly handoverTimeout: number;
+}
+
+const traitsOf = (options: Options): Omit<JoinOptions, 'session'> => ({
+  name: toUtf8(options.name),
+  address: toUtf8(options.address),
+  zone: toUtf8(options.zone),
+  weight: options.weight,
+  ...(options.resourcesMax > 0 && { resourcesMax: options.resourcesMax }),
+  restartDelayMs: options.restartDelay,
+  joinDelayMs: options.joinDelay,
+  handoverTimeoutMs: options.handoverTimeout,
+});
+
+export const own: Run = async (context, args) => {
+  const name = toUtf8(onlyArgument(args, 'agent own needs one argument: the name of the group'));
+  const traits = traitsOf(context.options<Options>());
+  if (traits.name === '') refuse('--name is missing: give the worker a name');
+  await Agent.run(context, (agent) => {
+    const { program } = agent;
+    const group = agent.client.ownership.group(name);
+    let worker: OwnershipWorker | undefined;
+    // The library checks the arguments.
+    program.onRequest('add', ({ resources }) => group.add(resources as ResourceSpec[]));
+    program.onRequest('remove', ({ ids }) => group.remove(ids as string[]));
+    program.on('load', ({ id, count, level }) => {
+      const resource = worker?.get(id as string);
+      if (level !== undefined) resource?.reportLoad(level as number);
+      if (count !== undefined || level === undefined) resource?.countLoad(count as number | undefined);
+    });
+    const serve = async ({ id, key, token, signal }: OwnedResource): Promise<void> => {
+      const lost = agent.sessionSignal;
+      await program.run({ id, key: textOf(key), token }, signal, lost).catch((error: unknown) => {
+        if (!lost.aborted) throw error;
+      });
+      // The library would keep a resource whose handler has returned, although nothing serves it.
+      if (!signal.aborted && !lost.aborted) throw new Error(`the program gave up ${JSON.stringify(id)}`);
+    };
+    return async () => {
+      worker = await group.join({ ...traits, session: agent.openSession, onError: agent.report }, serve);
+      await anyAbort(agent.leaving);
+      await worker.leave();
+    };
+  });
+};

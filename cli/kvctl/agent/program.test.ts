@@ -1,0 +1,90 @@
+import { PassThrough } from 'node:stream';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { type Message, Program } from './program.js';
+
+const TIMEOUT_MS = 1_000;
+const TASK = { id: 'c1', key: 'cells/c1/owner', token: 7 };
+
+let program: Program;
+let input: PassThrough;
+let sent: Message[];
+
+const receive = async (text: string): Promise<void> => {
+  input.write(text);
+  await vi.advanceTimersByTimeAsync(0);
+};
+const never = new AbortController().signal;
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  sent = [];
+  input = new PassThrough();
+  const output = new PassThrough().on('data', (line: Buffer) => sent.push(JSON.parse(line.toString())));
+  program = new Program(output, TIMEOUT_MS);
+  program.listen(input);
+});
+afterEach(() => void vi.useRealTimers());
+
+it('is silent from the timeout of a ping until its pong, and is not pinged meanwhile', async () => {
+  const first = await program.responsive();
+  await vi.advanceTimersByTimeAsync(TIMEOUT_MS - 1);
+  await receive('{"type":"pong"}\n');
+  await vi.advanceTimersByTimeAsync(TIMEOUT_MS);
+  expect(first.aborted).toBe(false);
+  await vi.advanceTimersByTimeAsync(10 * TIMEOUT_MS);
+  expect([first.aborted, sent]).toEqual([true, [{ type: 'ping' }, { type: 'ping' }]]);
+  const second = program.responsive();
+  await receive('{"type":');
+  await receive('"pong"}\n');
+  expect((await second).aborted).toBe(false);
+  input.end();
+  await vi.advanceTimersByTimeAsync(0);
+  expect((await second).aborted).toBe(true);
+  await expect(program.responsive()).rejects.toThrow('the program has ended');
+});
+
+it('waits for the "done" of the same token after "stop"', async () => {
+  const stop = new AbortController();
+  const ended = vi.fn();
+  void program.run(TASK, stop.signal, never).then(ended);
+  stop.abort(new Error('moved'));
+  await receive('{"type":"done","id":"c1","token":6}\n');
+  expect(sent.slice(1)).toEqual([
+    { type: 'start', ...TASK },
+    { type: 'stop', id: 'c1', token: 7, reason: 'moved' },
+  ]);
+  expect(ended).not.toHaveBeenCalled();
+  await receive('{"type":"done","id":"c1","token":7,"error":null}\n');
+  expect(ended).toHaveBeenCalled();
+});
+
+it('fails a task that the program fails, or that is lost', async () => {
+  const failed = expect(program.run(TASK, never, never)).rejects.toThrow('no driver');
+  await receive('{"type":"done","id":"c1","token":7,"error":"no driver"}\n');
+  await failed;
+  const lost = new AbortController();
+  const running = program.run(TASK, lost.signal, lost.signal);
+  lost.abort(new Error('expired'));
+  await expect(running).rejects.toThrow('expired');
+  await receive('\n');
+  expect(sent.filter(({ type }) => type === 'stop')).toHaveLength(1);
+});
+
+it('responds to a request with its value or its error', async () => {
+  program.onRequest('half', async ({ of }) => (of === 4 ? 2 : Promise.reject(new Error('odd'))));
+  await receive('{"type":"half","request":"a","of":4}\n{"type":"half","request":2,"of":3}\n');
+  expect(sent.slice(1)).toEqual([
+    { type: 'result', request: 'a', value: 2 },
+    { type: 'result', request: 2, error: 'odd' },
+  ]);
+});
+
+it.each([
+  ['pong', 'is not valid JSON'],
+  ['null', 'its type must be one of pong, done'],
+  ['{"type":"toString"}', 'its type must be one of'],
+  ['{"type":"done","id":"c1","token":"7"}', '"done" needs the id and the token'],
+])('ends at the message %s', async (line, problem) => {
+  await receive(`${line}\n`);
+  expect([program.ended.aborted, program.problem]).toEqual([true, expect.stringContaining(problem)]);
+});

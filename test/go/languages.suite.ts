@@ -1,0 +1,236 @@
+// Runs the examples of examples/languages: a TypeScript, a Python and a Go worker in one group, and a Python queue worker.
+
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { checkOwnership, type GroupState, problemsOf } from '../../jepsen-lite/checkers/ownership.js';
+import { Recorder } from '../../jepsen-lite/history/recorder.js';
+import type { Json } from '../../jepsen-lite/history/types.js';
+import { Client, textOf } from '../../src/client/index.js';
+import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
+import { Cluster } from '../harness/cluster.js';
+import { ROOT } from '../harness/paths.js';
+import { cleanEnvironment } from '../harness/programs.js';
+import { until } from '../harness/wait.js';
+import { KVCTL, run } from '../kvctl/run.js';
+
+const EXAMPLES = join(ROOT, 'examples', 'languages');
+/** The interpreter that finds Debian's packages. */
+const PYTHON = '/usr/bin/python3';
+const CELLS = Array.from({ length: 6 }, (_, i) => `c${i}`);
+const WAIT_MS = 30_000;
+
+const folder = temporaryFolder('languages');
+const COMMANDS = {
+  typescript: [process.execPath, join(ROOT, 'dist', 'examples', 'languages', 'worker.js')],
+  python: [PYTHON, join(EXAMPLES, 'worker.py')],
+  go: [join(folder, 'worker')],
+} as const;
+type Language = keyof typeof COMMANDS;
+
+let cluster: Cluster;
+let client: Client;
+let endpoint: string;
+const started: Example[] = [];
+
+/** A running example, and what it has printed. */
+class Example {
+  /** The cells whose handlers run, as "CELL TOKEN". */
+  readonly running = new Set<string>();
+  readonly lines: string[] = [];
+  readonly child: ChildProcess;
+  readonly #pidFile = join(folder, `agent-${started.length}.pid`);
+
+  constructor([file = '', ...args]: readonly string[]) {
+    const env = { ...cleanEnvironment(), PATH: folder + delimiter + process.env['PATH'], PID_FILE: this.#pidFile };
+    const child = spawn(file, args, { env, stdio: ['ignore', 'pipe', 'inherit'], detached: true });
+    this.child = child;
+    track(child);
+    started.push(this);
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      const [word, ...task] = line.split(' ');
+      if (word === 'acquired') this.running.add(task.join(' '));
+      if (word === 'released') this.running.delete(task.join(' '));
+      this.lines.push(line);
+    });
+  }
+
+  signalAgent(signal: NodeJS.Signals): void {
+    process.kill(Number(readFileSync(this.#pidFile, 'utf8')), signal);
+  }
+
+  /** Kills the program and its agent. */
+  async kill(): Promise<void> {
+    if (this.child.exitCode !== null || this.child.signalCode !== null) return;
+    process.kill(-(this.child.pid as number), 'SIGKILL');
+    await once(this.child, 'exit');
+  }
+}
+
+beforeAll(async () => {
+  const kvctl = `#!/bin/sh\necho $$ > "$PID_FILE"\nexec '${process.execPath}' '${KVCTL}' "$@"\n`;
+  writeFileSync(join(folder, 'kvctl'), kvctl, { mode: 0o755 });
+  // Debian's Go packages are not modules.
+  const env = { ...process.env, GO111MODULE: 'off', GOPATH: '/usr/share/gocode' };
+  await promisify(execFile)('go', ['build', '-o', COMMANDS.go[0], join(EXAMPLES, 'worker.go')], { env });
+  cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  endpoint = cluster.endpoints[0] as string;
+  client = new Client({ endpoints: cluster.endpoints });
+});
+
+afterEach(() => Promise.all(started.map((example) => example.kill())));
+
+afterAll(async () => {
+  client.close();
+  await cluster.close();
+  removeFolder(folder);
+});
+
+it('passes the ownership checker with a worker in each language, under kills and pauses', async () => {
+  const group = client.ownership.group('cells');
+  const start = (name: Language): Example => new Example([...COMMANDS[name], endpoint, name, '--ttl=3']);
+  await group.add(CELLS);
+  const workers = { typescript: start('typescript'), python: start('python'), go: start('go') };
+  const state = async (): Promise<GroupState> => {
+    const owners = await Promise.all(CELLS.map(async (cell) => [cell, (await group.ownerOf(cell))?.name ?? null]));
+    const cellsOf = ({ running }: Example): string[] => [...running].map((task) => task.split(' ')[0] as string);
+    const running = Object.entries(workers).map(([name, worker]) => [name, cellsOf(worker)]);
+    return { owners: Object.fromEntries(owners), running: Object.fromEntries(running) };
+  };
+  const isWriting = ({ running, lines }: Example): boolean =>
+    [...running].every((one) => lines.includes(`wrote ${one}`));
+  let final = await state();
+  const settled = (after: string): Promise<unknown> =>
+    until(
+      `the group is at rest after ${after}`,
+      async () => {
+        final = await state();
+        return problemsOf(final).length === 0 && Object.values(workers).every(isWriting);
+      },
+      WAIT_MS,
+    );
+  const replaced = (name: string): Promise<unknown> =>
+    until(
+      `${name} has lost its cells`,
+      async () => Object.values((await state()).owners).every((owner) => owner !== null && owner !== name),
+      WAIT_MS,
+    );
+  await settled('the start');
+
+  for (const name of ['python', 'go', 'typescript'] as const) {
+    workers[name].child.kill('SIGSTOP');
+    await replaced(name);
+    workers[name].child.kill('SIGCONT');
+    await settled(`a pause of ${name}`);
+
+    workers[name].child.kill('SIGKILL');
+    await replaced(name);
+    workers[name] = start(name);
+    await settled(`a kill of ${name}`);
+    if (name === 'typescript') continue;
+
+    // Nothing tells this program to stop, so only its guards keep it from writing.
+    const worker = workers[name];
+    const lost = [...worker.running];
+    worker.signalAgent('SIGSTOP');
+    await replaced(name);
+    await until('its writes are refused', () => lost.every((one) => worker.lines.includes(`refused ${one}`)), WAIT_MS);
+    worker.signalAgent('SIGCONT');
+    await settled(`a pause of the agent of ${name}`);
+
+    worker.signalAgent(name === 'go' ? 'SIGKILL' : 'SIGTERM');
+    const [code] = await once(worker.child, 'exit');
+    expect(code).toBe(name === 'go' ? 1 : 0);
+    await replaced(name);
+    workers[name] = start(name);
+    await settled(`the end of the agent of ${name}`);
+  }
+
+  // The acquisitions are those that the programs saw, and the writes are those that the store accepted.
+  const recorder = new Recorder(() => 0);
+  const record = (f: string, input: Json, output: Json): void => {
+    recorder.add('invoke', 0, f, input);
+    recorder.add('ok', 0, f, output);
+  };
+  const { revision: last } = await client.kv.put('work/end', '0');
+  for await (const { events, revision } of client.watch.prefix('work/c', { startRevision: 1 })) {
+    for (const { kv } of events) {
+      const write = {
+        resource: textOf(kv?.key as Uint8Array).slice('work/'.length),
+        token: Number(textOf(kv?.value as Uint8Array)),
+      };
+      record('write', write, { revision: kv?.modRevision ?? 0 });
+    }
+    if (revision > last) break;
+  }
+  for (const [word, resource = '', token] of started.flatMap(({ lines }) => lines.map((line) => line.split(' '))))
+    if (word === 'acquired') record('acquire', { resource }, { token: Number(token) });
+  record('final', null, final);
+  const verdict = checkOwnership({ exclusion: false })(recorder.events);
+  console.log(verdict.stats);
+  expect(verdict.anomalies).toEqual([]);
+  expect(verdict.stats['acquisitions']).toBeGreaterThan(40);
+  expect(verdict.stats['writes']).toBeGreaterThan(100);
+});
+
+it('shares a queue with a Python worker, which loses its job while it is paused', async () => {
+  const queue = client.queue.open('receipts');
+  const printed = (id: string) => until(`${id} is printed`, () => client.kv.getText(`printed/${id}`), WAIT_MS);
+  const python = new Example([PYTHON, join(EXAMPLES, 'consumer.py'), endpoint, '--ttl=3', '--retry-delay=10ms']);
+  expect(await printed(await queue.enqueue({ text: 'für Ada' }))).toBe('für Ada');
+
+  await queue.enqueue({}, { attemptsMax: 2 });
+  await until('the job is a dead letter', async () => (await queue.counts()).dead === 1, WAIT_MS);
+  expect((await queue.deadLetters().next()).value).toMatchObject({
+    attempts: 2,
+    error: expect.stringContaining('KeyError'),
+  });
+
+  python.child.kill('SIGSTOP');
+  const id = await queue.enqueue({ text: 'late' });
+  await until('the agent has claimed the job', async () => (await queue.counts()).active === 1, WAIT_MS);
+  await using session = await client.lease.session();
+  const job = await queue.claim(session, { timeoutMs: WAIT_MS });
+  expect(job.id).toBe(id);
+  await job.ack();
+  python.child.kill('SIGCONT');
+  await printed(await queue.enqueue({ text: 'next' }));
+  expect(await client.kv.get(`printed/${id}`)).toBeUndefined();
+});
+
+it('enqueues for a program, and ends at an invalid message or flag', async () => {
+  const child = spawn(process.execPath, [
+    KVCTL,
+    `--endpoints=${endpoint}`,
+    'agent',
+    'work',
+    'mails',
+    '--concurrency=0',
+  ]);
+  track(child);
+  child.stdin.write('{"type":"enqueue","request":1,"value":[7]}\n');
+  for await (const line of createInterface({ input: child.stdout })) {
+    const { type, value: id } = JSON.parse(line);
+    if (type !== 'result') continue;
+    await using session = await client.lease.session();
+    expect(await client.queue.open('mails').tryClaim(session)).toMatchObject({ id, value: [7] });
+    child.stdin.write('{"type":"leave"}\n');
+  }
+  expect(child.exitCode ?? (await once(child, 'exit'))[0]).toBe(0);
+
+  const own = (stdin: string, ...args: string[]) =>
+    run('kvctl', [`--endpoints=${endpoint}`, 'agent', 'own', ...args], { stdin });
+  expect(await own('{"type":"ack"}\n', 'g', '--name=a')).toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining('its type must be'),
+  });
+  expect(await own('', 'g')).toMatchObject({ code: 128, stderr: expect.stringContaining('--name is missing') });
+  expect(await own('', 'g/', '--name=a')).toMatchObject({
+    code: 128,
+    stderr: expect.stringContaining('does not end with'),
+  });
+});
