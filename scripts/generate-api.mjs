@@ -26,7 +26,10 @@ const SECTIONS = {
   ],
   'Leases and sessions': ['Leases Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
-  'Ownership of resources': ['Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource'],
+  'Ownership of resources': [
+    'Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource',
+    'OwnerDirectory Owner OwnerWaitOptions GroupStatus WorkerStatus WorkerState ResourceStatus ResourceState',
+  ],
   'Work queues': ['Queues Queue EnqueueOptions WorkOptions Job FailOptions DeadLetter QueueCounts'],
   'Outboxes and sagas': [
     'Outboxes Outbox OutboxMessage',
