@@ -417,6 +417,7 @@ class RunningNode implements Node {
     if (reason === undefined) await this.#host.handOver();
     this.#rejectReady(new Error('the node was stopped'));
     await this.#server?.close(reason === undefined ? STOP_GRACE_MS : 0);
+    if (reason === undefined) await this.#backup?.complete((id) => this.#host.liveness(id)?.leaving === true);
     for (const component of this.#components.reverse()) component.close();
     const logCloseError = (error: unknown): void => {
       if (reason === undefined) this.#runtime.logger.warn({ error: String(error) }, 'error while closing the node');

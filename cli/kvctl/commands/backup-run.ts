@@ -2,18 +2,23 @@
 
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
+import { completeBackup } from '../../../src/backup/continuous/completion.js';
 import { BackupRunner } from '../../../src/backup/continuous/runner.js';
 import { type BackupStats, backupLimits } from '../../../src/backup/continuous/settings.js';
 import { ConfigError, CorruptionError, errors, RpcError } from '../../../src/errors.js';
 import { createLogger } from '../../../src/runtime/logging/logger.js';
 import { realClock, realRandom, realTimers } from '../../../src/runtime/real.js';
+import { within } from '../../../src/runtime/within.js';
 import { sourceOver } from '../../changes/remote-source.js';
 import { asBackupExit, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
 import { printsJson } from '../plain-output.js';
-import { untilInterrupted } from '../signals.js';
+import { anyAbort, untilInterrupted } from '../signals.js';
 import { warn, write } from '../text.js';
+
+/** How long a stop waits to learn the cluster's revision. */
+const STATUS_MS_MAX = 2_000;
 
 interface Flags {
   readonly fullInterval: number;
@@ -58,7 +63,16 @@ export const run: Run = async (context, args) => {
     const runner = new BackupRunner({ source, repository, runtime, fullIntervalMs, retentionMs, onFailure });
     const stats: BackupStats = runner.stats;
     if (listenMetricsUrl !== '') metrics = await serveMetrics(listenMetricsUrl, stats);
-    await runner.run(AbortSignal.any([untilInterrupted(), failed.signal]));
+    const stop = new AbortController();
+    const running = runner.run(AbortSignal.any([stop.signal, failed.signal]));
+    await anyAbort(untilInterrupted(), failed.signal);
+    if (!failed.signal.aborted) {
+      const status = await within(source.status(stop.signal), STATUS_MS_MAX, realTimers).catch(() => undefined);
+      if (status === undefined) warn('the cluster does not respond, so the backup may lack its last changes');
+      else await completeBackup({ repository, runtime, stats, wanted: () => status, hasQuorum: () => true });
+    }
+    stop.abort();
+    await running;
     await source.close();
     failed.signal.throwIfAborted();
     const { revision, lastFullMs } = stats;

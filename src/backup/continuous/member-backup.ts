@@ -4,8 +4,10 @@
 // watches the target and writes if it stops growing. Members may disagree for a moment, which the format tolerates.
 
 import type { NodeServices } from '../../kv/node-services.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { memberSource } from '../changes/member-source.js';
 import type { Repository } from '../repository/repository.js';
+import { completeBackup } from './completion.js';
 import { BackupRunner } from './runner.js';
 import { type BackupSchedule, type BackupStats, backupLimits } from './settings.js';
 
@@ -17,6 +19,7 @@ export class MemberBackup {
   readonly stats: BackupStats;
   readonly #services: NodeServices;
   readonly #isConnected: (id: bigint) => boolean;
+  readonly #repository: Repository;
   readonly #runner: BackupRunner;
   #isClosed = false;
   #role: { readonly isWriter: boolean; readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
@@ -24,6 +27,7 @@ export class MemberBackup {
   constructor(services: NodeServices, settings: MemberBackupSettings, isConnected: (id: bigint) => boolean) {
     this.#services = services;
     this.#isConnected = isConnected;
+    this.#repository = settings.repository;
     this.#runner = new BackupRunner({ ...settings, source: memberSource(services), runtime: services.runtime });
     this.stats = this.#runner.stats;
   }
@@ -32,6 +36,32 @@ export class MemberBackup {
   start(): this {
     this.#services.jobs.onEveryMember('backup-role', backupLimits.roleCheckMs, () => this.#checkRole());
     return this;
+  }
+
+  /**
+   * Call it before a clean stop, once the member accepts no more requests. It waits until the backup has the writes that
+   * this member knows. If the others cannot go on without it, that includes those that they acknowledge meanwhile.
+   */
+  async complete(isLeaving: (id: bigint) => boolean): Promise<void> {
+    const { clusterId, memberId: self, router, revisions, runtime } = this.#services;
+    const { memberTable, standby } = router.system.store;
+    if (this.#role === undefined || standby.phase === StandbyPhase.loading) return;
+    const isQuorum = (counts: (id: bigint) => boolean): boolean => {
+      const { voters } = router.system.store.confState;
+      return 2 * voters.filter(counts).length > voters.length;
+    };
+    const known = (): number => Math.max(revisions?.known ?? 0, ...router.inUse.map(({ store }) => store.revision));
+    const atStop = known();
+    // A standby acknowledges no writes, and its source may never pause.
+    const othersGoOn = (): boolean =>
+      standby.isReadOnly || isQuorum((id) => id !== self && this.#isConnected(id) && !isLeaving(id));
+    await completeBackup({
+      repository: this.#repository,
+      runtime,
+      stats: this.stats,
+      wanted: () => ({ clusterId, incarnation: memberTable.incarnation, revision: othersGoOn() ? atStop : known() }),
+      hasQuorum: () => isQuorum((id) => id === self || this.#isConnected(id)),
+    });
   }
 
   /** It does not wait for the target, which may hang. The next writer copies what is missing. */
