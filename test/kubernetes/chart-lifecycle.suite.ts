@@ -210,6 +210,8 @@ describe('a release with the default values, under load', () => {
     await waitFor('the empty pods to wait', () => kubelet.log.includes('needs a quorum of members with data'));
     await helm.upgrade(namespace, { image, recoverFrom: 'hexkeep-2' });
     await restartAll();
+    const status = await pod(2).exec('kvctl', '--command-timeout=45s', 'get', 'none', '--write-out=json');
+    expect(JSON.parse(status).header.revision).toBeGreaterThan(1_000_000_000);
     load.start();
     await expectUpgrade({ image });
   });

@@ -48,7 +48,8 @@ it('a running API server serves the restored state after "backup restore"', asyn
   const added = await create('added', 'bad');
   await cacheHas('added=bad changed=bad');
   const stale = await api.get(`${MAPS}/changed`);
-  const watch = await api.follow(MAPS, 'labelSelector=set=test', added.metadata.resourceVersion);
+  const resume = () => api.watch(MAPS, `resourceVersion=${added.metadata.resourceVersion}`);
+  const watch = await resume();
 
   const member = store.members[0] as Member;
   await member.stop();
@@ -62,7 +63,9 @@ it('a running API server serves the restored state after "backup restore"', asyn
   expect(await listed('')).toBe('changed=good deleted=good');
   // The API server's own clients are told to list again, and their old versions no longer match.
   await until('the old watch to end', () => !watch.isOpen, RECOVERY_MS, POLL_MS);
-  expect(watch.events).toMatchObject([{ type: 'ERROR', object: { code: 410 } }]);
+  const resumed = await resume();
+  await until('the resumed watch to end', () => !resumed.isOpen);
+  expect(resumed.events).toMatchObject([{ type: 'ERROR', object: { code: 410 } }]);
   expect(await statusOf(api.update(`${MAPS}/changed`, stale))).toBe(409);
   const later = await create('later', 'good');
   expect(Number(later.metadata.resourceVersion)).toBeGreaterThan(Number(added.metadata.resourceVersion));

@@ -112,7 +112,7 @@ describe('Backup and recovery', () => {
     const members = [1, 2, 3].map(async (n) => {
       const command = restore.replace(/ node1(?!=)/g, ` node${n}`).replace(/(peer-urls http:\S+\.)1:/, `$1${n}:`);
       await shell.run(command);
-      const flags = command.replace('kvctl snapshot restore backup.db', '');
+      const flags = command.replace(/kvctl snapshot restore .*--mark-compacted/, '');
       await shell.serve(`kvd ${addressesOf(n)} ${flags}`);
     });
     await Promise.all(members);
@@ -148,6 +148,8 @@ describe('Backup and recovery', () => {
     const both = '--initial-cluster=n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380 --initial-cluster-state=existing';
     await shell.serve(`kvd --name=n2 --data-dir=empty ${addressesOf(2)} ${both}`);
     expect(await shell.run(at(2, GET))).toBe('20');
+    const { header } = JSON.parse(await shell.run(at(2, 'kvctl put config/limit 30 -w json')));
+    expect(header.revision).toBeGreaterThan(1_000_000_000);
   });
 
   it('recovers partitions that have lost their quorum', async () => {

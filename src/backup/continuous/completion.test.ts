@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { simListener } from '../../../jepsen-lite/sim/listener.js';
-import { AuthService } from '../../../proto/gen/rpc.js';
+import { AuthService } from '../../../proto/gen/auth.js';
 import { startNode } from '../../node/node.js';
 import { createNodeConfig } from '../../node/node-config.js';
 import { MemoryStore } from '../repository/memory-store.js';
