@@ -74,17 +74,51 @@ describe('the map from time to revision', () => {
     expect(cluster.failures).toEqual([]);
   });
 
-  it('takes no revision, waits for a clock that is behind, and recovers from one that was far ahead', async () => {
+  it('takes no revision, ignores a short step, and names the revisions that a long one makes ambiguous', async () => {
     const { cluster, wait, router, client, now } = await scene(1, { partitions: 1 });
-    const write = async (offsetMs: number): Promise<number | undefined> => {
+    const write = async (offsetMs: number, forMs = 2_000): Promise<number | undefined> => {
       cluster.machine('n1').clock.wallOffsetMs = offsetMs;
       await wait(client.kv.put('k', ''));
-      await cluster.world.advance(2_000);
+      await cluster.world.advance(forMs);
       return router().system.store.times.last?.revision;
     };
     expect([await write(0), await write(-5_000), await write(0)]).toEqual([2, 2, 4]);
-    expect([await write(1e10), await write(0)]).toEqual([5, 5]);
-    await cluster.world.advance(601_000);
-    expect(await wait(client.time.revisionAt(now()))).toEqual({ revision: 6, uncertaintyMs: 0 });
+    expect([await write(1e10), await write(0)]).toEqual([4, 6]);
+    const beforeMs = now();
+    expect(await wait(client.time.revisionAt(beforeMs))).toEqual({ revision: 6, uncertaintyMs: 0 });
+    expect([await write(1e10, 70_000), await write(0, 70_000)]).toEqual([7, 8]);
+    expect(await wait(client.time.revisionAt(now()))).toEqual({ revision: 8, uncertaintyMs: 0 });
+    await expect(wait(client.time.revisionAt(beforeMs + 30_000))).rejects.toThrow('choose revision 6 or 7');
+  });
+
+  it('keeps the map while the only clock is far behind', async () => {
+    const { cluster, wait, client, now } = await scene(1, { partitions: 1 });
+    const times: number[] = [];
+    for (let i = 0; i < 3; i++) {
+      await wait(client.kv.put('k', ''));
+      await cluster.world.advance(40_000);
+      times.push(now() - 10_000);
+    }
+    const { clock } = cluster.machine('n1');
+    clock.wallOffsetMs = -1e10;
+    await wait(client.kv.put('k', ''));
+    await cluster.world.advance(700_000);
+    await expect(wait(client.time.revisionAt(times[0] ?? 0))).rejects.toThrow('choose revision 2 or 5');
+  });
+
+  it("uses the other members' clocks if the leader's is wrong, and follows a step of all at once", async () => {
+    const { cluster, wait, client, now } = await scene(3, { partitions: 1 });
+    const errorOfWrite = async (): Promise<number> => {
+      const writtenMs = now();
+      const { revision } = await wait(client.kv.put('k', ''));
+      await cluster.world.advance(2_000);
+      return Math.round((((await wait(client.time.of(revision)))?.latestMs ?? 0) - writtenMs) / 10_000) * 10;
+    };
+    cluster.machine(cluster.leader ?? '').clock.wallOffsetMs = 1e10;
+    await cluster.world.advance(70_000);
+    expect(Math.abs(await errorOfWrite())).toBe(0);
+    for (const name of cluster.names) cluster.machine(name).clock.wallOffsetMs = 500_000;
+    await cluster.world.advance(3_000);
+    expect(await errorOfWrite()).toBe(500);
   });
 });

@@ -100,6 +100,8 @@ it('an upgrade finishes by itself one period after the latest start of a member,
   await scene.start();
   for (const name of scene.cluster.names)
     expect(scene.services(name).upgrade.status().finishesInMs).toBeGreaterThan(PERIOD_MS - 4_000);
+  // No wall clock shortens the period.
+  for (const name of scene.cluster.names) scene.cluster.machine(name).clock.wallOffsetMs = 100 * PERIOD_MS;
   expect(await scene.after(PERIOD_MS - 4_000)).toEqual(UNFINISHED);
   expect(await scene.after(PERIOD_MS)).toEqual(FINISHED);
 });

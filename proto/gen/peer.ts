@@ -13,6 +13,7 @@ export interface Frame {
   query: MemberQuery | undefined;
   answer: MemberAnswer | undefined;
   lineage: PeerLineage | undefined;
+  wallMs: number;
 }
 
 /** Frame as input to the encoder: omitted fields have their zero value. */
@@ -28,13 +29,14 @@ export interface FrameInit {
   query?: MemberQueryInit | undefined;
   answer?: MemberAnswerInit | undefined;
   lineage?: PeerLineageInit | undefined;
+  wallMs?: number | undefined;
 }
 
 export const Frame: Codec<Frame, FrameInit> = {
   name: 'hexkeep.peer.v1.Frame',
-  fields: { hello: () => Hello, raft: [() => RaftMessage], calls: [() => PeerCall], replies: [() => PeerReply], refused: 'string', heartbeats: ['number'], heartbeatAcks: ['number'], beat: () => Beat, query: () => MemberQuery, answer: () => MemberAnswer, lineage: () => PeerLineage },
+  fields: { hello: () => Hello, raft: [() => RaftMessage], calls: [() => PeerCall], replies: [() => PeerReply], refused: 'string', heartbeats: ['number'], heartbeatAcks: ['number'], beat: () => Beat, query: () => MemberQuery, answer: () => MemberAnswer, lineage: () => PeerLineage, wallMs: 'number' },
   empty(): Frame {
-    return { hello: undefined, raft: [], calls: [], replies: [], refused: '', heartbeats: [], heartbeatAcks: [], beat: undefined, query: undefined, answer: undefined, lineage: undefined };
+    return { hello: undefined, raft: [], calls: [], replies: [], refused: '', heartbeats: [], heartbeatAcks: [], beat: undefined, query: undefined, answer: undefined, lineage: undefined, wallMs: 0 };
   },
   encodeTo(m: FrameInit, w: Writer): Writer {
     if (m.hello !== undefined) Hello.encodeTo(m.hello, w.uint32(10).fork()).ldelim();
@@ -56,6 +58,7 @@ export const Frame: Codec<Frame, FrameInit> = {
     if (m.query !== undefined) MemberQuery.encodeTo(m.query, w.uint32(74).fork()).ldelim();
     if (m.answer !== undefined) MemberAnswer.encodeTo(m.answer, w.uint32(82).fork()).ldelim();
     if (m.lineage !== undefined) PeerLineage.encodeTo(m.lineage, w.uint32(90).fork()).ldelim();
+    if (m.wallMs !== undefined && m.wallMs !== 0) writeNumber(w.uint32(96), m.wallMs);
     return w;
   },
   encode(m: FrameInit): Uint8Array {
@@ -113,8 +116,11 @@ export const Frame: Codec<Frame, FrameInit> = {
         case 90:
           m.lineage = PeerLineage.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 96:
+          m.wallMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Frame');

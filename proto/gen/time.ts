@@ -351,6 +351,67 @@ export const TimeSample: Codec<TimeSample, TimeSampleInit> = {
   },
 };
 
+export interface RecordTime {
+  revision: number;
+  earliestMs: number;
+  latestMs: number;
+  keepsLater: boolean;
+}
+
+/** RecordTime as input to the encoder: omitted fields have their zero value. */
+export interface RecordTimeInit {
+  revision?: number | undefined;
+  earliestMs?: number | undefined;
+  latestMs?: number | undefined;
+  keepsLater?: boolean | undefined;
+}
+
+export const RecordTime: Codec<RecordTime, RecordTimeInit> = {
+  name: 'hexkeep.time.v1.RecordTime',
+  fields: { revision: 'number', earliestMs: 'number', latestMs: 'number', keepsLater: 'bool' },
+  empty(): RecordTime {
+    return { revision: 0, earliestMs: 0, latestMs: 0, keepsLater: false };
+  },
+  encodeTo(m: RecordTimeInit, w: Writer): Writer {
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
+    if (m.earliestMs !== undefined && m.earliestMs !== 0) writeNumber(w.uint32(16), m.earliestMs);
+    if (m.latestMs !== undefined && m.latestMs !== 0) writeNumber(w.uint32(24), m.latestMs);
+    if (m.keepsLater === true) w.uint32(32).bool(m.keepsLater);
+    return w;
+  },
+  encode(m: RecordTimeInit): Uint8Array {
+    return encodeMessage(m, RecordTime.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecordTime {
+    return RecordTime.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecordTime {
+    if (end > r.len) throw new RangeError('truncated hexkeep.time.v1.RecordTime');
+    const m = RecordTime.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.revision = readUint64(r);
+          break;
+        case 16:
+          m.earliestMs = readUint64(r);
+          break;
+        case 24:
+          m.latestMs = readUint64(r);
+          break;
+        case 32:
+          m.keepsLater = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.time.v1.RecordTime');
+    return m;
+  },
+};
+
 export interface TimeSamples {
   samples: TimeSample[];
 }

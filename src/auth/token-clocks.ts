@@ -20,8 +20,8 @@ export class WallReports {
     this.#ageMsMax = ageMsMax;
   }
 
-  add(member: NodeId, wallMs: number): void {
-    this.#reports.set(member, { wallMs, atMs: this.#clock.monotonicMs() });
+  add(member: NodeId, wallMs: number, atMs = this.#clock.monotonicMs()): void {
+    this.#reports.set(member, { wallMs, atMs });
   }
 
   /**

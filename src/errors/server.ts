@@ -334,6 +334,11 @@ export const errors = {
     Code.unknown,
     'auth: token signing attempted with verify-only key: give --auth-token a priv-key',
   ),
+  ambiguousTime: (revisions: readonly number[]): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `hexkeep: the time is ambiguous, because a clock was set back: choose revision ${revisions.join(' or ')}`,
+    ),
   invalidLimit: (reason: string): RpcError => new RpcError(Code.invalidArgument, `hexkeep: ${reason}`),
   placementRejected: (code: Code, reason: string): RpcError => new RpcError(code, `hexkeep: ${reason}`),
   routingChangeRejected: (code: Code, reason: string): RpcError => new RpcError(code, `hexkeep: ${reason}`),

@@ -43,6 +43,14 @@ describe('periodic auto-compaction', () => {
     expect(node.store.compactRevision).toBe(21);
   });
 
+  it('ignores the wall clock', async () => {
+    const { node, minutes } = await start({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
+    await minutes(3);
+    node.services.runtime.clock.wallMs = () => 1e12;
+    await minutes(7);
+    expect(node.store.compactRevision).toBeLessThanOrEqual(1);
+  });
+
   it('runs once an hour if the retention period is longer', async () => {
     const { node, minutes } = await start({ mode: 'periodic', retentionMs: 180 * MINUTE_MS });
     await minutes(181);

@@ -16,12 +16,15 @@ import type { Runtime } from '../runtime/ports.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';
 import type { WatchHub } from '../watch/hub.js';
+import type { CheckedClock } from './time/checked-clock.js';
 
 export interface NodeServices {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly config: NodeConfig;
   readonly runtime: Runtime;
+  /** The wall clock for times that are stored. */
+  readonly checkedClock: CheckedClock;
   readonly router: Router;
   readonly jobs: Jobs;
   readonly rerouting: Pick<Rerouting, 'run'>;

@@ -4,6 +4,7 @@ import { Auth } from '../auth/auth.js';
 import { minTtlSeconds, type NodeConfig, upgradeFinishAfterMs } from '../config.js';
 import type { DataDirectory } from '../data-directory/data-directory.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { CheckedClock } from '../kv/time/checked-clock.js';
 import { startTimeRecorder } from '../kv/time/recorder.js';
 import { createKeyMover } from '../lease/key-mover.js';
 import { createLessor } from '../lease/lessor.js';
@@ -141,6 +142,11 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     memberId: self,
     config,
     runtime,
+    checkedClock: new CheckedClock(runtime, {
+      self,
+      voters: () => system.store.confState.voters,
+      reportOf: (id) => host.peer(id)?.wall,
+    }),
     router,
     jobs,
     rerouting: new Rerouting(router, runtime),

@@ -11,7 +11,7 @@ export function addBackupMetrics(sources: Sources, stats: BackupStats, clock: Cl
   sources.gauge(
     'hexkeep_backup_lag_seconds',
     'Time since the last moment that the backup is known to cover; 0 if this process is not active.',
-    () => (stats.isActive ? Math.max(0, clock.wallMs() - stats.coveredMs) / 1_000 : 0),
+    () => stats.lagMs(clock) / 1_000,
   );
   sources.gauge('hexkeep_backup_revision', 'The newest revision that this process has stored.', () => stats.revision);
   sources.gauges(

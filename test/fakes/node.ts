@@ -9,6 +9,7 @@ import type { NodeConfig } from '../../src/config.js';
 import { errors } from '../../src/errors.js';
 import { features } from '../../src/features.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
+import { CheckedClock } from '../../src/kv/time/checked-clock.js';
 import type { Lessor } from '../../src/lease/lessor.js';
 import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../src/multiraft/group-handle.js';
 import { ClosedRevisionTracker } from '../../src/multiraft/replica/closed-revision.js';
@@ -122,6 +123,11 @@ export class FakeNode {
     const router = createRouter([this.group]);
     const jobs = testJobs(this.group, this.host.runtime);
     this.services = {
+      checkedClock: new CheckedClock(this.host.runtime, {
+        self: MEMBER,
+        voters: () => [MEMBER],
+        reportOf: () => undefined,
+      }),
       clusterId: CLUSTER,
       memberId: MEMBER,
       config,

@@ -16,6 +16,7 @@ import { VERSION } from '../../version.js';
 import { cut, type Moment } from '../cluster-snapshot.js';
 import { headTablesOf, routingOf } from '../head-tables.js';
 import { partsOf } from '../partition-sources.js';
+import { isStepBack } from '../repository/log-times.js';
 import { BATCH_SPAN_MS, EventQueue } from './event-queue.js';
 import { type LeaseDelta, LeaseFollower } from './lease-follower.js';
 import { readLeaseChanges } from './lease-journal.js';
@@ -23,7 +24,7 @@ import type { ChangeSource, SourceStatus } from './source.js';
 
 type Services = Pick<
   NodeServices,
-  'clusterId' | 'memberId' | 'router' | 'rerouting' | 'revisions' | 'runtime' | 'config' | 'watch'
+  'clusterId' | 'memberId' | 'router' | 'rerouting' | 'revisions' | 'runtime' | 'checkedClock' | 'config' | 'watch'
 >;
 
 type Tables = Pick<ChangeBatch, 'users' | 'limits' | 'routing'>;
@@ -80,7 +81,7 @@ async function* base(services: Services, signal: AbortSignal): AsyncGenerator<Sn
  * skips the batches below that revision, with any table in them.
  */
 async function withCluster(services: Services, head: SnapshotHead): Promise<SnapshotHead> {
-  const { clusterId, memberId, router, runtime } = services;
+  const { clusterId, memberId, router, checkedClock } = services;
   await router.system.readIndex();
   return {
     ...head,
@@ -90,7 +91,7 @@ async function withCluster(services: Services, head: SnapshotHead): Promise<Snap
     grows: router.routes.view.table.leaseHomes > 0,
     serverVersion: VERSION,
     ...headTablesOf(router.system.store),
-    timeMs: Math.ceil(runtime.clock.wallMs()),
+    timeMs: Math.ceil(checkedClock.wallMs()),
   };
 }
 
@@ -129,7 +130,7 @@ class Follower {
   }
 
   async *batches(): AsyncGenerator<ChangeBatch, void, void> {
-    const { watch, runtime, router } = this.#services;
+    const { watch, runtime, router, checkedClock: clock } = this.#services;
     const signal = this.#signal;
     let queue: EventQueue | undefined;
     const close = (): void => queue?.close();
@@ -140,7 +141,7 @@ class Follower {
         const round = await this.#retrying(() => this.#readRound());
         if (signal.aborted) return;
         if (queue === undefined && round.revision < this.#revision) throw errors.futureRevision();
-        queue ??= new EventQueue(watch, runtime, router.system.store.times, this.#revision);
+        queue ??= new EventQueue(watch, { clock, timers: runtime.timers }, router.system.store.times, this.#revision);
         yield* this.#send(round, previous, queue);
         previous = round.leases;
         await sleep(runtime.timers, ROUND_PAUSE_MS);
@@ -164,7 +165,7 @@ class Follower {
   }
 
   async #readRound(): Promise<Round> {
-    const { router, runtime } = this.#services;
+    const { router, checkedClock } = this.#services;
     await router.system.readIndex();
     const { users, limits: named } = router.system.store;
     const routing = routingOf(router.system.store);
@@ -176,7 +177,7 @@ class Follower {
       routing: versions.rules === sent.rules ? undefined : routing,
     };
     const { revision } = await newest(this.#services);
-    const timeMs = runtime.clock.wallMs();
+    const timeMs = checkedClock.wallMs();
     // A partition is in use before it gets its first lease, so this includes the homes of all keys up to `revision`.
     for (const group of router.inUse) {
       if (!this.#homes.has(group)) this.#leases.add((request) => readLeaseChanges(group, request));
@@ -190,6 +191,8 @@ class Follower {
   async *#send(round: Round, previous: LeaseDelta, queue: EventQueue): AsyncGenerator<ChangeBatch, void, void> {
     const { clock } = this.#services.runtime;
     const upTo = Math.max(round.revision, this.#revision);
+    // Times do not decrease, unless the clock was set back.
+    if (isStepBack(this.#timeMs, round.timeMs)) this.#timeMs = 0;
     let leases = [...round.leases.granted.values()];
     for (;;) {
       const deadlineMs = clock.monotonicMs() + UNAVAILABLE_MS_MAX;

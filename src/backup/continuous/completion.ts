@@ -31,13 +31,13 @@ export async function completeBackup(stopping: Stopping): Promise<void> {
   const stop = new AbortController();
   const { signal } = stop;
   // Leases, users and rules have no revisions, so a writer also waits for a round that begins after now.
-  const sinceMs = clock.wallMs() + POLL_MS;
+  const sinceMs = clock.monotonicMs() + POLL_MS;
   let restorable = 0;
   const wait = async (): Promise<void> => {
     const history = await repository.currentHistory(wanted(), signal);
     for (let quorumMs = clock.monotonicMs(); !signal.aborted; await sleep(timers, POLL_MS, signal)) {
       restorable = (await repository.catalog(history, signal)).ranges.at(-1)?.end.revision ?? 0;
-      const isCopying = stats.isActive && stats.coveredMs < sinceMs && hasQuorum();
+      const isCopying = stats.isActive && stats.coveredAtMs < sinceMs && hasQuorum();
       if (restorable >= wanted().revision && !isCopying) return;
       if (hasQuorum()) quorumMs = clock.monotonicMs();
       else if (clock.monotonicMs() - quorumMs >= LAST_UPLOAD_MS) throw errors.noLeader();

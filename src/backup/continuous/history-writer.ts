@@ -7,11 +7,13 @@ import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
 import { checkTrail, DivergenceError, Trail, wentBack } from '../changes/trail.js';
 import { type Catalog, expired } from '../repository/catalog.js';
+import { agesIn } from '../repository/log-times.js';
 import { compareRuns, epochOf, NO_RUN, type Run, type Segment, timelineOf } from '../repository/names.js';
 import { readTrails } from '../repository/stored-trails.js';
 import { copyFull } from './full-snapshot.js';
 import { type LogTarget, LogWriter } from './log-writer.js';
 import { merge, mergeGroups } from './merge.js';
+import { hasGrown, type Progress, progressOf } from './progress.js';
 import { scoped } from './scoped.js';
 import { BACKOFF, type BackupSchedule, type BackupTask, backupLimits } from './settings.js';
 
@@ -22,10 +24,6 @@ export interface HistoryOptions extends LogTarget, BackupSchedule {
 
 /** Why a writer stopped: it was told to, a newer writer is active, or the source is now another cluster or timeline. */
 export type Ending = 'stopped' | 'superseded' | 'other history';
-
-/** The end of what `segments` hold. It changes as long as a writer appends to them, but not by merging or retention. */
-export const progressOf = (segments: readonly Segment[]): number =>
-  segments.reduce((latestMs, { toMs }) => Math.max(latestMs, toMs), 0);
 
 export class BackupWriter {
   readonly #options: HistoryOptions;
@@ -48,7 +46,7 @@ export class BackupWriter {
   /** Counts the reasons to distrust the log. A full snapshot is due until one has begun after the last. */
   #doubts = 0;
   #doubtsBeforeFull = 0;
-  #rivalProgress = 0;
+  #rivalProgress: Progress = new Map();
   #nextSweepMs = 0;
 
   /** The writer stops when `scope` aborts, and aborts it when it stops by itself. */
@@ -114,7 +112,9 @@ export class BackupWriter {
     if (tail !== undefined) {
       await this.#checkKey(tail, signal);
       stats.revision = tail.revision;
-      stats.coveredMs = tail.toMs;
+      // The previous writer's lag is known only from wall clocks, which may raise this writer's but never lower it.
+      const coveredAtMs = runtime.clock.monotonicMs() - (runtime.clock.wallMs() - tail.toMs);
+      if (this.#log === undefined) stats.coveredAtMs = Math.min(stats.coveredAtMs, coveredAtMs);
     }
     await this.#checkTimeline(catalog, signal);
     const id = `${lastEpochOf(catalog) + 1}.${runtime.random.uint64().toString(16)}`;
@@ -124,7 +124,7 @@ export class BackupWriter {
     if (!canResume) this.#trail = new Trail(after);
     const log = new LogWriter(this.#options, run, after, scope);
     this.#log = log;
-    this.#rivalProgress = 0;
+    this.#rivalProgress = new Map();
     let revision = after;
     try {
       let isFirst = true;
@@ -210,7 +210,9 @@ export class BackupWriter {
     const isDue =
       newest?.to !== log.length ||
       this.#doubts > this.#doubtsBeforeFull ||
-      runtime.clock.wallMs() - stats.lastFullMs >= fullIntervalMs;
+      // The first covers an outage, and the second a snapshot from a clock that was ahead.
+      (this.#log?.timeMs ?? 0) - stats.lastFullMs >= fullIntervalMs ||
+      agesIn(log)(newest.from, stats.lastFullMs) >= fullIntervalMs;
     if (!isDue || this.#log === undefined || this.#full !== undefined) return;
     if (runtime.clock.monotonicMs() >= this.#nextFullAttemptMs) this.#startFull(this.#log.run.id, this.#log.nextSeq);
   }
@@ -268,10 +270,8 @@ export class BackupWriter {
     // Without a run, the target has not been checked to belong to this cluster and this key.
     if (this.#log === undefined) return;
     if (this.#isSuperseded(catalog, this.#log.run)) return this.#end('superseded');
-    const nowMs = runtime.clock.wallMs();
-    // A clock that is wrong on this machine alone must not expire the backup, so the log's own time counts too.
-    const cutoffMs = Math.min(nowMs, progressOf(catalog.segments)) - retentionMs;
-    const old = new Set([...(retentionMs === 0 ? [] : expired(catalog, cutoffMs)), ...catalog.merged].map(keyOf));
+    const { timeMs } = this.#log;
+    const old = new Set([...(retentionMs === 0 ? [] : expired(catalog, retentionMs)), ...catalog.merged].map(keyOf));
     await this.#remove(old, signal);
     this.#startFullIfDue(catalog, fullsWritten);
     const isUsable = (key: string): boolean => !old.has(key) && !this.#damaged.has(`${store.location}/${key}`);
@@ -280,7 +280,11 @@ export class BackupWriter {
     }
     if (runtime.clock.monotonicMs() < this.#nextSweepMs) return;
     this.#nextSweepMs = runtime.clock.monotonicMs() + backupLimits.unfinishedMsMax;
-    await store.removeUnfinished(`${history}/`, nowMs - backupLimits.unfinishedMsMax, signal);
+    await store.removeUnfinished(
+      `${history}/`,
+      Math.min(timeMs, runtime.clock.wallMs()) - backupLimits.unfinishedMsMax,
+      signal,
+    );
   }
 
   /** Credentials that may not delete are a usual protection of a backup, so a failure ends only the removals. */
@@ -297,7 +301,7 @@ export class BackupWriter {
   #isSuperseded({ segments }: Catalog, own: Run): boolean {
     const before = this.#rivalProgress;
     this.#rivalProgress = progressOf(segments.filter(({ run }) => compareRuns(run.id, own.id) > 0));
-    return before > 0 && this.#rivalProgress > before;
+    return before.size > 0 && hasGrown(before, this.#rivalProgress);
   }
 }
 

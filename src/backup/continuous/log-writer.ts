@@ -2,6 +2,7 @@
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import type { Timer } from '../../runtime/ports.js';
+import { isStepBack } from '../repository/log-times.js';
 import type { Run, SegmentName } from '../repository/names.js';
 import type { Repository } from '../repository/repository.js';
 import { type BackupRuntime, type BackupStats, backupLimits } from './settings.js';
@@ -27,8 +28,10 @@ export class LogWriter {
   #nextSeq: number;
   #revision: number;
   #pending: { name: SegmentName; readonly batches: Uint8Array[]; bytes: number } | undefined;
-  /** The time of the last batch with which the stream had caught up with its source. */
-  #caughtUpMs = 0;
+  /** When the stream had last caught up with its source, on the monotonic clock. */
+  #caughtUpAtMs: number | undefined;
+  /** The source's time in the last batch. */
+  timeMs = 0;
   #uploads: Promise<void> = Promise.resolve();
   #unfinishedUploads = 0;
   #timer: Timer | undefined;
@@ -55,10 +58,13 @@ export class LogWriter {
       throw new Error(`the source sent revisions ${after} to ${revision} after revision ${this.#revision}`);
     }
     const { runtime, stats } = this.#target;
-    if (revision >= batch.sourceRevision) this.#caughtUpMs = timeMs;
+    // The names must show where the clock was set back, so a segment ends there.
+    if (this.#pending !== undefined && isStepBack(this.timeMs, timeMs)) await this.flush();
+    this.timeMs = timeMs;
+    if (revision >= batch.sourceRevision) this.#caughtUpAtMs = runtime.clock.monotonicMs();
     if (isEmpty(batch) && runtime.clock.monotonicMs() - this.#flushedMs < backupLimits.heartbeatMs) {
       if (this.#pending === undefined && this.#unfinishedUploads === 0)
-        stats.coveredMs = this.#caughtUpMs || stats.coveredMs;
+        stats.coveredAtMs = this.#caughtUpAtMs ?? stats.coveredAtMs;
       return;
     }
     const seq = this.#nextSeq++;
@@ -100,12 +106,12 @@ export class LogWriter {
     const { signal } = this.#scope;
     if (this.#pending === undefined || signal.aborted) return;
     const { name, batches } = this.#pending;
-    const caughtUpMs = this.#caughtUpMs;
+    const caughtUpAtMs = this.#caughtUpAtMs;
     this.#pending = undefined;
     this.#flushedMs = runtime.clock.monotonicMs();
     await repository.writeSegment(history, name, batches, signal);
     stats.revision = name.revision;
-    stats.coveredMs = caughtUpMs || stats.coveredMs;
+    stats.coveredAtMs = caughtUpAtMs ?? stats.coveredAtMs;
     stats.lastWriteMs = runtime.clock.wallMs();
   }
 }

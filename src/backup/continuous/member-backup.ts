@@ -28,7 +28,9 @@ export class MemberBackup {
     this.#services = services;
     this.#isConnected = isConnected;
     this.#repository = settings.repository;
-    this.#runner = new BackupRunner({ ...settings, source: memberSource(services), runtime: services.runtime });
+    const { timers, random, logger } = services.runtime;
+    const runtime = { clock: services.checkedClock, timers, random, logger };
+    this.#runner = new BackupRunner({ ...settings, source: memberSource(services), runtime });
     this.stats = this.#runner.stats;
   }
 

@@ -1,6 +1,7 @@
 // Merges the small segments of the change log, first by minute and later by hour, so that listings stay short.
 
 import type { Catalog, Slice } from '../repository/catalog.js';
+import { isStepBack } from '../repository/log-times.js';
 import type { Repository } from '../repository/repository.js';
 import { readLog } from '../repository/restore-point.js';
 import { backupLimits } from './settings.js';
@@ -23,7 +24,9 @@ export function mergeGroups({ log }: Catalog, isUsable: (key: string) => boolean
     if (period === undefined || from !== segment.first || to !== segment.last || !isUsable(segment.key)) continue;
     const id = `${segment.run.id} ${period}`;
     const group = groups.at(-1);
-    const isAdjacent = group?.id === id && group.slices.at(-1)?.to === from - 1;
+    const last = group?.slices.at(-1);
+    // The names must still show where a clock was set back.
+    const isAdjacent = group?.id === id && last?.to === from - 1 && !isStepBack(last.segment.toMs, segment.fromMs);
     if (isAdjacent && group.bytes + segment.bytes <= backupLimits.mergedBytesMax) {
       group.slices.push(slice);
       group.bytes += segment.bytes;

@@ -83,17 +83,17 @@ function scene(writeMs = 200, seed = 1) {
   const full = (operation: string): void => {
     if (operation === 'put') throw new StoreError('no space left');
   };
-  return { world, runtime, values, cluster, store, repository, start, catalog, restore, nowMs, full };
+  return { world, machine, runtime, values, cluster, store, repository, start, catalog, restore, nowMs, full };
 }
 
 describe('the backup runner', () => {
   it('stays less than a second behind, also while a full snapshot is written', async () => {
-    const { world, cluster, start, restore, nowMs } = scene(100);
+    const { world, runtime, cluster, start, restore } = scene(100);
     cluster.baseMs = 5_000;
     const { stats } = start();
     for (let i = 0; i < 40; i++) {
       await world.advance(110);
-      expect(nowMs() - stats.coveredMs).toBeLessThan(1_000);
+      expect(stats.lagMs(runtime.clock)).toBeLessThan(1_000);
     }
     await expect(restore({})).rejects.toThrow('no full snapshot yet');
     await world.advance(2_000);
@@ -101,23 +101,23 @@ describe('the backup runner', () => {
   });
 
   it('writes only heartbeats for an idle cluster', async () => {
-    const { world, cluster, start, catalog, nowMs } = scene();
+    const { world, runtime, cluster, start, catalog } = scene();
     cluster.isIdle = true;
     const { stats } = start();
     await world.advance(25_000);
     expect((await catalog()).segments.length).toBeLessThan(5);
-    expect(nowMs() - stats.coveredMs).toBeLessThan(1_000);
+    expect(stats.lagMs(runtime.clock)).toBeLessThan(1_000);
   });
 
   it('backs off from a full target, shows its lag, and resumes without a gap or a new snapshot', async () => {
-    const { world, store, start, catalog, restore, nowMs, full } = scene();
+    const { world, runtime, store, start, catalog, restore, full } = scene();
     const { stats } = start();
     await world.advance(5_000);
     store.before = full;
     await world.advance(2 * MINUTE);
     expect(stats.failures.log).toBeGreaterThan(3);
     expect(stats.failures.log).toBeLessThan(12);
-    expect(nowMs() - stats.coveredMs).toBeGreaterThan(2 * MINUTE - 1_000);
+    expect(stats.lagMs(runtime.clock)).toBeGreaterThan(2 * MINUTE - 1_000);
     store.before = () => {};
     await world.advance(MINUTE);
     expect(await catalog()).toMatchObject({ gaps: [], ranges: [expect.anything()] });
@@ -307,4 +307,70 @@ describe('the backup runner', () => {
       await world.wait(Promise.all(writers.map(({ ended }) => ended)), MINUTE);
     },
   );
+});
+
+describe('a backup whose clock steps', () => {
+  const DAY = 24 * HOUR;
+  function stepping() {
+    const all = scene(10_000);
+    all.world.epochMs = 1_000 * DAY;
+    const runFor = async (ms: number, offsetMs: number): Promise<{ timeMs: number; revision: number }> => {
+      all.machine.clock.wallOffsetMs = offsetMs;
+      await all.world.advance(ms);
+      return { timeMs: all.nowMs(), revision: all.cluster.revision };
+    };
+    return { ...all, runFor };
+  }
+
+  it.each([30 * DAY, -30 * DAY])('keeps its retention and its schedule (%i ms)', async (offsetMs) => {
+    const { start, runFor, catalog, restore, cluster } = stepping();
+    await runFor(0, offsetMs);
+    start({ fullIntervalMs: 10 * MINUTE, retentionMs: 30 * MINUTE });
+    for (const each of [offsetMs, 0, offsetMs, 0]) await runFor(5 * MINUTE, each);
+    await restore({ revision: 2 });
+    await runFor(HOUR, 0);
+    const { ranges, gaps } = await catalog();
+    expect([ranges.length >= 3 && ranges.length <= 5, gaps]).toEqual([true, []]);
+    await restore({ revision: cluster.revision - 180 });
+    await expect(restore({ revision: cluster.revision - 270 })).rejects.toThrow('the backup begins at');
+  });
+
+  it('restores the times around a clock that was a day ahead, and refuses those in between', async () => {
+    const { start, runFor, restore } = stepping();
+    start();
+    const before = await runFor(65_000, 0);
+    const last = await runFor(MINUTE, 0);
+    const during = await runFor(2 * MINUTE, DAY);
+    const ambiguous = `choose revision ${last.revision} or ${during.revision}`;
+    await expect(restore({ timeMs: last.timeMs + MINUTE })).rejects.toThrow(ambiguous);
+    const after = await runFor(2 * MINUTE, 0);
+    const end = await runFor(3 * MINUTE, 0);
+    for (const { timeMs, revision } of [before, after]) expect((await restore({ timeMs })).revision).toBe(revision);
+    await expect(restore({ timeMs: last.timeMs + MINUTE })).rejects.toThrow(ambiguous);
+    await expect(restore({ timeMs: end.timeMs + MINUTE })).rejects.toThrow('the backup ends at');
+    expect((await restore({})).revision).toBe(end.revision);
+  });
+
+  it('names both revisions of a time that has occurred twice', async () => {
+    const { start, runFor, restore } = stepping();
+    start();
+    const first = await runFor(5 * MINUTE + 5_000, 0);
+    await runFor(2 * MINUTE, 0);
+    await runFor(9 * MINUTE, -3 * MINUTE);
+    await expect(restore({ timeMs: first.timeMs })).rejects.toThrow(
+      `choose revision ${first.revision} or ${first.revision + 18}`,
+    );
+  });
+
+  it('shows its lag, and leaves the work to one writer', async () => {
+    const { start, runFor, store, full, runtime } = stepping();
+    const older = start();
+    await runFor(MINUTE, DAY);
+    const newer = start();
+    await runFor(3 * MINUTE, 0);
+    expect([older.stats.isActive, newer.stats.isActive]).toEqual([false, true]);
+    store.before = full;
+    await runFor(MINUTE, -DAY);
+    expect(Math.round(newer.stats.lagMs(runtime.clock) / MINUTE)).toBe(1);
+  });
 });

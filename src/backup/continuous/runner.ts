@@ -5,7 +5,8 @@ import { type Attempt, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
 import type { Repository } from '../repository/repository.js';
-import { BackupWriter, progressOf } from './history-writer.js';
+import { BackupWriter } from './history-writer.js';
+import { hasGrown, type Progress, progressOf } from './progress.js';
 import { scoped } from './scoped.js';
 import {
   BACKOFF,
@@ -70,7 +71,7 @@ export class BackupRunner {
 
   /** The lag counts from now until the target has been read, so that it also grows if the target is never reached. */
   #activate(): void {
-    if (!this.stats.isActive) this.stats.coveredMs = this.#options.runtime.clock.wallMs();
+    if (!this.stats.isActive) this.stats.coveredAtMs = this.#options.runtime.clock.monotonicMs();
     this.stats.isActive = true;
   }
 
@@ -94,11 +95,11 @@ export class BackupRunner {
   /** Resolves when the log has not grown for a round, in which an active writer stores several heartbeats. */
   async #untilIdle(history: string, signal: AbortSignal): Promise<void> {
     const { repository, runtime } = this.#options;
-    const progress = async (): Promise<number> => progressOf((await repository.catalog(history, signal)).segments);
+    const progress = async (): Promise<Progress> => progressOf((await repository.catalog(history, signal)).segments);
     for (let before = await progress(); ; ) {
       await sleep(runtime.timers, backupLimits.roundMs, signal);
       const now = await progress();
-      if (now === before) return;
+      if (!hasGrown(before, now)) return;
       before = now;
     }
   }

@@ -1,6 +1,6 @@
 // The defaults and limits of a continuous backup, and the state that it reports.
 
-import type { Runtime } from '../../runtime/ports.js';
+import type { Clock, Runtime } from '../../runtime/ports.js';
 
 const MiB = 1024 * 1024;
 const HOUR_MS = 3_600_000;
@@ -42,13 +42,13 @@ export type BackupRuntime = Pick<Runtime, 'clock' | 'timers' | 'random' | 'logge
 
 export type BackupTask = 'log' | 'full' | 'maintenance';
 
-/** Times are on the wall clock, and 0 means never. */
 export class BackupStats {
   /** False while another writer does the work. */
   isActive = false;
-  /** The stored log has every change up to this revision and this time. */
+  /** The stored log has every change up to this revision, and up to this time on the monotonic clock. */
   revision = 0;
-  coveredMs = 0;
+  coveredAtMs = 0;
+  /** On the wall clock; 0 means never. */
   lastWriteMs = 0;
   /** The time of the newest full snapshot in the target. */
   lastFullMs = 0;
@@ -56,4 +56,9 @@ export class BackupStats {
   /** How often the cluster was found to have gone back, which starts a new history. */
   divergences = 0;
   readonly failures: Record<BackupTask, number> = { log: 0, full: 0, maintenance: 0 };
+
+  /** 0 while another writer does the work. */
+  lagMs(clock: Clock): number {
+    return this.isActive ? Math.max(0, clock.monotonicMs() - this.coveredAtMs) : 0;
+  }
 }

@@ -73,7 +73,7 @@ describe('the catalog', () => {
     const later = [2, 3, 4, 5].map((seq) => segment(B, seq, seq, 10 * seq + 10, 10 * seq + 20));
     const keys = [...start, ...later, full(B, 3, 45), full(B, 5, 62)];
     const pruned = (cutoffMs: number): Catalog => {
-      const removed = expired(listed(keys), cutoffMs).map(({ key }) => key);
+      const removed = expired(listed(keys), 70_000 - cutoffMs).map(({ key }) => key);
       return listed(keys.filter((key) => !removed.includes(key)));
     };
     expect(rangesOf(pruned(44_999))).toEqual(['10-70', '45-70', '62-70']);

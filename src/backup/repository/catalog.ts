@@ -1,6 +1,7 @@
 // Derives from the listing of one history its change log, its gaps and the ranges that can be restored.
 
 import type { StoredObject } from '../../runtime/object-store.js';
+import { agesIn, isStepBack } from './log-times.js';
 import { compareRuns, epochOf, type Full, parseDiverged, parseFull, parseSegment, type Segment } from './names.js';
 
 /** The batches `from` to `to` of a segment. Its other batches are read from another segment, or were superseded. */
@@ -71,7 +72,9 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
   const areApart: AreApart = (a, b) => epochOf(a) > lastEpoch !== epochOf(b) > lastEpoch;
   const gaps = log.flatMap((slice, i) => gapBetween(log[i - 1], slice, areApart) ?? []);
   const fulls = objects.flatMap((object) => parseFull(object) ?? []);
-  fulls.sort((a, b) => a.revision - b.revision || a.timeMs - b.timeMs || compareRuns(a.runId, b.runId));
+  fulls.sort(
+    (a, b) => a.revision - b.revision || a.seq - b.seq || a.timeMs - b.timeMs || compareRuns(a.runId, b.runId),
+  );
   const ranges = fulls.map((full) => rangeOf(full, log, areApart));
   const [[oldest], [first]] = [ranges, log];
   // No slice precedes a gap directly after the oldest snapshot.
@@ -88,7 +91,13 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
  */
 function logOf(runs: ReadonlyMap<string, readonly Segment[]>): Slice[] {
   const tails = [...runs.values()].map((run) => run.at(-1) as Segment);
-  tails.sort((a, b) => b.revision - a.revision || b.toMs - a.toMs || compareRuns(b.run.id, a.run.id));
+  // A run that another has continued from its end has stopped, even if a wrong clock gave it later times.
+  const starts = new Set(tails.map(({ run }) => `${run.parent} ${run.start}`));
+  const hasStopped = ({ run, last }: Segment): number => Number(starts.has(`${run.id} ${last + 1}`));
+  tails.sort(
+    (a, b) =>
+      b.revision - a.revision || hasStopped(a) - hasStopped(b) || b.toMs - a.toMs || compareRuns(b.run.id, a.run.id),
+  );
   const parts: Slice[][] = [];
   let end = Number.POSITIVE_INFINITY;
   for (let run = tails[0]?.run; run !== undefined; ) {
@@ -139,9 +148,11 @@ function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Range {
     next = slice.to + 1;
     // The log may lag behind the snapshot, which then includes its first slices.
     if (slice.segment.revision >= full.revision) {
+      const { revision, fromMs, toMs } = slice.segment;
+      const isSetBack = to > from && isStepBack((log[to - 1] as Slice).segment.toMs, fromMs);
       end = {
-        revision: Math.max(end.revision, slice.segment.revision),
-        timeMs: Math.max(end.timeMs, slice.segment.toMs),
+        revision: Math.max(end.revision, revision),
+        timeMs: isSetBack ? toMs : Math.max(end.timeMs, toMs),
       };
     } else if (from === to) from++;
   }
@@ -149,19 +160,18 @@ function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Range {
 }
 
 /**
- * Returns the objects that no point since `cutoffMs` needs, in the order in which they can be removed. The newest full
- * snapshot and the end of the log are always kept.
+ * Returns the objects that no point in the last `retentionMs` of the log needs, in the order in which they can be
+ * removed. The newest full snapshot and the end of the log are always kept.
  */
-export function expired({ ranges, log, segments }: Catalog, cutoffMs: number): StoredObject[] {
-  const firstRecent = ranges.findIndex(({ full }) => full.timeMs > cutoffMs);
-  const count = Math.max(0, (firstRecent < 0 ? ranges.length : firstRecent) - 1);
-  const kept = ranges.slice(count);
-  const oldest = kept[0]?.full;
-  if (oldest === undefined) return [];
+export function expired({ ranges, log, segments }: Catalog, retentionMs: number): StoredObject[] {
+  const ageOf = agesIn(log);
+  const firstRecent = ranges.findIndex(({ from, full }) => ageOf(from, full.timeMs) < retentionMs);
+  const count = (firstRecent < 0 ? ranges.length : firstRecent) - 1;
+  if (count < 0) return [];
   // Keep one slice more than is needed, because it shows that nothing is missing before the next one.
-  const firstKept = Math.max(0, Math.min(...kept.map(({ from }) => from)) - 1);
+  const firstKept = Math.max(0, Math.min(...ranges.slice(count).map(({ from }) => from)) - 1);
   const needed = new Set(log.slice(firstKept).map(({ segment }) => segment));
-  const isOld = ({ toMs, revision }: Segment): boolean =>
-    toMs < Math.min(cutoffMs, oldest.timeMs) && revision <= oldest.revision;
+  // A superseded run goes too, or it would be taken for the parent of the oldest run that is left.
+  const isOld = ({ first }: Segment): boolean => first < (log[firstKept]?.from ?? 0);
   return [...ranges.slice(0, count).map(({ full }) => full), ...segments.filter((s) => !needed.has(s) && isOld(s))];
 }

@@ -8,6 +8,7 @@ import type { SnapshotSource } from '../snapshot-source.js';
 import { type Catalog, endOf, type Point, type Range, type Slice } from './catalog.js';
 import { fullId } from './names.js';
 import type { Repository } from './repository.js';
+import { type Place, placeAmongSteps } from './time-place.js';
 
 /** Without `revision` and `timeMs`, it selects the end of the backup, which must not lie behind a gap. */
 export interface BackupTarget {
@@ -41,14 +42,44 @@ export async function openBackup(
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
   const catalog = chooseHistory(repository.store.location, await repository.catalogs(signal), target.history);
-  const range = chooseRange(catalog, target);
-  const slices = catalog.log.slice(range.from, range.to);
-  async function* batches(): AsyncGenerator<ChangeBatch> {
-    for await (const batch of readLog(repository, catalog.history, slices, signal)) yield ChangeBatch.decode(batch);
-  }
+  const { history, log } = catalog;
   const { revision, timeMs } = target;
+  const read = async function* (slices: readonly Slice[]): AsyncGenerator<ChangeBatch> {
+    for await (const batch of readLog(repository, history, slices, signal)) yield ChangeBatch.decode(batch);
+  };
+  if (revision === undefined && timeMs !== undefined) {
+    const place = await placeAmongSteps(log, timeMs, read);
+    if (place !== undefined) {
+      const range = rangeAt(catalog, place, timeMs, target.snapshot);
+      const slices = [...log.slice(range.from, place.index), { ...(log[place.index] as Slice), to: place.seq }];
+      const batches = async function* (): AsyncGenerator<ChangeBatch> {
+        for await (const batch of read(slices)) yield { ...batch, timeMs: Math.min(batch.timeMs, timeMs) };
+      };
+      return { source: replay(repository.readFull(range.full, signal), batches, 'latest'), history, range };
+    }
+  }
+  const range = chooseRange(catalog, target);
+  const batches = (): AsyncGenerator<ChangeBatch> => read(log.slice(range.from, range.to));
   const point = revision !== undefined ? { revision } : timeMs !== undefined ? { timeMs } : 'latest';
-  return { source: replay(repository.readFull(range.full, signal), batches, point), history: catalog.history, range };
+  return { source: replay(repository.readFull(range.full, signal), batches, point), history, range };
+}
+
+/** Like `chooseRange`, for a place in a log whose times cannot be compared. */
+function rangeAt(catalog: Catalog, place: Place, timeMs: number, snapshot: string | undefined): Range {
+  const { index, revision, reaches } = place;
+  const found = catalog.ranges.findLast(
+    ({ full, from, to }) =>
+      (snapshot === undefined || fullId(full) === snapshot) &&
+      full.revision <= revision &&
+      (from < index || (from === index && full.timeMs <= timeMs)) &&
+      reaches < to,
+  );
+  if (found !== undefined) return found;
+  const why =
+    reaches < catalog.log.length
+      ? `no full snapshot leads to it without a gap; the last change before it is revision ${revision}`
+      : `the backup ends at ${pointText(endOf(catalog.log[index] as Slice))}`;
+  throw new ConfigError(`${timeText(timeMs)} cannot be restored: ${why}`);
 }
 
 /** Throws ConfigError unless exactly one history matches. */

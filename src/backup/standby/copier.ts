@@ -4,12 +4,13 @@
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
-import { TimeSample } from '../../../proto/gen/time.js';
+import { RecordTime } from '../../../proto/gen/time.js';
 import { SECRET_BYTES } from '../../auth/auth.js';
 import { randomBytes } from '../../auth/passwords.js';
 import { errors } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
+import { isRecordedAsStep } from '../../kv/time/recorder.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
@@ -116,12 +117,15 @@ export class Copier {
 
   /** Records by when the source had reached a revision, at most once per second of the source's clock. */
   #recordTime({ revision, timeMs }: ChangeBatch): void {
-    const { last } = this.system.store.times;
-    if (revision <= (last?.revision ?? 0)) return;
-    if (timeMs < Math.max(this.#sampledMs, last?.latestMs ?? 0) + SAMPLE_INTERVAL_MS) return;
+    const { store } = this.system;
+    const { last } = store.times;
+    if (timeMs === 0 || Math.abs(timeMs - this.#sampledMs) < SAMPLE_INTERVAL_MS) return;
+    const isNew = revision > (last?.revision ?? 0) && timeMs >= (last?.latestMs ?? 0) + SAMPLE_INTERVAL_MS;
+    if (!isNew && !isRecordedAsStep(store, timeMs)) return;
     this.#sampledMs = timeMs;
+    const sample = { revision, latestMs: timeMs, keepsLater: isEnabled(store, features.steppedTimes) };
     // After a failure the next sample covers these revisions too.
-    proposeTo(this.system, CommandKind.recordTime, TimeSample.encode({ revision, latestMs: timeMs })).catch(() => {});
+    proposeTo(this.system, CommandKind.recordTime, RecordTime.encode(sample)).catch(() => {});
   }
 
   async #toSystem(fields: Partial<ChangeBatch>): Promise<void> {

@@ -52,11 +52,10 @@ export class Follower {
   get lag(): { readonly ms: number; readonly revisions: number } {
     const { clock } = this.#runtime;
     const { revision, standby } = this.copier.partition.store;
-    // A new leader knows only the source's time of the last change, which is an upper bound.
-    const ms =
-      this.#currentAtMs === undefined && standby.timeMs > 0
-        ? clock.wallMs() - standby.timeMs
-        : clock.monotonicMs() - (this.#currentAtMs ?? this.#createdAtMs);
+    const sinceMs = clock.monotonicMs() - (this.#currentAtMs ?? this.#createdAtMs);
+    // A new leader knows only the source's time of the last change, which is an upper bound if their clocks agree.
+    const isNew = this.#currentAtMs === undefined && standby.timeMs > 0;
+    const ms = isNew ? Math.max(sinceMs, clock.wallMs() - standby.timeMs) : sinceMs;
     return { ms: Math.max(0, Math.round(ms)), revisions: Math.max(0, this.sourceRevision - revision) };
   }
 

@@ -1,15 +1,18 @@
 // The system group's leader logs which revision the cluster has reached, once a second while that changes.
 
-import { TimeSample } from '../../../proto/gen/time.js';
-import { features } from '../../features.js';
+import { RecordTime } from '../../../proto/gen/time.js';
+import { features, isEnabled } from '../../features.js';
+import { timeLimits } from '../../limits/time.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { NodeServices } from '../node-services.js';
 
 const SAMPLE_INTERVAL_MS = 1_000;
 /**
- * A leader whose clock is behind the map records nothing, because it would date writes too early. After this long its
- * clock is trusted instead: otherwise one sample from a clock that was years ahead would stop the map for years.
+ * A leader whose clock is behind the map records nothing, because it would date writes too early. Without
+ * `features.steppedTimes`, its clock is trusted after this long: otherwise one sample from a clock that was years ahead
+ * would stop the map for years.
  */
 const BEHIND_MS_MAX = 600_000;
 
@@ -22,9 +25,15 @@ interface Observed {
   behindSinceMs: number | undefined;
 }
 
+/** Whether `timeMs` is so far behind the map that it is recorded as a step, instead of waiting for the clock. */
+export const isRecordedAsStep = (system: MvccStore, timeMs: number): boolean =>
+  isEnabled(system, features.steppedTimes) && (system.times.last?.latestMs ?? 0) - timeMs > timeLimits.ownStepMs;
+
 /** Reads only local state, so that an idle cluster stays quiescent. */
-export function startTimeRecorder(services: Pick<NodeServices, 'router' | 'revisions' | 'runtime' | 'jobs'>): void {
-  const { router, revisions, runtime, jobs } = services;
+export function startTimeRecorder(
+  services: Pick<NodeServices, 'router' | 'revisions' | 'runtime' | 'checkedClock' | 'jobs'>,
+): void {
+  const { router, revisions, runtime, checkedClock, jobs } = services;
   const { clock, logger } = runtime;
   let observed: Observed | undefined;
 
@@ -43,24 +52,30 @@ export function startTimeRecorder(services: Pick<NodeServices, 'router' | 'revis
     if (observed?.term !== term) observed = { term, completeMs: 0, behindSinceMs: undefined };
     // Read the revision before the clock, so that every write up to it began before that time.
     const revision = Math.max(revisions?.known ?? 0, ...router.groups.map((group) => group.store.revision));
-    const nowMs = Math.max(0, Math.ceil(clock.wallMs()));
-    const { last } = router.system.store.times;
-    if (waitsForClock(observed, (last?.latestMs ?? 0) - nowMs)) return;
-    if (revision <= (last?.revision ?? 0)) {
+    const certainMs = checkedClock.certainMs();
+    if (certainMs === undefined) return;
+    const nowMs = Math.max(0, Math.ceil(certainMs));
+    const { store } = router.system;
+    const { last } = store.times;
+    if (isRecordedAsStep(store, nowMs)) observed.completeMs = 0;
+    else if (waitsForClock(observed, (last?.latestMs ?? 0) - nowMs)) return;
+    else if (revision <= (last?.revision ?? 0)) {
       observed.completeMs = nowMs;
       return;
     }
+    const keepsLater = isEnabled(store, features.steppedTimes);
     // After a failure the next sample covers these revisions too.
     await term.log(
       CommandKind.recordTime,
-      TimeSample.encode({ revision, earliestMs: observed.completeMs, latestMs: nowMs }),
+      RecordTime.encode({ revision, earliestMs: observed.completeMs, latestMs: nowMs, keepsLater }),
     );
   };
   jobs.periodic({
     name: 'time-sample',
     intervalMs: SAMPLE_INTERVAL_MS,
     feature: features.timeMap,
-    due: () => true,
+    // Followers read their clocks too, so that a new leader knows for how long a step has lasted.
+    due: () => checkedClock.certainMs() !== undefined,
     run: sample,
   });
 }

@@ -19,10 +19,11 @@ import {
   type RpcError,
   statusOfError,
 } from '../../errors.js';
+import { timeLimits } from '../../limits/time.js';
 import { limits } from '../../limits.js';
 import { PassingMap } from '../../passing-map.js';
 import { type Message, MessageType, type NodeId } from '../../raft/raft-types.js';
-import type { Link } from '../../runtime/ports.js';
+import type { Clock, Link } from '../../runtime/ports.js';
 import { Liveness } from '../quiescence/liveness.js';
 import { fromWire, type GroupMessage, heartbeatAcksOf, heartbeatsOf, payloadBytes, toWire } from './wire.js';
 
@@ -57,12 +58,14 @@ export class Peer {
   readonly liveness: Liveness;
   readonly #self: NodeId;
   readonly #events: PeerEvents;
+  readonly #clock: Clock | undefined;
   #link: Link | undefined;
   #congested = false;
   #raft: RaftMessageInit[] = [];
   #heartbeats: number[] = [];
   #heartbeatAcks: number[] = [];
   #beatDue = false;
+  #wallDueMs = 0;
   #calls: PeerCallInit[] = [];
   #replies: PeerReplyInit[] = [];
   #queuedBytes = 0;
@@ -78,6 +81,8 @@ export class Peer {
   startedMs = 0;
   /** Monotonic time at which the peer's current process first connected. */
   firstSeenMs = 0;
+  /** The peer's last report of its wall clock, and the monotonic time at which that arrived. */
+  wall: { readonly wallMs: number; readonly atMs: number } | undefined;
   /** The peer's release, and the newest cluster version that it supports, when it last connected. */
   release = '';
   clusterVersion = 0;
@@ -97,11 +102,12 @@ export class Peer {
   receivedBytes = 0;
 
   /** Quiescent groups wake after `silentTicksMax` ticks without a node heartbeat that confirms them. */
-  constructor(id: NodeId, self: NodeId, silentTicksMax: number, events: PeerEvents) {
+  constructor(id: NodeId, self: NodeId, silentTicksMax: number, events: PeerEvents, clock?: Clock) {
     this.id = id;
     this.liveness = new Liveness(silentTicksMax);
     this.#self = self;
     this.#events = events;
+    this.#clock = clock;
   }
 
   get up(): boolean {
@@ -234,6 +240,7 @@ export class Peer {
       heartbeats: this.#heartbeats,
       heartbeatAcks: this.#heartbeatAcks,
       beat: this.#takeBeat(),
+      wallMs: this.#takeWallMs(),
     });
     this.#raft = [];
     this.#heartbeats = [];
@@ -256,6 +263,14 @@ export class Peer {
     return this.liveness.beat(leading, leaving, busy, disk);
   }
 
+  /** 0 unless a report of the wall clock is due. */
+  #takeWallMs(): number {
+    const clock = this.#clock;
+    if (clock === undefined || clock.monotonicMs() < this.#wallDueMs) return 0;
+    this.#wallDueMs = clock.monotonicMs() + timeLimits.reportIntervalMs;
+    return Math.max(0, Math.trunc(clock.wallMs()));
+  }
+
   receive(frame: Frame, bytes: number): void {
     this.receivedBytes += bytes;
     for (const wire of frame.raft) {
@@ -274,5 +289,7 @@ export class Peer {
       onResponse(code === 0 ? undefined : decodePeerError(code, error, retryAfterMs), body);
     }
     if (frame.beat !== undefined) this.liveness.heard(frame.beat);
+    if (frame.wallMs > 0 && this.#clock !== undefined)
+      this.wall = { wallMs: frame.wallMs, atMs: this.#clock.monotonicMs() };
   }
 }

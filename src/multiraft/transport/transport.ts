@@ -187,7 +187,7 @@ export class Transport {
     if (target.id === this.#self) return;
     if (!this.#closed) this.#outages.track(target.id, target.addresses);
     if (this.peers.has(target.id)) return;
-    this.peers.set(target.id, new Peer(target.id, this.#self, this.#silentTicksMax, this.#events));
+    this.peers.set(target.id, new Peer(target.id, this.#self, this.#silentTicksMax, this.#events, this.#runtime.clock));
     if (this.#self < target.id) {
       const dialer: Dialer = { target, attempt: 0, timer: undefined };
       this.#dialers.set(target.id, dialer);

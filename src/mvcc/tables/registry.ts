@@ -12,7 +12,7 @@ import {
   type Recovery,
 } from '../../../proto/gen/placement.js';
 import { AlarmAction, AlarmMember, type AlarmRequest, AlarmType, Member } from '../../../proto/gen/rpc.js';
-import { TimeSample } from '../../../proto/gen/time.js';
+import { RecordTime } from '../../../proto/gen/time.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { type Caller, UserChange } from '../../../proto/gen/users.js';
 import { errors } from '../../errors.js';
@@ -202,7 +202,7 @@ export class Registry {
     if (kind === CommandKind.publishMember) this.members.publish(batch, Member.decode(payload));
     else if (kind === CommandKind.changeMember) this.#changeMember(batch, MemberChange.decode(payload));
     else if (kind === CommandKind.place) this.#place(batch, Placement.decode(payload));
-    else if (kind === CommandKind.recordTime) this.times.add(batch, TimeSample.decode(payload));
+    else if (kind === CommandKind.recordTime) this.times.add(batch, RecordTime.decode(payload));
     else if (kind === CommandKind.raiseClusterVersion)
       this.members.raiseClusterVersion(batch, ClusterVersionChange.decode(payload));
     else if (kind === CommandKind.changeUsers)

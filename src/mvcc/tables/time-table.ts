@@ -3,7 +3,7 @@
 // Samples are kept in levels, one record each. Level 0 has the newest and is small, because every sample rewrites it. A
 // full level moves its older half to the next one. From level 1 on, that halves their number.
 
-import { type TimeSample, TimeSamples } from '../../../proto/gen/time.js';
+import { type RecordTime, type TimeSample, TimeSamples } from '../../../proto/gen/time.js';
 import { EMPTY } from '../../../proto/wire.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { metaKey } from '../format/state-records.js';
@@ -16,7 +16,10 @@ const LEVEL_SAMPLES_MAX = 2_048;
 const KEYS = Array.from({ length: LEVELS }, (_, level) => metaKey(`time/${level}`));
 
 export interface TimeTableView {
-  /** Oldest first. Invariant: revisions increase, and each sample's times are at or after the previous sample's. */
+  /**
+   * Oldest first. Invariant: revisions increase and times do not decrease, except where the clock was set back. There
+   * the time decreases, and the revision may stay the same.
+   */
   readonly samples: readonly TimeSample[];
   readonly last: TimeSample | undefined;
 }
@@ -25,7 +28,8 @@ export interface TimeTableView {
 function halve(samples: readonly TimeSample[]): TimeSample[] {
   const kept = [...samples];
   const at = (i: number): TimeSample => kept[i] as TimeSample;
-  const spanMs = (i: number): number => at(i + 1).latestMs - at(i).earliestMs;
+  const spanMs = (i: number): number =>
+    at(i + 1).latestMs < at(i).latestMs ? Number.POSITIVE_INFINITY : at(i + 1).latestMs - at(i).earliestMs;
   while (kept.length > Math.ceil(samples.length / 2)) {
     let best = 0;
     for (let i = 1; i < kept.length - 1; i++) if (spanMs(i) < spanMs(best)) best = i;
@@ -52,12 +56,15 @@ export class TimeTable implements TimeTableView {
     return this.#levels.find((level) => level.length > 0)?.at(-1);
   }
 
-  /** Ignores a sample without a new revision. Samples with a later time are dropped: the clock was set back. */
-  add(batch: StateBatch, { revision, earliestMs, latestMs }: TimeSample): void {
-    if (revision <= (this.last?.revision ?? 0)) return;
+  /** Ignores a sample that adds nothing. Without `keepsLater`, a clock that was set back drops the later samples. */
+  add(batch: StateBatch, { revision, earliestMs, latestMs, keepsLater }: TimeSample & Partial<RecordTime>): void {
+    const { last } = this;
+    if (keepsLater && last !== undefined && latestMs < last.latestMs && revision >= last.revision)
+      return this.#append(batch, 0, [{ revision, earliestMs: 0, latestMs }]);
+    if (revision <= (last?.revision ?? 0)) return;
     let sinceMs = Math.min(earliestMs, latestMs);
     for (const [level, samples] of this.#levels.entries()) {
-      if ((samples.at(-1)?.latestMs ?? 0) <= latestMs) continue;
+      if (keepsLater || (samples.at(-1)?.latestMs ?? 0) <= latestMs) continue;
       const kept = samples.filter((sample) => sample.latestMs <= latestMs);
       this.#store(batch, level, kept);
       sinceMs = 0;

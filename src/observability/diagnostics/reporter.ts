@@ -97,7 +97,7 @@ export class Reporter {
       },
       alarms: alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmName(alarm) })),
       slowWatchers: this.#watchers.reports(),
-      backup: this.#backupReport(timeMs),
+      backup: this.#backupReport(),
       certificates: [...certificates],
       slowRequests: this.slowRequests().filter((request) => request.timeMs > timeMs - SLOW_REQUESTS_WINDOW_MS),
       readers: this.readers.recent(),
@@ -156,15 +156,13 @@ export class Reporter {
     };
   }
 
-  #backupReport(nowMs: number): BackupReport | undefined {
+  #backupReport(): BackupReport | undefined {
     if (this.#sources.backup === undefined) return undefined;
     const { stats, schedule } = this.#sources.backup;
-    const { isActive, coveredMs, lastFullMs } = stats;
-    const uptimeMs = this.#services.runtime.clock.monotonicMs() - this.#startedMs;
+    const { isActive, lastFullMs } = stats;
     return {
       isActive,
-      // A writer that has never reached its target knows only that it has stored nothing since it started.
-      lagMs: isActive ? Math.round(coveredMs === 0 ? uptimeMs : Math.max(0, nowMs - coveredMs)) : 0,
+      lagMs: Math.round(stats.lagMs(this.#services.runtime.clock)),
       lastFullMs: Math.round(lastFullMs),
       failures: Object.values(stats.failures).reduce((sum, count) => sum + count, 0),
       fullIntervalMs: Math.round(schedule?.fullIntervalMs ?? backupLimits.fullIntervalMsDefault),

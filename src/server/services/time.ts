@@ -9,12 +9,12 @@ import { newestRevision } from '../../txn/read-snapshots.js';
 import type { Api } from '../api.js';
 
 export function createTimeMethods({ interceptor, answers, services }: Api): RpcMethod[] {
-  const { router, revisions, runtime } = services;
+  const { router, revisions, checkedClock } = services;
   for (const group of router.groups) serveLastDeletion(group);
   const read = async () => {
     const newest = await withGroupsInUse(services, (groups) => newestRevision(groups, revisions));
     await router.system.readIndex();
-    const nowMs = Math.max(0, Math.ceil(runtime.clock.wallMs()));
+    const nowMs = Math.max(0, Math.ceil(checkedClock.wallMs()));
     return { newest, nowMs, samples: router.system.store.times.samples, header: answers.headerNow() };
   };
   return [
