@@ -37,22 +37,32 @@ function componentOf(entry, type) {
   };
 }
 
-/**
- * Lists the run-time dependencies for all platforms, and the packages whose code is in a bundle.
- * @param {readonly string[]} bundledFiles The source files of all bundles in dist/.
- */
-export function writeSbom(bundledFiles) {
-  const lock = readLockFile();
+/** The paths of the project and of its run-time dependencies for all platforms, each with those that it loads. */
+export function dependencyGraph(lock) {
   const graph = new Map([['', dependenciesOf(lock, '')]]);
   // Iteration over a Map also visits the entries that are added meanwhile.
   for (const paths of graph.values())
     for (const path of paths) if (!graph.has(path)) graph.set(path, dependenciesOf(lock, path));
+  return graph;
+}
+
+/**
+ * Lists the run-time dependencies, and the packages whose code is in a bundle.
+ * @param {readonly string[]} bundledFiles The source files of all bundles in dist/.
+ */
+export function writeSbom(bundledFiles) {
+  const lock = readLockFile();
+  const graph = dependencyGraph(lock);
   for (const path of bundledFiles.map((file) => ownerOf(lock, file))) {
     if (path === undefined || graph.has(path)) continue;
     graph.get('').push(path);
     graph.set(path, []);
   }
+  writeFileSync(SBOM, sbomOf(lock, graph));
+}
 
+/** The text of the SBOM of the packages in `graph`. */
+export function sbomOf(lock, graph) {
   // The same version of a package can be installed at several paths.
   const refOf = (path) => purlOf(lock.get(path));
   const paths = new Map([...graph.keys()].map((path) => [refOf(path), path]));
@@ -66,5 +76,5 @@ export function writeSbom(bundledFiles) {
     components: refs.filter((ref) => ref !== refOf('')).map((ref) => componentOf(lock.get(paths.get(ref)), 'library')),
     dependencies: refs.map((ref) => ({ ref, dependsOn: [...new Set(dependsOn(ref))].sort() })),
   };
-  writeFileSync(SBOM, `${JSON.stringify(sbom, undefined, 2)}\n`);
+  return `${JSON.stringify(sbom, undefined, 2)}\n`;
 }

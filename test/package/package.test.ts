@@ -1,15 +1,17 @@
-// Tests the package as users get it: it installs from a tarball and from a git URL without warnings, and works from ES
+// Tests the packages as users get them: they install from a tarball or a git URL without warnings, and work from ES
 // modules, CommonJS and strict TypeScript.
 
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { VERSION } from '../../src/version.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Collector } from '../harness/collector.js';
 import { ROOT } from '../harness/paths.js';
 import { loadsSdk } from '../harness/sdk-loading.js';
+import { compile, expectDispatcherWorks } from './dispatcher.js';
 import { namesIn, RELEASED } from './released.js';
 
 const run = promisify(execFile);
@@ -92,12 +94,21 @@ export async function serve(dataDir: string, urls: string[]): Promise<Node> {
 `;
 
 /** Imports every released export under an alias, so that the compiler reports any that is missing. */
-const RELEASED_IMPORTS = Object.entries(RELEASED.exports)
-  .map(([entry, { values, types }], i) => {
-    const names = namesIn(`${values} ${types}`).map((name) => `${name} as ${name}${i}`);
-    return `import type { ${names.join(', ')} } from '${entry}';\n`;
-  })
-  .join('');
+const RELEASED_IMPORTS = Object.entries(RELEASED.exports).map(([entry, { values, types }], i) => {
+  const names = namesIn(`${values} ${types}`).map((name) => `${name} as ${name}${i}`);
+  return `import type { ${names.join(', ')} } from '${entry}';\n`;
+});
+
+/** Prints what the two entry points of the client library export, as ES modules and as CommonJS. */
+const exportsOf = (name: string): string => `
+import { createRequire } from 'node:module';
+const require = createRequire(process.cwd() + '/');
+for (const entry of ['${name}', '${name}/grpc'])
+  for (const module of [await import(entry), require(entry)]) console.log(Object.keys(module).sort().join());
+`;
+
+const CLIENT_BYTES_MAX = 15_000_000;
+const BLOCK_BYTES = 4_096;
 
 const RESOLUTIONS = [
   ['node16', 'node16', 'use.mts', 'use.cts'],
@@ -125,6 +136,15 @@ async function expectUsable(project: string): Promise<void> {
     writeFileSync(join(project, file), text);
     expect([file, await output(project, process.execPath, file)]).toEqual([file, '{"b":1} true\nundefined\nfirst\n']);
   }
+  await expectDispatcherWorks(project, 'hexkeep');
+}
+
+async function expectCompiles(project: string, code: string): Promise<void> {
+  for (const file of ['use.mts', 'use.cts']) writeFileSync(join(project, file), code);
+  for (const [module, resolution, ...files] of RESOLUTIONS) {
+    const log = await compile(project, '--noEmit', '--module', module, '--moduleResolution', resolution, ...files);
+    expect([resolution, log]).toEqual([resolution, '']);
+  }
 }
 
 /** Calls the map geometry of `kvctl dispatch demo`, which must work although h3-js is not installed. */
@@ -138,8 +158,7 @@ describe('the package', () => {
   it('installs and works from a tarball, which has no benchmarks or test helpers', { timeout: 300_000 }, async () => {
     // The test run has already built the package, so skip the build script.
     await output(ROOT, 'npm', 'pack', '--ignore-scripts', '--pack-destination', folder);
-    const [tarball = ''] = readdirSync(folder).filter((file) => file.endsWith('.tgz'));
-    const [project, log] = await install('tarball', join(folder, tarball));
+    const [project, log] = await install('tarball', join(folder, `hexkeep-${VERSION}.tgz`));
     expect(log).not.toMatch(/warn/i);
     await expectUsable(project);
     const shipped = readdirSync(join(project, 'node_modules', 'hexkeep', 'dist'), {
@@ -157,28 +176,7 @@ describe('the package', () => {
     writeFileSync(join(project, 'city.mjs'), CITY);
     expect(await output(project, process.execPath, 'city.mjs')).toBe('3\n');
     expect(existsSync(join(project, 'node_modules', 'h3-js'))).toBe(false);
-    mkdirSync(join(project, 'node_modules', '@types'), { recursive: true });
-    for (const types of ['node', 'undici-types'])
-      symlinkSync(
-        join(ROOT, 'node_modules', types === 'node' ? '@types/node' : types),
-        join(project, 'node_modules', types === 'node' ? '@types/node' : types),
-      );
-    for (const file of ['use.mts', 'use.cts']) writeFileSync(join(project, file), RELEASED_IMPORTS + TYPED);
-    const tsc = join(ROOT, 'node_modules', '.bin', 'tsc');
-    for (const [module, moduleResolution, ...files] of RESOLUTIONS) {
-      const options = [
-        '--module',
-        module,
-        '--moduleResolution',
-        moduleResolution,
-        '--target',
-        'es2022',
-        '--types',
-        'node',
-      ];
-      const log = await output(project, tsc, '--noEmit', '--strict', ...options, ...files).catch((e) => e.stdout);
-      expect([moduleResolution, log]).toEqual([moduleResolution, '']);
-    }
+    await expectCompiles(project, RELEASED_IMPORTS.join('') + TYPED);
   });
 
   // Only in CI: npm installs the development dependencies and builds, which takes minutes with a cold cache.
@@ -197,4 +195,34 @@ describe('the package', () => {
       expect(log).not.toMatch(/warn/i);
       await expectUsable(project);
     });
+});
+
+describe('the client package', () => {
+  it('installs from a tarball, is small, has no native code, and exports the whole library', {
+    timeout: 300_000,
+  }, async () => {
+    await output(ROOT, process.execPath, 'scripts/release/pack-client.mjs', folder);
+    const [project, log] = await install('client', join(folder, `hexkeep-client-${VERSION}.tgz`));
+    expect(log).not.toMatch(/warn/i);
+    const modules = join(project, 'node_modules');
+    const paths = readdirSync(modules, { recursive: true, encoding: 'utf8' });
+    expect(paths.filter((path) => /\.(node|wasm|so|gyp)$|dist\/(cli|src\/(node|raft))\b/.test(path))).toEqual([]);
+    // Space on a usual file system, which is more than the sum of the sizes.
+    const blocks = paths.reduce((sum, path) => sum + Math.ceil(statSync(join(modules, path)).size / BLOCK_BYTES), 0);
+    expect(blocks * BLOCK_BYTES).toBeLessThan(CLIENT_BYTES_MAX);
+
+    const read = (path: string) => JSON.parse(readFileSync(join(project, path), 'utf8'));
+    const installed = Object.keys(read('package-lock.json').packages).map((path) => path.split('node_modules/').at(-1));
+    const { metadata, components } = read('node_modules/hexkeep-client/dist/sbom.cdx.json');
+    const listed = [metadata.component, ...components].map(({ name }) => name);
+    expect(new Set(listed)).toEqual(new Set(installed.slice(1)));
+
+    const exported = (cwd: string, name: string) =>
+      output(cwd, process.execPath, '--input-type=module', '-e', exportsOf(name));
+    expect(await exported(project, 'hexkeep-client')).toBe(await exported(ROOT, 'hexkeep'));
+    const imports = RELEASED_IMPORTS.filter((line) => /from 'hexkeep(\/grpc)?'/.test(line));
+    expect(imports).toHaveLength(2);
+    await expectCompiles(project, imports.join('').replaceAll("from 'hexkeep", "from 'hexkeep-client"));
+    await expectDispatcherWorks(project, 'hexkeep-client');
+  });
 });

@@ -45,6 +45,10 @@ describe('the workflows', () => {
     expect(commandsOn('schedule').sort()).toEqual(slow.map((name) => `npm run ${name}`).sort());
   });
 
+  it('pack a release only after its tests', () => {
+    expect(commandsOn('release')).toEqual(['npm test', 'npm run packages']);
+  });
+
   it('fail on a skipped test, and fetch the history that the upgrade tests need', () => {
     for (const { env, jobs } of workflows) {
       expect(env).toMatchObject({ CI: 'true' });
