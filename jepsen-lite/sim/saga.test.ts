@@ -10,6 +10,8 @@ import {
   type Session,
   textOf,
 } from '../../src/client/index.js';
+import { Space } from '../../src/client/recipes/queue/space.js';
+import { readRun, tombstoneOp } from '../../src/client/recipes/saga/runs.js';
 import { intercept } from '../../test/support/client-spies.js';
 import { collect, inScene } from './recipe-scene.js';
 
@@ -140,7 +142,11 @@ it('gives the sagas of different namespaces different idempotency keys, and need
       await finish(saga, session);
       await saga.forget('s');
     }
-    expect(keys).toEqual(['%C3%A4%2Fb/s/a/run', 'z%2Fb/s/a/run', '%C3%A4%2Fb/s/a/run']);
+    expect(keys).toEqual([
+      '%C3%A4%2Fb/s/a/run',
+      'z%2Fb/s/a/run',
+      expect.stringMatching(/^%C3%A4%2Fb\/s\/a\/run\/\d+$/),
+    ]);
   }));
 
 it('does not repeat a step whose result is not JSON', () =>
@@ -196,4 +202,41 @@ it('refuses invalid definitions, and ends a wait when the client closes', () =>
     await saga.start('s', null);
     void sleep(100).then(() => client.close());
     await expect(saga.wait('s')).rejects.toMatchObject({ code: Code.canceled });
+  }));
+
+it('gives each run of an ID its own idempotency keys, and keeps them when the run is retried', () =>
+  inScene(async ({ client, session }) => {
+    const keys: string[] = [];
+    const charge: SagaStep = {
+      name: 'a',
+      run: ({ idempotencyKey }) => keys.push(idempotencyKey),
+      compensate: ({ idempotencyKey, input }) => keys.push(idempotencyKey) === input && throws(),
+    };
+    const saga = client.saga.define('b', [charge, { name: 'b', run: throws }], { attemptsMax: 1 });
+    for (const failsAtCall of [0, 4, 0]) {
+      await saga.start('s', failsAtCall);
+      await finish(saga, session);
+      if (await saga.retry('s')) await finish(saga, session);
+      await saga.forget('s');
+    }
+    // Workers of earlier releases derive the same keys for the first run.
+    expect(keys.slice(0, 2)).toEqual(['b/s/a/run', 'b/s/a/compensate']);
+    expect([keys.length, new Set(keys).size, keys[3]]).toEqual([7, 6, keys[4]]);
+  }));
+
+it('keeps a bounded number of tombstones, without changing the keys of a saga in flight', () =>
+  inScene(async ({ client, cluster }) => {
+    const space = new Space(cluster.connection('main'), client.watch, 'b');
+    const saga = client.saga.define('b', [logged([], 'a')]);
+    const suffixOf = async (id: string) => (await readRun(space, id, {}, 2))?.suffix;
+    await saga.start('early', null);
+    for (const id of ['x', 'y', 'z'])
+      await client.kv
+        .txn()
+        .do(tombstoneOp(space, id, 2))
+        .commit();
+    await saga.start('z', null);
+    expect([await suffixOf('early'), await suffixOf('z')]).toEqual(['', expect.stringMatching(/^\/\d+$/)]);
+    const { kvs } = await client.kv.prefix('b/forgotten/');
+    expect(kvs.map(({ key }) => textOf(key))).toEqual(['b/forgotten/', 'b/forgotten/x', 'b/forgotten/y']);
   }));

@@ -6,8 +6,9 @@ import type { CallOptions } from '../../connection/options.js';
 import { persistently } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
-import { ACTIVE, CLAIM, DATA, DEAD, describeError, encodeState, type JobState, offerOp, retryOp } from './layout.js';
+import { describeError, offerOp, retryOp } from './layout.js';
 import type { Space } from './space.js';
+import { ACTIVE, CLAIM, DATA, DEAD, encodeState, type JobState } from './stored.js';
 import { within } from './waiting.js';
 
 interface Claimed {
@@ -38,6 +39,14 @@ export class Claim {
 
   guard(): CompareInit {
     return when.createRevision(this.#key(CLAIM), '=', this.job.token);
+  }
+
+  /** Asks the store, because the caller's own transaction may have acknowledged the job. */
+  async isHeld(): Promise<boolean> {
+    if (this.outcome !== undefined || !this.session.alive) return false;
+    const { environment, kv } = this.#space;
+    const claim = await persistently(environment, this.session.signal, (call) => kv.get(this.#key(CLAIM), call));
+    return claim?.createRevision === this.job.token;
   }
 
   #endOps(last: RequestOpInit): RequestOpInit[] {

@@ -1,28 +1,15 @@
-// The keys of a work queue (docs/design/queue.md).
-//
-// Invariant: a job has its `data` key and exactly one of `ready`, `scheduled`, `active` and `dead`, whose value is its
-// JobState. A `claim` key exists only beside an `active` key. An `active` key without one belongs to a lost session.
+// The operations that move a job between the keys of its queue, which stored.ts describes.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { atLeast, type Kind, milliseconds } from '../../arguments.js';
-import { jsonOf } from '../../bytes.js';
 import { messageOf } from '../../callbacks.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import { grpcEnvironment } from '../../connection/grpc-environment.js';
 import { op } from '../../txn.js';
 import { NUMBER_DIGITS, type Space, sortable } from './space.js';
+import { DATA, DEAD, decodeState, encodeState, type JobState, READY, SCHEDULED } from './stored.js';
 
-export const DATA = 'data';
-export const READY = 'ready';
-/** Follows READY in key order, so that one watch covers both. */
-export const SCHEDULED = 'scheduled';
-export const ACTIVE = 'active';
-export const CLAIM = 'claim';
-export const DEAD = 'dead';
-export const WAITING = 'waiting';
-
-export const ATTEMPTS_MAX_DEFAULT = 5;
 const ERROR_CHARS_MAX = 500;
 /** About 30 years, which keeps due times within the digits of a key. */
 const DELAY_MS_MAX = 1e12;
@@ -33,30 +20,7 @@ export const delay: Kind = {
 };
 export const attemptLimit: Kind = atLeast(1);
 
-export interface JobState {
-  /** The claims so far, without those that were released. */
-  readonly attempts: number;
-  readonly attemptsMax: number;
-  /** Why the latest failed attempt failed. */
-  readonly error?: string | undefined;
-}
-
-/** The state of a new job with the default limit is empty, because every claim reads the states of several jobs. */
-export function encodeState({ attempts, attemptsMax, error }: JobState): string {
-  const isNew = attempts === 0 && attemptsMax === ATTEMPTS_MAX_DEFAULT && error === undefined;
-  return isNew ? '' : JSON.stringify({ attempts, attemptsMax, error });
-}
-
-/** A malformed state counts as that of a new job, so that it cannot block the queue. */
-export function stateOf({ value }: KeyValue): JobState {
-  try {
-    const state = value.length === 0 ? undefined : jsonOf<JobState>(value);
-    if (Number.isSafeInteger(state?.attempts) && attemptLimit.accepts(state?.attemptsMax)) return state as JobState;
-  } catch {
-    // Falls through to the default.
-  }
-  return { attempts: 0, attemptsMax: ATTEMPTS_MAX_DEFAULT };
-}
+export const stateOf = ({ value }: KeyValue): JobState => decodeState(Buffer.from(value).toString());
 
 /** The text that is stored for a thrown value. */
 export const describeError = (error: unknown): string => messageOf(error).slice(0, ERROR_CHARS_MAX);

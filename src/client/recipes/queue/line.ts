@@ -10,30 +10,27 @@ import { persistently, unlessAborted, whenAborted } from '../../connection/timin
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
 import { Claim } from './claim.js';
-import { ACTIVE, CLAIM, DATA, encodeState, READY, SCHEDULED, scheduleOf, stateOf, WAITING, wallMs } from './layout.js';
+import { offerOp, scheduleOf, stateOf, wallMs } from './layout.js';
 import type { Space } from './space.js';
+import { ACTIVE, CLAIM, DATA, encodeState, READY, SCHEDULED, WAITING } from './stored.js';
+import { admitSuspect, isSuspect } from './suspects.js';
 import { promoteDue, recoverAbandoned } from './upkeep.js';
-import { RECHECK_MS, Wakeups } from './wakeups.js';
+import { type Expectation, RECHECK_MS, Wakeups } from './wakeups.js';
 
 /** How long the first ready job may stay unclaimed, plus two round trips, before the line is dissolved. */
 const STALLED_MS = 500;
-/** An idle worker reads the queue this often, because a timer does not follow a step of the wall clock. */
-const IDLE_MS = 10_000;
 const LEAVE_TIMEOUT_MS = 1_000;
 /** How many ready jobs a worker reads beyond its expected rank. */
 const WINDOW_SLACK = 8;
 
 /** What a worker knows about the queue at one revision. */
-interface View {
-  readonly revision: number;
+interface View extends Expectation {
   /** The number of workers ahead, or -1 if the worker is not in the line. */
   readonly rank: number;
   /** The first ready jobs. */
   readonly ready: readonly KeyValue[];
-  readonly readyCount: number;
   /** When the earliest delayed job is due, on the wall clock. */
   readonly dueMs: number;
-  readonly hasAbandoned: boolean;
 }
 
 interface Waiter {
@@ -44,14 +41,16 @@ interface Waiter {
 
 export class Line {
   readonly #space: Space;
+  readonly #attemptsMax: number;
   readonly #counts: readonly RequestOpInit[];
   /** How many ready jobs to read. It follows the length of the line. */
   #window = 2 * WINDOW_SLACK;
   /** The first ready job, if it was last seen waiting for another worker. */
   #watched: { readonly job: KeyValue; readonly cancel: () => void } | undefined;
 
-  constructor(space: Space) {
+  constructor(space: Space, attemptsMax: number) {
     this.#space = space;
+    this.#attemptsMax = attemptsMax;
     this.#counts = [
       op.prefix(space.prefix(SCHEDULED), { limit: 1, keysOnly: true }),
       op.prefix(space.prefix(ACTIVE), { countOnly: true }),
@@ -72,7 +71,7 @@ export class Line {
         const job = view.ready[view.rank];
         if (job !== undefined) claim = await this.#take(waiter, job);
         if (claim !== undefined || (!mayWait && this.#isEmpty(view))) return claim;
-        if (view.rank >= view.readyCount) await this.#wait(wakeups, view, signal, mayWait);
+        if (view.rank >= view.readyCount) await wakeups.wait(view, signal);
       }
     } finally {
       wakeups.close();
@@ -108,6 +107,7 @@ export class Line {
       rank,
       ready: ready.kvs,
       readyCount: ready.count,
+      earliest,
       dueMs: earliest === undefined ? Number.POSITIVE_INFINITY : scheduleOf(space, earliest).dueMs,
       hasAbandoned: active.count > claims.count,
     };
@@ -173,23 +173,28 @@ export class Line {
     return isDue || view.hasAbandoned;
   }
 
-  #wait(wakeups: Wakeups, view: View, signal: AbortSignal, mayWait: boolean): Promise<void> {
-    const { revision, rank, readyCount, hasAbandoned } = view;
-    const untilDueMs = Math.max(1, this.#promotesAtMs(view, mayWait) - wallMs(this.#space.environment));
-    const waitMsMax = Math.min(untilDueMs, readyCount > 0 || hasAbandoned ? RECHECK_MS : IDLE_MS);
-    return wakeups.wait({ revision, jobs: rank + 1 - readyCount, isFirst: rank === 0, waitMsMax }, signal);
-  }
-
   /** A claim that was sent may be applied after the caller has given up. It is then released in the background. */
   async #take(waiter: Waiter, job: KeyValue): Promise<Claim | undefined> {
     waiter.signal.throwIfAborted();
-    const sent = this.#sendClaim(waiter, job);
+    const claim = () => this.#sendClaim(waiter, job);
+    const sent = isSuspect(stateOf(job), this.#attemptsMax)
+      ? admitSuspect(this.#space.environment, claim, (delayMs) => this.#defer(waiter, job, delayMs))
+      : claim();
     try {
       return await unlessAborted(sent, waiter.signal);
     } catch (error) {
       sent.then((claim) => claim?.release({})).catch(() => {});
       throw error;
     }
+  }
+
+  /** Delays a job without counting an attempt. As in a claim, the worker leaves the line with it. */
+  #defer({ id, signal }: Waiter, job: KeyValue, delayMs: number): Promise<unknown> {
+    const space = this.#space;
+    const offer = offerOp(space, space.idOf(READY, job), stateOf(job), delayMs);
+    const txn = space.kv.txn().if(when.modRevision(job.key, '=', job.modRevision));
+    txn.do(op.delete(job.key), op.delete(space.key(WAITING, id)), offer);
+    return persistently(space.environment, signal, (options) => txn.commit(options));
   }
 
   /** Retries until the outcome is known: a claim that its live session does not know of would never end. */

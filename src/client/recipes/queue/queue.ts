@@ -23,21 +23,10 @@ import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import type { Claim } from './claim.js';
 import { Job } from './job.js';
-import {
-  ACTIVE,
-  ATTEMPTS_MAX_DEFAULT,
-  attemptLimit,
-  createOps,
-  DATA,
-  DEAD,
-  delay,
-  offerOp,
-  READY,
-  SCHEDULED,
-  stateOf,
-} from './layout.js';
+import { attemptLimit, createOps, delay, offerOp, stateOf } from './layout.js';
 import { Line } from './line.js';
 import { Space } from './space.js';
+import { ACTIVE, ATTEMPTS_MAX_DEFAULT, DATA, DEAD, READY, SCHEDULED } from './stored.js';
 import { within } from './waiting.js';
 
 export interface EnqueueOptions extends CallOptions {
@@ -113,9 +102,10 @@ export class Queue<T = unknown> {
   readonly #space: Space;
   readonly #line: Line;
 
-  constructor(space: Space) {
+  /** `attemptsMax` is a limit that the caller enforces itself, as a saga does for each step. */
+  constructor(space: Space, attemptsMax = Number.POSITIVE_INFINITY) {
     this.#space = space;
-    this.#line = new Line(space);
+    this.#line = new Line(space, attemptsMax);
   }
 
   async #create(value: T, options: EnqueueOptions): Promise<{ id: string; create: RequestOpInit; call: CallOptions }> {

@@ -6,14 +6,14 @@ import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { prefixEnd, toBytes } from '../../bytes.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../txn.js';
-import { ACTIVE, CLAIM, dueBefore, offerOp, retryOp, SCHEDULED, scheduleOf, stateOf } from './layout.js';
+import { dueBefore, offerOp, retryOp, scheduleOf, stateOf } from './layout.js';
 import type { Space } from './space.js';
+import { ACTIVE, CLAIM, SCHEDULED } from './stored.js';
+import { afterLoss } from './suspects.js';
 
 /** The jobs that one transaction moves: well below the default limit of 128 operations. */
 const MOVES_MAX = 48;
 const PAGE_KEYS = 512;
-
-export const SESSION_LOST = 'the session of the worker ended';
 
 async function commitAll(space: Space, moves: readonly RequestOpInit[], options: CallOptions): Promise<void> {
   for (let at = 0; at < moves.length; at += MOVES_MAX) {
@@ -44,7 +44,7 @@ export async function recoverAbandoned(space: Space, options: CallOptions): Prom
     const id = space.idOf(ACTIVE, kv);
     return op.txn({
       compare: [when.modRevision(kv.key, '=', kv.modRevision), when.missing(space.key(CLAIM, id))],
-      success: [op.delete(kv.key), retryOp(space, id, { ...stateOf(kv), error: SESSION_LOST })],
+      success: [op.delete(kv.key), retryOp(space, id, afterLoss(stateOf(kv)))],
     });
   };
   const page = (kind: string, from: string): RequestOpInit =>

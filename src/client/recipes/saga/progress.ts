@@ -1,4 +1,9 @@
-// The stored record of a saga, and its transitions.
+// The stored record of a saga, and its transitions. The dashboard bundles this file, so it uses nothing of Node.js.
+
+/** Lies outside the keys that waiting workers watch, so that a saga's progress does not wake them. */
+export const RECORDS = 'progress';
+/** An index of the stuck sagas. Workers of earlier releases do not maintain it, so the records decide. */
+export const STUCK = 'stuck';
 
 /** `stuck` means that a compensation has used up its attempts. The last three states do not change by themselves. */
 export type SagaState = 'running' | 'compensating' | 'completed' | 'compensated' | 'stuck';

@@ -9,10 +9,9 @@ import type { Job } from '../queue/job.js';
 import { describeError } from '../queue/layout.js';
 import { retryDelayOf } from '../queue/queue.js';
 import { recordOf, type Space } from '../queue/space.js';
-import { afterFailure, afterSuccess, isActive, type Progress } from './progress.js';
-
-/** Sorts before the keys that waiting workers watch, so that a saga's progress does not wake them. */
-export const RECORDS = 'progress';
+import { repeatsLastAttempt } from '../queue/suspects.js';
+import { afterFailure, afterSuccess, isActive, type Progress, RECORDS, STUCK } from './progress.js';
+import { readRun } from './runs.js';
 
 /** What a step or a compensation is called with. */
 export interface SagaContext<Input = unknown> {
@@ -22,7 +21,7 @@ export interface SagaContext<Input = unknown> {
   readonly results: Readonly<Record<string, unknown>>;
   /** 1 for the first attempt of this step or compensation. */
   readonly attempt: number;
-  /** The same in every attempt of this step or compensation. Pass it to external services. */
+  /** The same in every attempt of this step or compensation, and different in a later run of the ID. Pass it to external services. */
   readonly idempotencyKey: string;
   /** Aborts when the session ends. */
   readonly signal: AbortSignal;
@@ -74,6 +73,7 @@ export class Runner<Input> {
   readonly #job: Job<string>;
   /** The create revision of the saga's record. */
   #createdAt = 0;
+  #keySuffix = '';
 
   constructor(space: Space, definition: Definition<Input>, job: Job<string>) {
     this.#space = space;
@@ -85,11 +85,11 @@ export class Runner<Input> {
   async run(stop: AbortSignal | undefined, onError: (error: unknown, id: string) => void): Promise<void> {
     const [space, job] = [this.#space, this.#job];
     const { attemptsMax, retryDelayMs } = this.#definition;
-    const key = space.key(RECORDS, job.value);
-    const stored = await persistently(space.environment, job.signal, (options) => space.kv.get(key, options));
-    if (stored === undefined) return;
-    this.#createdAt = stored.createRevision;
-    let progress = recordOf<Progress<Input>>(stored);
+    const run = await persistently(space.environment, job.signal, (options) => readRun(space, job.value, options));
+    if (run === undefined) return;
+    this.#createdAt = run.record.createRevision;
+    this.#keySuffix = run.suffix;
+    let progress = recordOf<Progress<Input>>(run.record);
     while (isActive(progress) && progress.job === job.id) {
       if (stop?.aborted === true) return job.release();
       const attempt = job.attempt - progress.spent;
@@ -113,13 +113,16 @@ export class Runner<Input> {
     // Without the step's definition, nothing shows that its compensation can be skipped.
     const includesStep = step === undefined || step.compensateOnFailure === true;
     const giveUp = (error: string) => this.#commit(async () => afterFailure(progress, error, includesStep));
-    if (attempt > this.#definition.attemptsMax) return giveUp(job.lastError ?? 'no attempts are left');
+    const { attemptsMax } = this.#definition;
+    if (attempt > attemptsMax + (repeatsLastAttempt(job.lastError, attemptsMax) ? 1 : 0))
+      return giveUp(job.lastError ?? 'no attempts are left');
     if (step === undefined) throw queueErrors.unknownStep(name);
     const action = progress.state === 'running' ? 'run' : 'compensate';
     // Sagas of different namespaces may have the same name and ID.
     const { connection, name: kind } = this.#space;
     const namespace = percentEncoded(connection.namespace?.prefix ?? Buffer.of());
-    const idempotencyKey = namespace + [kind, job.value, name, action].map(encodeURIComponent).join('/');
+    const idempotencyKey =
+      namespace + [kind, job.value, name, action].map(encodeURIComponent).join('/') + this.#keySuffix;
     try {
       return await this.#commit(async (tx) => {
         // The step gets a copy, so that it sees the same data whether or not the saga was resumed.
@@ -143,6 +146,7 @@ export class Runner<Input> {
       const isSameSaga = when.createRevision(key, '=', this.#createdAt);
       const put = op.put(key, JSON.stringify(progress));
       tx.include(() => ({ guard: [job.guard(), isSameSaga], op: put }));
+      if (progress.state === 'stuck') tx.include(() => ({ op: op.put(space.key(STUCK, job.value), '') }));
       if (!isActive(progress)) job.ackIn(tx);
       return progress;
     };

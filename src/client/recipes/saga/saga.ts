@@ -17,12 +17,14 @@ import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { firstEvent } from '../../watch/watcher.js';
 import type { Job } from '../queue/job.js';
-import { ATTEMPTS_MAX_DEFAULT, attemptLimit, createOps, delay } from '../queue/layout.js';
+import { attemptLimit, createOps, delay } from '../queue/layout.js';
 import { Queue, RETRY_DELAY_MS_DEFAULT } from '../queue/queue.js';
 import { recordOf, Space } from '../queue/space.js';
+import { ATTEMPTS_MAX_DEFAULT } from '../queue/stored.js';
 import { within } from '../queue/waiting.js';
-import { isActive, type Progress, type SagaStatus, statusOf } from './progress.js';
-import { type Definition, RECORDS, Runner, type SagaStep } from './runner.js';
+import { isActive, type Progress, RECORDS, type SagaStatus, STUCK, statusOf } from './progress.js';
+import { type Definition, Runner, type SagaStep } from './runner.js';
+import { tombstoneOp } from './runs.js';
 
 export interface SagaOptions {
   /** How often each step and each compensation is tried. A lost session counts as an attempt. Default: 5. */
@@ -80,7 +82,7 @@ export class Saga<Input = unknown> {
   constructor(space: Space, definition: Definition<Input>) {
     this.#space = space;
     this.#definition = definition;
-    this.#queue = new Queue(space);
+    this.#queue = new Queue(space, definition.attemptsMax);
   }
 
   #key(id: string): Uint8Array {
@@ -189,7 +191,9 @@ export class Saga<Input = unknown> {
 
   /** Deletes the record of a saga, which frees its ID. Resolves to false if there is none, or it is still in progress. */
   forget(id: string, options: CallOptions = {}): Promise<boolean> {
-    return this.#change(id, options, async (progress, key) => (isActive(progress) ? undefined : [op.delete(key)]));
+    return this.#change(id, options, async (progress, key) =>
+      isActive(progress) ? undefined : [op.delete(key), tombstoneOp(this.#space, id)],
+    );
   }
 
   async #change(
@@ -203,6 +207,6 @@ export class Saga<Input = unknown> {
     const ops = stored && (await opsOf(recordOf(stored), key));
     if (stored === undefined || ops === undefined) return false;
     const txn = this.#space.kv.txn().if(when.modRevision(key, '=', stored.modRevision));
-    return (await txn.do(...ops).commit(options)).succeeded;
+    return (await txn.do(...ops, op.delete(this.#space.key(STUCK, id))).commit(options)).succeeded;
   }
 }

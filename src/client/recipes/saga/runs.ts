@@ -1,0 +1,39 @@
+// Gives a saga that is started again under the same ID other idempotency keys than its earlier run.
+//
+// Workers of earlier releases derive a key from the ID alone, and may retry a step that a newer worker has tried. So the first
+// run of an ID keeps that key, and only later runs add a suffix. To tell them apart, `forget` leaves a tombstone. After
+// TOMBSTONES_MAX of them it leaves no more, and every saga that starts from then on counts as a later run.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import type { CallOptions } from '../../connection/options.js';
+import { op, when } from '../../txn.js';
+import type { Space } from '../queue/space.js';
+import { RECORDS } from './progress.js';
+
+/** The tombstone of the empty ID, which no saga has, is put with every other one. Its version counts them. */
+const TOMBSTONES = 'forgotten';
+const TOMBSTONES_MAX = 100_000;
+
+/** Must commit with the deletion of the saga's record. */
+export function tombstoneOp(space: Space, id: string, tombstonesMax = TOMBSTONES_MAX): RequestOpInit {
+  const counter = space.key(TOMBSTONES, '');
+  const success = [op.put(space.key(TOMBSTONES, id), ''), op.put(counter, '')];
+  return op.txn({ compare: [when.version(counter, '<', tombstonesMax)], success });
+}
+
+/** Reads a saga's record, and the suffix of its idempotency keys, which is the same for as long as the record exists. */
+export async function readRun(
+  space: Space,
+  id: string,
+  options: CallOptions,
+  tombstonesMax = TOMBSTONES_MAX,
+): Promise<{ readonly record: KeyValue; readonly suffix: string } | undefined> {
+  const keys = [space.key(RECORDS, id), space.key(TOMBSTONES, id), space.key(TOMBSTONES, '')];
+  const txn = space.kv.txn().do(...keys.map((key) => op.get(key)));
+  const [record, tombstone, counter] = (await txn.commit(options)).responses.map((one) => one.responseRange?.kvs[0]);
+  if (record === undefined) return undefined;
+  const isUntracked =
+    counter !== undefined && counter.version >= tombstonesMax && counter.modRevision < record.createRevision;
+  return { record, suffix: tombstone !== undefined || isUntracked ? `/${record.createRevision}` : '' };
+}
