@@ -30,10 +30,10 @@ const SECTIONS = {
     'Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource',
     'OwnerDirectory Owner OwnerWaitOptions GroupStatus WorkerStatus WorkerState ResourceStatus ResourceState',
   ],
-  'Work queues': ['Queues Queue EnqueueOptions WorkOptions Job FailOptions DeadLetter QueueCounts'],
+  'Work queues': ['Queues Queue EnqueueOptions WorkOptions Job FailOptions DeadLetter QueueCounts QueueStatus'],
   'Outboxes and sagas': [
-    'Outboxes Outbox OutboxMessage',
-    'Sagas Saga SagaStep SagaContext SagaOptions SagaWorkOptions SagaStatus SagaState',
+    'Outboxes Outbox OutboxMessage OutboxStatus',
+    'Sagas Saga SagaRecords SagaStep SagaContext SagaOptions SagaWorkOptions SagaStatus SagaState SagaSummary',
   ],
   Counters: [
     'Counters Counter CounterAddOptions Sequence SequenceOptions',

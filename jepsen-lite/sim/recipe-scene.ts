@@ -17,8 +17,13 @@ export interface Scene {
 }
 
 /** Runs `test` in simulated time. */
-export async function inScene(test: (scene: Scene) => Promise<void>, nodes = 1, partitions = 1): Promise<void> {
-  const cluster = new SimCluster(1, nodes, { partitions });
+export async function inScene(
+  test: (scene: Scene) => Promise<void>,
+  nodes = 1,
+  partitions = 1,
+  recordsTimes = false,
+): Promise<void> {
+  const cluster = new SimCluster(1, nodes, { partitions, recordsTimes });
   await cluster.startAll();
   const process: Scene['process'] = async (machine) => {
     const client = cluster.client(machine);

@@ -82,6 +82,7 @@ export { Counters, type SequenceOptions } from './recipes/counters/counters.js';
 export { MergeableCounter, type MergeableCounterOptions } from './recipes/counters/mergeable.js';
 export { RateLimiter, type RateLimiterOptions } from './recipes/counters/rate-limiter.js';
 export { Outbox, Outboxes, type OutboxMessage } from './recipes/outbox/outbox.js';
+export type { OutboxStatus } from './recipes/outbox/status.js';
 export { OwnerDirectory, type OwnerWaitOptions } from './recipes/ownership/directory.js';
 export { OwnedResource } from './recipes/ownership/owned.js';
 export { type JoinOptions, Ownership, OwnershipGroup, type ResourceSpec } from './recipes/ownership/ownership.js';
@@ -96,21 +97,22 @@ export type {
 export { OwnershipWorker } from './recipes/ownership/worker.js';
 export { type FailOptions, Job } from './recipes/queue/job.js';
 export {
-  type DeadLetter,
   type EnqueueOptions,
   Queue,
-  type QueueCounts,
   Queues,
   type WorkOptions,
 } from './recipes/queue/queue.js';
+export type { DeadLetter, QueueCounts, QueueStatus } from './recipes/queue/status.js';
 export { type Instance, InstanceList } from './recipes/registry/instances.js';
 export { type RegisterOptions, Registration } from './recipes/registry/registration.js';
 export { Registry } from './recipes/registry/registry.js';
 export type { SagaState, SagaStatus } from './recipes/saga/progress.js';
+export { SagaRecords } from './recipes/saga/records.js';
 export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
 export { Saga, type SagaOptions, Sagas, type SagaWorkOptions } from './recipes/saga/saga.js';
 export { type LinkedKeys, type LinkOptions, RegionLink } from './regions/link.js';
 export type { RegionalOptions, RegionOptions } from './regions/options.js';
+export type { SagaSummary } from './recipes/saga/status.js';
 export { StmAttempt, type StmOptions, type StmPart } from './stm.js';
 export { Times } from './time.js';
 export { type Operator, op, type SumBounds, Txn, when } from './txn.js';

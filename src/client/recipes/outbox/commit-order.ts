@@ -6,9 +6,10 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { CallOptions } from '../../connection/options.js';
-import { NUMBER_DIGITS, type Space, sortable } from '../queue/space.js';
+import type { Space } from '../queue/space.js';
+import { NUMBER_DIGITS, sortable } from '../queue/stored.js';
+import { MESSAGES } from './status.js';
 
-export const MESSAGES = 'messages';
 const PAGE_KEYS = 256;
 
 /** The keys of some oldest messages, without values. None are returned only if the outbox is empty at `revision`. */

@@ -25,7 +25,9 @@ import type { Watches } from '../../watch/watch.js';
 import { firstEvent } from '../../watch/watcher.js';
 import { recordOf, Space } from '../queue/space.js';
 import { within } from '../queue/waiting.js';
-import { MESSAGES, oldestMessages } from './commit-order.js';
+import { readerOf } from '../status/connection-reader.js';
+import { oldestMessages } from './commit-order.js';
+import { CONSUMER, MESSAGES, type OutboxStatus, readOutbox } from './status.js';
 
 /** A message that is being delivered. */
 export interface OutboxMessage<T = unknown> {
@@ -105,6 +107,12 @@ export class Outbox<T = unknown> {
     return (await this.#space.kv.prefix(this.#space.prefix(MESSAGES), { ...options, countOnly: true })).count;
   }
 
+  /** The number of messages, the age of the oldest, and the number of consumers. */
+  async status(options: CallOptions = {}): Promise<OutboxStatus> {
+    checkOptions(options, callOptions);
+    return readOutbox(readerOf(this.#space.connection, options), this.#space.name);
+  }
+
   /** Deletes a message that cannot be delivered. Resolves to false if there is none. */
   async discard(id: string, options: CallOptions = {}): Promise<boolean> {
     check('id', id, nonEmptyText);
@@ -128,7 +136,7 @@ export class Outbox<T = unknown> {
     const unlessStopped = (error: unknown): undefined => {
       if (options.signal?.aborted !== true) throw error;
     };
-    const lock = await this.#locks.acquire(`${this.#space.name}/consumer`, session, options).catch(unlessStopped);
+    const lock = await this.#locks.acquire(`${this.#space.name}/${CONSUMER}`, session, options).catch(unlessStopped);
     if (lock === undefined) return;
     const read = <R>(action: (stop: AbortSignal) => Promise<R>): Promise<R | undefined> =>
       within(this.#space.environment, lock.signal, options, action).catch(unlessStopped);

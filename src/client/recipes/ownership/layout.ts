@@ -11,6 +11,8 @@
 // With the routing rule `NAME/ +1`, the group's keys share one partition, and each owner key shares one with the other
 // keys of its resource.
 
+import { utf8 } from '../status/reader.js';
+
 /** The segment that holds the group's own keys. No resource may have this ID. */
 export const GROUP_SEGMENT = '.group';
 
@@ -39,7 +41,7 @@ export class Layout {
     this.resources = `${this.group}resources/`;
     this.assignments = `${this.group}assigned/`;
     this.plan = `${this.group}plan`;
-    this.#groupBytes = Buffer.byteLength(this.group);
+    this.#groupBytes = new TextEncoder().encode(this.group).length;
   }
 
   worker(worker: string): string {
@@ -73,7 +75,7 @@ export class Layout {
 
   /** Parses a key under `group`. Returns undefined for keys that the recipe does not write. */
   parse(key: Uint8Array): GroupKey | undefined {
-    const [kind, first, second, ...rest] = Buffer.from(key.subarray(this.#groupBytes)).toString().split('/');
+    const [kind, first, second, ...rest] = utf8(key.subarray(this.#groupBytes)).split('/');
     if (kind === 'plan' && first === undefined) return { kind };
     if (!first || rest.length > 0) return undefined;
     if (second !== undefined)

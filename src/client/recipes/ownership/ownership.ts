@@ -15,11 +15,13 @@ import {
 } from '../../arguments.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
+import { withToJson } from '../../json.js';
 import type { Kv } from '../../kv.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
 import { type CacheOptions, cacheOptions } from '../../watch/near-cache.js';
 import type { Watches } from '../../watch/watch.js';
+import { readerOf } from '../status/connection-reader.js';
 import { type GroupAccess, NESTED_PER_TXN_MAX, WRITES_PER_TXN_MAX } from './context.js';
 import { OwnerDirectory } from './directory.js';
 import { GROUP_SEGMENT, Layout } from './layout.js';
@@ -217,7 +219,10 @@ export class OwnershipGroup {
   /** Reads the workers and resources with their owners and loads, and the reason why a resource has no owner. */
   async status(options: CallOptions = {}): Promise<GroupStatus> {
     checkOptions(options, callOptions);
-    return readStatus(this.#access, options);
+    const { connection, kv, layout } = this.#access;
+    const scan = (prefix: string) => kv.scan(prefix, options);
+    const status = await readStatus({ ...readerOf(connection, options), scan }, layout);
+    return { ...status, workers: status.workers.map(withToJson) };
   }
 
   /**

@@ -1,6 +1,8 @@
 // The values of a group's keys, which are JSON objects. Invalid fields get their defaults, so that one bad key cannot stop
 // the group. Workers of protocol 1 read only `name`, `weight` and `zone`, and ignore the other fields and keys.
 
+import { utf8 } from '../status/reader.js';
+
 /** Workers of protocol 2 publish their tokens, and as coordinators apply loads, caps, draining and delays. */
 const PROTOCOL = 2;
 
@@ -24,7 +26,7 @@ const asText = (value: unknown): string => (typeof value === 'string' ? value : 
 function fieldsOf(value: Uint8Array): Fields {
   if (value.length === 0) return {};
   try {
-    return asFields(JSON.parse(Buffer.from(value).toString()));
+    return asFields(JSON.parse(utf8(value)));
   } catch {
     return {};
   }

@@ -1,11 +1,7 @@
-// Reads the state of a group for operators.
+// Reads the state of a group, for the library, kvctl and the dashboard.
 
-import type { KeyValue } from '../../../../proto/gen/kv.js';
-import type { CallOptions } from '../../connection/options.js';
-import { withToJson } from '../../json.js';
-import { op } from '../../txn.js';
-import { type GroupAccess, WRITES_PER_TXN_MAX } from './context.js';
-import { type GroupKey, workerIdOf } from './layout.js';
+import { oneKey, type Reader, type Stored, utf8 } from '../status/reader.js';
+import { type GroupKey, type Layout, workerIdOf } from './layout.js';
 import {
   decodeHome,
   decodeLoads,
@@ -18,6 +14,9 @@ import {
   type Traits,
   type WorkerRecord,
 } from './records.js';
+
+/** Below the default limit of 128 operations in a transaction. */
+const OWNER_KEYS_PER_READ = 120;
 
 export interface Owner {
   readonly name: string;
@@ -99,7 +98,7 @@ class Snapshot {
   readonly drained = new Set<string>();
   awaited = new Map<string, number>();
 
-  add(key: GroupKey | undefined, { value, lease, createRevision: token }: KeyValue): void {
+  add(key: GroupKey | undefined, { value, lease, createRevision: token }: Stored): void {
     if (key?.kind === 'worker' && lease !== 0n)
       this.workers.set(key.worker, { ...decodeWorker(value), id: key.worker, lease, token });
     else if (key?.kind === 'resource') this.resources.set(key.resource, decodeTraits(value));
@@ -122,7 +121,7 @@ class Snapshot {
   }
 
   /** Returns the status, and the ID of the owner. `key` is the owner key, if no worker has published a token. */
-  describe(id: string, traits: Traits, key: KeyValue | undefined): [ResourceStatus, string | undefined] {
+  describe(id: string, traits: Traits, key: Stored | undefined): [ResourceStatus, string | undefined] {
     const assigned = this.assignmentOf(id);
     const status = {
       id,
@@ -139,7 +138,7 @@ class Snapshot {
       const worker = this.workers.get(holder);
       if (worker === undefined && !this.assignments.get(id)?.has(holder))
         return [{ ...status, state: 'blocked' }, undefined];
-      const name = worker?.name ?? Buffer.from(key?.value ?? []).toString();
+      const name = worker?.name ?? (key === undefined ? '' : utf8(key.value));
       const report = this.reports.get(holder);
       const load = report?.loads.get(id) ?? report?.rest;
       return [{ ...status, state: 'owned', owner: { name, address: worker?.address ?? '', token }, load }, holder];
@@ -155,18 +154,15 @@ class Snapshot {
 }
 
 /** Scans the group's keys, and reads the owner keys of only those resources for which no token is published. */
-export async function readStatus({ kv, layout }: GroupAccess, options: CallOptions): Promise<GroupStatus> {
+export async function readStatus(reader: Reader, layout: Layout): Promise<GroupStatus> {
   const group = new Snapshot();
-  for await (const one of kv.scan(layout.group, options)) group.add(layout.parse(one.key), one);
+  for await (const one of reader.scan(layout.group)) group.add(layout.parse(one.key), one);
   const unknown = [...group.resources.keys()].filter((id) => group.assignmentOf(id)?.token === undefined);
-  const ownerKeys = new Map<string, KeyValue | undefined>();
-  for (let at = 0; at < unknown.length; at += WRITES_PER_TXN_MAX) {
-    const ids = unknown.slice(at, at + WRITES_PER_TXN_MAX);
-    const { responses } = await kv
-      .txn()
-      .do(...ids.map((id) => op.get(layout.owner(id))))
-      .commit(options);
-    for (const [i, id] of ids.entries()) ownerKeys.set(id, responses[i]?.responseRange?.kvs[0]);
+  const ownerKeys = new Map<string, Stored | undefined>();
+  for (let at = 0; at < unknown.length; at += OWNER_KEYS_PER_READ) {
+    const ids = unknown.slice(at, at + OWNER_KEYS_PER_READ);
+    const pages = await reader.read(ids.map((id) => oneKey(layout.owner(id))));
+    for (const [i, id] of ids.entries()) ownerKeys.set(id, pages[i]?.kvs[0]);
   }
   const [counts, loads] = [new Map<string, number>(), new Map<string, number>()];
   const resources = [...group.resources].map(([id, traits]) => {
@@ -177,8 +173,8 @@ export async function readStatus({ kv, layout }: GroupAccess, options: CallOptio
     return status;
   });
   const members = [...group.workers.values()].sort((a, b) => a.token - b.token);
-  const workers = members.map(({ id, name, lease, address, zone, weight, resourcesMax, phase, isLegacy }, i) =>
-    withToJson<WorkerStatus>({
+  const workers = members.map(
+    ({ id, name, lease, address, zone, weight, resourcesMax, phase, isLegacy }, i): WorkerStatus => ({
       ...{ name, lease, address, zone, weight, resourcesMax, isLegacy },
       state: group.drained.has(name) ? 'draining' : phase === 'recovering' ? 'failing' : phase,
       isCoordinator: i === 0,

@@ -7,8 +7,19 @@ import { messageOf } from '../../callbacks.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import { grpcEnvironment } from '../../connection/grpc-environment.js';
 import { op } from '../../txn.js';
-import { NUMBER_DIGITS, type Space, sortable } from './space.js';
-import { DATA, DEAD, decodeState, encodeState, type JobState, READY, SCHEDULED } from './stored.js';
+import type { Space } from './space.js';
+import {
+  DATA,
+  DEAD,
+  decodeState,
+  dueMsOf,
+  encodeState,
+  type JobState,
+  NUMBER_DIGITS,
+  READY,
+  SCHEDULED,
+  sortable,
+} from './stored.js';
 
 const ERROR_CHARS_MAX = 500;
 /** About 30 years, which keeps due times within the digits of a key. */
@@ -41,9 +52,7 @@ export const dueBefore = (space: Space): string => sortable(Math.floor(wallMs(sp
 export function scheduleOf(space: Space, kv: KeyValue): { readonly id: string; readonly dueMs: number } {
   const name = space.idOf(SCHEDULED, kv);
   const id = name.slice(NUMBER_DIGITS + 1);
-  const dueMs = Number(`0x${name.slice(0, NUMBER_DIGITS)}`);
-  if (name.startsWith(sortable(dueMs)) && Number.isFinite(dueMs)) return { id, dueMs };
-  return { id, dueMs: name < dueBefore(space) ? 0 : Number.POSITIVE_INFINITY };
+  return { id, dueMs: dueMsOf(name) ?? (name < dueBefore(space) ? 0 : Number.POSITIVE_INFINITY) };
 }
 
 /** After a failed attempt: offers the job again, or makes it a dead letter if it has no attempts left. */

@@ -12,7 +12,7 @@ import {
   session as sessionKind,
   signal,
 } from '../../arguments.js';
-import { jsonOf, jsonText } from '../../bytes.js';
+import { jsonText } from '../../bytes.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
@@ -21,12 +21,22 @@ import type { Session } from '../../lease/session.js';
 import { type StmAttempt, stmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
+import { readerOf } from '../status/connection-reader.js';
+import { parsed } from '../status/reader.js';
 import type { Claim } from './claim.js';
 import { Job } from './job.js';
 import { attemptLimit, createOps, delay, offerOp, stateOf } from './layout.js';
 import { Line } from './line.js';
 import { Space } from './space.js';
-import { ACTIVE, ATTEMPTS_MAX_DEFAULT, DATA, DEAD, READY, SCHEDULED } from './stored.js';
+import {
+  type DeadLetter,
+  type QueueCounts,
+  type QueueStatus,
+  readCounts,
+  readDeadLetters,
+  readQueue,
+} from './status.js';
+import { ATTEMPTS_MAX_DEFAULT, DATA, DEAD } from './stored.js';
 import { within } from './waiting.js';
 
 export interface EnqueueOptions extends CallOptions {
@@ -45,25 +55,6 @@ export interface WorkOptions<T = unknown> {
   readonly onError?: (error: unknown, job: Job<T>) => void;
 }
 
-export interface DeadLetter<T = unknown> {
-  readonly id: string;
-  /** Undefined if the stored value is missing or malformed. */
-  readonly value: T | undefined;
-  readonly attempts: number;
-  /** Why the last attempt failed. */
-  readonly error: string | undefined;
-}
-
-/** The number of jobs in each state. */
-export interface QueueCounts {
-  readonly ready: number;
-  /** Includes due jobs until a worker asks for a job. */
-  readonly delayed: number;
-  /** Includes the jobs of lost sessions until a worker asks for a job. */
-  readonly active: number;
-  readonly dead: number;
-}
-
 const enqueueOptions: Fields<EnqueueOptions> = { ...callOptions, delayMs: delay, attemptsMax: attemptLimit };
 const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError: callback };
 
@@ -72,14 +63,6 @@ const RETRY_DELAY_FACTOR_MAX = 64;
 
 export const retryDelayOf = ({ environment }: Space, attempt: number, firstMs: number): number =>
   backoffMs(environment, attempt - 1, firstMs, firstMs * RETRY_DELAY_FACTOR_MAX);
-
-function parsed<T>(data: Uint8Array | undefined): T | undefined {
-  try {
-    return data && jsonOf<T>(data);
-  } catch {
-    return undefined;
-  }
-}
 
 export class Queues {
   readonly #connection: Connection;
@@ -203,25 +186,19 @@ export class Queue<T = unknown> {
 
   async counts(options: CallOptions = {}): Promise<QueueCounts> {
     checkOptions(options, callOptions);
-    const space = this.#space;
-    const ops = [READY, SCHEDULED, ACTIVE, DEAD].map((kind) => op.prefix(space.prefix(kind), { countOnly: true }));
-    const { responses } = await space.kv
-      .txn()
-      .do(...ops)
-      .commit(options);
-    const [ready = 0, delayed = 0, active = 0, dead = 0] = responses.map(({ responseRange }) => responseRange?.count);
-    return { ready, delayed, active, dead };
+    return readCounts(readerOf(this.#space.connection, options), this.#space.name);
+  }
+
+  /** The counts, the idle workers, and how long the oldest job has waited. */
+  async status(options: CallOptions = {}): Promise<QueueStatus> {
+    checkOptions(options, callOptions);
+    return readQueue(readerOf(this.#space.connection, options), this.#space.name);
   }
 
   /** Lists the dead letters in queue order. It is not a snapshot, so the loop may requeue and discard them. */
   async *deadLetters(options: CallOptions = {}): AsyncGenerator<DeadLetter<T>> {
     checkOptions(options, callOptions);
-    const space = this.#space;
-    for await (const kv of space.entries(DEAD, options)) {
-      const id = space.idOf(DEAD, kv);
-      const { attempts, error } = stateOf(kv);
-      yield { id, value: parsed<T>((await space.kv.get(space.key(DATA, id), options))?.value), attempts, error };
-    }
+    yield* readDeadLetters<T>(readerOf(this.#space.connection, options), this.#space.name);
   }
 
   /** Returns a dead letter to its place in the queue, with all its attempts. Resolves to false if there is none. */

@@ -11,14 +11,18 @@ import { absoluteKeyOf, anchorKey } from '../../guard.js';
 import { Kv } from '../../kv.js';
 import { readPages } from '../../paged-range.js';
 import type { Watches } from '../../watch/watch.js';
+import { sortable } from './stored.js';
 
 const PAGE_KEYS = 100;
 
-/** Enough for every safe integer. */
-export const NUMBER_DIGITS = 14;
-
-/** Formats a whole number so that the order of the texts is the order of the numbers. */
-export const sortable = (number: number): string => number.toString(16).padStart(NUMBER_DIGITS, '0');
+/** Lists the keys under a prefix. Each page is read at the latest revision, so a slow caller survives compaction. */
+export async function* entriesUnder(kv: Kv, prefix: string, options: CallOptions): AsyncGenerator<KeyValue> {
+  const { key, rangeEnd } = prefixRange(prefix);
+  const pages = readPages({ key, limit: PAGE_KEYS, revision: 0 }, ({ key: from, limit }) =>
+    kv.range(from, rangeEnd, { ...options, limit }),
+  );
+  for await (const { kvs } of pages) yield* kvs;
+}
 
 /** The value of a stored record. Throws DATA_LOSS, with the key, if it is not JSON. */
 export function recordOf<T>(kv: KeyValue): T {
@@ -64,13 +68,9 @@ export class Space {
     return Buffer.from(key).toString('utf8', Buffer.byteLength(this.prefix(kind)));
   }
 
-  /** Lists the keys of one kind. Each page is read at the latest revision, so a slow caller survives compaction. */
-  async *entries(kind: string, options: CallOptions): AsyncGenerator<KeyValue> {
-    const { key, rangeEnd } = prefixRange(this.prefix(kind));
-    const pages = readPages({ key, limit: PAGE_KEYS, revision: 0 }, ({ key: from, limit }) =>
-      this.kv.range(from, rangeEnd, { ...options, limit }),
-    );
-    for await (const { kvs } of pages) yield* kvs;
+  /** Lists the keys of one kind. */
+  entries(kind: string, options: CallOptions): AsyncGenerator<KeyValue> {
+    return entriesUnder(this.kv, this.prefix(kind), options);
   }
 
   /** A unique text. Those of one client sort in the order of their creation. */

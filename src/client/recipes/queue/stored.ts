@@ -17,6 +17,18 @@ export const WAITING = 'waiting';
 
 export const ATTEMPTS_MAX_DEFAULT = 5;
 
+/** Enough for every safe integer. */
+export const NUMBER_DIGITS = 14;
+
+/** Formats a whole number so that the order of the texts is the order of the numbers. */
+export const sortable = (number: number): string => number.toString(16).padStart(NUMBER_DIGITS, '0');
+
+/** The due time in the name of a SCHEDULED key, or undefined if the name is malformed. */
+export function dueMsOf(name: string): number | undefined {
+  const dueMs = Number(`0x${name.slice(0, NUMBER_DIGITS)}`);
+  return Number.isFinite(dueMs) && name.startsWith(sortable(dueMs)) ? dueMs : undefined;
+}
+
 export interface JobState {
   /** The claims so far, without those that were released. */
   readonly attempts: number;

@@ -4,6 +4,8 @@
 export const RECORDS = 'progress';
 /** An index of the stuck sagas. Workers of earlier releases do not maintain it, so the records decide. */
 export const STUCK = 'stuck';
+/** Forgotten IDs (runs.ts). The key of the empty ID, which no saga has, is put with each, so its version counts them. */
+export const TOMBSTONES = 'forgotten';
 
 /** `stuck` means that a compensation has used up its attempts. The last three states do not change by themselves. */
 export type SagaState = 'running' | 'compensating' | 'completed' | 'compensated' | 'stuck';

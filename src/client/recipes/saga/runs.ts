@@ -9,10 +9,8 @@ import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../txn.js';
 import type { Space } from '../queue/space.js';
-import { RECORDS } from './progress.js';
+import { RECORDS, TOMBSTONES } from './progress.js';
 
-/** The tombstone of the empty ID, which no saga has, is put with every other one. Its version counts them. */
-const TOMBSTONES = 'forgotten';
 const TOMBSTONES_MAX = 100_000;
 
 /** Must commit with the deletion of the saga's record. */

@@ -4,27 +4,31 @@
 // other saga has none. The queue hands the job to another process after a crash, and counts the attempts.
 
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { queueErrors } from '../../../errors/queue-errors.js';
-import { callback, check, checkOptions, type Fields, flag, nonEmptyText, signal } from '../../arguments.js';
+import {
+  callback,
+  check,
+  checkOptions,
+  type Fields,
+  flag,
+  nonEmptyText,
+  refuseOptions,
+  signal,
+} from '../../arguments.js';
 import { jsonCopy } from '../../bytes.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { persistently } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { type StmAttempt, stmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
-import { firstEvent } from '../../watch/watcher.js';
 import type { Job } from '../queue/job.js';
-import { attemptLimit, createOps, delay } from '../queue/layout.js';
+import { attemptLimit, delay } from '../queue/layout.js';
 import { Queue, RETRY_DELAY_MS_DEFAULT } from '../queue/queue.js';
-import { recordOf, Space } from '../queue/space.js';
+import { Space } from '../queue/space.js';
 import { ATTEMPTS_MAX_DEFAULT } from '../queue/stored.js';
-import { within } from '../queue/waiting.js';
-import { isActive, type Progress, RECORDS, type SagaStatus, STUCK, statusOf } from './progress.js';
+import { recordKey, runOps, SagaRecords } from './records.js';
 import { type Definition, Runner, type SagaStep } from './runner.js';
-import { tombstoneOp } from './runs.js';
 
 export interface SagaOptions {
   /** How often each step and each compensation is tried. A lost session counts as an attempt. Default: 5. */
@@ -72,33 +76,29 @@ export class Sagas {
     const { attemptsMax = ATTEMPTS_MAX_DEFAULT, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = options;
     return new Saga(space, { steps: byName, attemptsMax, retryDelayMs });
   }
+
+  /** The sagas under `<name>/`, for a program that does not start or run them. It sends no request. */
+  open<Input = unknown>(name: string): SagaRecords<Input> {
+    return new SagaRecords(new Space(this.#connection, this.#watch, name));
+  }
 }
 
-export class Saga<Input = unknown> {
+refuseOptions(Sagas.prototype, ['open']);
+
+export class Saga<Input = unknown> extends SagaRecords<Input> {
   readonly #space: Space;
   readonly #definition: Definition<Input>;
   readonly #queue: Queue<string>;
 
   constructor(space: Space, definition: Definition<Input>) {
+    super(space);
     this.#space = space;
     this.#definition = definition;
     this.#queue = new Queue(space, definition.attemptsMax);
   }
 
-  #key(id: string): Uint8Array {
-    check('id', id, nonEmptyText);
-    return this.#space.key(RECORDS, id);
-  }
-
-  /** Stores `progress` with a new job. The job has no limit of its own, because the runner limits the attempts of each step. */
-  async #runOps(id: string, progress: Omit<Progress<Input>, 'job'>, options: CallOptions): Promise<RequestOpInit[]> {
-    const job = await this.#space.newId(options);
-    const put = op.put(this.#key(id), JSON.stringify({ ...progress, job }));
-    return [put, ...createOps(this.#space, job, JSON.stringify(id), Number.MAX_SAFE_INTEGER)];
-  }
-
   #prepare(id: string, input: Input): (options: CallOptions) => Promise<RequestOpInit> {
-    const key = this.#key(id);
+    const key = recordKey(this.#space, id);
     const steps = [...this.#definition.steps.keys()];
     const progress = {
       state: 'running',
@@ -109,7 +109,7 @@ export class Saga<Input = unknown> {
       spent: 0,
     } as const;
     return async (options) =>
-      op.txn({ compare: [when.missing(key)], success: await this.#runOps(id, progress, options) });
+      op.txn({ compare: [when.missing(key)], success: await runOps(this.#space, id, progress, options) });
   }
 
   /** Starts a saga. Resolves to false, and changes nothing, if one with this ID exists; so it is safe to repeat. */
@@ -147,66 +147,5 @@ export class Saga<Input = unknown> {
       ...(stop !== undefined && { signal: stop }),
       onError: (error, job) => onError(error, job.value),
     });
-  }
-
-  /** Resolves to undefined if there is no such saga. */
-  async status(id: string, options: CallOptions = {}): Promise<SagaStatus<Input> | undefined> {
-    checkOptions(options, callOptions);
-    const kv = await this.#space.kv.get(this.#key(id), options);
-    return kv && statusOf(id, recordOf<Progress<Input>>(kv));
-  }
-
-  /** Waits until the saga is completed, compensated or stuck. By default there is no timeout. Rejects with NOT_FOUND. */
-  async wait(id: string, options: CallOptions = {}): Promise<SagaStatus<Input>> {
-    check('id', id, nonEmptyText);
-    checkOptions(options, callOptions);
-    const { environment, kv, watch } = this.#space;
-    const key = this.#space.prefix(RECORDS) + id;
-    return within(environment, undefined, options, async (stop) => {
-      for (;;) {
-        const { kvs, header } = await persistently(environment, stop, (call) => kv.range(key, `${key}\0`, call));
-        if (kvs[0] === undefined) throw queueErrors.sagaNotFound(id);
-        const progress = recordOf<Progress<Input>>(kvs[0]);
-        if (!isActive(progress)) return statusOf(id, progress);
-        await firstEvent(watch.key(key, { startRevision: (header?.revision ?? 0) + 1, signal: stop }));
-      }
-    });
-  }
-
-  /** Lists the sagas by ID. It is not a snapshot, so the loop may retry and forget them. */
-  async *list(options: CallOptions = {}): AsyncGenerator<SagaStatus<Input>> {
-    checkOptions(options, callOptions);
-    const space = this.#space;
-    for await (const kv of space.entries(RECORDS, options))
-      yield statusOf(space.idOf(RECORDS, kv), recordOf<Progress<Input>>(kv));
-  }
-
-  /** Resumes the compensation of a stuck saga, with new attempts. Resolves to false if the saga is not stuck. */
-  retry(id: string, options: CallOptions = {}): Promise<boolean> {
-    return this.#change(id, options, async (progress) => {
-      if (progress.state !== 'stuck') return undefined;
-      return this.#runOps(id, { ...progress, state: 'compensating', spent: 0, compensationError: undefined }, options);
-    });
-  }
-
-  /** Deletes the record of a saga, which frees its ID. Resolves to false if there is none, or it is still in progress. */
-  forget(id: string, options: CallOptions = {}): Promise<boolean> {
-    return this.#change(id, options, async (progress, key) =>
-      isActive(progress) ? undefined : [op.delete(key), tombstoneOp(this.#space, id)],
-    );
-  }
-
-  async #change(
-    id: string,
-    options: CallOptions,
-    opsOf: (progress: Progress<Input>, key: Uint8Array) => Promise<RequestOpInit[] | undefined>,
-  ): Promise<boolean> {
-    checkOptions(options, callOptions);
-    const key = this.#key(id);
-    const stored = await this.#space.kv.get(key, options);
-    const ops = stored && (await opsOf(recordOf(stored), key));
-    if (stored === undefined || ops === undefined) return false;
-    const txn = this.#space.kv.txn().if(when.modRevision(key, '=', stored.modRevision));
-    return (await txn.do(...ops, op.delete(this.#space.key(STUCK, id))).commit(options)).succeeded;
   }
 }

@@ -1,0 +1,31 @@
+// Reads the status of recipes over a connection.
+
+import { Code, RpcError } from '../../../errors.js';
+import type { Connection } from '../../connection/connection.js';
+import type { CallOptions } from '../../connection/options.js';
+import { Kv } from '../../kv.js';
+import { Times } from '../../time.js';
+import { wallMs } from '../queue/layout.js';
+import { entriesUnder } from '../queue/space.js';
+import type { Reader } from './reader.js';
+
+export function readerOf(connection: Connection, options: CallOptions): Reader {
+  const kv = new Kv(connection);
+  return {
+    async read(ranges) {
+      const txn = kv.txn().do(...ranges.map((requestRange) => ({ requestRange })));
+      const { responses } = await txn.commit(options);
+      return responses.map(({ responseRange }) => responseRange ?? { kvs: [], count: 0, more: false });
+    },
+    scan: (prefix) => entriesUnder(kv, prefix, options),
+    async timeOf(revision) {
+      try {
+        return (await new Times(connection).of(revision, options))?.latestMs;
+      } catch (error) {
+        if (error instanceof RpcError && error.code === Code.unimplemented) return undefined;
+        throw error;
+      }
+    },
+    wallMs: () => wallMs(connection.environment),
+  };
+}
