@@ -8,7 +8,7 @@ import { isHealthy, LocalCluster, type UpOptions } from './cluster/local-cluster
 import { LocalRegions } from './cluster/local-regions.js';
 import type { Run } from './command-spec.js';
 import type { Context } from './context.js';
-import { noArguments, onlyArgument } from './exit.js';
+import { noArguments, onlyArgument, refuse } from './exit.js';
 import { formatTable } from './format-table.js';
 import { DEFAULT_CLUSTER_DIR } from './local-defaults.js';
 import { fromUtf8, toUtf8, write, writeError } from './text.js';
@@ -51,8 +51,9 @@ const print = (text: string): void => write(fromUtf8(text));
 
 export const up: Run = async (context, args) => {
   noArguments(args, 'cluster up');
-  const { nodes, basePort } = context.options<{ nodes: number; basePort: number }>();
-  const options = { ...dirOption(context), nodes, basePort };
+  const { nodes, basePort, history } = context.options<{ nodes: number; basePort: number; history: number }>();
+  if (history < 0) refuse('--history: write 0 or more');
+  const options = { ...dirOption(context), nodes, basePort, flags: [`--auto-compaction-retention=${history}ms`] };
   if (context.options<RegionFlags>().regions.length > 0 || LocalRegions.existIn(folderOf(context)))
     return upRegions(context, options);
   const running = await LocalCluster.up(resolve(options.dir), options);
@@ -168,6 +169,7 @@ function ignoredFlags(
   return [
     ...(isGiven('nodes') && members.length !== nodes ? [`--nodes ${nodes}`] : []),
     ...(isGiven('basePort') && !hasPort ? [`--base-port ${basePort}`] : []),
+    ...(isGiven('history') ? ['--history'] : []),
   ];
 }
 

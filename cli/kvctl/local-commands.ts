@@ -139,6 +139,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
     flags: [
       new Flag('nodes', 'count', '3', 'number of members of a new cluster'),
       new Flag('base-port', 'count', '0', 'first port of a new cluster; 0 picks free ports'),
+      new Flag('history', 'duration', '1h', 'how long a new cluster keeps history; 0 never compacts it'),
       new Flag('regions', 'list', '', 'start one cluster for each of these regions'),
       new Flag('round-trip', 'duration', '80ms', 'the delay between new regions'),
     ],

@@ -24,7 +24,11 @@ const VALUE_SETS: readonly ValueSet[] = [
   {
     name: 'defaults',
     values: {},
-    flags: ['--join=http://hexkeep-members.defaults.svc.cluster.local:2380', '--zone-file=/etc/hexkeep/zone/name'],
+    flags: [
+      '--join=http://hexkeep-members.defaults.svc.cluster.local:2380',
+      '--zone-file=/etc/hexkeep/zone/name',
+      '--auto-compaction-retention=1h',
+    ],
     objects: ['secret/hexkeep-join', 'pdb/hexkeep', 'networkpolicy/hexkeep', 'clusterrole/hexkeep:defaults:hexkeep'],
   },
   {

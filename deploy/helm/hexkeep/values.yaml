@@ -31,7 +31,11 @@ resources:
     cpu: 500m
     memory: 1Gi
 
-# More flags of kvd, such as --auto-compaction-retention=1h.
+# How long history is kept before it is compacted. '' keeps it until a client compacts, as Kubernetes' API server does.
+# A backup or a standby that is interrupted for longer needs a new full copy. Compaction flags in extraArgs replace this.
+historyRetention: 1h
+
+# More flags of kvd, such as --log-level=debug.
 extraArgs: []
 
 # How long a terminating member may keep serving while it waits for its removal, or while a quorum depends on it.

@@ -102,6 +102,9 @@ spec:
           {{- end }}
           args:
             {{- include "hexkeep.flags" . | nindent 12 }}
+            {{- if and .Values.historyRetention (not (contains "--auto-compaction-" (join " " .Values.extraArgs))) }}
+            - --auto-compaction-retention={{ .Values.historyRetention }}
+            {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
             {{- end }}
