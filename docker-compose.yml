@@ -41,6 +41,7 @@ services:
       - --join=http://node1:2380,http://node2:2380,http://node3:2380
       - --join-token-file=/join-token
       - --bootstrap-expect=3
+      - --auto-compaction-retention=1h
     ports: ['127.0.0.1:2379:2379']
     volumes: ['node1:/data']
 
@@ -57,6 +58,7 @@ services:
       - --join=http://node1:2380,http://node2:2380,http://node3:2380
       - --join-token-file=/join-token
       - --bootstrap-expect=3
+      - --auto-compaction-retention=1h
     ports: ['127.0.0.1:22379:2379']
     volumes: ['node2:/data']
 
@@ -73,8 +75,24 @@ services:
       - --join=http://node1:2380,http://node2:2380,http://node3:2380
       - --join-token-file=/join-token
       - --bootstrap-expect=3
+      - --auto-compaction-retention=1h
     ports: ['127.0.0.1:32379:2379']
     volumes: ['node3:/data']
+
+  # The metrics of ownership groups, queues, outboxes and sagas.
+  recipes:
+    profiles: [monitoring]
+    build: .
+    image: hexkeep:0.2.0
+    init: true
+    restart: unless-stopped
+    depends_on: [node1]
+    entrypoint: [kvctl, recipe, export]
+    command:
+      - --endpoints=node1:2379,node2:2379,node3:2379
+      - --listen-metrics-url=http://0.0.0.0:2383
+    # The image's check is for kvd.
+    healthcheck: { disable: true }
 
   prometheus:
     profiles: [monitoring]

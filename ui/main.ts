@@ -21,6 +21,7 @@ import { locks } from './views/locks.js';
 import { metrics } from './views/metrics.js';
 import { overview } from './views/overview.js';
 import { partitions } from './views/partitions.js';
+import { recipes } from './views/recipes.js';
 import { slowRequests } from './views/slow-requests.js';
 import { traffic } from './views/traffic.js';
 import { usage } from './views/usage.js';
@@ -28,7 +29,7 @@ import { usage } from './views/usage.js';
 const SECTIONS: Readonly<Record<string, readonly View[]>> = {
   Cluster: [overview, doctor, metrics, events, partitions],
   Load: [slowRequests, traffic, usage],
-  Data: [keys, leases, locks, changes],
+  Data: [keys, leases, locks, recipes, changes],
 };
 const STATUS_EVERY_MS = 3_000;
 const RETRY_MS = 3_000;

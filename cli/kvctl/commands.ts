@@ -10,6 +10,7 @@ import { LOCAL_COMMANDS, LOCAL_GROUPS } from './local-commands.js';
 import { MAINTENANCE_COMMANDS, MAINTENANCE_GROUPS } from './maintenance-commands.js';
 import { PARTITION_COMMANDS, PARTITION_GROUPS } from './partition-commands.js';
 import { PLACEMENT_COMMANDS, PLACEMENT_GROUP } from './placement-commands.js';
+import { RECIPE_COMMANDS, RECIPE_GROUPS } from './recipe-commands.js';
 import { REGION_COMMANDS, REGION_GROUP } from './region-commands.js';
 import { STANDBY_COMMANDS, STANDBY_GROUPS } from './standby-commands.js';
 import { TOOL_COMMANDS, TOOL_GROUPS } from './tool-commands.js';
@@ -24,6 +25,7 @@ export const GROUPS: readonly GroupSpec[] = [
   ...MAINTENANCE_GROUPS,
   ...PARTITION_GROUPS,
   PLACEMENT_GROUP,
+  ...RECIPE_GROUPS,
   REGION_GROUP,
   ...STANDBY_GROUPS,
   ...UPGRADE_GROUPS,
@@ -51,6 +53,7 @@ export const COMMANDS: readonly CommandSpec[] = [
   ...MAINTENANCE_COMMANDS,
   ...PARTITION_COMMANDS,
   ...PLACEMENT_COMMANDS,
+  ...RECIPE_COMMANDS,
   ...REGION_COMMANDS,
   ...STANDBY_COMMANDS,
   ...UPGRADE_COMMANDS,

@@ -6,9 +6,13 @@ global:
 
 rule_files:
   - alerts.rules.yml
+  - recipes.rules.yml
   - slo.rules.yml
 
 scrape_configs:
   - job_name: hexkeep
     static_configs:
       - targets: ['node1:2379', 'node2:2379', 'node3:2379']
+  - job_name: recipes
+    static_configs:
+      - targets: ['recipes:2383']

@@ -40,6 +40,7 @@ describe('docker-compose.yml', () => {
       expect(config.advertisePeerUrls).toEqual([`http://${name}:2380`]);
       expect(config.advertiseClientUrls).toEqual([`http://${name}:2379`]);
       expect(config.unsafeNoFsync).toBe(false);
+      expect(config.autoCompaction).toEqual({ mode: 'periodic', retentionMs: 3_600_000 });
     }
   });
 
@@ -62,10 +63,11 @@ describe('docker-compose.yml', () => {
 
 describe('the monitoring profile of docker-compose.yml', () => {
   const monitors = Object.entries(compose.services).filter(([, { profiles }]) => profiles?.includes('monitoring'));
-  const mounts = monitors.flatMap(([, { volumes }]) => volumes.map((volume) => volume.split(':')));
+  const mounts = monitors.flatMap(([, { volumes = [] }]) => volumes.map((volume) => volume.split(':')));
 
   it('adds Prometheus and Grafana on loopback, with files and volumes that exist', () => {
     expect(monitors.map(([name, { ports }]) => [name, ports])).toEqual([
+      ['recipes', undefined],
       ['prometheus', ['127.0.0.1:9090:9090']],
       ['grafana', ['127.0.0.1:3000:3000']],
     ]);
@@ -76,6 +78,8 @@ describe('the monitoring profile of docker-compose.yml', () => {
   it('scrapes every member and loads every rule file', () => {
     const config = parse(read('deploy/prometheus/prometheus.yml'));
     expect(config.scrape_configs[0].static_configs[0].targets).toEqual(services.map(([name]) => `${name}:2379`));
+    expect(config.scrape_configs[1].static_configs[0].targets).toEqual(['recipes:2383']);
+    expect(compose.services['recipes']?.command).toContain('--listen-metrics-url=http://0.0.0.0:2383');
     expect(config.rule_files).toEqual(RULE_FILES.map((path) => posix.basename(path)));
   });
 

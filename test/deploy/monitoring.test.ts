@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { ROOT } from '../harness/paths.js';
-import { allMetrics } from '../observability/all-metrics.js';
+import { allMetrics, recipeMetrics } from '../observability/all-metrics.js';
 import { DASHBOARD_QUERIES, RULE_TEST_FILES, RULES } from './monitoring-files.js';
 
 interface RuleTests {
@@ -43,7 +43,7 @@ it('every runbook entry belongs to an alert', () => {
 });
 
 describe('the rules, the dashboard and the guides', async () => {
-  const { definitions } = await allMetrics();
+  const definitions = [...(await allMetrics()).definitions, ...recipeMetrics()];
   const expressions = [...RULES, ...DASHBOARD_QUERIES].map(({ expr }) => expr).join('\n');
 
   it('name only metrics that exist', () => {

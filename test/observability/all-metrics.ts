@@ -1,8 +1,12 @@
-// The metrics of a member with every optional feature enabled.
+// The metrics of a member with every optional feature enabled, and those of `kvctl recipe export`.
 
+import { Registry } from 'prom-client';
+import { addRecipeMetrics } from '../../cli/kvctl/recipes/metrics.js';
+import { Survey } from '../../cli/kvctl/recipes/survey.js';
 import { BackupStats } from '../../src/backup/continuous/settings.js';
 import { createMetrics, type Metrics, type MetricsOptions } from '../../src/observability/metrics.js';
 import type { RequestCounters } from '../../src/observability/requests/request-metrics.js';
+import { type Definition, Sources } from '../../src/observability/sources.js';
 import { FakeNode } from '../fakes/node.js';
 
 export async function allMetrics(): Promise<Metrics> {
@@ -25,4 +29,10 @@ export async function allMetrics(): Promise<Metrics> {
   metrics.observer.limits?.(new Map());
   metrics.observer.memory?.({ bytes: 0, bytesMax: 0, refused: 0, delayed: 0 });
   return metrics;
+}
+
+export function recipeMetrics(): readonly Definition[] {
+  const sources = new Sources(new Registry());
+  addRecipeMetrics(sources, () => new Survey());
+  return sources.definitions;
 }

@@ -14,7 +14,7 @@ const metricTable = (definitions: readonly Definition[]): string =>
     definitions.map(({ name, type, labels, help }) => [code(name), type, labels.map(code).join(', '), help]),
   );
 
-export function metricsReference(definitions: readonly Definition[]): string {
+export function metricsReference(definitions: readonly Definition[], ofRecipes: readonly Definition[]): string {
   const sorted = [...definitions].sort((a, b) => (a.name < b.name ? -1 : 1));
   const isOwn = ({ name }: Definition): boolean => name.startsWith('hexkeep_');
   const labels = Object.entries(LABELS).map(([name, { meaning, valuesMax }]) => [code(name), `${valuesMax}`, meaning]);
@@ -34,9 +34,15 @@ ${metricTable(sorted.filter((definition) => !isOwn(definition)))}
 
 ${metricTable(sorted.filter(isOwn))}
 
+## Metrics of recipes
+
+[\`kvctl recipe export\`](../guide/recipes/operating.md#metrics-and-alerts) serves these, not the members.
+
+${metricTable(ofRecipes)}
+
 ## Labels
 
-No label holds a key, a user or a client address. Series beyond a label's bound are left out and counted in
+No label of a member holds a key, a user or a client address. Series beyond a label's bound are left out and counted in
 \`hexkeep_metric_series_dropped_total\`.
 
 ${table(['label', 'most values', 'meaning'], labels)}

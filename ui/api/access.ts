@@ -33,6 +33,12 @@ export const access: () => Promise<Access> = cached(AGE_MS_MAX, async () => {
 
 export const readableUnder = ({ readable }: Access, prefix: Bytes): Span[] => clip(readable, under(prefix));
 
+export function readsAllUnder(access: Access, prefix: Bytes): boolean {
+  const [span] = readableUnder(access, prefix);
+  const all = under(prefix);
+  return span?.start === all.start && span.end === all.end;
+}
+
 export const mayRead = ({ readable }: Access, key: Bytes): boolean => clip(readable, spanOf(key, '')).length > 0;
 
 export const readsEverything = ({ readable: [first] }: Access): boolean =>

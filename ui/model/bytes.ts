@@ -20,7 +20,9 @@ export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
   return array;
 }
 
-const utf8Of = (text: string): Bytes => Array.from(encoder.encode(text), (byte) => String.fromCharCode(byte)).join('');
+export const fromArray = (array: Uint8Array): Bytes => Array.from(array, (byte) => String.fromCharCode(byte)).join('');
+
+export const utf8Of = (text: string): Bytes => fromArray(encoder.encode(text));
 
 /** Returns undefined if `bytes` is not valid UTF-8. */
 export function decode(bytes: Bytes): string | undefined {

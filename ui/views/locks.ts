@@ -1,6 +1,7 @@
 // The Locks view: the holders and waiters of locks, semaphores and elections.
 
-import { type Access, homeOf, readableUnder } from '../api/access.js';
+import { GROUP_SEGMENT } from '../../src/client/recipes/ownership/layout.js';
+import { type Access, homeOf, readableUnder, readsAllUnder } from '../api/access.js';
 import { timeOf } from '../api/kv.js';
 import { type Lock, lockSearch, locksNamed } from '../api/locks.js';
 import { type Child, h } from '../components/dom.js';
@@ -20,7 +21,7 @@ import {
   searchForm,
   toolbar,
 } from '../components/widgets.js';
-import { type Bytes, excerptOf, parseText, textOf, under } from '../model/bytes.js';
+import { type Bytes, excerptOf, parseText, textOf } from '../model/bytes.js';
 import { moment, plural, whole } from '../model/format.js';
 import type { Candidate, Queue } from '../model/queue.js';
 import type { Page, View } from '../shell/view.js';
@@ -47,11 +48,10 @@ function several(queue: Queue, candidates: readonly Candidate[]): Child {
 }
 
 /** Only a whole queue tells who holds the lock. */
-function readsQueue(access: Access, name: Bytes): boolean {
-  const [span] = readableUnder(access, `${name}/`);
-  const all = under(`${name}/`);
-  return span?.start === all.start && span.end === all.end;
-}
+const readsQueue = (access: Access, name: Bytes): boolean => readsAllUnder(access, `${name}/`);
+
+/** The workers of an ownership group have keys like those of an election. The Recipes view shows them. */
+const isOfGroup = (name: Bytes): boolean => name.includes(`/${GROUP_SEGMENT}/`);
 
 function lockList({ params, access }: Page, prefix: Bytes): () => Promise<Child> {
   const spans = readableUnder(access, prefix);
@@ -63,7 +63,7 @@ function lockList({ params, access }: Page, prefix: Bytes): () => Promise<Child>
   return async () => {
     if (spans.length === 0) return note('Your roles do not allow you to read keys with this prefix.');
     const found = await search();
-    const names = found.names.filter((name) => readsQueue(access, name));
+    const names = found.names.filter((name) => readsQueue(access, name) && !isOfGroup(name));
     const { shown, pager } = paged('locks', params, names, PAGE_LOCKS);
     const held = (await locksNamed(shown)).filter(({ queue }) => queue?.holders.length !== 0);
     return card(

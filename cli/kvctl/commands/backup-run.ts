@@ -1,7 +1,5 @@
 // `backup run`: writes a continuous backup until it is interrupted.
 
-import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
 import { completeBackup } from '../../../src/backup/continuous/completion.js';
 import { BackupRunner } from '../../../src/backup/continuous/runner.js';
 import { type BackupStats, backupLimits } from '../../../src/backup/continuous/settings.js';
@@ -13,6 +11,7 @@ import { sourceOver } from '../../changes/remote-source.js';
 import { asBackupExit, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
+import { type MetricsServer, serveMetrics } from '../metrics-server.js';
 import { printsJson } from '../plain-output.js';
 import { anyAbort, untilInterrupted } from '../signals.js';
 import { warn, write } from '../text.js';
@@ -26,20 +25,13 @@ interface Flags {
   readonly listenMetricsUrl: string;
 }
 
-async function serveMetrics(text: string, stats: BackupStats): Promise<Server> {
-  const [, host, port] = /^http:\/\/\[?([^/]+?)\]?:(\d{1,5})\/?$/.exec(text) ?? [];
-  if (host === undefined || Number(port) > 65_535) refuse('--listen-metrics-url: write http://HOST:PORT');
+async function serveBackupMetrics(url: string, stats: BackupStats): Promise<MetricsServer> {
   const { Registry } = await import('prom-client');
   const { Sources } = await import('../../../src/observability/sources.js');
   const { addBackupMetrics } = await import('../../../src/observability/backup-metrics.js');
   const registry = new Registry();
   addBackupMetrics(new Sources(registry), stats, realClock);
-  const server = createServer(async (request, response) => {
-    if (request.url?.split('?')[0] !== '/metrics') response.writeHead(404).end();
-    else response.writeHead(200, { 'content-type': registry.contentType }).end(await registry.metrics());
-  });
-  await once(server.listen(Number(port), host), 'listening');
-  return server;
+  return serveMetrics(url, registry);
 }
 
 export const run: Run = async (context, args) => {
@@ -48,7 +40,7 @@ export const run: Run = async (context, args) => {
   const { fullInterval: fullIntervalMs, retention: retentionMs, listenMetricsUrl } = context.options<Flags>();
   if (fullIntervalMs < backupLimits.fullIntervalMsMin) refuse('--full-interval: write 1m or more');
   if (retentionMs < 0) refuse('--retention: write 0s or more');
-  let metrics: Server | undefined;
+  let metrics: MetricsServer | undefined;
   try {
     const repository = await openRepository(context, location);
     const source = sourceOver(await context.connection());
@@ -62,7 +54,7 @@ export const run: Run = async (context, args) => {
     };
     const runner = new BackupRunner({ source, repository, runtime, fullIntervalMs, retentionMs, onFailure });
     const stats: BackupStats = runner.stats;
-    if (listenMetricsUrl !== '') metrics = await serveMetrics(listenMetricsUrl, stats);
+    if (listenMetricsUrl !== '') metrics = await serveBackupMetrics(listenMetricsUrl, stats);
     const stop = new AbortController();
     const running = runner.run(AbortSignal.any([stop.signal, failed.signal]));
     await anyAbort(untilInterrupted(), failed.signal);
@@ -81,6 +73,6 @@ export const run: Run = async (context, args) => {
   } catch (error) {
     throw error instanceof RpcError ? new ExitError(Exit.error, await context.reason(error)) : asBackupExit(error);
   } finally {
-    metrics?.close().closeAllConnections();
+    metrics?.close();
   }
 };

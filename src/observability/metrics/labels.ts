@@ -1,5 +1,5 @@
-// Every label of the metrics, with its meaning and the most values that it may have. No label holds a key, a user or a
-// client address, so clients cannot create series.
+// Every label of the metrics, with its meaning and the most values that it may have. No label of a member holds a key, a
+// user or a client address, so clients cannot create series.
 
 export interface Label {
   readonly meaning: string;
@@ -27,13 +27,16 @@ export const LABELS = {
   key: { meaning: 'The name of the encryption key.', valuesMax: 1 },
   kind: { meaning: 'The kind of event; see the metric.', valuesMax: 8 },
   limit: { meaning: 'The name of a limit that an operator has set.', valuesMax: 260 },
+  name: { meaning: 'The name of a recipe, in `kvctl recipe export`.', valuesMax: 1_000 },
   peer: { meaning: 'The member ID of a peer, in hexadecimal.', valuesMax: MEMBERS_MAX },
   result: { meaning: 'The outcome of a comparison.', valuesMax: 8 },
   server_id: { meaning: "This member's ID, in hexadecimal.", valuesMax: 1 },
   server_version: { meaning: 'The version of etcd that the member reports.', valuesMax: 1 },
+  state: { meaning: 'The state of what a metric of a recipe counts.', valuesMax: 8 },
   store: { meaning: '`log` or `state`.', valuesMax: 2 },
   task: { meaning: 'The name of a background job, or a backup task such as `log` or `full`.', valuesMax: 32 },
   version: { meaning: 'The version of Hexkeep.', valuesMax: 1 },
+  worker: { meaning: 'The name of a worker of an ownership group, in `kvctl recipe export`.', valuesMax: 2_000 },
 } as const satisfies Record<string, Label>;
 
 export type LabelName = keyof typeof LABELS;

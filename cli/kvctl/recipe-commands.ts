@@ -1,0 +1,164 @@
+// Help and flags of the commands that operate ownership groups, queues, outboxes and sagas.
+
+import type { CommandSpec, GroupSpec } from './command-spec.js';
+import { Flag, switchFlag } from './flag.js';
+
+export const RECIPE_GROUPS: readonly GroupSpec[] = [
+  { path: 'outbox', summary: "Operates the client library's outboxes", flags: [] },
+  { path: 'ownership', summary: "Operates the client library's ownership groups", flags: [] },
+  { path: 'queue', summary: "Operates the client library's work queues", flags: [] },
+  { path: 'recipe', summary: 'Finds and monitors ownership groups, queues, outboxes and sagas', flags: [] },
+  { path: 'saga', summary: "Operates the client library's sagas", flags: [] },
+];
+
+const LIMIT = new Flag('limit', 'count', '100', 'print at most this many; 0 prints all');
+const ALL_DEAD = switchFlag('all', 'every dead letter, instead of the given IDs');
+
+const outbox = async () => import('./recipes/outbox.js');
+const ownership = async () => import('./recipes/ownership.js');
+const queue = async () => import('./recipes/queue.js');
+const saga = async () => import('./recipes/saga.js');
+
+const COMMANDS: readonly CommandSpec[] = [
+  {
+    path: 'outbox discard',
+    usage: 'outbox discard <name> <id>... [flags]',
+    summary: 'Deletes messages that cannot be delivered',
+    description: '"outbox status" shows the ID of the oldest message.',
+    flags: [],
+    load: async () => (await outbox()).discard,
+  },
+  {
+    path: 'outbox status',
+    usage: 'outbox status <name> [flags]',
+    summary: 'Shows the undelivered messages of an outbox, its lag and its consumers',
+    examples: ['kvctl outbox status trip-events'],
+    flags: [],
+    load: async () => (await outbox()).status,
+  },
+  {
+    path: 'ownership drain',
+    usage: 'ownership drain <group> <worker> [flags]',
+    summary: 'Moves the resources of a worker to the others, and gives it no new ones',
+    description: 'It applies to all workers of that name, also after a restart, until "ownership undrain".',
+    examples: ['kvctl ownership drain cells dispatcher-2'],
+    flags: [new Flag('wait', 'duration', '1m', 'how long to wait until the worker has no resources; 0 does not wait')],
+    load: async () => (await ownership()).drain,
+  },
+  {
+    path: 'ownership owners',
+    usage: 'ownership owners <group> [<resource>...] [flags]',
+    summary: 'Lists resources with their owners, fencing tokens and loads, the highest load first',
+    examples: ['kvctl ownership owners cells --limit=10', 'kvctl ownership owners cells --unowned'],
+    flags: [LIMIT, switchFlag('unowned', 'list only the resources without an owner')],
+    load: async () => (await ownership()).owners,
+  },
+  {
+    path: 'ownership status',
+    usage: 'ownership status <group> [flags]',
+    summary: 'Shows the workers of a group with their loads, and the resources without an owner',
+    description: "The imbalance is the highest load of a worker divided by that worker's fair share.",
+    examples: ['kvctl ownership status cells'],
+    flags: [LIMIT],
+    load: async () => (await ownership()).status,
+  },
+  {
+    path: 'ownership undrain',
+    usage: 'ownership undrain <group> <worker> [flags]',
+    summary: 'Lets a drained worker own resources again',
+    examples: ['kvctl ownership undrain cells dispatcher-2'],
+    flags: [],
+    load: async () => (await ownership()).undrain,
+  },
+  {
+    path: 'queue dead',
+    usage: 'queue dead <name> [flags]',
+    summary: 'Lists the dead letters of a queue, with their errors and values',
+    examples: ['kvctl queue dead receipts -w json'],
+    flags: [LIMIT],
+    load: async () => (await queue()).dead,
+  },
+  {
+    path: 'queue discard',
+    usage: 'queue discard <name> (<id>... | --all) [flags]',
+    summary: 'Deletes dead letters',
+    examples: ['kvctl queue discard receipts --all'],
+    flags: [ALL_DEAD],
+    load: async () => (await queue()).discard,
+  },
+  {
+    path: 'queue retry',
+    usage: 'queue retry <name> (<id>... | --all) [flags]',
+    summary: 'Returns dead letters to their queue, with all their attempts',
+    examples: ['kvctl queue retry receipts --all'],
+    flags: [ALL_DEAD],
+    load: async () => (await queue()).retry,
+  },
+  {
+    path: 'queue status',
+    usage: 'queue status <name> [flags]',
+    summary: 'Shows the jobs of a queue by state, and how long the oldest has waited',
+    examples: ['kvctl queue status receipts'],
+    flags: [],
+    load: async () => (await queue()).status,
+  },
+  {
+    path: 'recipe export',
+    usage: 'recipe export [<prefix>...] [flags]',
+    summary: 'Serves Prometheus metrics of the recipes under the prefixes, until it is interrupted',
+    description: [
+      'It searches like "recipe list" once a minute, and reads each recipe at every scrape. It needs only read permission.',
+      'The metrics name recipes and workers, and are served without TLS or a login.',
+    ].join('\n'),
+    examples: ['kvctl recipe export dispatch/ --listen-metrics-url=http://0.0.0.0:2383'],
+    flags: [new Flag('listen-metrics-url', 'string', 'http://127.0.0.1:2383', 'serve /metrics at this URL')],
+    load: async () => (await import('./recipes/export.js')).serve,
+  },
+  {
+    path: 'recipe list',
+    usage: 'recipe list [<prefix>...] [flags]',
+    summary: 'Finds ownership groups, queues, outboxes and sagas, and shows the main figures of each',
+    description: [
+      'The store keeps no list of them, so the command searches the keys. It skips large folders of other keys, and names',
+      'them: pass such a folder as the prefix to search it. A queue or outbox without jobs, messages or workers has no keys.',
+    ].join('\n'),
+    examples: ['kvctl recipe list', 'kvctl recipe list dispatch/ -w json'],
+    flags: [],
+    load: async () => (await import('./recipes/survey.js')).list,
+  },
+  {
+    path: 'saga discard',
+    usage: 'saga discard <name> (<id>... | --state=<state>) [flags]',
+    summary: 'Deletes the records of completed, compensated or stuck sagas',
+    description: 'The remaining compensations of a stuck saga never run. The ID can then be used again.',
+    examples: ['kvctl saga discard billing t7', 'kvctl saga discard billing --state=completed'],
+    flags: [new Flag('state', 'string', '', 'every saga in this state, instead of the given IDs')],
+    load: async () => (await saga()).discard,
+  },
+  {
+    path: 'saga list',
+    usage: 'saga list <name> [flags]',
+    summary: 'Lists sagas with their states, steps and errors',
+    examples: ['kvctl saga list billing --state=stuck'],
+    flags: [LIMIT, new Flag('state', 'string', '', 'list only the sagas in this state')],
+    load: async () => (await saga()).list,
+  },
+  {
+    path: 'saga retry',
+    usage: 'saga retry <name> (<id>... | --all) [flags]',
+    summary: 'Resumes the compensation of stuck sagas',
+    examples: ['kvctl saga retry billing t7'],
+    flags: [switchFlag('all', 'every stuck saga, instead of the given IDs')],
+    load: async () => (await saga()).retry,
+  },
+  {
+    path: 'saga status',
+    usage: 'saga status <name> [flags]',
+    summary: 'Counts the sagas of one name by state, and shows the first stuck ones',
+    examples: ['kvctl saga status billing'],
+    flags: [],
+    load: async () => (await saga()).status,
+  },
+];
+
+export const RECIPE_COMMANDS: readonly CommandSpec[] = COMMANDS.map((spec) => ({ ...spec, refusesProtobuf: true }));

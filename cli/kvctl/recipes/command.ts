@@ -1,0 +1,118 @@
+// What the commands for recipes share: their arguments, their errors and their output.
+
+import { type Client, RpcError } from '../../../src/client/index.js';
+import { escapeControlCharacters } from '../../../src/terminal-text.js';
+import type { Run } from '../command-spec.js';
+import type { Context } from '../context.js';
+import { Exit, ExitError, refuse } from '../exit.js';
+import type { ReportList, ReportValue } from '../printers/report.js';
+import { fromUtf8, toUtf8, warn } from '../text.js';
+import { columns } from '../top/usage-text.js';
+
+const CELL_CHARS_MAX = 120;
+
+export interface Target {
+  readonly context: Context;
+  readonly client: Client;
+  readonly name: string;
+  /** The arguments after the name. */
+  readonly rest: readonly string[];
+}
+
+/** Reports a failed request as kvctl does. */
+export async function reporting<T>(context: Context, work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    throw error instanceof RpcError ? new ExitError(Exit.error, await context.reason(error)) : error;
+  }
+}
+
+/** A command whose first argument is the name of a recipe. */
+export const onRecipe =
+  (takes: 'name' | 'more', action: (target: Target) => Promise<void>): Run =>
+  async (context, args) => {
+    const [given = '', ...rest] = args.map(toUtf8);
+    // Shells and the dashboard complete a name to its prefix.
+    const name = given.replace(/\/+$/, '');
+    if (name === '') refuse('the name is missing; "kvctl recipe list" shows the names');
+    if (takes === 'name' && rest.length > 0) refuse('this command accepts one argument: the name');
+    if (rest.includes('')) refuse('an argument is empty');
+    await reporting(context, action({ context, client: await context.client(), name, rest }));
+  };
+
+/** Ends the program with a message that is ordinary text. */
+export function fail(message: string): never {
+  throw new ExitError(Exit.error, fromUtf8(escapeControlCharacters(message)));
+}
+
+export const warnOf = (message: string): void => warn(fromUtf8(escapeControlCharacters(message)));
+
+function cellOf(value: ReportValue): string {
+  const text = typeof value === 'bigint' ? value.toString(16) : escapeControlCharacters(String(value));
+  return text.length > CELL_CHARS_MAX ? `${text.slice(0, CELL_CHARS_MAX).toWellFormed()}…` : text || '-';
+}
+
+function tableOf({ records }: ReportList): string {
+  const head = (records[0] ?? []).map(([name]) => name.replaceAll('_', ' '));
+  const rows = records.map((record) => record.map(([, value]) => cellOf(value)));
+  return `${columns(head, rows, 0).join('\n')}\n`;
+}
+
+/** Prints each list as a table. The simple format prints `ifEmpty` if they have no records. */
+export async function print(
+  context: Context,
+  ifEmpty: string,
+  first: ReportList,
+  ...more: ReportList[]
+): Promise<void> {
+  const tables = [first, ...more].filter(({ records }) => records.length > 0).map(tableOf);
+  const picture = tables.length === 0 ? `${ifEmpty}\n` : tables.join('\n');
+  (await context.printer()).report({ header: undefined, ...first, more, picture });
+}
+
+/** The first --limit items. It warns if there are more. */
+export async function limited<T>(context: Context, items: AsyncIterable<T> | Iterable<T>): Promise<T[]> {
+  const { limit } = context.options<{ limit: number }>();
+  const shown: T[] = [];
+  for await (const item of items) {
+    if (limit > 0 && shown.length === limit) {
+      warnOf(`the list ends after ${limit}; --limit=0 prints all`);
+      break;
+    }
+    shown.push(item);
+  }
+  return shown;
+}
+
+interface Change {
+  /** As in `retried`. */
+  readonly done: string;
+  /** What an ID must be, as in `a dead letter`. */
+  readonly expected: string;
+  /** The flag that replaces the IDs, and what it selects if it is given. */
+  readonly selection?: readonly [flag: string, items: AsyncIterable<{ readonly id: string }> | undefined];
+  /** Resolves to false if the ID is not as expected. */
+  readonly apply: (id: string) => Promise<boolean>;
+}
+
+/** Changes the given or selected IDs, and prints how many. It then fails if a given ID was not as expected. */
+export async function changeEach({ context, name, rest }: Target, change: Change): Promise<void> {
+  const [flag, selected] = change.selection ?? [];
+  if (rest.length > 0 && selected !== undefined) refuse(`give IDs or ${flag}, but not both`);
+  if (rest.length === 0 && selected === undefined) refuse(`give IDs${flag ? ` or ${flag}` : ''} after the name`);
+  let count = 0;
+  const missed: string[] = [];
+  for await (const { id } of selected ?? [...new Set(rest)].map((id) => ({ id }))) {
+    if (await change.apply(id)) count++;
+    else if (selected === undefined) missed.push(id);
+  }
+  const records = [[[change.done, count] as const]];
+  (await context.printer()).report({
+    header: undefined,
+    title: 'result',
+    records,
+    picture: `${count} ${change.done}\n`,
+  });
+  if (missed.length > 0) fail(`not ${change.expected} of ${JSON.stringify(name)}: ${missed.join(', ')}`);
+}

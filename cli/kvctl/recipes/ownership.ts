@@ -1,0 +1,103 @@
+// `kvctl ownership`.
+
+import type { GroupStatus, ResourceStatus, WorkerStatus } from '../../../src/client/index.js';
+import { pause } from '../../../src/timer.js';
+import { refuse } from '../exit.js';
+import type { ReportList, ReportRecord } from '../printers/report.js';
+import { fail, limited, onRecipe, print, type Target, warnOf } from './command.js';
+import { figure, groupRecord } from './records.js';
+
+const POLL_MS = 500;
+
+const workerRecord = (worker: WorkerStatus): ReportRecord => [
+  ['worker', worker.name],
+  ['state', worker.state],
+  ['resources', worker.resources],
+  ['load', figure(worker.load)],
+  ['weight', worker.weight],
+  ['cap', figure(worker.resourcesMax)],
+  ['zone', worker.zone],
+  ['address', worker.address],
+  ['lease', worker.lease],
+];
+
+const resourceRecord = ({ id, state, owner, worker, load, error = '' }: ResourceStatus): ReportRecord => [
+  ['resource', id],
+  ['state', state],
+  ['worker', owner?.name ?? worker ?? ''],
+  ['token', figure(owner?.token)],
+  ['load', figure(load)],
+  ['error', error],
+];
+
+const workerList = (workers: readonly WorkerStatus[]): ReportList => ({
+  title: 'workers',
+  records: workers.map(workerRecord),
+});
+
+const isUnowned = ({ state }: ResourceStatus): boolean => state !== 'owned';
+const named = ({ workers }: GroupStatus, worker: string): WorkerStatus[] =>
+  workers.filter(({ name }) => name === worker);
+
+async function read({ client, name }: Target): Promise<GroupStatus> {
+  const group = await client.ownership.group(name).status();
+  if (group.workers.length + group.resources.length + group.drained.length > 0) return group;
+  return fail(`there is no ownership group ${JSON.stringify(name)}; "kvctl recipe list" shows the names`);
+}
+
+export const status = onRecipe('name', async (target) => {
+  const group = await read(target);
+  const unowned = (await limited(target.context, group.resources.filter(isUnowned))).map(resourceRecord);
+  const summary = { title: 'groups', records: [groupRecord(target.name, group)] };
+  await print(target.context, '', summary, workerList(group.workers), { title: 'unowned', records: unowned });
+});
+
+export const owners = onRecipe('more', async (target) => {
+  const { context, name, rest } = target;
+  const { resources } = await read(target);
+  const { unowned } = context.options<{ unowned: boolean }>();
+  const missing = rest.filter((given) => !resources.some(({ id }) => id === given));
+  if (missing.length > 0) fail(`not a resource of ${JSON.stringify(name)}: ${missing.join(', ')}`);
+  const selected = resources.filter(
+    (one) => (rest.length === 0 || rest.includes(one.id)) && (!unowned || isUnowned(one)),
+  );
+  const shown = await limited(
+    context,
+    selected.sort((a, b) => (b.load ?? 0) - (a.load ?? 0)),
+  );
+  await print(context, 'No such resources.', { title: 'resources', records: shown.map(resourceRecord) });
+});
+
+function workerOf({ rest }: Target): string {
+  return rest.length === 1 ? (rest[0] as string) : refuse("give two arguments: the group and the worker's name");
+}
+
+export const drain = onRecipe('more', async (target) => {
+  const { context, client, name } = target;
+  const worker = workerOf(target);
+  const { wait: waitMs } = context.options<{ wait: number }>();
+  let group = await read(target);
+  if (named(group, worker).length === 0)
+    fail(`the group ${JSON.stringify(name)} has no worker ${JSON.stringify(worker)}`);
+  await client.ownership.group(name).drain(worker);
+  if (group.workers.some(({ isCoordinator, isLegacy }) => isCoordinator && isLegacy))
+    warnOf("the group's oldest worker runs an earlier release, so nothing moves until it is upgraded");
+  const left = (): number => named(group, worker).reduce((sum, { resources }) => sum + resources, 0);
+  for (const endMs = performance.now() + waitMs; ; await pause(POLL_MS)) {
+    group = await read(target);
+    if (left() === 0 || performance.now() >= endMs) break;
+  }
+  await print(context, 'The worker has left.', workerList(named(group, worker)));
+  if (waitMs > 0 && left() > 0)
+    fail(
+      `the worker is draining, but its resources have not all moved: check that other workers are active and below their caps`,
+    );
+});
+
+export const undrain = onRecipe('more', async (target) => {
+  const worker = workerOf(target);
+  if (!(await read(target)).drained.includes(worker)) fail(`the worker ${JSON.stringify(worker)} is not drained`);
+  const group = target.client.ownership.group(target.name);
+  await group.undrain(worker);
+  await print(target.context, 'No worker has this name now.', workerList(named(await group.status(), worker)));
+});

@@ -1,0 +1,45 @@
+// The columns of each kind of recipe, for its own status command and for `recipe list`.
+
+import type { GroupStatus, OutboxStatus, QueueStatus, SagaSummary } from '../../../src/client/index.js';
+import { imbalanceOf } from '../../../src/client/recipes/status/balance.js';
+import type { ReportRecord, ReportValue } from '../printers/report.js';
+
+/** An unknown figure is empty. */
+export const figure = (value: number | undefined): ReportValue => (value === undefined ? '' : Number(value.toFixed(2)));
+const seconds = (ms: number | undefined): ReportValue => (ms === undefined ? '' : Math.round(ms / 1_000));
+
+export const groupRecord = (name: string, status: GroupStatus): ReportRecord => [
+  ['group', name],
+  ['workers', status.workers.length],
+  ['resources', status.resources.length],
+  ['unowned', status.unowned.length],
+  ['imbalance', figure(imbalanceOf(status))],
+  ['drained', status.drained.join(' ')],
+];
+
+export const queueRecord = (name: string, status: QueueStatus): ReportRecord => [
+  ['queue', name],
+  ['ready', status.ready],
+  ['delayed', status.delayed],
+  ['active', status.active],
+  ['dead', status.dead],
+  ['age_seconds', seconds(status.ageMs)],
+  ['idle_workers', status.idleWorkers],
+];
+
+export const outboxRecord = (name: string, status: OutboxStatus): ReportRecord => [
+  ['outbox', name],
+  ['messages', status.messages],
+  ['lag_seconds', seconds(status.lagMs)],
+  ['consumers', status.consumers],
+  ['oldest', status.oldest ?? ''],
+];
+
+export const sagaRecord = (name: string, summary: SagaSummary): ReportRecord => [
+  ['saga', name],
+  ['in_progress', summary.inProgress],
+  ['stuck', summary.stuck],
+  ['finished', summary.finished],
+  ['age_seconds', seconds(summary.ageMs)],
+  ['idle_workers', summary.idleWorkers],
+];

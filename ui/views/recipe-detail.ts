@@ -1,0 +1,212 @@
+// The main figures of each kind of recipe, and the page of one recipe.
+
+import { MESSAGES, type OutboxStatus, readOutbox } from '../../src/client/recipes/outbox/status.js';
+import { Layout } from '../../src/client/recipes/ownership/layout.js';
+import { type GroupStatus, type ResourceStatus, readStatus } from '../../src/client/recipes/ownership/status.js';
+import {
+  type DeadLetter,
+  type QueueStatus,
+  readDeadLetters,
+  readQueue,
+} from '../../src/client/recipes/queue/status.js';
+import { DATA } from '../../src/client/recipes/queue/stored.js';
+import { RECORDS } from '../../src/client/recipes/saga/progress.js';
+import { readSagas, type SagaSummary } from '../../src/client/recipes/saga/status.js';
+import { imbalanceOf } from '../../src/client/recipes/status/balance.js';
+import type { Recipe } from '../../src/client/recipes/status/search.js';
+import { reader } from '../api/recipes.js';
+import { type Child, h } from '../components/dom.js';
+import { table } from '../components/table.js';
+import {
+  badge,
+  bar,
+  card,
+  footnote,
+  keyText,
+  leaseLink,
+  link,
+  note,
+  paged,
+  quiet,
+  type Tone,
+  tile,
+  tiles,
+} from '../components/widgets.js';
+import { excerptOf, textOf, utf8Of } from '../model/bytes.js';
+import { compact, duration, whole } from '../model/format.js';
+
+const PAGE_RESOURCES = 25;
+const DEAD_LETTERS_SHOWN = 20;
+const TEXT_BYTES_SHOWN = 200;
+/** The thresholds of the Prometheus alerts. */
+const AGE_MS_WARNING = 300_000;
+const LAG_MS_WARNING = 60_000;
+const IMBALANCE_WARNING = 1.5;
+
+export interface Figure {
+  readonly name: string;
+  readonly text: string;
+  readonly tone: Tone;
+}
+
+const count = (name: string, value: number, toneIfAny: Tone = 'plain'): Figure => ({
+  name,
+  text: whole(value),
+  tone: value > 0 ? toneIfAny : 'plain',
+});
+
+const measure = (name: string, value: number | undefined, limit: number, show: (value: number) => string): Figure => ({
+  name,
+  text: value ? show(value) : '–',
+  tone: value !== undefined && value > limit ? 'warn' : 'plain',
+});
+
+export const groupFigures = (group: GroupStatus): Figure[] => [
+  count('Workers', group.workers.length),
+  count('Resources', group.resources.length),
+  count('Unowned', group.unowned.length, 'bad'),
+  measure('Imbalance', imbalanceOf(group), IMBALANCE_WARNING, (ratio) => `${ratio.toFixed(2)}×`),
+];
+
+export const queueFigures = (queue: QueueStatus): Figure[] => [
+  count('Ready', queue.ready),
+  count('Delayed', queue.delayed),
+  count('Active', queue.active),
+  count('Dead letters', queue.dead, 'warn'),
+  measure('Longest wait', queue.ageMs, AGE_MS_WARNING, duration),
+  count('Idle workers', queue.idleWorkers),
+];
+
+export const outboxFigures = (outbox: OutboxStatus): Figure[] => [
+  count('Messages', outbox.messages),
+  measure('Lag', outbox.lagMs, LAG_MS_WARNING, duration),
+  count('Consumers', outbox.consumers),
+];
+
+export const sagaFigures = (sagas: SagaSummary): Figure[] => [
+  count('In progress', sagas.inProgress),
+  count('Stuck', sagas.stuck, 'warn'),
+  count('Finished', sagas.finished),
+  measure('Longest wait', sagas.ageMs, AGE_MS_WARNING, duration),
+  count('Idle workers', sagas.idleWorkers),
+];
+
+export const readGroup = (name: string): Promise<GroupStatus> => readStatus(reader, new Layout(name));
+
+const text = (value: string | undefined): Child =>
+  value ? excerptOf(utf8Of(value.slice(0, TEXT_BYTES_SHOWN + 1)), TEXT_BYTES_SHOWN) : quiet('–');
+const load = (value: number | undefined): Child => (value === undefined ? quiet('–') : compact(value));
+const idLink = (folder: string, id: string): Child =>
+  link('keys', { key: textOf(utf8Of(`${folder}/${id}`)) }, keyText(utf8Of(id)));
+const command = (line: string): Child => h('code', {}, `kvctl ${line}`);
+
+const heading = (kind: string, name: string, figures: readonly Figure[]): Child => [
+  h('h2', {}, `${kind} `, keyText(utf8Of(name))),
+  tiles(figures.map((figure) => tile(figure.name, figure.text, undefined, figure.tone))),
+];
+
+const isOwned = ({ state }: ResourceStatus): boolean => state === 'owned';
+
+async function groupPage(name: string, params: URLSearchParams): Promise<Child> {
+  const group = await readGroup(name);
+  const highest = Math.max(0, ...group.workers.map((worker) => worker.load ?? 0));
+  const ordered = group.resources.toSorted((a, b) => +isOwned(a) - +isOwned(b) || (b.load ?? 0) - (a.load ?? 0));
+  const { shown, pager } = paged('recipes', params, ordered, PAGE_RESOURCES);
+  const tones = { active: 'good', joining: 'plain', draining: 'warn', failing: 'bad' } as const;
+  return [
+    heading('Ownership group', name, groupFigures(group)),
+    card(
+      'Workers',
+      group.workers.length === 0
+        ? note('No worker has joined.')
+        : table({ label: 'Workers', keyOf: ({ lease }) => String(lease), isStacked: true }, group.workers, [
+            { name: 'Name', isWide: true, cell: (one) => [text(one.name), one.isCoordinator && quiet(' coordinator')] },
+            { name: 'State', cell: ({ state }) => badge(tones[state], state) },
+            { name: 'Resources', isNumber: true, cell: ({ resources }) => whole(resources) },
+            { name: 'Load', isNumber: true, cell: (one) => load(one.load) },
+            highest > 0 && { name: 'Share', isExtra: true, cell: (one) => bar((one.load ?? 0) / highest) },
+            { name: 'Weight', isNumber: true, isExtra: true, cell: ({ weight }) => whole(weight) },
+            { name: 'Zone', isExtra: true, cell: ({ zone }) => text(zone) },
+            { name: 'Address', isExtra: true, cell: ({ address }) => text(address) },
+            { name: 'Lease', isExtra: true, cell: ({ lease }) => leaseLink(String(lease)) },
+          ]),
+      footnote('To move the resources of a worker, run ', command('ownership drain'), '.'),
+    ),
+    shown.length > 0 &&
+      card(
+        'Resources: the unowned first, then by load',
+        table({ label: 'Resources', keyOf: ({ id }) => id, isStacked: true }, shown, [
+          { name: 'Resource', isWide: true, cell: ({ id }) => keyText(utf8Of(id)) },
+          { name: 'State', cell: (one) => (isOwned(one) ? one.state : badge('bad', one.state)) },
+          { name: 'Worker', cell: ({ owner, worker }) => text(owner?.name ?? worker) },
+          { name: 'Token', isNumber: true, cell: ({ owner }) => owner?.token ?? quiet('–') },
+          { name: 'Load', isNumber: true, cell: (one) => load(one.load) },
+          shown.some(({ error }) => error !== undefined) && {
+            name: 'Error',
+            isWide: true,
+            cell: ({ error }) => text(error),
+          },
+        ]),
+        pager,
+      ),
+  ];
+}
+
+async function queuePage(name: string): Promise<Child> {
+  const queue = await readQueue(reader, name);
+  const letters: DeadLetter[] = [];
+  for await (const letter of readDeadLetters(reader, name)) if (letters.push(letter) === DEAD_LETTERS_SHOWN) break;
+  return [
+    heading('Queue', name, queueFigures(queue)),
+    letters.length > 0 &&
+      card(
+        queue.dead > letters.length ? `The first ${letters.length} dead letters` : 'Dead letters',
+        table({ label: 'Dead letters', keyOf: ({ id }) => id, isStacked: true }, letters, [
+          { name: 'ID', isWide: true, cell: ({ id }) => idLink(`${name}/${DATA}`, id) },
+          { name: 'Attempts', isNumber: true, cell: ({ attempts }) => whole(attempts) },
+          { name: 'Last error', isWide: true, cell: ({ error }) => text(error) },
+          { name: 'Value', isWide: true, cell: ({ value }) => text(JSON.stringify(value)) },
+        ]),
+        footnote('Fix the cause, and run ', command('queue retry'), ' or ', command('queue discard'), '.'),
+      ),
+  ];
+}
+
+async function outboxPage(name: string): Promise<Child> {
+  const outbox = await readOutbox(reader, name);
+  return [
+    heading('Outbox', name, outboxFigures(outbox)),
+    outbox.oldest !== undefined &&
+      card(
+        'Oldest message',
+        h('p', {}, idLink(`${name}/${MESSAGES}`, outbox.oldest)),
+        footnote('If it can never be delivered, run ', command('outbox discard'), '.'),
+      ),
+  ];
+}
+
+async function sagaPage(name: string): Promise<Child> {
+  const sagas = await readSagas(reader, name);
+  const { stuck, firstStuck } = sagas;
+  return [
+    heading('Saga', name, sagaFigures(sagas)),
+    firstStuck.length > 0 &&
+      card(
+        stuck > firstStuck.length ? `The first ${firstStuck.length} stuck sagas` : 'Stuck sagas',
+        table({ label: 'Stuck sagas', keyOf: ({ id }) => id, isStacked: true }, firstStuck, [
+          { name: 'ID', isWide: true, cell: ({ id }) => idLink(`${name}/${RECORDS}`, id) },
+          { name: 'Step', cell: ({ step }) => text(step) },
+          { name: 'Compensation error', isWide: true, cell: ({ compensationError }) => text(compensationError) },
+          { name: 'First error', isWide: true, cell: ({ error }) => text(error) },
+        ]),
+        footnote('Fix the cause, and run ', command('saga retry'), '.'),
+      ),
+  ];
+}
+
+export const DETAILS: Readonly<Record<Recipe['kind'], (name: string, params: URLSearchParams) => Promise<Child>>> = {
+  ownership: groupPage,
+  queue: queuePage,
+  outbox: outboxPage,
+  saga: sagaPage,
+};
