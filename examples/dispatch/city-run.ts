@@ -5,7 +5,7 @@ import { pause } from '../../src/timer.js';
 import { type Area, cityCells } from './city.js';
 import { Drivers } from './drivers.js';
 import { Fleet } from './fleet.js';
-import { rideKey } from './keys.js';
+import { GROUP, rideKey } from './keys.js';
 import { audit } from './ledger.js';
 import type { CityLines } from './lines.js';
 import { Observer } from './observer.js';
@@ -14,6 +14,7 @@ import type { Cause } from './page/city.js';
 import { prove } from './proof.js';
 import { report } from './report.js';
 import { type Ride, rideStream } from './rides.js';
+import { RideRouter } from './routing.js';
 
 export const SETTLE_MS = 30_000;
 export const POLL_MS = 100;
@@ -44,6 +45,7 @@ export class CityRun {
   readonly #stored = new Set<string>();
   #client: Client | undefined;
   #keys: Keys | undefined;
+  #router: RideRouter | undefined;
   #positionTimer: NodeJS.Timeout | undefined;
 
   /** `onChange` is called when the leader of a cell changes or suffers a fault. */
@@ -75,6 +77,7 @@ export class CityRun {
     this.#keys = this.prefix === '' ? client : client.namespace(this.prefix);
     // If the watch fails, the observer stops counting, and the waits time out and end the run.
     observer.follow(this.#keys, from).catch((error: Error) => say(`watch: ${error.message}`));
+    this.#router = new RideRouter(await this.#keys.ownership.group(GROUP).directory());
     await fleet.start();
     this.#positionTimer = setInterval(() => fleet.tell(drivers.positions(performance.now())), POSITIONS_EVERY_MS);
     say(`${cells.length} cells of ${this.area.name}, ${fleet.names.length} dispatchers, ${drivers.count} drivers`);
@@ -98,7 +101,7 @@ export class CityRun {
     }
   }
 
-  /** Retries the next ride request until it is stored. The comparison makes the retries idempotent. */
+  /** Retries the next ride request until it is stored, and sends it to its cell's leader. The comparison makes retries idempotent. */
   async requestRide(): Promise<void> {
     const ride = this.#rides.next().value;
     const key = rideKey(ride.cell, ride.id);
@@ -111,6 +114,8 @@ export class CityRun {
           .do(op.put(key, JSON.stringify(ride)))
           .commit();
         this.#stored.add(`${ride.cell}/${ride.id}`);
+        // `settle` waits for the assignment.
+        this.#router?.send(ride).catch(() => {});
         return;
       } catch (error) {
         if (performance.now() > deadline) throw error;
@@ -141,6 +146,7 @@ export class CityRun {
 
   async stop(): Promise<void> {
     clearInterval(this.#positionTimer);
+    this.#router?.close();
     await this.fleet.stop();
   }
 }

@@ -1,11 +1,11 @@
-// A dispatcher process. It assigns the rides of the cells that it owns, and bills completed rides. Every assignment is a
+// A dispatcher process. It assigns the rides that it receives for its cells, and bills completed rides. Every assignment is a
 // transaction guarded by the fencing token, so a dispatcher that has lost a cell without noticing, for example during a
 // long pause, cannot assign rides there.
 
+import { once } from 'node:events';
 import {
   Client,
   Code,
-  EventType,
   type Keys,
   type KeyValue,
   type OwnedResource,
@@ -16,23 +16,29 @@ import {
 } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
 import { Billing } from './billing.js';
-import { type Assignment, assignedKey, driverKey, finishedKey, GROUP, parse, placeOf, rideKey } from './keys.js';
+import { type Assignment, assignedKey, driverKey, finishedKey, GROUP } from './keys.js';
 import type { Arrival, FromDispatcher, Positions, Start, ToDispatcher } from './messages.js';
 import { Nearby } from './nearby.js';
 import type { Ride } from './rides.js';
+import { type RoutedRide, serveRides } from './routing.js';
 
 const RETRY_MS = 100;
-/** The simulated time to choose a driver. A pause during this time is what produces a stale write. */
-const MATCHING_MS = 120;
 
 const report = (message: FromDispatcher): void => void process.send?.(message);
+
+interface Lead {
+  readonly cell: OwnedResource;
+  /** The assignments in progress. */
+  readonly attempts: Set<Promise<unknown>>;
+}
 
 class Dispatcher {
   readonly #start: Start;
   readonly #client: Client;
   readonly #city: Keys;
   readonly #billing: Billing;
-  readonly #owned = new Map<string, OwnedResource>();
+  /** The latest acquisition of each cell, even if it has ended. */
+  readonly #leads = new Map<string, Lead>();
   /** The rides whose completion is being written. */
   readonly #ending = new Set<string>();
   readonly #nearby = new Nearby();
@@ -48,7 +54,8 @@ class Dispatcher {
 
   /** Retries until the dispatcher has joined and added its cells. From then on, the worker recovers from errors by itself. */
   async join(): Promise<void> {
-    const options = { name: this.#start.name, session: () => this.#session(), onError: this.#onError };
+    const address = await serveRides((routed) => this.#received(routed));
+    const options = { name: this.#start.name, address, session: () => this.#session(), onError: this.#onError };
     const group = this.#city.ownership.group(GROUP);
     while (!(await group.join(options, (cell) => this.#serve(cell)).catch(this.#onError))) await pause(RETRY_MS);
     while (!(await group.add(this.#start.cells).then(() => true, this.#onError))) await pause(RETRY_MS);
@@ -72,39 +79,35 @@ class Dispatcher {
     return session;
   }
 
-  /** Assigns the waiting and new rides of a cell until its signal aborts, and then finishes the attempts in progress. */
+  /** Leads a cell until its signal aborts, and then finishes the assignments in progress. */
   async #serve(cell: OwnedResource): Promise<void> {
-    const { id, signal } = cell;
     const attempts = new Set<Promise<unknown>>();
-    const assign = ({ value }: KeyValue): void => {
-      const attempt = this.#assign(cell, parse<Ride>(value)).finally(() => attempts.delete(attempt));
-      attempts.add(attempt);
-    };
-    this.#owned.set(id, cell);
-    try {
-      const { kvs, watch } = await this.#city.snapshotThenWatch(rideKey(id, ''), { signal });
-      if (kvs.length > 0) {
-        const assigned = await this.#city.kv.prefix(assignedKey(id, ''), { keysOnly: true, signal });
-        const done = new Set(assigned.kvs.map(({ key }) => placeOf(key)?.id));
-        for (const ride of kvs) if (!done.has(placeOf(ride.key)?.id)) assign(ride);
-      }
-      for await (const { events } of watch) {
-        for (const { type, kv } of events) if (type === EventType.PUT && kv !== undefined) assign(kv);
-      }
-      await Promise.all(attempts);
-    } finally {
-      if (this.#owned.get(id) === cell) this.#owned.delete(id);
-    }
+    this.#leads.set(cell.id, { cell, attempts });
+    if (!cell.signal.aborted) await once(cell.signal, 'abort');
+    await Promise.all(attempts);
   }
 
-  async #assign(cell: OwnedResource, { id, pickup }: Ride): Promise<void> {
+  /** This deliberately does not check `cell.held`, to show that the guard is sufficient. */
+  async #received({ ride, token }: RoutedRide): Promise<boolean> {
+    const lead = this.#leads.get(ride.cell);
+    if (lead?.cell.token !== token) return false;
+    lead.cell.countLoad();
+    const attempt = this.#assign(lead.cell, ride).finally(() => lead.attempts.delete(attempt));
+    lead.attempts.add(attempt);
+    return attempt;
+  }
+
+  /** Resolves to whether the ride has a driver. It gives up when the cell is lost. */
+  async #assign(cell: OwnedResource, { id, pickup }: Ride): Promise<boolean> {
     const key = assignedKey(cell.id, id);
-    for (; !cell.signal.aborted; await pause(RETRY_MS)) {
-      await pause(MATCHING_MS);
+    do {
       const driver = this.#nearby.take(pickup);
-      if (driver === undefined) continue;
+      if (driver === undefined) {
+        await pause(RETRY_MS);
+        continue;
+      }
       const assignment: Assignment = { dispatcher: this.#start.name, token: cell.token, driver };
-      // This deliberately does not check `cell.held`, to show that the guard is sufficient.
+      const beganMs = performance.now();
       const response = await this.#city.kv
         .txn()
         .if(cell.guard(), when.missing(key), when.missing(driverKey(driver)))
@@ -113,17 +116,25 @@ class Dispatcher {
         .commit()
         .catch(this.#onError);
       // After an error the outcome is unknown. The comparisons make a retry safe.
-      if (response === undefined) continue;
+      if (response === undefined) {
+        await pause(RETRY_MS);
+        continue;
+      }
+      if (response.succeeded) {
+        report({ type: 'assigned', writeMs: performance.now() - beganMs });
+        return true;
+      }
       const [owner, existing] = response.responses.map(({ responseRange }) => responseRange?.kvs[0]);
-      if (response.succeeded || this.#isRefused(cell, id, owner) || existing !== undefined) return;
+      if (this.#isRefused(cell, id, owner) || existing !== undefined) return existing !== undefined;
       report({ type: 'taken', driver });
-    }
+    } while (!cell.signal.aborted);
+    return false;
   }
 
   /** Completes a ride and starts its billing. The driver repeats the report until then, so a new owner can do it. */
   async #finish(arrival: Arrival): Promise<void> {
     const { ride, driver } = arrival;
-    const cell = this.#owned.get(arrival.cell);
+    const cell = this.#leads.get(arrival.cell)?.cell;
     if (cell?.held !== true || this.#ending.has(ride)) return;
     this.#ending.add(ride);
     try {

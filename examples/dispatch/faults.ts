@@ -9,8 +9,6 @@ import type { Observer } from './observer.js';
 /** How long a dispatcher is paused or partitioned. This is longer than the default TTL of its lease. */
 const AWAY_MS = 5_000;
 const NODE_DOWN_MS = 3_000;
-/** The longest wait for a ride in the victim's cells. One usually arrives much sooner. */
-const RIDE_WAIT_MS = 2_000;
 
 export const FAULTS = [
   'kill a dispatcher',
@@ -80,8 +78,7 @@ async function killDispatcher(scene: Scene): Promise<void> {
 async function pauseDispatcher(scene: Scene): Promise<void> {
   const name = pickDispatcher(scene);
   if (name === undefined) return;
-  // Pauses the dispatcher during an assignment, so that it attempts a stale write when it resumes.
-  await Promise.race([scene.observer.nextRideOf(name), pause(RIDE_WAIT_MS)]);
+  // The dispatcher is sent rides until its lease expires, and attempts stale writes for them when it resumes.
   const cells = scene.observer.faultAt(name, 'dispatcher paused');
   scene.fleet.signal(name, 'SIGSTOP');
   scene.say(`paused ${name} for ${AWAY_MS / 1_000} s: ${cells} cells without a leader`);

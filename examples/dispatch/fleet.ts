@@ -46,6 +46,8 @@ export class Fleet {
   refused = 0;
   /** How often two cells chose the same driver. */
   contended = 0;
+  /** The milliseconds that each assignment's transaction took. */
+  readonly writeTimes: number[] = [];
   /** The most recent distinct errors of the dispatchers. */
   readonly troubles: string[] = [];
 
@@ -84,6 +86,7 @@ export class Fleet {
         return;
       }
       if (message.type === 'refused') this.refused++;
+      else if (message.type === 'assigned') this.writeTimes.push(message.writeMs);
       else if (message.type === 'taken') this.contended++;
       else this.#recordError(message.text);
     });

@@ -47,6 +47,8 @@ export type FromDispatcher =
       readonly ride: string;
       readonly token: number;
     }
+  /** The dispatcher has assigned a ride, with a transaction that took this long. */
+  | { readonly type: 'assigned'; readonly writeMs: number }
   /** The dispatcher of another cell assigned this driver first. */
   | { readonly type: 'taken'; readonly driver: string }
   | { readonly type: 'trouble'; readonly text: string };

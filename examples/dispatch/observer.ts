@@ -27,7 +27,6 @@ export class Observer {
   readonly #outages = new Map<string, Outage>();
   /** The unassigned rides and the times of their requests. */
   readonly #requested = new Map<string, { readonly ride: Ride; readonly sinceMs: number }>();
-  readonly #awaited = new Map<string, () => void>();
   #nodeFault: Fault | undefined;
   #lastAssignedMs = 0;
   /** The milliseconds from a fault until each affected cell had a working leader, by kind of fault. */
@@ -68,11 +67,9 @@ export class Observer {
     else if (place?.kind === 'driver' && event.type === EventType.DELETE) this.#drivers.finished(place.id);
   }
 
-  #ride({ cell, id }: Place, ride: Ride): void {
+  #ride({ id }: Place, ride: Ride): void {
     this.rides++;
     this.#requested.set(id, { ride, sinceMs: performance.now() });
-    const leader = this.leaderOf(cell);
-    if (leader !== undefined) this.#awaited.get(leader)?.();
   }
 
   #assignment({ id }: Place, { driver }: Assignment): void {
@@ -159,15 +156,5 @@ export class Observer {
   nodeFault(fault: string): void {
     this.#nodeFault = { fault, sinceMs: performance.now() };
     this.stalls.set(fault, [...(this.stalls.get(fault) ?? []), 0]);
-  }
-
-  /** Resolves at the next ride request in a cell that `dispatcher` leads. */
-  nextRideOf(dispatcher: string): Promise<void> {
-    return new Promise((resolve) => {
-      this.#awaited.set(dispatcher, () => {
-        this.#awaited.delete(dispatcher);
-        resolve();
-      });
-    });
   }
 }

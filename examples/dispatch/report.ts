@@ -17,6 +17,8 @@ export function percentile(numbers: readonly number[], q: number): number {
 }
 
 const ms = (value: number): string => (Number.isNaN(value) ? '-' : `${value.toFixed(0)} ms`);
+const spread = (list: readonly number[]): string =>
+  `p50 ${ms(percentile(list, 0.5))}, p99 ${ms(percentile(list, 0.99))}`;
 const plain = { style: { head: [], border: [] } };
 
 function times(title: string, unit: string, byFault: ReadonlyMap<string, readonly number[]>): string {
@@ -42,7 +44,8 @@ export function report(
   rides.push(
     { 'rides requested': proof.rides },
     { 'rides assigned': proof.assigned },
-    { 'wait for an assignment': `p50 ${ms(percentile(waits, 0.5))}, p99 ${ms(percentile(waits, 0.99))}` },
+    { 'wait for an assignment': spread(waits) },
+    { "an assignment's transaction": spread(fleet.writeTimes) },
     { 'rides delayed by over a second': waits.filter((wait) => wait > DELAYED_MS).length },
     { 'rides completed by a later leader': proof.handedOver },
     { 'drivers chosen by two cells at once': fleet.contended },
