@@ -166,3 +166,58 @@ it('assigns everything and comes to rest after any sequence of changes', () => {
     expect(group.owners.size).toBe(group.resources.size);
   }
 });
+
+it('takes the excess from a worker above its cap, even if no other has room', () => {
+  const group = new Group(2, 8);
+  group.balancer.setWorker('w0', { weight: 1, zone: '', resourcesMax: 1 });
+  group.balancer.setWorker('w1', { weight: 1, zone: '', resourcesMax: 5 });
+  group.settle();
+  expect([group.ownedBy('w0').length, group.ownedBy('w1').length]).toEqual([1, 5]);
+});
+
+describe('with measured loads', () => {
+  /** Each list has the weights of one worker's resources. Returns the workers' loads at rest, and the number of moves. */
+  function rest(...lists: number[][]): [loads: number[], moves: number] {
+    const balancer = new Balancer();
+    const weights = new Map<string, number>();
+    for (const [w, list] of lists.entries()) {
+      balancer.setWorker(`w${w}`, { weight: 1, zone: '' });
+      for (const [i, weight] of list.entries()) {
+        weights.set(`${w}-${i}`, weight);
+        balancer.setResource(`${w}-${i}`, { weight, zone: '' });
+        balancer.setAssigned(`w${w}`, `${w}-${i}`, true);
+      }
+    }
+    const pinned = new Set<string>();
+    const policy = { isMeasured: true, failed: new Map(), homesOf: () => [], isPinned: (id: string) => pinned.has(id) };
+    let count = 0;
+    // The second round shows that nothing moves back when the pins have ended.
+    for (let round = 0; round < 2; round++, pinned.clear()) {
+      for (let moves = balancer.plan(120, policy); moves.length > 0; moves = balancer.plan(120, policy)) {
+        for (const { resource, from, to, needsRoom } of moves) {
+          expect([round, count++ < 500]).toEqual([0, true]);
+          if (needsRoom) pinned.add(resource);
+          balancer.setAssigned(from as string, resource, false);
+          balancer.setAssigned(to as string, resource, true);
+        }
+      }
+    }
+    const loadOf = (w: number): number =>
+      [...balancer.assignedTo(`w${w}`)].reduce((sum, id) => sum + (weights.get(id) as number), 0);
+    return [lists.map((_, w) => loadOf(w)), count];
+  }
+  const light = (count: number): number[] => Array(count).fill(10);
+
+  it('a small difference moves nothing', () => {
+    expect(rest(light(103), light(97))).toEqual([[1_030, 970], 0]);
+  });
+
+  it('a hot resource stays, and its neighbours leave', () => {
+    expect(rest([5_000, ...light(10)], light(5), light(5))).toEqual([[5_000, 100, 100], 10]);
+  });
+
+  it('a worker makes room for one of two heavy resources', () => {
+    const [loads] = rest([650, 650], light(90), light(90), light(90));
+    expect(Math.max(...loads)).toBeLessThan(1_080);
+  });
+});
