@@ -5,12 +5,13 @@ import { fail, judge, ok, type Step, seen } from './testing/script.js';
 const at =
   (f: string) =>
   (atMs: number, token: number, resource = 'a'): Step =>
-    seen(f, atMs, { resource, token });
+    seen(f, atMs, { resource, token, address: 'x:80' });
 const [acquire, release, lost] = [at('acquire'), at('release'), at('lost')];
 const write = (atMs: number, token: number, revision: number): Step =>
   ok('write', atMs, atMs + 1, { resource: 'a', token }, { revision });
-const final = (owners: GroupState['owners'], running: GroupState['running']): Step =>
-  seen('final', 100, { owners, running });
+const final = (owners: GroupState['owners'], running: GroupState['running'], more: Partial<GroupState> = {}): Step =>
+  seen('final', 100, { owners, running, ...more });
+const lookup = (token: number, address: string): Step => seen('lookup', 50, { resource: 'a', token, address });
 
 const CASES: readonly [shows: string, steps: readonly Step[], found: [string, number[]][]][] = [
   ['a handover', [acquire(0, 5), write(1, 5, 6), release(3, 5), acquire(4, 9), write(5, 9, 10)], []],
@@ -26,6 +27,18 @@ const CASES: readonly [shows: string, steps: readonly Step[], found: [string, nu
   ['a resource without an owner', [final({ a: null }, { x: [] })], [['unowned', [0]]]],
   ['an owner key without a handler', [final({ a: 'x' }, { x: [] })], [['unowned', [0]]]],
   ['a handler of a removed resource', [final({}, { x: ['a'] })], [['not-stopped', [0]]]],
+  ['a stale lookup', [acquire(0, 5), release(1, 5), acquire(2, 9), lookup(5, 'x:80')], []],
+  ['a lookup of a token that nobody had', [acquire(0, 5), lookup(6, 'x:80')], [['wrong-route', [1]]]],
+  ['a lookup of another address', [acquire(0, 5), lookup(5, 'y:80')], [['wrong-route', [1]]]],
+  ['a worker at its cap', [seen('count', 0, { owned: 3, resourcesMax: 3 })], []],
+  ['a worker above its cap', [seen('count', 0, { owned: 4, resourcesMax: 3 })], [['above-cap', [0]]]],
+  ['a drained worker', [final({ a: 'x', b: 'x' }, { x: ['a', 'b'], y: [] }, { drained: ['y'] })], []],
+  ['a drained owner', [final({ a: 'y' }, { x: [], y: ['a'] }, { drained: ['y'] })], [['not-drained', [0]]]],
+  [
+    'a directory that stays behind',
+    [final({ a: 'x' }, { x: ['a'] }, { tokens: { a: { key: 9, directory: 5 } } })],
+    [['stale-owner', [0]]],
+  ],
   ['an idle worker', [final({ a: 'x', b: 'x' }, { x: ['a', 'b'], y: [] })], [['unbalanced', [0]]]],
 ];
 

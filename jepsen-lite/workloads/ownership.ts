@@ -1,4 +1,12 @@
-import { type Client, type OwnedResource, type OwnershipWorker, op, type Session } from '../../src/client/index.js';
+import {
+  type Client,
+  type OwnedResource,
+  type OwnerDirectory,
+  type OwnershipWorker,
+  op,
+  type Session,
+  when,
+} from '../../src/client/index.js';
 import { checkOwnership, type GroupState, problemsOf } from '../checkers/ownership.js';
 import { NoEffect, observed, operate, settled, workload } from './operate.js';
 import { learnsOfLossesInTime } from './turns.js';
@@ -11,10 +19,19 @@ const TTL_SECONDS = 2;
 const HANDOVER_MS_MAX = 300;
 /** A worker writes with the guards of this many of its latest acquisitions, including those that have ended. */
 const GUARDS_KEPT = 4;
-/** The fractions of steps that leave the group, and that change the set of resources. */
-const [LEAVES, CHANGES] = [0.02, 0.06];
+/** The fractions of steps that leave the group, change the set of resources, act as an operator, and change a load. */
+const [LEAVES, CHANGES, OPERATES, LOADS] = [0.02, 0.06, 0.03, 0.1];
+/** The last worker's cap. It still allows equal shares, unless another worker is drained. */
+const RESOURCES_MAX = 3;
+const LOAD_EVERY_MS = 300;
+const DELAY_MS_MAX = 1_500;
+/** In this fraction of runs, the handlers of one worker fail for a while. */
+const BREAKS = 0.3;
+const BROKEN_MS = 2_000;
 /** How long the group may take to come to rest after the faults have ended. */
 const REST_MS = 15_000;
+/** The same after failing handlers, whose worker first waits and then proves itself with one resource. */
+const REST_AFTER_FAILURES_MS = 50_000;
 const POLL_MS = 500;
 const OBSERVING = 20_000;
 
@@ -23,14 +40,25 @@ class Participant {
   readonly name: string;
   readonly acquired: OwnedResource[] = [];
   joined: OwnershipWorker | undefined;
+  /** Handlers that start before this time fail. */
+  brokenUntilMs = Number.NEGATIVE_INFINITY;
   readonly #world: World;
   readonly #client: Client;
+  readonly #loads: ReadonlyMap<string, number>;
+  readonly #resourcesMax: number;
   #session: Session | undefined;
 
-  constructor(world: World, client: Client, machine: string) {
-    this.name = machine;
+  /** `loads` has the load of each resource. It is empty in a run that measures none. */
+  constructor(world: World, client: Client, index: number, loads: ReadonlyMap<string, number>) {
+    this.name = `c${index}`;
     this.#world = world;
     this.#client = client;
+    this.#loads = loads;
+    this.#resourcesMax = index === WORKERS - 1 ? RESOURCES_MAX : RESOURCES.length;
+  }
+
+  reportLoads(): void {
+    for (const [id, load] of this.#loads) this.joined?.get(id)?.reportLoad(load);
   }
 
   async join(): Promise<void> {
@@ -38,7 +66,11 @@ class Participant {
       this.#session = await this.#client.lease.session(TTL_SECONDS);
       return this.#session;
     };
-    const options = { name: this.name, session, onError: () => {} };
+    const { random } = this.#world;
+    const delay = (): number => random.below(2) * random.below(DELAY_MS_MAX);
+    const timing = { restartDelayMs: delay(), joinDelayMs: delay(), loadEveryMs: LOAD_EVERY_MS };
+    const [name, resourcesMax] = [this.name, this.#resourcesMax];
+    const options = { name, address: `${name}:80`, resourcesMax, ...timing, session, onError: () => {} };
     this.joined ??= await this.#client.ownership.group(GROUP).join(options, (resource) => this.#handle(resource));
   }
 
@@ -50,10 +82,18 @@ class Participant {
 
   async #handle(resource: OwnedResource): Promise<void> {
     const [world, { signal }] = [this.#world, this.#session as Session];
-    const record = (f: string): void => observed(world, OBSERVING, f, { resource: resource.id, token: resource.token });
+    const acquisition = { resource: resource.id, token: resource.token, address: `${this.name}:80` };
+    const record = (f: string): void => observed(world, OBSERVING, f, acquisition);
     const onLost = (): void => record('lost');
     record('acquire');
     if (this.acquired.push(resource) > GUARDS_KEPT) this.acquired.shift();
+    observed(world, OBSERVING, 'count', { owned: this.joined?.owned.length ?? 0, resourcesMax: this.#resourcesMax });
+    if (world.nowMs() < this.brokenUntilMs) {
+      record('release');
+      throw new Error('the handler is broken');
+    }
+    const load = this.#loads.get(resource.id);
+    if (load !== undefined) resource.reportLoad(load);
     if (signal.aborted) onLost();
     signal.addEventListener('abort', onLost);
     if (!resource.signal.aborted) await new Promise((resolve) => resource.signal.addEventListener('abort', resolve));
@@ -65,12 +105,18 @@ class Participant {
 
 export const ownership = workload(
   'ownership',
-  'workers join and leave a group with changing resources: each has one fenced owner, and the shares become equal',
+  'workers join, leave, fail and drain while resources and loads change: each has one fenced owner, and the shares become equal',
   WORKERS,
   (world, clients) => {
     const { random } = world;
-    const all = clients.map((client, i) => new Participant(world, client, `c${i}`));
+    const loads = new Map(random.below(2) === 0 ? [] : RESOURCES.map((id) => [id, 1]));
+    const all = clients.map((client, i) => new Participant(world, client, i, loads));
     const group = clients[0].ownership.group(GROUP);
+    const anyResource = (): string => RESOURCES[random.below(RESOURCES.length)] as string;
+    const anyParticipant = (): Participant => all[random.below(WORKERS)] as Participant;
+    let mayBreak = random.float() < BREAKS;
+    const restMs = mayBreak ? REST_AFTER_FAILURES_MS : REST_MS;
+    let directory: OwnerDirectory;
 
     const write = (worker: Worker, client: Client, resource: OwnedResource) => {
       const { id, token } = resource;
@@ -84,37 +130,76 @@ export const ownership = workload(
 
     /** Its outcome is not recorded, because the final state lists the resources. */
     const change = (client: Client): Promise<void> => {
-      const ids = [RESOURCES[random.below(RESOURCES.length)] as string];
+      const ids = [anyResource()];
       return client.ownership.group(GROUP)[random.float() < 0.3 ? 'remove' : 'add'](ids);
     };
 
+    /** Drains a worker or reverses that, leaves an owner key without a lease, or breaks a worker's handlers. */
+    const interfere = async ({ ownership, kv }: Client): Promise<unknown> => {
+      const [kind, participant, key] = [random.below(5), anyParticipant(), `${GROUP}/${anyResource()}/owner`];
+      if (kind === 0) return kv.txn().if(when.missing(key)).do(op.put(key, 'nobody')).commit();
+      if (!mayBreak) return ownership.group(GROUP)[kind === 1 ? 'drain' : 'undrain'](participant.name);
+      mayBreak = false;
+      participant.brokenUntilMs = world.nowMs() + BROKEN_MS;
+      await participant.leave();
+      return undefined;
+    };
+
+    const setLoad = (id: string, load: number): void => {
+      if (loads.has(id)) loads.set(id, load);
+      for (const participant of all) participant.reportLoads();
+    };
+
+    const lookUp = (resource: string): void => {
+      const owner = directory.lookup(resource);
+      if (owner !== undefined) observed(world, OBSERVING, 'lookup', { resource, ...owner });
+    };
+
     const read = async (): Promise<GroupState> => {
-      const ids = (await group.resources()).map(({ id }) => id);
-      const owners = await Promise.all(ids.map(async (id) => [id, (await group.ownerOf(id))?.name ?? null]));
-      const running = all.map(({ name, joined }) => [name, joined?.owned ?? []]);
-      return { owners: Object.fromEntries(owners), running: Object.fromEntries(running) };
+      // Only the worker with the cap may stay drained. This is repeated, because a drain that timed out may come late.
+      for (const { name } of all.slice(0, -1)) await group.undrain(name);
+      const { resources, drained } = await group.status();
+      const keys = await Promise.all(resources.map(({ id }) => group.ownerOf(id)));
+      const tokens = resources.map(({ id, owner }, i) => [
+        id,
+        { key: keys[i]?.token ?? null, status: owner?.token ?? null, directory: directory.lookup(id)?.token ?? null },
+      ]);
+      return {
+        owners: Object.fromEntries(resources.map(({ id }, i) => [id, keys[i]?.name ?? null])),
+        running: Object.fromEntries(all.map(({ name, joined }) => [name, joined?.owned ?? []])),
+        tokens: Object.fromEntries(tokens),
+        drained,
+      };
     };
 
     return {
-      prepare: () => settled(world, () => group.add(RESOURCES)),
+      async prepare() {
+        await settled(world, () => group.add(RESOURCES));
+        directory = await settled(world, () => group.directory({ onError: () => {} }));
+      },
       async step(worker, client) {
         const participant = all[worker.number] as Participant;
         if (participant.joined === undefined) return participant.join().catch(() => {});
         const draw = random.float();
         if (draw < LEAVES) return participant.leave();
         if (draw < LEAVES + CHANGES) return change(client).catch(() => {});
+        if (draw < LEAVES + CHANGES + OPERATES) return interfere(client).catch(() => {});
+        if (draw < LEAVES + CHANGES + OPERATES + LOADS) return setLoad(anyResource(), random.below(4) ** 3);
+        lookUp(anyResource());
         const resource = participant.acquired[random.below(GUARDS_KEPT)];
         return resource && write(worker, client, resource);
       },
       async finish() {
         for (const participant of all) await settled(world, () => participant.join());
-        const deadlineMs = world.nowMs() + REST_MS;
+        for (const id of RESOURCES) setLoad(id, 1);
+        const deadlineMs = world.nowMs() + restMs;
         let state = await settled(world, read);
         while (problemsOf(state).length > 0 && world.nowMs() < deadlineMs) {
           await world.sleep(POLL_MS);
           state = await settled(world, read);
         }
         observed(world, OBSERVING, 'final', state);
+        directory.close();
         await Promise.all(all.map((participant) => participant.leave()));
       },
       check: (history) => [checkOwnership({ exclusion: learnsOfLossesInTime(world) })(history)],
