@@ -19,7 +19,7 @@ const SECTIONS = {
   Transactions: ['Txn when Operator op SumBounds StmAttempt StmOptions StmPart'],
   Regions: [
     'RegionalClient RegionalOptions RegionOptions Region RegionLink LinkOptions LinkedKeys',
-    'Placements PlacementOptions PlacementStatus',
+    'Placements PlacementOptions PlacementStatus SequencerStatus',
   ],
   Watches: [
     'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError Followed NearCache CacheChange CacheOptions',

@@ -47,6 +47,7 @@ export const features = {
   firstRegion: { since: 6, name: 'recording the region of a member that holds restored placed keys' },
   recreatedPartitions: { since: 6, name: 'recovering a partition without a surviving replica' },
   steppedTimes: { since: 6, name: 'keeping the times from before a step of the clock' },
+  sequencerRegion: { since: 6, name: 'pinning the sequencer' },
   storedVersion: { since: 6, name: 'storing the cluster version' },
   writeFence: { since: 6, name: 'fencing the source of a standby' },
 } as const satisfies Record<string, Feature>;

@@ -1,7 +1,7 @@
 // Help and flags of the commands for placement rules.
 
 import type { CommandSpec, GroupSpec } from './command-spec.js';
-import { Flag } from './flag.js';
+import { Flag, switchFlag } from './flag.js';
 
 export const PLACEMENT_GROUP: GroupSpec = {
   path: 'placement',
@@ -37,6 +37,19 @@ export const PLACEMENT_COMMANDS: readonly CommandSpec[] = [
     flags: [WAIT],
     refusesProtobuf: true,
     load: async () => (await placement()).remove,
+  },
+  {
+    path: 'placement sequencer',
+    usage: 'placement sequencer [<region>] [flags]',
+    summary: 'Shows where the sequencer is, or pins it to a region',
+    description: [
+      'Every write needs the sequencer, so writes are fastest in its region. While no member there can lead, it runs',
+      'elsewhere, and returns afterwards. Columns: pinned region, current member, region of that member.',
+    ].join('\n'),
+    examples: ['kvctl placement sequencer eu', 'kvctl placement sequencer --unpin'],
+    flags: [switchFlag('unpin', 'let the sequencer run in any region')],
+    refusesProtobuf: true,
+    load: async () => (await placement()).sequencer,
   },
   {
     path: 'placement set',

@@ -261,6 +261,7 @@ it('gives every RPC the header revision that it promises', { timeout: 120_000 },
   await callCommon(growing);
   await growing.call('Placement.set', 'known');
   await growing.call('Placement.remove', 'known');
+  await growing.call('Placement.pinSequencer', 'known');
   const several = new Scene(5, { partitions: 4, replicationFactor: 3 });
   await callCommon(several);
   await changeMembers(several);

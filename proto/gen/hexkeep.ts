@@ -2527,6 +2527,8 @@ export interface PlacementListResponse {
   header: ResponseHeader | undefined;
   rules: PlacementRule[];
   keysMoved: number;
+  sequencerRegion: string;
+  sequencer: PlacementReplica | undefined;
 }
 
 /** PlacementListResponse as input to the encoder: omitted fields have their zero value. */
@@ -2534,18 +2536,22 @@ export interface PlacementListResponseInit {
   header?: ResponseHeaderInit | undefined;
   rules?: readonly PlacementRuleInit[] | undefined;
   keysMoved?: number | undefined;
+  sequencerRegion?: string | undefined;
+  sequencer?: PlacementReplicaInit | undefined;
 }
 
 export const PlacementListResponse: Codec<PlacementListResponse, PlacementListResponseInit> = {
   name: 'hexkeep.v1.PlacementListResponse',
-  fields: { header: () => ResponseHeader, rules: [() => PlacementRule], keysMoved: 'number' },
+  fields: { header: () => ResponseHeader, rules: [() => PlacementRule], keysMoved: 'number', sequencerRegion: 'string', sequencer: () => PlacementReplica },
   empty(): PlacementListResponse {
-    return { header: undefined, rules: [], keysMoved: 0 };
+    return { header: undefined, rules: [], keysMoved: 0, sequencerRegion: '', sequencer: undefined };
   },
   encodeTo(m: PlacementListResponseInit, w: Writer): Writer {
     if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
     if (m.rules !== undefined) for (const v of m.rules) PlacementRule.encodeTo(v, w.uint32(18).fork()).ldelim();
     if (m.keysMoved !== undefined && m.keysMoved !== 0) writeNumber(w.uint32(24), m.keysMoved);
+    if (m.sequencerRegion !== undefined && m.sequencerRegion.length > 0) w.uint32(34).string(m.sequencerRegion);
+    if (m.sequencer !== undefined) PlacementReplica.encodeTo(m.sequencer, w.uint32(42).fork()).ldelim();
     return w;
   },
   encode(m: PlacementListResponseInit): Uint8Array {
@@ -2569,11 +2575,103 @@ export const PlacementListResponse: Codec<PlacementListResponse, PlacementListRe
         case 24:
           m.keysMoved = readUint64(r);
           break;
+        case 34:
+          m.sequencerRegion = r.string();
+          break;
+        case 42:
+          m.sequencer = PlacementReplica.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PlacementListResponse');
+    return m;
+  },
+};
+
+export interface PinSequencerRequest {
+  region: string;
+}
+
+/** PinSequencerRequest as input to the encoder: omitted fields have their zero value. */
+export interface PinSequencerRequestInit {
+  region?: string | undefined;
+}
+
+export const PinSequencerRequest: Codec<PinSequencerRequest, PinSequencerRequestInit> = {
+  name: 'hexkeep.v1.PinSequencerRequest',
+  fields: { region: 'string' },
+  empty(): PinSequencerRequest {
+    return { region: '' };
+  },
+  encodeTo(m: PinSequencerRequestInit, w: Writer): Writer {
+    if (m.region !== undefined && m.region.length > 0) w.uint32(10).string(m.region);
+    return w;
+  },
+  encode(m: PinSequencerRequestInit): Uint8Array {
+    return encodeMessage(m, PinSequencerRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): PinSequencerRequest {
+    return PinSequencerRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PinSequencerRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PinSequencerRequest');
+    const m = PinSequencerRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.region = r.string();
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PinSequencerRequest');
+    return m;
+  },
+};
+
+export interface PinSequencerResponse {
+  header: ResponseHeader | undefined;
+}
+
+/** PinSequencerResponse as input to the encoder: omitted fields have their zero value. */
+export interface PinSequencerResponseInit {
+  header?: ResponseHeaderInit | undefined;
+}
+
+export const PinSequencerResponse: Codec<PinSequencerResponse, PinSequencerResponseInit> = {
+  name: 'hexkeep.v1.PinSequencerResponse',
+  fields: { header: () => ResponseHeader },
+  empty(): PinSequencerResponse {
+    return { header: undefined };
+  },
+  encodeTo(m: PinSequencerResponseInit, w: Writer): Writer {
+    if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
+    return w;
+  },
+  encode(m: PinSequencerResponseInit): Uint8Array {
+    return encodeMessage(m, PinSequencerResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): PinSequencerResponse {
+    return PinSequencerResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PinSequencerResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.v1.PinSequencerResponse');
+    const m = PinSequencerResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.header = ResponseHeader.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.PinSequencerResponse');
     return m;
   },
 };
@@ -4387,6 +4485,13 @@ export const PlacementService = {
     path: '/hexkeep.v1.Placement/Remove',
     request: PlacementRemoveRequest,
     response: PlacementRemoveResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  pinSequencer: {
+    path: '/hexkeep.v1.Placement/PinSequencer',
+    request: PinSequencerRequest,
+    response: PinSequencerResponse,
     requestStream: false,
     responseStream: false,
   },

@@ -394,6 +394,7 @@ export interface Placement {
   created: GroupCreation[];
   recovery: Recovery | undefined;
   regions: PartitionRegions[];
+  sequencerRegion: string | undefined;
 }
 
 /** Placement as input to the encoder: omitted fields have their zero value. */
@@ -404,13 +405,14 @@ export interface PlacementInit {
   created?: readonly GroupCreationInit[] | undefined;
   recovery?: RecoveryInit | undefined;
   regions?: readonly PartitionRegionsInit[] | undefined;
+  sequencerRegion?: string | undefined;
 }
 
 export const Placement: Codec<Placement, PlacementInit> = {
   name: 'hexkeep.placement.v1.Placement',
-  fields: { replicationFactor: 'number', partitions: [() => PartitionReplicas], factorSource: FactorSource, created: [() => GroupCreation], recovery: () => Recovery, regions: [() => PartitionRegions] },
+  fields: { replicationFactor: 'number', partitions: [() => PartitionReplicas], factorSource: FactorSource, created: [() => GroupCreation], recovery: () => Recovery, regions: [() => PartitionRegions], sequencerRegion: 'string' },
   empty(): Placement {
-    return { replicationFactor: 0, partitions: [], factorSource: 0, created: [], recovery: undefined, regions: [] };
+    return { replicationFactor: 0, partitions: [], factorSource: 0, created: [], recovery: undefined, regions: [], sequencerRegion: undefined };
   },
   encodeTo(m: PlacementInit, w: Writer): Writer {
     if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(8).uint32(m.replicationFactor);
@@ -419,6 +421,7 @@ export const Placement: Codec<Placement, PlacementInit> = {
     if (m.created !== undefined) for (const v of m.created) GroupCreation.encodeTo(v, w.uint32(34).fork()).ldelim();
     if (m.recovery !== undefined) Recovery.encodeTo(m.recovery, w.uint32(42).fork()).ldelim();
     if (m.regions !== undefined) for (const v of m.regions) PartitionRegions.encodeTo(v, w.uint32(50).fork()).ldelim();
+    if (m.sequencerRegion !== undefined) w.uint32(58).string(m.sequencerRegion);
     return w;
   },
   encode(m: PlacementInit): Uint8Array {
@@ -451,8 +454,11 @@ export const Placement: Codec<Placement, PlacementInit> = {
         case 50:
           m.regions.push(PartitionRegions.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 58:
+          m.sequencerRegion = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.Placement');

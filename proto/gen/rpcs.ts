@@ -66,6 +66,7 @@ export const RPCS = {
   'Placement.list': PlacementService.list,
   'Placement.set': PlacementService.set,
   'Placement.remove': PlacementService.remove,
+  'Placement.pinSequencer': PlacementService.pinSequencer,
   'Sessions.grant': SessionsService.grant,
   'Sessions.keep': SessionsService.keep,
   'Locks.acquire': LocksService.acquire,

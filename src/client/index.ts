@@ -76,7 +76,7 @@ export { Fence } from './locks/fence.js';
 export { Held, type WaitOptions } from './locks/held.js';
 export { HeldLock, type LockOptions, Locks, Semaphores } from './locks/lock.js';
 export { Maintenance } from './maintenance.js';
-export { type PlacementOptions, type PlacementStatus, Placements } from './placement.js';
+export { type PlacementOptions, type PlacementStatus, Placements, type SequencerStatus } from './placement.js';
 export { Counter, type CounterAddOptions, Sequence } from './recipes/counters/counter.js';
 export { Counters, type SequenceOptions } from './recipes/counters/counters.js';
 export { MergeableCounter, type MergeableCounterOptions } from './recipes/counters/mergeable.js';

@@ -34,6 +34,13 @@ export interface PlacementStatus {
   readonly replicas: readonly { readonly name: string; readonly region: string; readonly leads: boolean }[];
 }
 
+export interface SequencerStatus {
+  /** The region to which the sequencer is pinned. Empty: none. */
+  readonly pinnedRegion: string;
+  /** The member that assigns revisions now. Undefined during an election. */
+  readonly member: { readonly name: string; readonly region: string } | undefined;
+}
+
 export const STATE_NAMES: Readonly<Record<PlacementState, PlacementStatus['state']>> = {
   [PlacementState.MOVING_KEYS]: 'moving keys',
   [PlacementState.MOVING_REPLICAS]: 'moving replicas',
@@ -100,6 +107,23 @@ export class Placements {
         replicas: replicas.map(({ name, region, leads }) => ({ name, region, leads })),
       }),
     );
+  }
+
+  /**
+   * Keeps the sequencer in `region` whenever a member there can lead. An empty region removes the pin. Leadership moves
+   * within seconds after the call. Rejects with FAILED_PRECONDITION if the region has no voting member.
+   */
+  async pinSequencer(region: string, options: CallOptions = {}): Promise<void> {
+    check('region', region, text);
+    checkOptions(options, callOptions);
+    await this.#connection.unary(PlacementService.pinSequencer, { region }, 'write', options);
+  }
+
+  /** Where the sequencer is, and where it should be. */
+  async sequencer(options: CallOptions = {}): Promise<SequencerStatus> {
+    checkOptions(options, callOptions);
+    const { sequencerRegion, sequencer } = await this.#connection.unary(PlacementService.list, {}, 'read', options);
+    return { pinnedRegion: sequencerRegion, member: sequencer && { name: sequencer.name, region: sequencer.region } };
   }
 
   async #change(

@@ -2,7 +2,7 @@
 // stream per peer.
 
 import type { MemberAnswerInit, MemberQuery, PeerCall } from '../../proto/gen/peer.js';
-import { SYSTEM_GROUP } from '../../proto/slots.js';
+import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT, upgradeFinishAfterMs } from '../config.js';
 import { errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
@@ -219,7 +219,9 @@ export class MultiRaft implements GroupHost<Group> {
 
   isOutsideLeaderRegion(group: number, node: NodeId): boolean {
     const store = this.#groups.get(SYSTEM_GROUP)?.store;
-    const wanted = store?.placement.regions.get(group)?.leaderRegion ?? '';
+    const isSequencer = group === SYSTEM_GROUP || (group === FIRST_PARTITION && this.isSinglePartition);
+    const wanted =
+      (isSequencer ? store?.placement.sequencerRegion : store?.placement.regions.get(group)?.leaderRegion) ?? '';
     return wanted !== '' && store?.memberTable.regions.get(node) !== wanted;
   }
 

@@ -183,6 +183,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Placement.list': ['users', 'read', none, none, 'hexkeep/placement/list', PLAIN],
   'Placement.set': ['root', 'write', ofPrefixes, none, 'hexkeep/placement/set', REROUTING],
   'Placement.remove': ['root', 'write', ofPrefix, none, 'hexkeep/placement/remove', REROUTING],
+  'Placement.pinSequencer': ['root', 'write', none, none, 'hexkeep/placement/pin-sequencer', PLAIN],
   'Limits.set': ['root', 'write', none, none, [], PLAIN],
   'Limits.get': ['root', 'read', none, none, [], PLAIN],
   'Limits.list': ['root', 'read', none, none, [], PLAIN],

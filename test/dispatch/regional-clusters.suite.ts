@@ -40,6 +40,9 @@ it('starts two regions with kvctl, cuts and heals their link, and stops them', a
     await until('the mirror catches up', async () => (await us.kv.getText('config/fare')) === '12', WAIT_MS);
     expect((await cluster('kill', 'node1')).stderr).toContain(`choose one with --dir ${join(dir, 'eu')}`);
 
+    const pinned = await run('kvctl', [`--endpoints=${endpointOf(dir, 'eu')}`, 'placement', 'sequencer', 'eu']);
+    expect(pinned.stdout).toBe('eu, node1, eu\n');
+
     await cluster('down');
     expect((await cluster('heal')).stderr).toContain('the regions are not running');
     expect((await cluster('up')).code).toBe(0);
@@ -50,6 +53,9 @@ it('starts two regions with kvctl, cuts and heals their link, and stops them', a
     removeFolder(folder);
   }
 });
+
+const endpointOf = (dir: string, region: string): string =>
+  JSON.parse(readFileSync(join(dir, `${region}.json`), 'utf8')).regions[region].endpoints[0];
 
 it('keeps dispatching in both regions while the link is cut for a minute', async () => {
   const { code, stdout, stderr } = await run('kvctl', ['dispatch', 'regions', '--cut=1m'], { isLasting: true });

@@ -82,6 +82,7 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/hexkeep.v1.Partitions/Merge': ['root', {}, 'writes'],
   '/hexkeep.v1.Placement/List': ['users', {}, 'reads'],
   '/hexkeep.v1.Placement/Set': ['root', { prefixes: [b('a/')], regions: ['eu'] }, 'writes', 'read a/..a0'],
+  '/hexkeep.v1.Placement/PinSequencer': ['root', { region: '' }, 'writes'],
   '/hexkeep.v1.Placement/Remove': ['root', { prefix: b('a/') }, 'writes', 'read a/..a0'],
   '/hexkeep.v1.Routing/List': ['users', {}, 'reads'],
   '/hexkeep.v1.Routing/Check': ['users', { rule: { prefix: b('a/'), segments: 1 } }, 'reads', 'read a/..a0'],

@@ -201,6 +201,7 @@ export const ROWS: readonly Row[] = [
   row(RoutingService.remove, 'root', { prefix: key }),
   row(PlacementService.list, 'a', {}),
   row(PlacementService.set, 'root', { prefixes: [key], regions: ['eu'] }),
+  row(PlacementService.pinSequencer, 'root', { region: 'eu' }),
   row(PlacementService.remove, 'root', { prefix: key }),
   row(LimitsService.set, 'root', { limit: { name: 'l', prefix: key, rate: 1 } }),
   row(LimitsService.get, 'root', { name: text }),

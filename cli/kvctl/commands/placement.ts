@@ -5,7 +5,7 @@ import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { refuse } from '../exit.js';
 import { KeyText, type ReportRecord } from '../printers/report.js';
-import { toBytes, writeError } from '../text.js';
+import { toBytes, toUtf8, writeError } from '../text.js';
 import { untilMoved } from './moving-keys.js';
 
 const POLL_MS = 200;
@@ -55,4 +55,19 @@ export const remove: Run = async (context, args) => {
   const prefix = toBytes(args[0] as string);
   await context.ask(PlacementService.remove, { prefix }, 'write');
   await finish(context, (rules) => isRemoved(rules, prefix));
+};
+
+export const sequencer: Run = async (context, args) => {
+  const { unpin } = context.options<{ readonly unpin: boolean }>();
+  if (args.length > (unpin ? 0 : 1) || args[0] === '')
+    refuse('placement sequencer command takes either one region or --unpin');
+  if (unpin || args.length > 0)
+    await context.ask(PlacementService.pinSequencer, { region: toUtf8(args[0] ?? '') }, 'write');
+  const { header, sequencerRegion, sequencer: member } = await context.ask(PlacementService.list, {}, 'read');
+  const record: ReportRecord = [
+    ['pinned_region', sequencerRegion],
+    ['member', member?.name ?? ''],
+    ['region', member?.region ?? ''],
+  ];
+  (await context.printer()).report({ header, title: 'sequencer', records: [record] });
 };

@@ -36,7 +36,7 @@ export interface LeaderBalancerHost {
   readonly livenesses: Iterable<Liveness>;
   /** Undefined if `node` is not connected. */
   liveness(node: NodeId): Liveness | undefined;
-  /** L5: whether `node` is outside the region that a placement rule prefers for the group's leader. */
+  /** L5: whether `node` is outside the region that a placement rule or the sequencer's pin prefers for the leader. */
   isOutsideLeaderRegion?(group: number, node: NodeId): boolean;
   /** Logs the outcome of a leadership transfer. */
   moved(group: number, to: NodeId, error: unknown): void;
@@ -145,9 +145,9 @@ export class LeaderBalancer {
   }
 
   #choose(): Move | undefined {
-    if (this.#host.isSinglePartition) return this.#reunite();
     const preferred = this.#toLeaderRegion();
     if (preferred !== undefined) return preferred;
+    if (this.#host.isSinglePartition) return this.#reunite();
     const { busy } = this.#host;
     if (busy === undefined || !this.#doPeersReportLoad) return this.#even();
     if (!this.#leadsAwake) {
@@ -402,8 +402,9 @@ export function planHandOver(
     // Apply S4 only if some node satisfies it. Otherwise the group would be left without a leader.
     const liveTicks = (node: NodeId): number => host.liveness(node)?.liveTicks ?? 0;
     const seasoned = willing.filter((node) => isConnectedLongEnough(group.id, liveTicks(node), host.healthyTicks));
-    const near = willing.filter((node) => host.isOutsideLeaderRegion?.(group.id, node) !== true);
-    const able = group.id === SYSTEM_GROUP && seasoned.length > 0 ? seasoned : near.length > 0 ? near : willing;
+    const ready = seasoned.length > 0 ? seasoned : willing;
+    const near = ready.filter((node) => host.isOutsideLeaderRegion?.(group.id, node) !== true);
+    const able = near.length > 0 ? near : ready;
     // Prefer the most up-to-date voters: the group waits while a lagging target catches up.
     const furthest = Math.max(...able.map(reached));
     let to: NodeId = NO_NODE;

@@ -56,6 +56,8 @@ export interface PlacementView {
   readonly pinned: ReadonlySet<number>;
   /** The partitions that placement rules restrict to some regions. */
   readonly regions: ReadonlyMap<number, PartitionRegions>;
+  /** The region in which the sequencer should be. Empty: any. */
+  readonly sequencerRegion: string;
   /** The latest recovery of partitions that had lost their quorum. */
   readonly recovery?: Recovery | undefined;
   /** Increases whenever the placement may have changed. Restarts from 0 with the process. */
@@ -69,6 +71,7 @@ export class PlacementTable implements PlacementView {
   voters = new Map<number, readonly NodeId[]>();
   pinned = new Set<number>();
   regions = new Map<number, PartitionRegions>();
+  sequencerRegion = '';
   recovery: Recovery | undefined;
   version = 0;
 
@@ -78,6 +81,7 @@ export class PlacementTable implements PlacementView {
     this.replicationFactor = table.replicationFactor;
     this.factorSource = table.factorSource;
     this.recovery = table.recovery;
+    this.sequencerRegion = table.sequencerRegion ?? '';
     this.regions = new Map(table.regions.map((one) => [one.partition, one]));
     this.founders = new Map(table.created.map((c) => [c.partition, c.founders]));
     this.voters = new Map(table.partitions.map((p) => [p.partition, p.voters]));
@@ -89,6 +93,7 @@ export class PlacementTable implements PlacementView {
     if (change.replicationFactor > 0) this.replicationFactor = change.replicationFactor;
     if (change.factorSource !== FactorSource.UNRECORDED) this.factorSource = change.factorSource;
     if (change.recovery !== undefined) this.recovery = { ...change.recovery, plannedOn: undefined };
+    this.sequencerRegion = change.sequencerRegion ?? this.sequencerRegion;
     for (const creation of change.created) this.#create(creation);
     for (const one of change.regions) {
       if (one.regions.length === 0) this.regions.delete(one.partition);
@@ -107,7 +112,10 @@ export class PlacementTable implements PlacementView {
     const created = [...this.founders].map(([partition, founders]) => ({ partition, founders: [...founders] }));
     const { replicationFactor, factorSource, recovery } = this;
     const regions = [...this.regions.values()];
-    batch.put(PLACEMENT, Placement.encode({ replicationFactor, factorSource, partitions, created, recovery, regions }));
+    // Without a pin, the record must be the same as in earlier releases.
+    const sequencerRegion = this.sequencerRegion || undefined;
+    const table = { replicationFactor, factorSource, partitions, created, recovery, regions, sequencerRegion };
+    batch.put(PLACEMENT, Placement.encode(table));
   }
 
   /**

@@ -110,15 +110,21 @@ function checkAllNamed(placed: readonly PlacedPrefix[], prefixes: readonly Uint8
   );
 }
 
-function checkMembers(regions: readonly string[], { members, placement }: PlanInput): void {
-  const voting = votingMembers(members);
-  const present = voting.flatMap((id) => members.regions.get(id) ?? []);
+/** Returns the region of each voting member that has one. Throws RpcError unless these include all of `regions`. */
+export function checkRegionsExist(regions: readonly string[], members: PlanInput['members']): string[] {
+  const present = votingMembers(members).flatMap((id) => members.regions.get(id) ?? []);
   const missing = regions.find((region) => !present.includes(region));
   if (missing !== undefined) {
     const known = [...new Set(present)].sort().join(', ');
     const hint = known === '' ? 'start the members with --region' : `the regions are ${known}`;
     refuse(Code.failedPrecondition, `no voting member is in region "${missing}": ${hint}`);
   }
+  return present;
+}
+
+function checkMembers(regions: readonly string[], { members, placement }: PlanInput): void {
+  const voting = votingMembers(members);
+  const present = checkRegionsExist(regions, members);
   const factor = placement.factorSource === FactorSource.OPERATOR ? placement.replicationFactor : VOTERS_MIN;
   const needed = Math.min(factor, voting.length);
   const count = present.filter((region) => regions.includes(region)).length;

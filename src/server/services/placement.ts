@@ -6,6 +6,7 @@ import { LEASE_HOME } from '../../../proto/metadata.js';
 import { errors } from '../../errors.js';
 import { awaitFeature, features } from '../../features.js';
 import { listPlacements } from '../../placement/regions/placement-status.js';
+import { pinSequencer, sequencerStatus } from '../../placement/regions/sequencer-region.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { visibleRules } from '../limits/visibility.js';
@@ -24,9 +25,18 @@ export function createPlacementMethods({ interceptor, answers, services }: Api):
   return [
     interceptor.unary(PlacementService.list, async (_request, context) => {
       const rules = visibleRules(services, context, await listPlacements(router));
-      return { header: answers.headerNow(), rules, keysMoved: store.routing.table.keysMoved };
+      return {
+        header: answers.headerNow(),
+        rules,
+        keysMoved: store.routing.table.keysMoved,
+        ...sequencerStatus(router),
+      };
     }),
     interceptor.unary(PlacementService.set, (place, context) => change({ place }, context)),
+    interceptor.unary(PlacementService.pinSequencer, async ({ region }, context) => {
+      await pinSequencer(router.system, region, services.auth.callerOf(context));
+      return { header: answers.headerNow() };
+    }),
     interceptor.unary(PlacementService.remove, (unplace, context) => change({ unplace }, context)),
   ];
 }
