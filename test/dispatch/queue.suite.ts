@@ -54,6 +54,8 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
       code: Code.failedPrecondition,
     });
     expect(await queue.counts()).toEqual({ ready: 58, delayed: 0, active: 1, dead: 1 });
+    // etcd has no map of times.
+    expect(typeof (await queue.status()).ageMs).toBe(kind === 'etcd' ? 'undefined' : 'number');
   });
 
   it('delivers an outbox in commit order, across a lost consumer and a compaction', async () => {
