@@ -29,7 +29,9 @@ it('survives the loss of its writer, and restores three members to a time before
   const writer = await writerOf(revision);
   const goodTime = new Date().toISOString();
   await writer.kill();
-  await writerOf((await caller.unary(KVService.deleteRange, { key })).header?.revision ?? 0);
+  // The writer may have been the leader, if leadership has moved.
+  const survivor = cluster.caller(await cluster.leader());
+  await writerOf((await survivor.unary(KVService.deleteRange, { key })).header?.revision ?? 0);
   await Promise.all(cluster.members.map((member) => member.kill()));
 
   const { histories } = JSON.parse(await kvctl(['backup', 'list', target, '-w', 'json']));
