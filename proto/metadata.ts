@@ -25,6 +25,12 @@ export const IDEMPOTENCY_SETTLED = 'idempotency-settled';
  */
 export const LEASE_HOME = 'hexkeep-lease-home';
 
+/**
+ * The histories for which a request was made, separated by commas (identity.ts). A cluster that does not continue all of
+ * them refuses the request. See docs/design/incarnations.md.
+ */
+export const INCARNATION = 'hexkeep-incarnation';
+
 /** Capability in hexkeep.v1.Server.Describe: the server supports idempotency keys. */
 export const IDEMPOTENCY_CAPABILITY = 'idempotency-keys';
 

@@ -22,7 +22,7 @@ const SECTIONS = {
     'Placements PlacementOptions PlacementStatus SequencerStatus',
   ],
   Watches: [
-    'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError Followed NearCache CacheChange CacheOptions',
+    'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError WatchRestoredError Followed NearCache CacheChange CacheOptions',
   ],
   'Leases and sessions': ['Leases Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],

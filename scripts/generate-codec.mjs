@@ -39,6 +39,8 @@ const ID_FIELDS = new Set([
   'cluster_id',
   'founders',
   'incarnation_id',
+  'source_cluster_id',
+  'source_incarnation_id',
   'directory_id',
   'member_id',
   'member_ids',

@@ -48,6 +48,7 @@ export const features = {
   recreatedPartitions: { since: 6, name: 'recovering a partition without a surviving replica' },
   steppedTimes: { since: 6, name: 'keeping the times from before a step of the clock' },
   sequencerRegion: { since: 6, name: 'pinning the sequencer' },
+  succession: { since: 6, name: 'recording that a promotion lost nothing' },
   storedVersion: { since: 6, name: 'storing the cluster version' },
   writeFence: { since: 6, name: 'fencing the source of a standby' },
 } as const satisfies Record<string, Feature>;

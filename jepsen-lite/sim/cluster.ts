@@ -303,8 +303,9 @@ export class SimCluster {
       retryWrites: false,
       pipelining: this.pipelining,
       routing: this.routing,
-      // Its probes would change what the saved schedules replay.
+      // Their requests would change what the saved schedules replay.
       nearest: false,
+      detectRestores: false,
       ...(this.credentials !== undefined && { credentials: this.credentials }),
       ...options,
     };

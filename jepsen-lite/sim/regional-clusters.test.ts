@@ -32,7 +32,11 @@ class Scene extends StandbyScene {
 
   /** A client on the machine `in-REGION`. */
   clientIn(local: string): RegionalClient {
-    const options = this.source.connectionOptions(`in-${local}`, { retryWrites: true, callTimeoutMs: 10_000 });
+    const options = this.source.connectionOptions(`in-${local}`, {
+      retryWrites: true,
+      callTimeoutMs: 10_000,
+      detectRestores: true,
+    });
     const client = new RegionalClient({
       local,
       regions: {

@@ -3330,6 +3330,11 @@ export interface DescribeResponse {
   capabilities: string[];
   region: string;
   promoted: boolean;
+  clusterId: bigint;
+  incarnationId: bigint;
+  isStandby: boolean;
+  sourceClusterId: bigint;
+  sourceIncarnationId: bigint;
 }
 
 /** DescribeResponse as input to the encoder: omitted fields have their zero value. */
@@ -3338,19 +3343,29 @@ export interface DescribeResponseInit {
   capabilities?: readonly string[] | undefined;
   region?: string | undefined;
   promoted?: boolean | undefined;
+  clusterId?: bigint | undefined;
+  incarnationId?: bigint | undefined;
+  isStandby?: boolean | undefined;
+  sourceClusterId?: bigint | undefined;
+  sourceIncarnationId?: bigint | undefined;
 }
 
 export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
   name: 'hexkeep.v1.DescribeResponse',
-  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool' },
+  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool', clusterId: 'bigint', incarnationId: 'bigint', isStandby: 'bool', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint' },
   empty(): DescribeResponse {
-    return { version: '', capabilities: [], region: '', promoted: false };
+    return { version: '', capabilities: [], region: '', promoted: false, clusterId: 0n, incarnationId: 0n, isStandby: false, sourceClusterId: 0n, sourceIncarnationId: 0n };
   },
   encodeTo(m: DescribeResponseInit, w: Writer): Writer {
     if (m.version !== undefined && m.version.length > 0) w.uint32(10).string(m.version);
     if (m.capabilities !== undefined) for (const v of m.capabilities) w.uint32(18).string(v);
     if (m.region !== undefined && m.region.length > 0) w.uint32(26).string(m.region);
     if (m.promoted === true) w.uint32(32).bool(m.promoted);
+    if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(40).uint64(fromUnsigned(m.clusterId));
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(48).uint64(fromUnsigned(m.incarnationId));
+    if (m.isStandby === true) w.uint32(56).bool(m.isStandby);
+    if (m.sourceClusterId !== undefined && m.sourceClusterId !== 0n) w.uint32(64).uint64(fromUnsigned(m.sourceClusterId));
+    if (m.sourceIncarnationId !== undefined && m.sourceIncarnationId !== 0n) w.uint32(72).uint64(fromUnsigned(m.sourceIncarnationId));
     return w;
   },
   encode(m: DescribeResponseInit): Uint8Array {
@@ -3377,8 +3392,23 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
         case 32:
           m.promoted = r.bool();
           break;
+        case 40:
+          m.clusterId = toUnsigned(r.uint64());
+          break;
+        case 48:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
+        case 56:
+          m.isStandby = r.bool();
+          break;
+        case 64:
+          m.sourceClusterId = toUnsigned(r.uint64());
+          break;
+        case 72:
+          m.sourceIncarnationId = toUnsigned(r.uint64());
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.DescribeResponse');

@@ -16,6 +16,7 @@ import { type Bytes, toBytes } from './bytes.js';
 import { Cluster } from './cluster.js';
 import { type Connection, EndpointsConnection } from './connection/connection.js';
 import { type CallKind, type CallOptions, type ConnectionOptions, callOptions } from './connection/options.js';
+import { type ClosableConnection, detectingRestores } from './connection/restore-detection.js';
 import { resolveGuards } from './guard.js';
 import { Kv } from './kv.js';
 import { Leases } from './lease/lease.js';
@@ -119,7 +120,7 @@ export { type Operator, op, type SumBounds, Txn, when } from './txn.js';
 export { type KeysOfPermission, type PermissionKind, Roles, Users } from './users.js';
 export { type CacheChange, type CacheOptions, type Followed, NearCache } from './watch/near-cache.js';
 export { Watches, type WatchOptions } from './watch/watch.js';
-export { type WatchBatch, WatchCompactedError, Watcher } from './watch/watcher.js';
+export { type WatchBatch, WatchCompactedError, Watcher, WatchRestoredError } from './watch/watcher.js';
 
 const callKind = oneOf('read', 'write', 'once');
 
@@ -219,11 +220,11 @@ export class Client extends Keys {
   readonly users: Users;
   readonly roles: Roles;
   readonly time: Times;
-  readonly #connection: EndpointsConnection;
+  readonly #connection: ClosableConnection;
 
   /** Throws TypeError if there are no endpoints, or if an endpoint or option is invalid. */
   constructor(options: ConnectionOptions) {
-    const connection = new EndpointsConnection(options);
+    const connection = detectingRestores(new EndpointsConnection(options), options);
     super(connection);
     this.#connection = connection;
     this.lease = new Leases(connection);
@@ -309,7 +310,7 @@ export class RegionalClient implements Disposable {
   readonly local: Region;
   readonly #options: RegionalOptions;
   readonly #map: KeyMap;
-  readonly #regions = new Map<string, { readonly region: Region; readonly connection: FailoverConnection }>();
+  readonly #regions = new Map<string, { readonly region: Region; readonly connection: ClosableConnection }>();
   readonly #links: RegionLink[] = [];
 
   /** Throws TypeError if an option is invalid, or if prefixes overlap. */
@@ -319,8 +320,9 @@ export class RegionalClient implements Disposable {
     const map = new KeyMap(options);
     this.#map = map;
     for (const [name, settings] of Object.entries(options.regions)) {
-      const connection = new FailoverConnection(name, settings);
-      this.#regions.set(name, { region: new Region(name, confined(connection, name, map), connection), connection });
+      const failover = new FailoverConnection(name, settings);
+      const connection = detectingRestores(failover, settings);
+      this.#regions.set(name, { region: new Region(name, confined(connection, name, map), failover), connection });
     }
     const route = (accesses: readonly Access[]) => this.#named(map.route(accesses));
     this.local = this.region(options.local);
@@ -328,7 +330,7 @@ export class RegionalClient implements Disposable {
     this.watch = routedWatches((access) => route([access]).region.watch);
   }
 
-  #named(name: string): { readonly region: Region; readonly connection: FailoverConnection } {
+  #named(name: string): { readonly region: Region; readonly connection: ClosableConnection } {
     const found = this.#regions.get(name);
     if (found !== undefined) return found;
     throw refusal('name', name, { takes: `one of the regions (${[...this.#regions.keys()].join(', ')})` });

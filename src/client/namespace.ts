@@ -162,6 +162,10 @@ export class NamespacedConnection implements Connection {
     return this.#base.closed;
   }
 
+  get incarnation(): Connection['incarnation'] {
+    return this.#base.incarnation;
+  }
+
   async unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,

@@ -40,6 +40,7 @@ export const clientErrors = {
   malformedResponse: (cause: unknown): RpcError =>
     new RpcError(Code.internal, 'the server sent a malformed message', false, { cause }),
   streamEnded: fixed(Code.unavailable, 'the server ended the stream'),
+  otherCluster: (): RpcError => new RpcError(Code.unavailable, 'the endpoint now belongs to another cluster', true),
   /** The last attempt of a write failed after an earlier attempt may have been applied. */
   unknownOutcome(cause: RpcError): RpcError {
     const code = cause.code === Code.deadlineExceeded || cause.code === Code.canceled ? cause.code : Code.unavailable;
@@ -74,6 +75,7 @@ export const clientErrors = {
       `this server does not support short leases or grace periods: use a TTL of ${ttlSecondsMin} seconds or more, without graceMs`,
     ),
   sessionTimedOut: fixed(Code.unavailable, 'the lease could not be renewed in time'),
+  sessionRestored: fixed(Code.aborted, 'the cluster has been restored or replaced: open a new session'),
   sessionClosed: fixed(Code.canceled, 'the session was closed'),
   sessionAbandoned: fixed(Code.canceled, 'the session was abandoned'),
   sessionEnded: fixed(Code.canceled, 'the session has ended'),

@@ -142,6 +142,14 @@ export const errors = {
       Code.resourceExhausted,
       `hexkeep: the limit "${name}" allows ${allowed} ${what}, there are ${there}, and the request may add ${added}: write less, or raise the limit`,
     ),
+  otherIncarnation: define(
+    Code.failedPrecondition,
+    'hexkeep: the request was made for another cluster, or before this one was restored: open a new session and read the keys again',
+  ),
+  invalidIncarnation: define(
+    Code.invalidArgument,
+    'hexkeep: the metadata hexkeep-incarnation is malformed: send the cluster ID and the incarnation ID in hexadecimal, joined by "-"',
+  ),
   changesOfOtherCluster: define(
     Code.failedPrecondition,
     'hexkeep: the change stream cannot be resumed: this is another cluster, or it has been restored or recovered since',

@@ -22,6 +22,7 @@ import type { Audit } from './audit/audit.js';
 import type { Caller } from './caller.js';
 import { metadataOf, refusal } from './gateway/over-http.js';
 import { Health } from './health.js';
+import { IncarnationCheck } from './incarnation-check.js';
 import { LeaderlessStreams } from './leaderless-streams.js';
 import { CallLimits } from './limits/call-limits.js';
 import { type MethodInfo, methodInfo, routeInfo } from './method-info.js';
@@ -67,6 +68,7 @@ export class Interceptor {
   /** Streams, such as watches, that would go silent if this member stopped applying the log. */
   readonly #dataStreams = new Set<InterceptedStream>();
   readonly #health: Health;
+  readonly #incarnation: IncarnationCheck;
   readonly #observers: RequestObserver[] = [];
   /** Charges calls to the memory budget. It applies to the methods that are created after it is set. */
   metering: { meter(method: RpcMethod): RpcMethod } | undefined;
@@ -96,6 +98,13 @@ export class Interceptor {
     this.#access = new Access(services);
     this.limits = new CallLimits(services);
     this.#leaderless = new LeaderlessStreams(services);
+    this.#incarnation = new IncarnationCheck(services);
+    services.router.system.store.standby.onChange(() => {
+      for (const stream of [...this.#dataStreams]) {
+        const refused = this.#incarnation.refusalOf(stream);
+        if (refused !== undefined) stream.cut(refused);
+      }
+    });
     health.onQuarantined(() => {
       for (const stream of [...this.#access.streams]) if (!stream.isPublic) stream.cut(errors.memberCorrupt());
     });
@@ -117,6 +126,8 @@ export class Interceptor {
    */
   admit<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
     this.#checkServes(method);
+    const refused = this.#incarnation.refusalOf(caller);
+    if (refused !== undefined) throw refused;
     if (this.#services.disks?.isLeftBehind === true && needsCurrentData(method) && !method.learnerServes(request))
       throw errors.memberDiskFull();
     if (!method.learnerServes(request) && this.isLearner) throw errors.learnerUnsupported();

@@ -9,11 +9,13 @@ import { scan } from './scan.js';
 /** The code that stores, exchanges or matches the identities of clusters. */
 const IDENTITY_CODE = [
   'src/backup/standby/copier.ts',
+  'src/client/connection/incarnation.ts',
   'src/multiraft/transport/admission.ts',
   'src/multiraft/transport/lineage.ts',
   'src/mvcc/tables/member-table.ts',
   'src/placement/members/automatic/candidate.ts',
   'src/placement/members/automatic/channel.ts',
+  'src/server/incarnation-check.ts',
 ];
 
 const NAME = String.raw`\w*[iI]ncarnation(?:Id)?\b`;

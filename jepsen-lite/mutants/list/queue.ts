@@ -9,8 +9,8 @@ export const queueMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/client/recipes/queue/claim.ts',
-        find: "when.createRevision(this.#key(CLAIM), '=', this.job.token)",
-        replace: 'when.exists(this.#key(CLAIM))',
+        find: "when.createRevision(bindKey(this.#key(CLAIM), this.session), '=', this.job.token)",
+        replace: 'when.exists(bindKey(this.#key(CLAIM), this.session))',
       },
     ],
     hint: { workloads: ['queue'], faults: ['clientsDelay', 'freezeClient'] },

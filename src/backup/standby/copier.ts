@@ -14,7 +14,13 @@ import { isRecordedAsStep } from '../../kv/time/recorder.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
-import { encodePieces, encodeSource, encodeStep } from '../../mvcc/format/standby-commands.js';
+import {
+  encodePieces,
+  encodeSource,
+  encodeStep,
+  encodeSuccession,
+  type Succession,
+} from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
@@ -31,6 +37,9 @@ export async function proposeTo(group: GroupHandle, kind: CommandKind, payload: 
   const { error } = await group.propose(kind, payload);
   if (error !== undefined) throw error;
 }
+
+const withSuccession = (step: Buffer, succession: Succession | undefined): Buffer =>
+  succession === undefined ? step : Buffer.concat([step, encodeSuccession(succession)]);
 
 /** Belongs to one term of the first partition's leader. Its operations run one at a time. */
 export class Copier {
@@ -168,9 +177,21 @@ export class Copier {
     await this.#logStep(CommandKind.standbyPromote, revision, compactRevision);
   }
 
-  async #logStep(kind: CommandKind, revision: number, compactRevision: number): Promise<void> {
+  /** Like `promote`, for a standby that has everything. It records that the source's clients may continue here. */
+  async succeed(): Promise<void> {
+    const { revision, standby } = this.partition.store;
+    const { store } = this.system;
+    const source = { clusterId: standby.source, incarnationId: standby.incarnation };
+    const succession = { ...source, promotedIncarnationId: store.memberTable.incarnation };
+    const recorded = isEnabled(store, features.succession) ? succession : undefined;
+    await this.#logStep(CommandKind.standbyPromote, revision, 0, recorded);
+  }
+
+  async #logStep(kind: CommandKind, revision: number, compactRevision: number, succession?: Succession): Promise<void> {
     const { standby } = this.partition.store;
-    await this.#enqueue(() => this.#term.log(kind, encodeStep(standby.step, revision, compactRevision)));
+    await this.#enqueue(() =>
+      this.#term.log(kind, withSuccession(encodeStep(standby.step, revision, compactRevision), succession)),
+    );
     await this.alignSystem();
   }
 
@@ -183,7 +204,12 @@ export class Copier {
         const payload = encodeStep(step, 0, partition.store.compactRevision);
         if (phase === StandbyPhase.none) await proposeTo(system, CommandKind.standbyBegin, encodeSource(0n));
         else if (phase === StandbyPhase.loading) await proposeTo(system, CommandKind.standbyLoaded, payload);
-        else await proposeTo(system, CommandKind.standbyPromote, payload);
+        else
+          await proposeTo(
+            system,
+            CommandKind.standbyPromote,
+            withSuccession(payload, partition.store.standby.succession),
+          );
       }
     });
   }

@@ -81,7 +81,7 @@ export async function promoteWhenCaughtUp(
   if (activity !== undefined)
     throw errors.standbyRejected(`not promoted: ${activity}. Stop its clients first${check.fenceNote}`);
   const { revision } = follower.copier.partition.store;
-  await follower.copier.promote(revision, 0);
+  await follower.copier.succeed();
   return { revision, warning: check.warnings.join(' ') };
 }
 

@@ -18,10 +18,17 @@ import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
+import type { Incarnation } from './incarnation.js';
 import { isSerializable, keyOf, Routes } from './leader-cache.js';
 import { type Credentials, checkCredentials, Login, needsToken } from './login.js';
 import { Nearest } from './nearest.js';
-import { type CallKind, type ConnectionOptions, connectionOptions, type UnaryOptions } from './options.js';
+import {
+  type CallKind,
+  type ConnectionOptions,
+  connectionOptions,
+  type StreamOptions,
+  type UnaryOptions,
+} from './options.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { backoffMs, pause, whenAborted } from './timing.js';
 import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
@@ -36,8 +43,8 @@ interface EncodedRequest {
   readonly allowsStale: boolean;
 }
 
-/** The streams that go to a near endpoint. */
-const NEAR_STREAMS: ReadonlySet<string> = new Set([
+/** The streams that stay open, and that their owners reopen when they fail. They go to a near endpoint. */
+export const STANDING_STREAMS: ReadonlySet<string> = new Set([
   WatchService.watch.path,
   LeaseService.leaseKeepAlive.path,
   SessionsService.keep.path,
@@ -73,6 +80,8 @@ const RETRY_PAUSE_MS_MAX = 500;
 export interface Connection {
   readonly environment: ClientEnvironment;
   readonly closed: boolean;
+  /** The history of the cluster that the client is following. Undefined if it does not detect restores. @internal */
+  readonly incarnation?: Incarnation | undefined;
   /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
   readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
   /**
@@ -95,7 +104,24 @@ export interface Connection {
   ): Promise<ClientStream<ReqInit>>;
 }
 
-export class EndpointsConnection implements Connection {
+/**
+ * A connection as the client that has created it sees it.
+ *
+ * @internal
+ */
+export interface OwnConnection extends Connection {
+  stream<Req, ReqInit, Res, ResInit>(
+    method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
+    handlers: StreamHandlers<Res>,
+    signal?: AbortSignal,
+    options?: StreamOptions,
+  ): Promise<ClientStream<ReqInit>>;
+  /** Called when the endpoints belong to another cluster, which may be etcd or another release. */
+  forgetCapabilities(): void;
+  close(): void;
+}
+
+export class EndpointsConnection implements OwnConnection {
   readonly environment: ClientEnvironment;
   readonly #endpoints: Endpoints;
   readonly #callTimeoutMs: number;
@@ -209,7 +235,9 @@ export class EndpointsConnection implements Connection {
     for (let attempt = 0; ; attempt++) {
       const identity = login === undefined ? undefined : await login.metadata();
       const preferred = allowsStale ? this.#nearestFor(key) : attempt === 0 ? this.#leaderOf(key) : undefined;
-      const endpoint = preferred ?? this.#endpoints.usable() ?? (await this.#endpoints.connected(deadlineMs, signal));
+      const chosen = (attempt === 0 ? options.endpoint : undefined) ?? preferred;
+      const endpoint = chosen ?? this.#endpoints.usable() ?? (await this.#endpoints.connected(deadlineMs, signal));
+      if (options.route !== undefined) options.route.endpoint = endpoint;
       const attemptDeadlineMs = mayRepeat() ? this.#earlierDeadline(deadlineMs, kind) : deadlineMs;
       const attemptOptions =
         write === undefined && identity === undefined
@@ -274,6 +302,10 @@ export class EndpointsConnection implements Connection {
     return this.#capabilities?.includes(capability) === true;
   }
 
+  forgetCapabilities(): void {
+    this.#capabilities = undefined;
+  }
+
   /** Fetches the servers' capabilities once. It also resolves if the request fails, and the next call then retries. */
   #fetchCapabilities(): Promise<void> {
     if (this.#capabilities !== undefined) return Promise.resolve();
@@ -299,10 +331,11 @@ export class EndpointsConnection implements Connection {
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     handlers: StreamHandlers<Res>,
     signal?: AbortSignal,
+    { metadata, route }: StreamOptions = {},
   ): Promise<ClientStream<ReqInit>> {
     let identity: CallMetadata | undefined;
     let endpoint: Endpoint;
-    const nearest = NEAR_STREAMS.has(method.path) ? this.#nearest : undefined;
+    const nearest = STANDING_STREAMS.has(method.path) ? this.#nearest : undefined;
     try {
       identity = this.#login === undefined ? undefined : await this.#login.metadataOfStream();
       endpoint = this.#endpoints.usable() ?? (await this.#endpoints.connected(Number.POSITIVE_INFINITY, signal));
@@ -322,7 +355,9 @@ export class EndpointsConnection implements Connection {
       if (error !== undefined) isOutdated(error);
       handlers.onEnd(error);
     };
-    const stream = openStream(endpoint, method, this.#connectTimeoutMs, { ...handlers, onEnd }, identity);
+    if (route !== undefined) route.endpoint = endpoint;
+    const sent = metadata === undefined ? identity : { ...metadata, ...identity };
+    const stream = openStream(endpoint, method, this.#connectTimeoutMs, { ...handlers, onEnd }, sent);
     return { ...stream, isOutdated, ...(nearest && { isFar: () => nearest.isFar(endpoint) }) };
   }
 

@@ -13,6 +13,7 @@ import {
   texts,
   wholeNumber,
 } from '../arguments.js';
+import type { Endpoint } from './endpoints.js';
 import type { CallMetadata, ClientEnvironment, TlsOptions } from './environment.js';
 import type { Credentials } from './login.js';
 import type { ClientTracer } from './tracing.js';
@@ -58,6 +59,10 @@ export interface ConnectionOptions {
    */
   readonly nearest?: boolean;
   /**
+   * Ends sessions, guards and watches, and reloads caches, when the cluster has been restored or replaced. Default: true.
+   */
+  readonly detectRestores?: boolean;
+  /**
    * A hook that is called when an attempt of a unary request starts. The function it returns is called at the end.
    */
   readonly onAttempt?: (attempt: Attempt) => ((error: RpcError | undefined) => void) | undefined;
@@ -82,6 +87,7 @@ export const connectionOptions: Fields<ConnectionOptions> = {
   pipelining: flag,
   routing: flag,
   nearest: flag,
+  detectRestores: flag,
   onAttempt: callback,
   tracer: record,
   environment: record,
@@ -114,7 +120,14 @@ export const writeOptions: Fields<WriteOptions> = { ...callOptions, idempotencyK
 /** Adds options that only the library itself uses. */
 export interface UnaryOptions extends WriteOptions {
   readonly metadata?: CallMetadata | undefined;
+  /** The endpoint of the first attempt. @internal */
+  readonly endpoint?: Endpoint | undefined;
+  /** Receives the endpoint of the latest attempt. @internal */
+  readonly route?: { endpoint?: Endpoint };
 }
+
+/** @internal */
+export type StreamOptions = Pick<UnaryOptions, 'metadata' | 'route'>;
 
 /**
  * The retry policy of a request. A `read` is always retried, and a `write` only if the attempt had no effect. `once` is

@@ -223,16 +223,25 @@ export class Leases {
   async session(ttlSeconds: number = SESSION_TTL_SECONDS_DEFAULT, options: SessionOptions = {}): Promise<Session> {
     check('ttlSeconds', ttlSeconds, seconds);
     checkOptions(options, sessionOptions);
+    const session = await this.#open(ttlSeconds, options);
+    // The grant may have been the client's first request after a restore. Its lease is then revoked as a precaution.
+    return session.incarnation?.isOver === true ? this.#open(ttlSeconds, options) : session;
+  }
+
+  async #open(ttlSeconds: number, options: SessionOptions): Promise<Session> {
     const { lease, guarded, ...rest } = options;
     const { graceMs = ttlSeconds < ETCD_TTL_SECONDS_MIN ? ttlSeconds * 1_000 : undefined, ...call } = rest;
     // The TTL is counted from before the request, so the lease always expires earlier on the client than on the server.
     const sentAtMs = this.#connection.environment.nowMs();
+    const before = this.#connection.incarnation;
     const grant = graceMs === undefined ? this.grant : this.#grantFractional;
     const granted = await (lease === undefined
       ? grant.call(this, ttlSeconds, call)
       : this.#adopt(lease, graceMs, call));
     const keepAlives = graceMs === undefined ? this.#keepAlives : this.#sessionKeepAlives;
-    const held = { ...granted, graceMs, isAdopted: lease !== undefined, isGuarded: guarded };
+    // The renewal of an adopted lease is retried until it succeeds in the current incarnation.
+    const incarnation = lease === undefined ? before : this.#connection.incarnation;
+    const held = { ...granted, graceMs, isAdopted: lease !== undefined, isGuarded: guarded, incarnation };
     const session = new Session(this.#connection, keepAlives, held, sentAtMs, (over) => this.#sessions.delete(over));
     if (session.alive) this.#sessions.add(session);
     return session;

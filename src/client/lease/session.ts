@@ -6,7 +6,9 @@ import { Code, clientErrors, errors, type RpcError } from '../../errors.js';
 import { cleanupOptions } from '../arguments.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
+import type { Incarnation } from '../connection/incarnation.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
+import { persistently, withCancellation } from '../connection/timing.js';
 import { withToJson } from '../json.js';
 import type { KeepAlives } from './keep-alive.js';
 
@@ -22,6 +24,9 @@ const MARGIN_MS_MAX = 1_000;
  */
 const TRUSTED_PART_OF_GRACE = 0.5;
 
+/** The longest time for which the revocation of a restored lease is retried. */
+const REVOKE_RESTORED_MS_MAX = 600_000;
+
 export interface Granted {
   readonly id: bigint;
   readonly ttlSeconds: number;
@@ -31,13 +36,16 @@ export interface Granted {
   readonly isAdopted?: boolean;
   /** The session ignores the local clock and ends only when the server reports the lease as gone. */
   readonly isGuarded?: boolean | undefined;
+  /** The incarnation in which the lease was granted or adopted. @internal */
+  readonly incarnation?: Incarnation | undefined;
 }
 
 /**
  * Keeps a lease alive. `signal` aborts when the lease expires by the client's monotonic clock. That happens before the
  * server can pass the session's locks on, provided that both clocks run at the same rate and the process is not
  * suspended. Guards (`HeldLock.guard`) protect writes even then. A `guarded` session relies on guards alone, and lasts
- * until the server reports that the lease is gone.
+ * until the server reports that the lease is gone. Every session ends when the client notices that the cluster has been
+ * restored or replaced.
  *
  * States: alive; ended (lost, closed or abandoned, as `signal.reason` says).
  */
@@ -51,6 +59,8 @@ export class Session {
   readonly #abort = new AbortController();
   readonly #isAdopted: boolean;
   readonly #isGuarded: boolean;
+  readonly #incarnation: Incarnation | undefined;
+  readonly #stopListening: (() => void) | undefined;
   #ttlSeconds: number;
   #endsAtMs = Number.POSITIVE_INFINITY;
   /** When the newest successful renewal was sent. */
@@ -75,8 +85,16 @@ export class Session {
     this.#isGuarded = granted.isGuarded === true;
     this.#ttlSeconds = granted.ttlSeconds;
     this.#onEnded = onEnded;
+    this.#incarnation = granted.incarnation;
+    if (granted.incarnation?.isOver === true) this.#restored();
+    else this.#stopListening = granted.incarnation?.onEnd('sessions', () => this.#restored());
     this.renewed(sentAtMs, granted.ttlSeconds);
     if (!this.#abort.signal.aborted) keepAlives.add(this);
+  }
+
+  /** @internal */
+  get incarnation(): Incarnation | undefined {
+    return this.#incarnation;
   }
 
   /** The TTL that the server granted, which may be longer than the requested one. */
@@ -143,8 +161,21 @@ export class Session {
     if (!this.#isAdopted) this.#revoke().catch(() => {});
   }
 
+  /**
+   * A restore brings the lease back with the keys that it had then, such as those of locks that have been released since.
+   * They block other clients until the lease is revoked or its TTL has passed.
+   */
+  #restored(): void {
+    this.#end(clientErrors.sessionRestored());
+    const { environment } = this.#connection;
+    const revoke = (signal: AbortSignal) => persistently(environment, signal, (options) => this.#revoke(options));
+    const timeoutMs = Math.min(this.#ttlSeconds * 1_000, REVOKE_RESTORED_MS_MAX);
+    withCancellation(environment, [], timeoutMs, clientErrors.canceled, revoke).catch(() => {});
+  }
+
   #end(reason: RpcError): void {
     if (this.#abort.signal.aborted) return;
+    this.#stopListening?.();
     this.#expiry?.cancel();
     this.#keepAlives.remove(this);
     this.#onEnded(this);

@@ -18,6 +18,7 @@ import { withCallerStack } from '../caller-stack.js';
 import type { ClientEnvironment } from '../connection/environment.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
 import { withCancellation } from '../connection/timing.js';
+import { bindKey } from '../guard.js';
 import type { Session } from '../lease/session.js';
 import { when } from '../txn.js';
 import type { Candidates, Entry } from './candidates.js';
@@ -35,7 +36,7 @@ export abstract class Held {
   readonly #onSessionEnd = (): void => this.#end(this.#session.signal.reason);
 
   constructor(candidates: Candidates, entry: Entry, session: Session) {
-    this.key = entry.key;
+    this.key = bindKey(entry.key, session);
     this.token = entry.token;
     this.#entry = entry;
     this.#candidates = candidates;

@@ -3,9 +3,9 @@
 import { ServerService } from '../../../proto/gen/hexkeep.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { regionalErrors } from '../../errors/regional-client.js';
-import { type Connection, EndpointsConnection } from '../connection/connection.js';
+import { EndpointsConnection, type OwnConnection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
-import type { CallKind, UnaryOptions } from '../connection/options.js';
+import type { CallKind, StreamOptions, UnaryOptions } from '../connection/options.js';
 import type { ClientStream, StreamHandlers } from '../connection/stream.js';
 import { pause } from '../connection/timing.js';
 import type { RegionOptions } from './options.js';
@@ -17,7 +17,7 @@ const POLL_MS = 1_000;
  * States: at the primary; at the standby. It never returns to the primary, which may come back with a history that the
  * region has abandoned.
  */
-export class FailoverConnection implements Connection {
+export class FailoverConnection implements OwnConnection {
   readonly #region: string;
   readonly #standby: EndpointsConnection | undefined;
   readonly #closing = new AbortController();
@@ -60,6 +60,7 @@ export class FailoverConnection implements Connection {
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     handlers: StreamHandlers<Res>,
     signal?: AbortSignal,
+    options?: StreamOptions,
   ): Promise<ClientStream<ReqInit>> {
     return this.#use(async (connection) => {
       const onEnd: typeof handlers.onEnd = (error) => {
@@ -74,7 +75,7 @@ export class FailoverConnection implements Connection {
         close();
         handlers.onEnd(regionalErrors.failedOver(this.#region));
       };
-      const stream = await connection.stream(method, { ...handlers, onEnd }, signal);
+      const stream = await connection.stream(method, { ...handlers, onEnd }, signal, options);
       if (connection !== this.#current) {
         stream.close();
         throw regionalErrors.failedOver(this.#region);
@@ -84,7 +85,7 @@ export class FailoverConnection implements Connection {
     });
   }
 
-  async #use<T>(send: (connection: Connection) => Promise<T>): Promise<T> {
+  async #use<T>(send: (connection: OwnConnection) => Promise<T>): Promise<T> {
     // A process that starts after a failover must not use a primary that has come back.
     if (this.#standby !== undefined) {
       this.#firstPoll ??= this.#poll(this.#standby);
@@ -115,6 +116,10 @@ export class FailoverConnection implements Connection {
     this.#current = standby;
     for (const interrupt of [...this.#streams]) interrupt();
     primary.close();
+  }
+
+  forgetCapabilities(): void {
+    this.#current.forgetCapabilities();
   }
 
   close(): void {

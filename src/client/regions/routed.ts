@@ -31,6 +31,10 @@ class KeyedConnection implements Connection {
     return this.#base.closed;
   }
 
+  get incarnation(): Connection['incarnation'] {
+    return this.#base.incarnation;
+  }
+
   async unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,

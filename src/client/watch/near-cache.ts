@@ -21,7 +21,7 @@ import { backoffMs, isTransient, pause, untilWoken, whenAborted } from '../conne
 import type { Kv } from '../kv.js';
 import { readPages } from '../paged-range.js';
 import type { Watches } from './watch.js';
-import type { Watcher } from './watcher.js';
+import { type Watcher, WatchRestoredError } from './watcher.js';
 
 export interface CacheChange {
   readonly key: Uint8Array;
@@ -65,17 +65,25 @@ export async function snapshotThenWatch(
   const options = signal === undefined ? {} : { signal };
   const readOptions = timeoutMs === undefined ? options : { ...options, timeoutMs };
   const { key, rangeEnd } = prefixRange(prefix);
-  // One request reads all keys, unless the member refuses a response of that size.
-  const pages = readPages({ key, limit: 0, revision: 0 }, ({ key, ...page }) =>
-    kv.range(key, rangeEnd, { ...readOptions, ...page }),
-  );
-  const kvs: KeyValue[] = [];
-  let revision = 0;
-  for await (const page of pages) {
-    revision ||= page.header?.revision ?? 0;
-    for (const one of page.kvs) kvs.push(one);
-  }
-  return { kvs, revision, watch: watches.prefix(prefix, { ...options, startRevision: revision + 1 }) };
+  const read = async (): Promise<Followed | undefined> => {
+    const { incarnation } = watches;
+    // One request reads all keys, unless the member refuses a response of that size.
+    const pages = readPages({ key, limit: 0, revision: 0 }, ({ key, ...page }) =>
+      kv.range(key, rangeEnd, { ...readOptions, ...page }),
+    );
+    const kvs: KeyValue[] = [];
+    let revision = 0;
+    for await (const page of pages) {
+      revision ||= page.header?.revision ?? 0;
+      for (const one of page.kvs) kvs.push(one);
+    }
+    // Some of the keys may be from before a restore.
+    if (incarnation?.isOver === true) return undefined;
+    return { kvs, revision, watch: watches.prefix(prefix, { ...options, startRevision: revision + 1 }) };
+  };
+  const followed = (await read()) ?? (await read());
+  if (followed === undefined) throw clientErrors.otherCluster();
+  return followed;
 }
 
 export class NearCache implements Disposable {
@@ -89,6 +97,8 @@ export class NearCache implements Disposable {
   /** Callbacks that run when the next watch response has been applied. */
   readonly #waiting = new Set<() => void>();
   #watch: Watcher | undefined;
+  /** Set while the cache holds the keys of an incarnation. */
+  #stopListening: (() => void) | undefined;
   #revision = 0;
   /** Set from a reload that was denied until the next successful one. */
   #denial: RpcError | undefined;
@@ -132,7 +142,7 @@ export class NearCache implements Disposable {
     return this.#closing.signal;
   }
 
-  /** The cache reflects all changes up to and including this revision. */
+  /** The cache reflects all changes up to and including this revision. It is 0 while the cache is empty after a restore. */
   get revision(): number {
     return this.#revision;
   }
@@ -204,6 +214,10 @@ export class NearCache implements Disposable {
         // Whatever has ended the watch, the cache reloads all keys. Only the result of that says whether it can continue.
         const isRefused = watch === undefined && !isTransient(error);
         watch = undefined;
+        if (error instanceof WatchRestoredError) {
+          this.#clear();
+          continue;
+        }
         if (isRefused) report(error);
         if (isRefused && error instanceof RpcError && error.code === Code.permissionDenied) this.#denial = error;
         const pauseMs = isRefused
@@ -220,7 +234,19 @@ export class NearCache implements Disposable {
     return followed.watch;
   }
 
+  /** After a restore, any key may have been undone, and a revision may stand for another value. */
+  #clear(): void {
+    this.#stopListening?.();
+    this.#stopListening = undefined;
+    this.#revision = 0;
+    const deletions = [...this.#kvs.values()].map(({ key }) => ({ key, kv: undefined }));
+    this.#apply(deletions, 0);
+  }
+
   #replace({ kvs, revision }: Followed): void {
+    // The watch does not report a restore that happens while the cache waits to reload.
+    if (!this.signal.aborted)
+      this.#stopListening ??= this.#connection.incarnation?.onEnd('readers', () => this.#clear());
     const now = new Map(kvs.map((kv) => [nameOf(kv.key), kv]));
     const gone = [...this.#kvs].filter(([name]) => !now.has(name)).map(([, { key }]) => ({ key, kv: undefined }));
     const changed = kvs.filter(({ key, modRevision }) => this.#kvs.get(nameOf(key))?.modRevision !== modRevision);
@@ -239,6 +265,7 @@ export class NearCache implements Disposable {
   }
 
   close(): void {
+    this.#stopListening?.();
     this.#closing.abort();
     this.#listeners.clear();
   }

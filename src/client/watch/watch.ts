@@ -13,9 +13,10 @@ import { signal as abortSignal, checkOptions, type Fields, flag, wholeNumber } f
 import { type Bytes, prefixRange, toBytes } from '../bytes.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
+import type { Incarnation } from '../connection/incarnation.js';
 import type { ClientStream } from '../connection/stream.js';
 import { backoffMs, whenAborted } from '../connection/timing.js';
-import { cancelError, Watcher, type WatchOwner } from './watcher.js';
+import { cancelError, Watcher, type WatchOwner, WatchRestoredError } from './watcher.js';
 
 export interface WatchOptions {
   /** Delivers all events from this revision on. By default, the watch starts after the current revision. */
@@ -56,6 +57,8 @@ export class Watches {
   #stream: ClientStream<WatchRequestInit> | undefined;
   #opening: AbortController | undefined;
   #reopen: ClientTimer | undefined;
+  /** Set while there are watchers. Invariant: their revisions all belong to the current incarnation. */
+  #stopListening: (() => void) | undefined;
   #nextId = 1;
   #attempt = 0;
   #progressWanted = false;
@@ -69,6 +72,11 @@ export class Watches {
       remove: (watcher) => this.#remove(watcher),
       requestProgress: () => this.#requestProgress(),
     };
+  }
+
+  /** @internal */
+  get incarnation(): Incarnation | undefined {
+    return this.#connection.incarnation;
   }
 
   /** Watches one key. */
@@ -103,9 +111,25 @@ export class Watches {
       // The listener is removed when the watch ends, because the signal may live much longer.
       watcher.onFinish(whenAborted(signal, () => watcher.close()));
     }
+    this.#register(watcher);
+    return watcher;
+  }
+
+  #register(watcher: Watcher): void {
+    this.#stopListening ??= this.incarnation?.onEnd('readers', () => this.#restored());
     this.#watchers.add(watcher);
     this.#start(watcher);
-    return watcher;
+  }
+
+  /** A watch without a revision has not started yet, so it can start in the new incarnation. */
+  #restored(): void {
+    const watchers = [...this.#watchers];
+    this.#watchers.clear();
+    this.#drop();
+    for (const watcher of watchers) {
+      if (watcher.nextRevision === 0) this.#register(watcher);
+      else watcher.finish(new WatchRestoredError());
+    }
   }
 
   #start(watcher: Watcher): void {
@@ -231,6 +255,8 @@ export class Watches {
   }
 
   #drop(): void {
+    this.#stopListening?.();
+    this.#stopListening = undefined;
     this.#reopen?.cancel();
     this.#reopen = undefined;
     this.#opening?.abort();

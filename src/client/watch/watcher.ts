@@ -33,6 +33,17 @@ export class WatchCompactedError extends RpcError {
 }
 
 /**
+ * The cluster has been restored or replaced, so events that the watch has delivered may have been undone. As after a
+ * compaction, read the keys again and watch from the revision after that read. `compactRevision` is 0.
+ */
+export class WatchRestoredError extends WatchCompactedError {
+  constructor() {
+    super(0);
+    this.message = 'the cluster has been restored or replaced: read the keys again, and start a new watch';
+  }
+}
+
+/**
  * Limits on the events buffered for a slow consumer. Above them, the watch is cancelled on the server, and it resumes
  * once half of the buffer is consumed. The client's other watches are not delayed.
  */
@@ -53,7 +64,7 @@ export interface WatchOwner {
 
 /**
  * One watch. Iterate over it once; leaving the loop closes it. It survives lost connections. The iteration throws
- * WatchCompactedError, or an RpcError if the server rejects the watch.
+ * WatchCompactedError or its subclass WatchRestoredError, or an RpcError if the server rejects the watch.
  *
  * States: starting (not confirmed yet), running, suspended (its buffer is full), ended.
  */
@@ -174,12 +185,12 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#finished = fn;
   }
 
-  /** Called by Watches when no more responses will arrive. Buffered events are still delivered unless it was closed. */
+  /** Called by Watches when no more responses will arrive. Buffered events are still delivered unless it was closed or they were undone. */
   finish(reason: RpcError | 'closed'): void {
     this.#end ??= reason;
     this.#finished?.();
     this.#finished = undefined;
-    if (reason === 'closed') this.#queue = [];
+    if (reason === 'closed' || reason instanceof WatchRestoredError) this.#queue = [];
     this.#confirm?.();
     this.#wake?.();
   }

@@ -10,7 +10,14 @@ import { errors } from '../../errors.js';
 import type { AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
 import { standbyRefuses } from '../format/command-table.js';
 import { ENDED_LEASE, ttlSecondsOf } from '../format/snapshot-lease.js';
-import { addToChecksum, decodePiece, decodeSource, decodeStep, revisionOfEvent } from '../format/standby-commands.js';
+import {
+  addToChecksum,
+  decodePiece,
+  decodeSource,
+  decodeStep,
+  revisionOfEvent,
+  successionOfPromotion,
+} from '../format/standby-commands.js';
 import type { Memory } from '../state/memory.js';
 import { type Command, CommandKind, own, ownerOf } from '../state-machine-types.js';
 import { StandbyPhase } from '../tables/standby-table.js';
@@ -51,6 +58,8 @@ export function runStandbyCommand(state: StandbyState, { kind, payload }: Comman
   if (standby.phase === StandbyPhase.loading) throw errors.standbyRejected('the first load is not complete');
   counters.revision = Math.max(counters.revision, revision);
   compact(state, compactRevision);
+  const succession = successionOfPromotion(payload);
+  if (succession !== undefined) standby.succeed(batch, succession);
   standby.advance(batch, { phase: StandbyPhase.promoted });
 }
 

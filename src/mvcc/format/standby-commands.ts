@@ -3,6 +3,7 @@
 import { crc32 } from 'node:zlib';
 import { ChangeBatch, type ChangeBatchInit } from '../../../proto/gen/changes.js';
 import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
+import type { ClusterIdentity } from '../../../proto/identity.js';
 import { asBuffer } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 
@@ -18,6 +19,7 @@ export interface Piece {
 }
 
 const HEAD_BYTES = 20;
+const STEP_BYTES = 24;
 
 /** Payloads of standbyChanges: [step f64][checksum u32][index u32][count u32][at most `pieceBytes` of the batch]. */
 export function encodePieces(step: number, batch: ChangeBatchInit, pieceBytes: number): Buffer[] {
@@ -67,7 +69,7 @@ export function decodeSource(payload: Uint8Array): { source: bigint; incarnation
  * the revision is.
  */
 export function encodeStep(step: number, revision: number, compactRevision = 0): Buffer {
-  const out = Buffer.allocUnsafe(24);
+  const out = Buffer.allocUnsafe(STEP_BYTES);
   out.writeDoubleLE(step, 0);
   out.writeDoubleLE(revision, 8);
   out.writeDoubleLE(compactRevision, 16);
@@ -78,6 +80,28 @@ export function decodeStep(payload: Uint8Array): { step: number; revision: numbe
   const bytes = asBuffer(payload);
   return { step: bytes.readDoubleLE(0), revision: bytes.readDoubleLE(8), compactRevision: bytes.readDoubleLE(16) };
 }
+
+/** The history that a standby had copied completely when it was promoted, and the standby's own incarnation then. */
+export interface Succession extends ClusterIdentity {
+  readonly promotedIncarnationId: bigint;
+}
+
+/** [cluster ID u64][incarnation u64][promoted incarnation u64]. It follows the step of a standbyPromote that loses nothing. */
+export function encodeSuccession({ clusterId, incarnationId, promotedIncarnationId }: Succession): Buffer {
+  const out = Buffer.allocUnsafe(24);
+  for (const [i, id] of [clusterId, incarnationId, promotedIncarnationId].entries()) out.writeBigUInt64LE(id, 8 * i);
+  return out;
+}
+
+/** Returns undefined for no bytes. */
+export function decodeSuccession(bytes: Uint8Array): Succession | undefined {
+  if (bytes.length === 0) return undefined;
+  const id = (i: number): bigint => asBuffer(bytes).readBigUInt64LE(8 * i);
+  return { clusterId: id(0), incarnationId: id(1), promotedIncarnationId: id(2) };
+}
+
+export const successionOfPromotion = (payload: Uint8Array): Succession | undefined =>
+  decodeSuccession(payload.subarray(STEP_BYTES));
 
 /** The revision at which an event happened. A key that migrated between partitions keeps its older `modRevision`. */
 export const revisionOfEvent = ({ kv, came }: SnapshotChange): number => came || (kv?.modRevision ?? 0);

@@ -2,6 +2,7 @@
 
 import { asBuffer } from '../../bytes.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
+import { decodeSuccession, encodeSuccession, type Succession } from '../format/standby-commands.js';
 import { metaKey } from '../format/state-records.js';
 import { Followed } from './observable-record.js';
 
@@ -15,11 +16,12 @@ export type StandbyPhase = (typeof StandbyPhase)[keyof typeof StandbyPhase];
  */
 export const STANDBY_POSITION = metaKey('standby');
 const POSITION_BYTES = 37;
+const SUCCESSION = metaKey('standby-succession');
 const pieceKey = (index: number): Buffer => metaKey(`standby-piece/${index}`);
 
 type Position = Pick<StandbyTable, 'phase' | 'source' | 'incarnation' | 'step' | 'timeMs' | 'checksum'>;
 
-export type StandbyView = Readonly<Position & Pick<StandbyTable, 'isReadOnly' | 'onChange'>>;
+export type StandbyView = Readonly<Position & Pick<StandbyTable, 'isReadOnly' | 'succession' | 'onChange'>>;
 
 /** Listeners are notified when the phase changes. */
 export class StandbyTable extends Followed {
@@ -35,6 +37,8 @@ export class StandbyTable extends Followed {
   step = 0;
   /** Payloads of the staged pieces. Invariant: they are the first pieces of one batch, for the current step. */
   pieces: Uint8Array[] = [];
+  /** Set by a promotion that lost nothing. The source's clients may then continue here. */
+  succession: Succession | undefined;
 
   get isReadOnly(): boolean {
     return this.phase === StandbyPhase.loading || this.phase === StandbyPhase.following;
@@ -49,6 +53,7 @@ export class StandbyTable extends Followed {
     this.step = record.readDoubleLE(17);
     this.timeMs = record.readDoubleLE(25);
     this.checksum = record.readUInt32LE(33);
+    this.succession = decodeSuccession(state.getSync(SUCCESSION) ?? Buffer.of());
     this.pieces = [];
     while (this.isReadOnly) {
       const piece = state.getSync(pieceKey(this.pieces.length));
@@ -56,6 +61,11 @@ export class StandbyTable extends Followed {
       this.pieces.push(piece);
     }
     if (this.phase !== before) this.changed();
+  }
+
+  succeed(batch: StateBatch, succession: Succession): void {
+    this.succession = succession;
+    batch.put(SUCCESSION, encodeSuccession(succession));
   }
 
   stage(batch: StateBatch, payload: Uint8Array): void {

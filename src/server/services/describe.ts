@@ -7,6 +7,7 @@ import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { VERSION } from '../../version.js';
 import type { Api } from '../api.js';
+import { describeHistory } from '../incarnation-check.js';
 import { visibleRules } from '../limits/visibility.js';
 
 export function createDescribeMethods({ interceptor, services }: Api): RpcMethod[] {
@@ -17,6 +18,7 @@ export function createDescribeMethods({ interceptor, services }: Api): RpcMethod
     capabilities,
     region: services.config.region,
     promoted: router.system.store.standby.phase === StandbyPhase.promoted,
+    ...describeHistory(services),
   });
   const routes = (_request: unknown, context: CallContext): RoutesResponseInit => {
     const { slots, rules: all, placed } = router.routes.view.table;

@@ -2,6 +2,7 @@
 
 import type { CompareInit } from '../../../../proto/gen/rpc.js';
 import { check, type Kind, refuseOptions } from '../../arguments.js';
+import { bindKey } from '../../guard.js';
 import type { Session } from '../../lease/session.js';
 import { when } from '../../txn.js';
 import { Meter } from './meter.js';
@@ -23,7 +24,7 @@ export class OwnedResource {
 
   constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session, meter = new Meter(0)) {
     this.id = id;
-    this.key = key;
+    this.key = bindKey(key, session);
     this.token = token;
     this.signal = signal;
     this.#session = session;

@@ -4,6 +4,7 @@ import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import type { CallOptions } from '../../connection/options.js';
 import { persistently } from '../../connection/timing.js';
+import { bindKey } from '../../guard.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
 import { describeError, offerOp, retryOp } from './layout.js';
@@ -38,7 +39,7 @@ export class Claim {
   }
 
   guard(): CompareInit {
-    return when.createRevision(this.#key(CLAIM), '=', this.job.token);
+    return when.createRevision(bindKey(this.#key(CLAIM), this.session), '=', this.job.token);
   }
 
   /** Asks the store, because the caller's own transaction may have acknowledged the job. */

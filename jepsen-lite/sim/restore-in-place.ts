@@ -1,0 +1,24 @@
+// Replaces the data of every member of a simulated cluster, at the same addresses.
+
+import { type RestoreOptions, restore } from '../../src/backup/restore.js';
+import type { SnapshotSource } from '../../src/backup/snapshot-source.js';
+import { SimDisk } from '../runtime/sim-disk.js';
+import type { SimCluster } from './cluster.js';
+
+/** Kills all members, restores each from `open()` onto an empty disk, and starts them without waiting for a leader. */
+export async function restoreInPlace(
+  cluster: SimCluster,
+  open: () => SnapshotSource | Promise<SnapshotSource>,
+  how: Partial<RestoreOptions> = {},
+): Promise<void> {
+  for (const name of cluster.names) cluster.crash(name);
+  cluster.rolledBack.clear();
+  for (const name of cluster.names) {
+    const machine = cluster.machine(name);
+    machine.disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
+    const { dataDir, clusterToken, initialCluster } = cluster.copyOfConfig(name);
+    const member = { name, dataDir, clusterToken, initialCluster, partitions: 0 };
+    await restore(await open(), { ...member, bumpRevision: 0, markCompacted: false, ...how }, machine.runtime());
+  }
+  for (const name of cluster.names) void cluster.start(name);
+}

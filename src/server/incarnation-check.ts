@@ -1,0 +1,55 @@
+// Refuses requests that were made for another history of the cluster (docs/design/incarnations.md).
+
+import type { DescribeResponse } from '../../proto/gen/hexkeep.js';
+import { formatIdentity, isSameHistory, parseIdentity } from '../../proto/identity.js';
+import { INCARNATION } from '../../proto/metadata.js';
+import { errors } from '../errors.js';
+import type { NodeServices } from '../kv/node-services.js';
+import type { Caller } from './caller.js';
+
+type Services = Pick<NodeServices, 'clusterId' | 'router'>;
+type Described = Pick<
+  DescribeResponse,
+  'clusterId' | 'incarnationId' | 'isStandby' | 'sourceClusterId' | 'sourceIncarnationId'
+>;
+
+export function describeHistory({ clusterId, router }: Services): Described {
+  const { memberTable, standby } = router.system.store;
+  const incarnationId = memberTable.incarnation;
+  // A forced new cluster keeps the record, but may have lost writes since the promotion.
+  const source = standby.succession?.promotedIncarnationId === incarnationId ? standby.succession : undefined;
+  return {
+    clusterId,
+    incarnationId,
+    isStandby: standby.isReadOnly,
+    sourceClusterId: source?.clusterId ?? 0n,
+    sourceIncarnationId: source?.incarnationId ?? 0n,
+  };
+}
+
+export class IncarnationCheck {
+  readonly #services: Services;
+  /** The cluster's own identity, once a request has named it. It does not change while the node runs. */
+  #own: string | undefined;
+
+  constructor(services: Services) {
+    this.#services = services;
+  }
+
+  /** Returns the error that refuses the caller, unless this cluster continues every history that it names. */
+  refusalOf({ metadata }: Pick<Caller, 'metadata'>): Error | undefined {
+    const names = metadata.get(INCARNATION);
+    if (names === undefined || names === this.#own) return undefined;
+    const history = describeHistory(this.#services);
+    if (history.incarnationId !== 0n && names === formatIdentity(history)) this.#own = names;
+    const source = { clusterId: history.sourceClusterId, incarnationId: history.sourceIncarnationId };
+    for (const name of names.split(',')) {
+      const named = parseIdentity(name);
+      if (named === undefined) return errors.invalidIncarnation();
+      const isContinued = isSameHistory(named, history) || (source.clusterId !== 0n && isSameHistory(named, source));
+      // A standby accepts no write, and its promotion decides which history it continues.
+      if (!isContinued && !history.isStandby) return errors.otherIncarnation();
+    }
+    return undefined;
+  }
+}
