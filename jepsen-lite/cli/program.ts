@@ -5,6 +5,7 @@ import { CannotRun } from './options.js';
 import { addPower } from './power.js';
 import { addReplay } from './replay.js';
 import { addReport } from './report.js';
+import { addRestores } from './restores.js';
 import { addRun } from './run.js';
 import { addSim } from './sim.js';
 
@@ -28,7 +29,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .version(VERSION)
     .exitOverride()
     .showHelpAfterError('(use --help to list the commands)');
-  for (const add of [addSim, addRun, addPower, addReplay, addMutants, addReport]) add(program);
+  for (const add of [addSim, addRun, addPower, addRestores, addReplay, addMutants, addReport]) add(program);
   for (const command of program.commands) command.exitOverride().showHelpAfterError('(use --help for usage)');
   try {
     await program.parseAsync([...argv]);
