@@ -49,6 +49,7 @@ export const features = {
   steppedTimes: { since: 6, name: 'keeping the times from before a step of the clock' },
   sequencerRegion: { since: 6, name: 'pinning the sequencer' },
   succession: { since: 6, name: 'recording that a promotion lost nothing' },
+  partialBackups: { since: 6, name: 'a backup without an unreachable partition' },
   storedVersion: { since: 6, name: 'storing the cluster version' },
   writeFence: { since: 6, name: 'fencing the source of a standby' },
 } as const satisfies Record<string, Feature>;

@@ -2,7 +2,7 @@
 
 import { ChangeBatch, type ChangesFragment, type ChangesRequestInit, ChangesService } from '../../proto/gen/changes.js';
 import { SnapshotBlock } from '../../proto/gen/snapshot.js';
-import type { ChangeSource, SourceStatus } from '../../src/backup/changes/source.js';
+import type { ChangeSource, SourceOptions, SourceStatus } from '../../src/backup/changes/source.js';
 import { type Connection, EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { pause, whenAborted } from '../../src/client/connection/timing.js';
@@ -26,17 +26,24 @@ export function remoteSource(options: ConnectionOptions, expected?: SourceIdenti
 }
 
 /** Like `remoteSource`, over a connection that the caller closes. */
-export const sourceOver = (connection: Connection, expected?: SourceIdentity): ChangeSource =>
-  new RemoteSource(connection, expected, () => {});
+export const sourceOver = (connection: Connection, expected?: SourceIdentity, options?: SourceOptions): ChangeSource =>
+  new RemoteSource(connection, expected, () => {}, options);
 
 class RemoteSource implements ChangeSource {
   readonly #connection: Connection;
   readonly #disconnect: () => void;
+  readonly #options: SourceOptions;
   readonly #closing = new AbortController();
   /** 0 means not known yet. */
   #identity: { readonly clusterId: bigint; readonly incarnationId: bigint };
 
-  constructor(connection: Connection, expected: SourceIdentity | undefined, disconnect: () => void) {
+  constructor(
+    connection: Connection,
+    expected: SourceIdentity | undefined,
+    disconnect: () => void,
+    options: SourceOptions = {},
+  ) {
+    this.#options = options;
     this.#connection = connection;
     this.#disconnect = disconnect;
     this.#identity = { clusterId: expected?.clusterId ?? 0n, incarnationId: expected?.incarnation ?? 0n };
@@ -54,7 +61,7 @@ class RemoteSource implements ChangeSource {
     const signal = AbortSignal.any([given, this.#closing.signal]);
     await this.status(signal);
     // The member may first have to fetch partitions from others, so there is no limit on silence.
-    for await (const bytes of this.#messages(ChangesService.base, this.#identity, signal)) {
+    for await (const bytes of this.#messages(ChangesService.base, { ...this.#identity, ...this.#options }, signal)) {
       yield SnapshotBlock.decode(bytes);
     }
   }
@@ -72,7 +79,7 @@ class RemoteSource implements ChangeSource {
         // This request has a deadline, so it fails if no endpoint is reachable. It also renews an expired token.
         await this.status(signal);
         if (failures > 0) await beforeResume?.();
-        const request = { ...this.#identity, after };
+        const request = { ...this.#identity, ...this.#options, after };
         for await (const bytes of this.#messages(ChangesService.follow, request, signal, SILENCE_MS_MAX)) {
           const batch = ChangeBatch.decode(bytes);
           if (batch.after !== after) {

@@ -223,7 +223,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
       'kvctl snapshot save rescue.db --data-dir=/mnt/node1 --data-dir=/mnt/node4 --dry-run',
     ],
     flags: [
-      switchFlag('accept-data-loss', 'with --data-dir: save the rest if a partition is in no directory'),
+      switchFlag('accept-data-loss', 'save the rest if a partition is unreachable, or is in no --data-dir'),
       new Flag('data-dir', 'list', '', 'read the data directory of a stopped member; may be repeated'),
       new Flag('data-encryption-key-file', 'string', '', 'decrypt the data directories with the keys in this file'),
       switchFlag('dry-run', 'with --data-dir: only show what may be lost'),

@@ -1,6 +1,6 @@
 // The change stream of a simulated cluster, in process and through the Changes service.
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { remoteSource } from '../../cli/changes/remote-source.js';
 import type { ChangeBatch } from '../../proto/gen/changes.js';
 import { RoutingEdit } from '../../proto/gen/routing.js';
@@ -203,15 +203,16 @@ describe('the change stream', () => {
 
 it('a base has the users that changed while it waited for its revision', async () => {
   const { wait, services, client, put, signal } = await scene(1, { partitions: 1 });
-  const { rerouting } = services();
+  const { reader } = services().router.system;
   let revision = 0;
   // A stream sends this user below the base's revision, in a batch that a replay skips.
-  const run: typeof rerouting.run = async (...args) => {
+  const changeUsersFirst = async (): Promise<number> => {
     await client.users.add('alice', 'secret');
     revision = (await client.kv.put('later', '')).revision;
-    return rerouting.run(...args);
+    return reader.closedRevision();
   };
   await put('first');
-  const [first] = await wait(all(memberSource({ ...services(), rerouting: { run } }).base(signal)));
+  vi.spyOn(reader, 'closedRevision').mockImplementationOnce(changeUsersFirst);
+  const [first] = await wait(all(memberSource(services()).base(signal)));
   expect(first?.head).toMatchObject({ revision, users: { users: [{ name: 'alice' }] } });
 });

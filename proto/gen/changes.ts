@@ -1,6 +1,6 @@
 // Generated from proto/changes.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
-import { AbandonedRange, SnapshotChange, SnapshotLease, SnapshotRouting, type AbandonedRangeInit, type SnapshotChangeInit, type SnapshotLeaseInit, type SnapshotRoutingInit } from './snapshot.js';
+import { AbandonedRange, MissingPartition, SnapshotChange, SnapshotLease, SnapshotRouting, type AbandonedRangeInit, type MissingPartitionInit, type SnapshotChangeInit, type SnapshotLeaseInit, type SnapshotRoutingInit } from './snapshot.js';
 import { UserTable, type UserTableInit } from './users.js';
 import { LimitTable, type LimitTableInit } from './limits.js';
 
@@ -18,6 +18,7 @@ export interface ChangeBatch {
   abandoned: AbandonedRange[];
   compactRevision: number;
   sourceRevision: number;
+  missing: MissingPartition[];
 }
 
 /** ChangeBatch as input to the encoder: omitted fields have their zero value. */
@@ -35,13 +36,14 @@ export interface ChangeBatchInit {
   abandoned?: readonly AbandonedRangeInit[] | undefined;
   compactRevision?: number | undefined;
   sourceRevision?: number | undefined;
+  missing?: readonly MissingPartitionInit[] | undefined;
 }
 
 export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
   name: 'hexkeep.changes.v1.ChangeBatch',
-  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, abandoned: [() => AbandonedRange], compactRevision: 'number', sourceRevision: 'number' },
+  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, abandoned: [() => AbandonedRange], compactRevision: 'number', sourceRevision: 'number', missing: [() => MissingPartition] },
   empty(): ChangeBatch {
-    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, abandoned: [], compactRevision: 0, sourceRevision: 0 };
+    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, abandoned: [], compactRevision: 0, sourceRevision: 0, missing: [] };
   },
   encodeTo(m: ChangeBatchInit, w: Writer): Writer {
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
@@ -61,6 +63,7 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
     if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(88), m.compactRevision);
     if (m.sourceRevision !== undefined && m.sourceRevision !== 0) writeNumber(w.uint32(96), m.sourceRevision);
+    if (m.missing !== undefined) for (const v of m.missing) MissingPartition.encodeTo(v, w.uint32(170).fork()).ldelim();
     return w;
   },
   encode(m: ChangeBatchInit): Uint8Array {
@@ -119,8 +122,11 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
         case 96:
           m.sourceRevision = readUint64(r);
           break;
+        case 170:
+          m.missing.push(MissingPartition.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20,11,12,21]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangeBatch');
@@ -257,6 +263,7 @@ export interface ChangesRequest {
   clusterId: bigint;
   incarnationId: bigint;
   after: number;
+  skipsUnreachable: boolean;
 }
 
 /** ChangesRequest as input to the encoder: omitted fields have their zero value. */
@@ -264,18 +271,20 @@ export interface ChangesRequestInit {
   clusterId?: bigint | undefined;
   incarnationId?: bigint | undefined;
   after?: number | undefined;
+  skipsUnreachable?: boolean | undefined;
 }
 
 export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
   name: 'hexkeep.changes.v1.ChangesRequest',
-  fields: { clusterId: 'bigint', incarnationId: 'bigint', after: 'number' },
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', after: 'number', skipsUnreachable: 'bool' },
   empty(): ChangesRequest {
-    return { clusterId: 0n, incarnationId: 0n, after: 0 };
+    return { clusterId: 0n, incarnationId: 0n, after: 0, skipsUnreachable: false };
   },
   encodeTo(m: ChangesRequestInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
     if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(24), m.after);
+    if (m.skipsUnreachable === true) w.uint32(32).bool(m.skipsUnreachable);
     return w;
   },
   encode(m: ChangesRequestInit): Uint8Array {
@@ -299,8 +308,11 @@ export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
         case 24:
           m.after = readUint64(r);
           break;
+        case 32:
+          m.skipsUnreachable = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangesRequest');

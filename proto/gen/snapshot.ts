@@ -135,6 +135,7 @@ export interface SnapshotHead {
   routing: SnapshotRouting | undefined;
   timeMs: number;
   abandoned: AbandonedRange[];
+  missing: MissingPartition[];
 }
 
 /** SnapshotHead as input to the encoder: omitted fields have their zero value. */
@@ -153,13 +154,14 @@ export interface SnapshotHeadInit {
   routing?: SnapshotRoutingInit | undefined;
   timeMs?: number | undefined;
   abandoned?: readonly AbandonedRangeInit[] | undefined;
+  missing?: readonly MissingPartitionInit[] | undefined;
 }
 
 export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotHead',
-  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', abandoned: [() => AbandonedRange] },
+  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
   empty(): SnapshotHead {
-    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, abandoned: [] };
+    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, abandoned: [], missing: [] };
   },
   encodeTo(m: SnapshotHeadInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -176,6 +178,7 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
     if (m.routing !== undefined) SnapshotRouting.encodeTo(m.routing, w.uint32(98).fork()).ldelim();
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(104), m.timeMs);
     if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
+    if (m.missing !== undefined) for (const v of m.missing) MissingPartition.encodeTo(v, w.uint32(170).fork()).ldelim();
     return w;
   },
   encode(m: SnapshotHeadInit): Uint8Array {
@@ -232,11 +235,69 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
         case 162:
           m.abandoned.push(AbandonedRange.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 170:
+          m.missing.push(MissingPartition.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,20]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,20,21]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotHead');
+    return m;
+  },
+};
+
+export interface MissingPartition {
+  partition: number;
+  after: number;
+  prefixes: Uint8Array[];
+}
+
+/** MissingPartition as input to the encoder: omitted fields have their zero value. */
+export interface MissingPartitionInit {
+  partition?: number | undefined;
+  after?: number | undefined;
+  prefixes?: readonly Uint8Array[] | undefined;
+}
+
+export const MissingPartition: Codec<MissingPartition, MissingPartitionInit> = {
+  name: 'hexkeep.snapshot.v1.MissingPartition',
+  fields: { partition: 'number', after: 'number', prefixes: ['bytes'] },
+  empty(): MissingPartition {
+    return { partition: 0, after: 0, prefixes: [] };
+  },
+  encodeTo(m: MissingPartitionInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(16), m.after);
+    if (m.prefixes !== undefined) for (const v of m.prefixes) w.uint32(26).bytes(v);
+    return w;
+  },
+  encode(m: MissingPartitionInit): Uint8Array {
+    return encodeMessage(m, MissingPartition.encodeTo);
+  },
+  decode(bytes: Uint8Array): MissingPartition {
+    return MissingPartition.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): MissingPartition {
+    if (end > r.len) throw new RangeError('truncated hexkeep.snapshot.v1.MissingPartition');
+    const m = MissingPartition.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 16:
+          m.after = readUint64(r);
+          break;
+        case 26:
+          m.prefixes.push(r.bytes());
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.MissingPartition');
     return m;
   },
 };

@@ -6,6 +6,7 @@ import type { SnapshotChange, SnapshotHead } from '../../proto/gen/snapshot.js';
 import { toName } from '../bytes.js';
 import { ConfigError, invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import type { Missing } from './repository/missing-markers.js';
 import { fullId } from './repository/names.js';
 import type { Repository } from './repository/repository.js';
 import { chooseHistory, openBackup } from './repository/restore-point.js';
@@ -30,8 +31,9 @@ const LEASED = -1;
  * `open` is called once for each pass, and must return the same snapshot each time. This pass reads all of it, so damage
  * is found before a recovery begins. Memory holds the names of the partition's keys, but no values.
  */
-export async function readPartition(
+async function readPartition(
   open: () => Promise<SnapshotSource>,
+  partition: number,
   belongs: (key: Uint8Array) => boolean,
 ): Promise<PartitionContents> {
   let head: SnapshotHead | undefined;
@@ -59,7 +61,7 @@ export async function readPartition(
   for (const at of live.values()) if (at === LEASED) leasedKeys++;
   return {
     head,
-    revision: head.revision,
+    revision: head.missing.find((one) => one.partition === partition)?.after ?? head.revision,
     keys: live.size - leasedKeys,
     leasedKeys,
     async *pages() {
@@ -80,7 +82,7 @@ export async function readPartition(
 }
 
 /**
- * Reads a partition from the newest point of a continuous backup. Without `history`, the backup must hold exactly one
+ * Reads a partition from the newest point of a continuous backup that has it. Without `history`, the backup must hold exactly one
  * history of the cluster. Rejects with ConfigError, or with the errors of a restore.
  */
 export async function readPartitionFromBackup(
@@ -94,9 +96,10 @@ export async function readPartitionFromBackup(
   const catalogs = (await repository.catalogs(signal)).filter(({ history }) => history.split('-')[1] === cluster);
   if (catalogs.length === 0) throw new ConfigError(`${location} holds no backup of this cluster (${cluster})`);
   const { history, ranges } = chooseHistory(location, catalogs, wanted.history);
-  const range = ranges.at(-1);
+  const lacksIt = ({ partition, after }: Missing): boolean => partition === wanted.partition && after === 0;
+  const range = ranges.findLast(({ missing }) => !missing.some(lacksIt));
   if (range === undefined) throw new ConfigError(`${history} has no full snapshot with partition ${wanted.partition}`);
   // The point is fixed, because the backup may grow between the passes.
   const target = { history, snapshot: fullId(range.full), revision: range.end.revision };
-  return readPartition(async () => (await openBackup(repository, target, signal)).source, belongs);
+  return readPartition(async () => (await openBackup(repository, target, signal)).source, wanted.partition, belongs);
 }

@@ -80,6 +80,8 @@ export interface Restored {
   readonly leases: number;
   /** The snapshot's placement rules, whether they were kept or dropped. */
   readonly placement: readonly SnapshotPlacement[];
+  /** What the snapshot lacks. */
+  readonly missing: SnapshotHead['missing'];
 }
 
 /** Every group's log starts after this entry, which represents the snapshot. */
@@ -219,7 +221,7 @@ async function fill(
     const conf = firstConf(identity.members.map(({ memberId }) => memberId));
     await loader.foundCreatedGroups(conf);
     for (const group of loader.groups) await beginLog(log, group, loader.beginningOf(group), conf);
-    return { identity, ...figures, placement: head.routing?.placement ?? [] };
+    return { identity, ...figures, placement: head.routing?.placement ?? [], missing: head.missing };
   });
   // Reopening flushes LevelDB's own logs into synced tables, and checks every file once.
   await withStores(folder, runtime, async () => {});
@@ -341,7 +343,9 @@ export class SnapshotLoader {
     // Fail before the history is written.
     endOf(head, this.#options);
     for (let partition = FIRST_PARTITION; partition <= this.#layout.lastPartition; partition++) {
-      this.#writers.push(new HistoryWriter(await this.#state.openGroup(partition), head.unconfirmed));
+      this.#writers.push(
+        new HistoryWriter(await this.#state.openGroup(partition), head.unconfirmed || head.missing.length > 0),
+      );
     }
     for await (const block of blocks) {
       this.#options.signal?.throwIfAborted();
@@ -391,7 +395,7 @@ export class SnapshotLoader {
   async finish(
     head: SnapshotHead,
     userTable: UserTable | undefined,
-  ): Promise<Omit<Restored, 'identity' | 'placement'>> {
+  ): Promise<Omit<Restored, 'identity' | 'placement' | 'missing'>> {
     const { end, abandoned } = endOf(head, this.#options);
     const several = this.#options.partitions > 1;
     const system = several ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP))] : [];

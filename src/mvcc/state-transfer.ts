@@ -122,6 +122,7 @@ export async function* stateAt(view: StateSnapshot, revision: number): AsyncGene
       partitions: 0,
       serverVersion: '',
       unconfirmed: false,
+      missing: [],
       users: undefined,
       limits: undefined,
       grows: false,

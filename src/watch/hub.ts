@@ -82,7 +82,8 @@ export class Hub implements StreamHost, ReroutingHost {
   readonly #feeds = new Map<number, GroupFeed>();
   /**
    * The feeds for watches over several partitions, by the list of partitions that they leave out. Each is created for
-   * its first watch. One leaves out nothing; a change of the partitions that have placement rules can add another.
+   * its first watch. One leaves out nothing; a change of the partitions that have placement rules can add another,
+   * and so can a backup that continues without a partition.
    */
   readonly #mergedFeeds = new Map<string, GroupFeed>();
   readonly #mergedSources: MergedSource[] = [];
@@ -174,7 +175,7 @@ export class Hub implements StreamHost, ReroutingHost {
     for (const watcher of [...this.allWatchers()]) {
       const { feed, state, nextRevision } = watcher;
       if (feed !== this.#feeds.get(partition) && !isMerged(feed)) continue;
-      if (state === 'closed' || nextRevision >= revision) continue;
+      if (state === 'closed' || nextRevision >= revision || watcher.receiver.without?.includes(partition)) continue;
       feed.remove(watcher);
       watcher.receiver.compacted(watcher, revision);
     }
@@ -191,7 +192,8 @@ export class Hub implements StreamHost, ReroutingHost {
   // ---- called by streams and by rerouting ----
 
   /** The event feed of the groups that own the key range or have owned it since `startRevision` (0 means now). */
-  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): GroupFeed {
+  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number, without?: readonly number[]): GroupFeed {
+    if (without !== undefined && without.length > 0) return this.#mergedFeedWithout(without);
     const { routes } = this.#router;
     const groups = routes.forRange(key, rangeEnd, startRevision);
     const [group] = groups;

@@ -15,7 +15,7 @@ import type { Feed, Watcher } from './watcher.js';
 /** What rerouting needs from the hub. */
 export interface ReroutingHost {
   allWatchers(): Iterable<Watcher>;
-  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): Feed;
+  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number, without?: readonly number[]): Feed;
 }
 
 export class WatchRerouting {
@@ -52,7 +52,9 @@ export class WatchRerouting {
 
   #isAway(watcher: Watcher): boolean {
     const { key, rangeEnd } = rangeOf(watcher);
-    return watcher.state !== 'closed' && watcher.feed !== this.#host.feedFor(key, rangeEnd, 0);
+    return (
+      watcher.state !== 'closed' && watcher.feed !== this.#host.feedFor(key, rangeEnd, 0, watcher.receiver.without)
+    );
   }
 
   #note(watcher: Watcher): void {
@@ -69,7 +71,7 @@ export class WatchRerouting {
     for (const watcher of watchers) {
       if (watcher.state === 'closed') continue;
       const { key, rangeEnd } = rangeOf(watcher);
-      const feed = this.#host.feedFor(key, rangeEnd, watcher.position);
+      const feed = this.#host.feedFor(key, rangeEnd, watcher.position, watcher.receiver.without);
       if (feed !== watcher.feed) watcher.moveTo(feed);
       if (!this.#isAway(watcher)) continue;
       // An idle feed does not advance by itself.

@@ -23,11 +23,12 @@ export interface WatchSink {
   /** The stream's reservation in the member's memory budget, to which its watches are charged. */
   readonly memory?: MemoryHold | undefined;
   readonly client?: Receiver['client'];
+  readonly without?: Receiver['without'];
 }
 
 /** What a stream needs from the hub. */
 export interface StreamHost {
-  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number): Feed;
+  feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number, without?: readonly number[]): Feed;
   /** The first revision at or after this one that no restore has abandoned. */
   notAbandoned(revision: number): number;
   known(): number;
@@ -136,6 +137,10 @@ export class Stream implements Receiver {
     return this.#sink.client;
   }
 
+  get without(): Receiver['without'] {
+    return this.#sink.without;
+  }
+
   get hasRoom(): boolean {
     return !this.#outbox.blocked && this.#outbox.bytes < limits.watchStreamBufferBytesMax / 2;
   }
@@ -237,7 +242,7 @@ export class Stream implements Receiver {
     const key = request.key.length === 0 ? Buffer.of(0) : Buffer.from(request.key);
     // A negative start revision is treated as 0, as in etcd 3.4.
     const startRevision = Math.max(0, request.startRevision);
-    const feed = this.#host.feedFor(key, Buffer.from(request.rangeEnd), startRevision);
+    const feed = this.#host.feedFor(key, Buffer.from(request.rangeEnd), startRevision, this.without);
     const watcher = new Watcher(request.watchId === 0 ? this.#assignId() : request.watchId, feed, this, {
       span,
       startRevision: startRevision > 0 ? startRevision : feed.present + 1,

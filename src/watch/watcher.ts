@@ -29,6 +29,8 @@ export type WatcherState = 'synced' | 'lagging' | 'closed';
 export interface Receiver {
   /** Who opened the stream. Undefined inside the node. */
   readonly client?: { readonly peer: string; user(): string | undefined } | undefined;
+  /** Partitions whose events the receiver's watches of all keys neither get nor wait for. */
+  readonly without?: readonly number[] | undefined;
   event(watcher: Watcher, revision: number, event: MvccEvent): void;
   /** Whether there is buffer space for events from history. Checked only between revisions. */
   readonly hasRoom: boolean;

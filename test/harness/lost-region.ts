@@ -51,11 +51,16 @@ export async function untilRecovered(scene: RegionsScene): Promise<void> {
   await scene.until('the recovery ends', () => scene.store.placement.recovery?.phase === RecoveryPhase.RECOVERED);
 }
 
-/** Starts a continuous backup through n1, which runs until the test ends. */
-export function startBackup(scene: RegionsScene): { repository: Repository; stats: BackupStats } {
+/** Starts a continuous backup through n1, by default into a new target. */
+export function startBackup(
+  scene: RegionsScene,
+  target?: Repository,
+): { repository: Repository; stats: BackupStats; stop(): void } {
   const runtime = scene.cluster.machine('backup').runtime();
-  const repository = new Repository(new MemoryStore(), { random: runtime.random });
-  const runner = new BackupRunner({ source: memberSource(scene.services()), repository, runtime });
-  void runner.run(new AbortController().signal);
-  return { repository, stats: runner.stats };
+  const repository = target ?? new Repository(new MemoryStore(), { random: runtime.random });
+  const source = memberSource(scene.services(), { skipsUnreachable: true });
+  const runner = new BackupRunner({ source, repository, runtime });
+  const running = new AbortController();
+  void runner.run(running.signal);
+  return { repository, stats: runner.stats, stop: () => running.abort() };
 }

@@ -1,6 +1,8 @@
 // `backup list` and `backup verify`.
 
+import { missingText } from '../../../src/backup/changes/missing.js';
 import type { Catalog, Gap, Point } from '../../../src/backup/repository/catalog.js';
+import { type Missing, missingIn } from '../../../src/backup/repository/missing-markers.js';
 import { fullId } from '../../../src/backup/repository/names.js';
 import type { Repository } from '../../../src/backup/repository/repository.js';
 import { chooseHistory, GAP_CAUSES } from '../../../src/backup/repository/restore-point.js';
@@ -38,6 +40,18 @@ function restorable({ ranges }: Catalog): { from: Point; to: Point }[] {
   return spans;
 }
 
+type Incomplete = Missing & { readonly until: Point | undefined };
+
+/** For each full snapshot, what is lacking from there to the next one. Without `until`, the end of the backup lacks it. */
+const incomplete = ({ ranges, markers }: Catalog): Incomplete[] =>
+  ranges.flatMap(({ full }, i) => {
+    const until = ranges[i + 1]?.full;
+    return missingIn(full, (until?.seq ?? Number.POSITIVE_INFINITY) - 1, markers).map((one) => ({ ...one, until }));
+  });
+
+const incompleteText = ({ until, ...one }: Incomplete): string =>
+  `lacks ${missingText(one)}, which was unreachable${until === undefined ? '' : `; until ${pointText(until)}`}`;
+
 const inspecting =
   (command: string, work: (repository: Repository, catalogs: Catalog[], isJson: boolean) => Promise<void>): Run =>
   async (context: Context, args) => {
@@ -59,6 +73,9 @@ const catalogJson = (catalog: Catalog) => ({
   ...(catalog.hasDiverged && { diverged: true }),
   restorable: restorable(catalog).map(({ from, to }) => ({ from: pointJson(from), to: pointJson(to) })),
   gaps: catalog.gaps.map(({ from, to, cause }) => ({ from: pointJson(from), to: pointJson(to), cause })),
+  ...(incomplete(catalog).length > 0 && {
+    incomplete: incomplete(catalog).map(({ until, ...one }) => ({ ...one, until: until && pointJson(until) })),
+  }),
   snapshots: catalog.ranges.map(({ full }) => ({ id: fullId(full), ...pointJson(full), bytes: full.bytes })),
   log: { objects: catalog.segments.length, bytes: bytesOf(catalog.segments) },
 });
@@ -68,6 +85,7 @@ const catalogLines = (catalog: Catalog): string[] => [
   ...(catalog.hasDiverged ? ['  ended       the cluster went back to an earlier state, and a new history began'] : []),
   ...(catalog.ranges.length === 0 ? ['  restorable  nothing: no full snapshot has been completed'] : []),
   ...restorable(catalog).map(({ from, to }) => `  restorable  ${pointText(from)} to ${pointText(to)}`),
+  ...incomplete(catalog).map((one) => `  INCOMPLETE  ${incompleteText(one)}`),
   ...catalog.gaps.map((gap) => `  GAP         ${gapText(gap)}`),
   ...catalog.ranges.map(({ full }) => `  snapshot    ${pointText(full)}, ${sizeText(full.bytes)}, ID ${fullId(full)}`),
   `  change log  ${catalog.segments.length} objects, ${sizeText(bytesOf(catalog.segments))}`,
@@ -91,6 +109,8 @@ export const verify = inspecting('backup verify', async (repository, catalogs, i
       const { history, ranges, gaps } = catalog;
       if (ranges.length === 0) problems.push(`${history} has no full snapshot, so nothing can be restored`);
       problems.push(...gaps.map((gap) => `${history} has a gap from ${gapText(gap)}`));
+      for (const one of incomplete(catalog))
+        if (one.until === undefined) problems.push(`${history} ${incompleteText(one)}`);
       problems.push(...(await verifyHistory(repository, catalog, onRead, NEVER)));
     }
   });

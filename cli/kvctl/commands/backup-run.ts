@@ -43,7 +43,7 @@ export const run: Run = async (context, args) => {
   let metrics: MetricsServer | undefined;
   try {
     const repository = await openRepository(context, location);
-    const source = sourceOver(await context.connection());
+    const source = sourceOver(await context.connection(), undefined, { skipsUnreachable: true });
     const logger = createLogger('info', process.stderr.fd, isJson ? 'json' : 'console');
     const runtime = { clock: realClock, timers: realTimers, random: realRandom, logger };
     const failed = new AbortController();

@@ -11,6 +11,7 @@ import { toNodeConfig } from '../../kvd/config.js';
 import { flagByName } from '../../kvd/flags.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
+import { warnOfMissing } from '../missing-partitions.js';
 import { withProgress } from '../progress.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
@@ -125,6 +126,7 @@ export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opene
     const who = `member ${identity.memberId.toString(16)} of the new cluster ${identity.clusterId.toString(16)}`;
     writeError(fromUtf8(`restored ${config.dataDir}: ${what}; ${who}\n`));
     if (restored.placement.length > 0) reportPlacement(restored, flags);
+    warnOfMissing('the restored cluster', restored.missing);
     return restored;
   } catch (error) {
     if (signal?.aborted === true && error === signal.reason) {

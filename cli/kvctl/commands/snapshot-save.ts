@@ -6,7 +6,9 @@ import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
 import { syncFolder } from '../../../src/disk/os/sync.js';
 import { realRandom } from '../../../src/runtime/real.js';
 import type { Run } from '../command-spec.js';
+import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
+import { warnOfMissing } from '../missing-partitions.js';
 import { withProgress } from '../progress.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
@@ -58,8 +60,8 @@ export const save: Run = async (context, args) => {
   if (name === undefined || args.length !== 1) refuse('snapshot save expects one argument');
   const { dataDir, walDir, dataEncryptionKeyFile, dryRun, acceptDataLoss } = context.options<OfflineFlags>();
   if (dataDir.length > 0) return (await import('./snapshot-save-offline.js')).saveOffline(context, toUtf8(name));
-  if (walDir.length > 0 || dataEncryptionKeyFile !== '' || dryRun || acceptDataLoss) {
-    refuse('--wal-dir, --data-encryption-key-file, --dry-run and --accept-data-loss need --data-dir');
+  if (walDir.length > 0 || dataEncryptionKeyFile !== '' || dryRun) {
+    refuse('--wal-dir, --data-encryption-key-file and --dry-run need --data-dir');
   }
   const endpoints = await context.endpoints();
   const client = await context.client();
@@ -87,7 +89,9 @@ export const save: Run = async (context, args) => {
   }
   const checksum = new ChecksumVerifier();
   try {
-    const pieces = checksum.watch(client.maintenance.snapshot({ signal }));
+    const pieces = checksum.watch(
+      acceptDataLoss ? await ofReachablePartitions(context, signal) : client.maintenance.snapshot({ signal }),
+    );
     await withProgress('Saving', 'bytes', async (progress) => {
       // The database size only estimates the file's size. Without it the bar still shows the bytes saved.
       const status = process.stderr.isTTY ? await client.maintenance.status().catch(() => undefined) : undefined;
@@ -112,12 +116,21 @@ export const save: Run = async (context, args) => {
   }
   write(`Snapshot saved at ${fromUtf8(path)}\n`);
   const head = await headOf(name, flag);
+  warnOfMissing('the snapshot', head?.missing ?? []);
   if (head?.unconfirmed === true) {
     writeError(
       `Warning: the member has no quorum: the snapshot is of revision ${head.revision}, and lacks any later writes, even acknowledged ones\n`,
     );
   }
 };
+
+/** Maintenance.Snapshot never leaves a partition out, because etcd's clients could not be told. */
+async function ofReachablePartitions(context: Context, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+  const { sourceOver } = await import('../../changes/remote-source.js');
+  const { encodeSnapshot, SnapshotFormat } = await import('../../../src/backup/snapshot-file.js');
+  const source = sourceOver(await context.connection(), undefined, { skipsUnreachable: true });
+  return encodeSnapshot(source.base(signal), SnapshotFormat.withMovedKeys);
+}
 
 /** Other problems with the path are reported when the file is opened. */
 function isDirectory(path: string): boolean {

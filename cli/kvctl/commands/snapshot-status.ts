@@ -8,6 +8,7 @@ import { Bucket, decodeRevision } from '../../../src/backup/etcd/schema.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
+import { warnOfMissing } from '../missing-partitions.js';
 import type { SnapshotSummary } from '../printers/printer.js';
 import { asExit, type KeyFlag, openEitherFormat } from '../snapshot-file.js';
 import { warn } from '../text.js';
@@ -30,6 +31,7 @@ async function summarize(name: string, flag: KeyFlag): Promise<SnapshotSummary> 
   let totalKeys = 0;
   for await (const { head, events } of file.blocks()) {
     revision = head?.revision ?? revision;
+    warnOfMissing('the snapshot', head?.missing ?? []);
     totalKeys += events.length;
   }
   return { hash: file.contentCrc, revision, totalKeys, totalBytes: file.size };

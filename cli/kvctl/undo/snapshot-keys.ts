@@ -2,8 +2,10 @@
 
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { startsWith } from '../../../proto/slots.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
 import { Exit, ExitError } from '../exit.js';
+import { lacksText } from '../missing-partitions.js';
 import type { Progress } from '../progress.js';
 import { fromBytes } from '../text.js';
 import type { Spool, Stored } from './spool.js';
@@ -72,6 +74,7 @@ export async function snapshotKeys(
   let [revision, clusterId, bytes] = [0, 0n, 0];
   for await (const { head, events } of source.blocks()) {
     if (head !== undefined) [revision, clusterId] = [checked(head, wanted), head.clusterId];
+    checkComplete(head?.missing ?? [], prefix, revision);
     for (const { type, kv, came } of events) {
       if (kv === undefined || kv.modRevision > revision || !prefix.equals(kv.key.subarray(0, prefix.length))) continue;
       // The key only moved to another partition.
@@ -87,6 +90,19 @@ export async function snapshotKeys(
     bytes = 0;
   }
   return { revision, clusterId, keys: merge([...runs, await storeRun(spool, entries)]) };
+}
+
+/** An undo would take the keys that were not copied for keys that did not exist, and delete them. */
+function checkComplete(missing: SnapshotHead['missing'], prefix: Buffer, revision: number): void {
+  const overlaps = (other: Uint8Array): boolean => startsWith(other, prefix) || startsWith(prefix, other);
+  const lacking = missing.find(
+    (one) => one.after < revision && (one.prefixes.length === 0 || one.prefixes.some(overlaps)),
+  );
+  if (lacking !== undefined)
+    throw new ExitError(
+      Exit.error,
+      `the earlier state ${lacksText(lacking)}: choose an earlier point or another prefix`,
+    );
 }
 
 function checked({ revision, compactRevision }: SnapshotHead, wanted = revision): number {

@@ -118,6 +118,19 @@ describe('the keys of a snapshot', () => {
     expect(found).toEqual(['p/a=2', 'p/b=5']);
   });
 
+  it('are refused only if a missing partition may have changed them', async () => {
+    const read = (after: number, ...prefixes: string[]) => {
+      const missing = [{ partition: 2, after, prefixes: prefixes.map((one) => Buffer.from(one)) }];
+      async function* partial(): AsyncGenerator<SnapshotBlock, void, void> {
+        for await (const block of blocks()) yield { ...block, head: block.head && { ...block.head, missing } };
+      }
+      return snapshotKeys({ blocks: partial }, { prefix, revision: 7 }, spool, progress);
+    };
+    await expect(read(6, 'p/vienna/')).rejects.toThrow('lacks changes to partition 2 ("p/vienna/") after revision 6');
+    await expect(read(0)).rejects.toThrow('lacks all keys of partition 2');
+    for (const unaffected of [read(7, 'p/'), read(0, 'q/')]) expect((await unaffected).revision).toBe(7);
+  });
+
   it.each([1, 9])('are not available at revision %i', async (revision) => {
     await expect(snapshotKeys({ blocks }, { prefix, revision }, spool, progress)).rejects.toThrow('revisions 2 to 8');
   });

@@ -43,17 +43,22 @@ export class EventQueue {
   #failure: RpcError | undefined;
   readonly #waiters = new Waiters();
 
-  /** The caller must close the queue. */
+  /** The queue leaves out the partitions `without`. The caller must close it. */
   constructor(
     hub: Pick<WatchHub, 'open'>,
     runtime: Pick<Runtime, 'clock' | 'timers'>,
     times: Pick<TimeTableView, 'samples'>,
     after: number,
+    without: readonly number[],
   ) {
     this.#runtime = runtime;
     this.#times = times;
     this.#covered = after;
-    this.#stream = hub.open({ send: (response) => this.#receive(response), fail: (error) => this.#fail(error) });
+    this.#stream = hub.open({
+      send: (response) => this.#receive(response),
+      fail: (error) => this.#fail(error),
+      without,
+    });
     const createRequest = {
       ...WatchCreateRequest.empty(),
       key: ALL_KEYS,

@@ -1,15 +1,14 @@
 // The change stream of a cluster, read inside one of its members (docs/design/change-stream.md).
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
-import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
-import { Code, errors, type RpcError } from '../../errors.js';
+import type { MissingPartition, SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
-import { withGroupsInUse } from '../../placement/routing/router.js';
-import { isRequestFailure, retry } from '../../runtime/retry.js';
+import { isUnavailable, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { newestRevision } from '../../txn/read-snapshots.js';
 import { VERSION } from '../../version.js';
@@ -20,11 +19,13 @@ import { isStepBack } from '../repository/log-times.js';
 import { BATCH_SPAN_MS, EventQueue } from './event-queue.js';
 import { type LeaseDelta, LeaseFollower } from './lease-follower.js';
 import { readLeaseChanges } from './lease-journal.js';
-import type { ChangeSource, SourceStatus } from './source.js';
+import { missingText } from './missing.js';
+import { Reachability } from './reachability.js';
+import type { ChangeSource, SourceOptions, SourceStatus } from './source.js';
 
 type Services = Pick<
   NodeServices,
-  'clusterId' | 'memberId' | 'router' | 'rerouting' | 'revisions' | 'runtime' | 'checkedClock' | 'config' | 'watch'
+  'clusterId' | 'memberId' | 'router' | 'revisions' | 'runtime' | 'checkedClock' | 'config' | 'watch'
 >;
 
 type Tables = Pick<ChangeBatch, 'users' | 'limits' | 'routing'>;
@@ -36,22 +37,29 @@ const IDLE_MS = 1_000;
 const UNAVAILABLE_MS_MAX = 2 * limits.requestTimeoutMs;
 
 /** `follow` also throws futureRevision if the cluster has not reached `after`. */
-export function memberSource(services: Services): ChangeSource {
+export function memberSource(services: Services, { skipsUnreachable }: SourceOptions = {}): ChangeSource {
+  const reachability = skipsUnreachable === true ? new Reachability(services) : undefined;
   const closing = new AbortController();
   const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closing.signal]);
   return {
-    base: (signal) => base(services, orClosed(signal)),
-    follow: (after, signal) => new Follower(services, after, orClosed(signal)).batches(),
+    base: (signal) => base(services, reachability, orClosed(signal)),
+    follow: (after, signal) => follow(services, reachability, after, orClosed(signal)),
     status: () => status(services),
     close: async () => closing.abort(),
   };
 }
 
-const newest = (services: Services): Promise<Moment> =>
-  withGroupsInUse(services, async (groups) => ({
-    revision: await newestRevision(groups, services.revisions),
-    partitions: groups.map(({ id }) => id),
-  }));
+type Missing = readonly MissingPartition[];
+
+const groupsWithout = ({ router }: Services, missing: Missing): GroupHandle[] =>
+  router.inUse.filter(({ id }) => !missing.some(({ partition }) => partition === id));
+
+/** H8: the system group logs a routing change before any key moves, so it is read after the revision. */
+async function newest(services: Services, missing: Missing = []): Promise<Moment> {
+  const revision = await newestRevision(groupsWithout(services, missing), services.revisions);
+  if (services.router.groups.length > 1) await services.router.system.readIndex();
+  return { revision, partitions: groupsWithout(services, missing).map(({ id }) => id) };
+}
 
 /** A standby that is still loading has only a part of its history. Call it after a read of the system group. */
 function checkLoaded({ router }: Services): void {
@@ -60,19 +68,26 @@ function checkLoaded({ router }: Services): void {
 
 async function status(services: Services): Promise<SourceStatus> {
   const { clusterId, router } = services;
-  const [{ revision }] = await Promise.all([newest(services), router.system.readIndex()]);
+  const { revision } = await newest(services);
   checkLoaded(services);
   return { clusterId, incarnation: router.system.store.memberTable.incarnation, revision };
 }
 
 /** Unlike Maintenance.Snapshot, this needs a quorum: a stream must not start from stale data. */
-async function* base(services: Services, signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
+async function* base(
+  services: Services,
+  reachability: Reachability | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<SnapshotBlock, void, void> {
   await services.router.system.readIndex();
   checkLoaded(services);
-  for await (const block of cut({ readPart: partsOf(services), newest: () => newest(services) })) {
+  const missing = (await reachability?.missing(0)) ?? [];
+  for await (const block of cut({ readPart: partsOf(services), newest: () => newest(services, missing) })) {
     // Throw rather than return, so that the caller does not take a partial snapshot for a complete one.
     if (signal.aborted) throw errors.contextCanceled();
-    yield block.head === undefined ? block : { ...block, head: await withCluster(services, block.head) };
+    yield block.head === undefined
+      ? block
+      : { ...block, head: await withCluster(services, { ...block.head, missing }) };
   }
 }
 
@@ -95,6 +110,38 @@ async function withCluster(services: Services, head: SnapshotHead): Promise<Snap
   };
 }
 
+/** With `reachability`, leaves out the partitions that do not respond at the start, until one of them does. */
+async function* follow(
+  services: Services,
+  reachability: Reachability | undefined,
+  from: number,
+  signal: AbortSignal,
+): AsyncGenerator<ChangeBatch, void, void> {
+  for (let after = from; !signal.aborted; ) {
+    const missing = (await reachability?.missing(Math.max(1, after))) ?? [];
+    if (missing.length === 0) return yield* new Follower(services, after, missing, signal).batches();
+    services.runtime.logger.warn(
+      { lacks: missing.map(missingText) },
+      'backup: continuing without unreachable partitions',
+    );
+    const period = new AbortController();
+    let until = Number.POSITIVE_INFINITY;
+    void reachability?.untilOneResponds(missing, period.signal).then(() => {
+      // A recovered partition is compacted at a recent revision, so the stream must first pass that.
+      until = services.revisions?.known ?? 0;
+    });
+    try {
+      for await (const batch of new Follower(services, after, missing, signal).batches()) {
+        after = batch.revision;
+        yield batch;
+        if (after >= until) break;
+      }
+    } finally {
+      period.abort();
+    }
+  }
+}
+
 /** The state of the cluster that one round sends. */
 interface Round {
   readonly tables: Tables;
@@ -114,6 +161,7 @@ const NO_LEASES: LeaseDelta = { granted: new Map(), ended: new Set(), isComplete
 class Follower {
   readonly #services: Services;
   readonly #signal: AbortSignal;
+  readonly #missing: Missing;
   readonly #leases = new LeaseFollower([]);
   /** The partitions that `#leases` follows. */
   readonly #homes = new Set<GroupHandle>();
@@ -123,8 +171,9 @@ class Follower {
   /** The versions of the tables, and the compaction revision, that have been sent. */
   readonly #sent = { users: -1, limits: -1, rules: '', compactRevision: 0 };
 
-  constructor(services: Services, after: number, signal: AbortSignal) {
+  constructor(services: Services, after: number, missing: Missing, signal: AbortSignal) {
     this.#services = services;
+    this.#missing = missing;
     this.#signal = signal;
     this.#revision = after;
   }
@@ -132,6 +181,7 @@ class Follower {
   async *batches(): AsyncGenerator<ChangeBatch, void, void> {
     const { watch, runtime, router, checkedClock: clock } = this.#services;
     const signal = this.#signal;
+    const without = this.#missing.map(({ partition }) => partition);
     let queue: EventQueue | undefined;
     const close = (): void => queue?.close();
     signal.addEventListener('abort', close);
@@ -141,7 +191,13 @@ class Follower {
         const round = await this.#retrying(() => this.#readRound());
         if (signal.aborted) return;
         if (queue === undefined && round.revision < this.#revision) throw errors.futureRevision();
-        queue ??= new EventQueue(watch, { clock, timers: runtime.timers }, router.system.store.times, this.#revision);
+        queue ??= new EventQueue(
+          watch,
+          { clock, timers: runtime.timers },
+          router.system.store.times,
+          this.#revision,
+          without,
+        );
         yield* this.#send(round, previous, queue);
         previous = round.leases;
         await sleep(runtime.timers, ROUND_PAUSE_MS);
@@ -158,8 +214,7 @@ class Follower {
 
   #retrying<T>(attempt: () => Promise<T>): Promise<T> {
     const { runtime } = this.#services;
-    const retries = (error: unknown): boolean =>
-      isRequestFailure(error) && (error as RpcError).code === Code.unavailable && !this.#signal.aborted;
+    const retries = (error: unknown): boolean => isUnavailable(error) && !this.#signal.aborted;
     const deadlineMs = runtime.clock.monotonicMs() + UNAVAILABLE_MS_MAX;
     return retry(runtime, { pauseMs: ROUND_PAUSE_MS, deadlineMs, retries }, attempt);
   }
@@ -176,14 +231,16 @@ class Follower {
       limits: versions.limits === sent.limits ? undefined : { revision: named.revision, limits: [...named.limits] },
       routing: versions.rules === sent.rules ? undefined : routing,
     };
-    const { revision } = await newest(this.#services);
+    const { revision } = await newest(this.#services, this.#missing);
     const timeMs = checkedClock.wallMs();
     // A partition is in use before it gets its first lease, so this includes the homes of all keys up to `revision`.
-    for (const group of router.inUse) {
+    for (const group of groupsWithout(this.#services, this.#missing)) {
       if (!this.#homes.has(group)) this.#leases.add((request) => readLeaseChanges(group, request));
       this.#homes.add(group);
     }
-    const leases = await this.#leases.poll();
+    const polled = await this.#leases.poll();
+    // The leases whose home is missing have not ended.
+    const leases = this.#missing.length === 0 ? polled : { ...polled, isComplete: false };
     Object.assign(sent, versions);
     return { tables, revision, timeMs, leases };
   }
@@ -225,7 +282,7 @@ class Follower {
     const after = this.#revision;
     this.#revision = revision;
     this.#timeMs = Math.max(this.#timeMs, Math.ceil(timeMs));
-    return { ...ChangeBatch.empty(), ...fields, after, revision, timeMs: this.#timeMs };
+    return { ...ChangeBatch.empty(), ...fields, after, revision, timeMs: this.#timeMs, missing: [...this.#missing] };
   }
 }
 

@@ -7,6 +7,7 @@ import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { unlessEmpty } from '../head-tables.js';
 import type { SnapshotSource } from '../snapshot-source.js';
+import { joinMissing } from './missing.js';
 
 /** With `timeMs`, the result has no write that was made after that time. */
 export type ReplayTarget = { readonly revision: number } | { readonly timeMs: number } | 'latest';
@@ -117,6 +118,10 @@ async function headAt(
   let head = base;
   for await (const batch of contiguous(batches, base.revision)) {
     if (batch.timeMs > timeMs) return head;
+    if (batch.missing.length > 0 && batch.revision > batch.done) {
+      const missing = batch.missing.map((one) => ({ ...one, after: batch.done }));
+      head = { ...head, missing: joinMissing([...head.missing, ...missing]) };
+    }
     if (batch.revision > revision) {
       // The rest of the batch may be newer than the target. A lease without keys is harmless, a missing one is not.
       for (const lease of batch.leases) if (!leases.has(lease.ID)) leases.set(lease.ID, lease);

@@ -11,6 +11,11 @@ export interface SourceStatus {
   readonly revision: number;
 }
 
+export interface SourceOptions {
+  /** Continue without partitions that are unreachable, instead of failing. */
+  readonly skipsUnreachable?: boolean;
+}
+
 export interface ChangeSource {
   /** Yields the source's state at one revision: a head, then leases, then changes in revision order. */
   base(signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void>;
@@ -22,6 +27,8 @@ export interface ChangeSource {
    *   change to them from then on. A lease that a key refers to is sent no later than that key, unless it has ended.
    * - An idle source yields an empty batch about once a second, so that the consumer knows its lag.
    * - Throws `errors.compacted` if the source no longer has some of those changes. It never skips them.
+   * - A source that was opened with `skipsUnreachable` may leave out partitions, here and in `base`. The batch or the head
+   *   then names them in `missing`. Their changes of that period are never sent later.
    * - A source that reconnects by itself awaits `beforeResume` first, because the cluster may have gone back meanwhile.
    */
   follow(

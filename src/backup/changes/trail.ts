@@ -7,6 +7,7 @@ import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { getOrAdd } from '../../collections.js';
 import { errors, invariant } from '../../errors.js';
 import { timelineLimits } from '../../limits/timelines.js';
+import { partitionsIn } from './missing.js';
 import type { ChangeSource } from './source.js';
 
 /** The source has lost revisions that the consumer has, and may have issued them again for other changes. */
@@ -23,15 +24,20 @@ interface Mark {
   puts: number;
   deletions: number;
   bytes: number;
+  /** The partitions that were left out when the revision was copied. */
+  readonly without: string;
 }
 
-type Changes = Pick<ChangeBatch, 'revision'> & { readonly events: readonly Pick<SnapshotChange, 'type' | 'kv'>[] };
+type Changes = Pick<ChangeBatch, 'revision'> & {
+  readonly events: readonly Pick<SnapshotChange, 'type' | 'kv'>[];
+  readonly missing?: ChangeBatch['missing'];
+};
 
 /** The lease is left out, because the import of an etcd snapshot drops one that does not exist. */
 export const checksumOfPut = ({ key, value, createRevision, modRevision, version }: KeyValue): number =>
   crc32(value, crc32(key, crc32(`${key.length} ${createRevision} ${modRevision} ${version}`)));
 
-const emptyMark = (revision: number): Mark => ({ revision, puts: 0, deletions: 0, bytes: 0 });
+const emptyMark = (revision: number, without = ''): Mark => ({ revision, puts: 0, deletions: 0, bytes: 0, without });
 const bytesOf = ({ key, value }: KeyValue): number => key.length + value.length;
 
 function addTo(mark: Mark, type: SnapshotChange['type'], kv: KeyValue): void {
@@ -49,6 +55,8 @@ export class Trail {
   #bytes = 0;
   /** Whether older revisions have been dropped for lack of space. */
   isFull = false;
+  /** The last revision that was copied without some partition. Up to it, a revision may have changes and no mark. */
+  partialUpTo = 0;
 
   constructor(after: number) {
     this.after = after;
@@ -64,10 +72,12 @@ export class Trail {
   }
 
   /** Appends the changes up to `revision`. The last revision may continue in the next call. */
-  add({ revision, events }: Changes): void {
+  add({ revision, events, missing = [] }: Changes): void {
+    if (missing.length > 0) this.partialUpTo = revision;
     for (const { type, kv } of events) {
       if (kv === undefined || kv.modRevision <= this.after) continue;
-      if (this.#marks.at(-1)?.revision !== kv.modRevision) this.#marks.push(emptyMark(kv.modRevision));
+      if (this.#marks.at(-1)?.revision !== kv.modRevision)
+        this.#marks.push(emptyMark(kv.modRevision, partitionsIn(missing)));
       addTo(this.#marks.at(-1) as Mark, type, kv);
       this.#bytes += bytesOf(kv);
     }
@@ -81,6 +91,7 @@ export class Trail {
     this.#bytes += older.#bytes;
     this.after = older.after;
     this.isFull = older.isFull;
+    this.partialUpTo ||= older.partialUpTo;
     this.#trim();
   }
 
@@ -105,7 +116,7 @@ export class Trail {
  */
 export async function checkTrail(source: ChangeSource, trail: Trail, signal: AbortSignal): Promise<boolean> {
   // The trail may grow meanwhile.
-  const { revision, after: oldest } = trail;
+  const { revision, after: oldest, partialUpTo } = trail;
   const all = [...trail.marks];
   if ((await source.status(signal)).revision < revision) throw wentBack(revision);
   // Every cluster begins at revision 1, without keys.
@@ -114,7 +125,7 @@ export async function checkTrail(source: ChangeSource, trail: Trail, signal: Abo
     const marks = all.slice(-count);
     const after = Math.max(oldest, (marks[0] as Mark).revision - 1);
     try {
-      await compare(source.follow(after, signal), marks, revision);
+      await compare(source.follow(after, signal), marks, revision, partialUpTo);
       return true;
     } catch (error) {
       signal.throwIfAborted();
@@ -125,13 +136,20 @@ export async function checkTrail(source: ChangeSource, trail: Trail, signal: Abo
   return false;
 }
 
-async function compare(batches: AsyncIterable<ChangeBatch>, own: readonly Mark[], upTo: number): Promise<void> {
+async function compare(
+  batches: AsyncIterable<ChangeBatch>,
+  own: readonly Mark[],
+  upTo: number,
+  partialUpTo: number,
+): Promise<void> {
   // The first revision may be the one at which either side has compacted, which removes its deletions.
   const first = (own[0] as Mark).revision;
   const expected = new Map(own.map((mark) => [mark.revision, mark]));
-  const checkSame = (revision: number, found: Mark | undefined): void => {
+  const checkSame = (revision: number, found: Mark | undefined, without: string): void => {
     const mark = expected.get(revision);
     expected.delete(revision);
+    // Only copies of the same partitions can be compared.
+    if (mark === undefined ? revision <= partialUpTo : mark.without !== without) return;
     if ((mark?.puts ?? 0) === (found?.puts ?? 0) && (revision === first || mark?.deletions === found?.deletions))
       return;
     throw new DivergenceError(`the source has gone back, and has other changes at revision ${revision}`);
@@ -146,10 +164,13 @@ async function compare(batches: AsyncIterable<ChangeBatch>, own: readonly Mark[]
         kv,
       );
     }
-    for (const [revision, mark] of found) checkSame(revision, mark);
-    if (batch.revision < upTo) continue;
-    for (const revision of expected.keys()) checkSame(revision, undefined);
-    return;
+    const without = partitionsIn(batch.missing);
+    for (const [revision, mark] of found) checkSame(revision, mark, without);
+    for (const revision of expected.keys()) {
+      if (revision > batch.revision) break;
+      checkSame(revision, undefined, without);
+    }
+    if (batch.revision >= upTo) return;
   }
   throw new Error('the change stream ended');
 }

@@ -1,9 +1,10 @@
 // The active writer of one history: its change log, its full snapshots, merging and retention.
 
-import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
+import type { MissingPartition, SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { CorruptionError, errors } from '../../errors.js';
 import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
+import { missingText, partitionsIn } from '../changes/missing.js';
 import type { ChangeSource } from '../changes/source.js';
 import { checkTrail, DivergenceError, Trail, wentBack } from '../changes/trail.js';
 import { type Catalog, expired } from '../repository/catalog.js';
@@ -48,6 +49,8 @@ export class BackupWriter {
   #doubtsBeforeFull = 0;
   #rivalProgress: Progress = new Map();
   #nextSweepMs = 0;
+  /** The partitions that the current run leaves out. */
+  #missing: readonly MissingPartition[] = [];
 
   /** The writer stops when `scope` aborts, and aborts it when it stops by itself. */
   constructor(options: HistoryOptions, scope: AbortController) {
@@ -131,6 +134,8 @@ export class BackupWriter {
       for await (const batch of source.follow(after, signal, () => this.#checkBeforeResume(signal))) {
         // The endpoint may have become another cluster since the last check.
         if (isFirst) await this.#checkSource(signal);
+        if (isFirst || partitionsIn(batch.missing) !== partitionsIn(this.#missing))
+          await this.#noteMissing(batch.missing, id, log.nextSeq, signal);
         await log.add(batch);
         this.#trail.add(batch);
         revision = batch.revision;
@@ -151,6 +156,24 @@ export class BackupWriter {
         'backup: gap in the change log: the changes after this revision were compacted before they were copied; taking a new full snapshot',
       );
     }
+  }
+
+  /** Records which partitions the log leaves out from the batch `seq` on. */
+  async #noteMissing(
+    missing: readonly MissingPartition[],
+    runId: string,
+    seq: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { stats, runtime } = this.#options;
+    this.#missing = missing;
+    stats.missingSinceMs = missing.length === 0 ? undefined : (stats.missingSinceMs ?? runtime.clock.monotonicMs());
+    await this.#mark(missing, runId, seq, signal);
+  }
+
+  async #mark(missing: readonly MissingPartition[], runId: string, seq: number, signal: AbortSignal): Promise<void> {
+    const { repository, history } = this.#options;
+    for (const one of missing) await repository.markMissing(history, { ...one, runId, seq }, signal);
   }
 
   /** Throws unless the source is still this cluster and incarnation. */
@@ -198,7 +221,7 @@ export class BackupWriter {
   async #restartFromFull({ id, start }: Run): Promise<number> {
     this.#full?.cancel();
     await this.#full?.done;
-    return new Promise((resolve, reject) => this.#startFull(id, start, resolve, reject));
+    return new Promise((resolve, reject) => this.#startFull(id, start, true, resolve, reject));
   }
 
   /** `fullsWritten` is its value from before the listing, which lacks any snapshot that has finished since. */
@@ -209,24 +232,38 @@ export class BackupWriter {
     stats.lastFullMs = newest?.full.timeMs ?? 0;
     const isDue =
       newest?.to !== log.length ||
+      newest.missing.length > 0 ||
       this.#doubts > this.#doubtsBeforeFull ||
       // The first covers an outage, and the second a snapshot from a clock that was ahead.
       (this.#log?.timeMs ?? 0) - stats.lastFullMs >= fullIntervalMs ||
       agesIn(log)(newest.from, stats.lastFullMs) >= fullIntervalMs;
     if (!isDue || this.#log === undefined || this.#full !== undefined) return;
-    if (runtime.clock.monotonicMs() >= this.#nextFullAttemptMs) this.#startFull(this.#log.run.id, this.#log.nextSeq);
+    // A restore from an earlier snapshot has at least the older state of a missing partition.
+    const mayBePartial = newest?.to !== log.length;
+    if (this.#missing.length > 0 && !mayBePartial) return;
+    if (runtime.clock.monotonicMs() >= this.#nextFullAttemptMs)
+      this.#startFull(this.#log.run.id, this.#log.nextSeq, mayBePartial);
   }
 
   /** A failure before the head goes to `onNoHead` if that is given. */
-  #startFull(runId: string, seq: number, onHead?: (at: number) => void, onNoHead?: (error: unknown) => void): void {
+  #startFull(
+    runId: string,
+    seq: number,
+    mayBePartial: boolean,
+    onHead?: (at: number) => void,
+    onNoHead?: (error: unknown) => void,
+  ): void {
     const { source, runtime, onFailure } = this.#options;
     const doubts = this.#doubts;
     let cancel = (): void => {};
     let reportInstead = onNoHead;
-    const checkHead = async ({ revision }: SnapshotHead, signal: AbortSignal): Promise<void> => {
+    const checkHead = async ({ revision, missing }: SnapshotHead, signal: AbortSignal): Promise<void> => {
+      if (missing.length > 0 && !mayBePartial)
+        throw new Error(`the snapshot would lack ${missing.map(missingText).join(', and ')}`);
       await this.#checkSource(signal);
       // The source may have gone back while the log is waiting to reconnect.
       await checkTrail(source, this.#trail, signal);
+      await this.#mark([...missing, ...(onHead === undefined ? this.#missing : [])], runId, seq, signal);
       reportInstead = undefined;
       onHead?.(revision);
     };

@@ -30,7 +30,11 @@ export class MemberBackup {
     this.#repository = settings.repository;
     const { timers, random, logger } = services.runtime;
     const runtime = { clock: services.checkedClock, timers, random, logger };
-    this.#runner = new BackupRunner({ ...settings, source: memberSource(services), runtime });
+    this.#runner = new BackupRunner({
+      ...settings,
+      source: memberSource(services, { skipsUnreachable: true }),
+      runtime,
+    });
     this.stats = this.#runner.stats;
   }
 

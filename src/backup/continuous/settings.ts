@@ -52,13 +52,16 @@ export class BackupStats {
   lastWriteMs = 0;
   /** The time of the newest full snapshot in the target. */
   lastFullMs = 0;
+  /** Since when the log has left out an unreachable partition, on the monotonic clock. */
+  missingSinceMs: number | undefined;
   gaps = 0;
   /** How often the cluster was found to have gone back, which starts a new history. */
   divergences = 0;
   readonly failures: Record<BackupTask, number> = { log: 0, full: 0, maintenance: 0 };
 
-  /** 0 while another writer does the work. */
+  /** 0 while another writer does the work. It includes the lag of a partition that is left out. */
   lagMs(clock: Clock): number {
-    return this.isActive ? Math.max(0, clock.monotonicMs() - this.coveredAtMs) : 0;
+    const coveredAtMs = Math.min(this.coveredAtMs, this.missingSinceMs ?? this.coveredAtMs);
+    return this.isActive ? Math.max(0, clock.monotonicMs() - coveredAtMs) : 0;
   }
 }

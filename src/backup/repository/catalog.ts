@@ -2,6 +2,7 @@
 
 import type { StoredObject } from '../../runtime/object-store.js';
 import { agesIn, isStepBack } from './log-times.js';
+import { isPartial, type Marker, type Missing, missingIn, parseMarker } from './missing-markers.js';
 import { compareRuns, epochOf, type Full, parseDiverged, parseFull, parseSegment, type Segment } from './names.js';
 
 /** The batches `from` to `to` of a segment. Its other batches are read from another segment, or were superseded. */
@@ -23,6 +24,8 @@ export interface Range {
   readonly from: number;
   readonly to: number;
   readonly end: Point;
+  /** What a restore to `end` lacks because partitions were unreachable. */
+  readonly missing: readonly Missing[];
 }
 
 export interface Gap {
@@ -47,6 +50,7 @@ export interface Catalog {
   readonly segments: readonly Segment[];
   /** Segments whose batches are all in a larger segment of the same run. */
   readonly merged: readonly Segment[];
+  readonly markers: readonly (Marker & StoredObject)[];
   /** The cluster has gone back and left this timeline, so no writer may append to it. */
   readonly hasDiverged: boolean;
 }
@@ -75,14 +79,18 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
   fulls.sort(
     (a, b) => a.revision - b.revision || a.seq - b.seq || a.timeMs - b.timeMs || compareRuns(a.runId, b.runId),
   );
-  const ranges = fulls.map((full) => rangeOf(full, log, areApart));
+  const markers = objects.flatMap((object) => parseMarker(object) ?? []);
+  const ranges = fulls.map((full) => {
+    const range = rangeOf(full, log, areApart);
+    return { ...range, missing: missingIn(full, log[range.to - 1]?.to ?? -1, markers) };
+  });
   const [[oldest], [first]] = [ranges, log];
   // No slice precedes a gap directly after the oldest snapshot.
   if (oldest?.to === 0 && first !== undefined) {
     const to = { revision: first.segment.after, timeMs: first.segment.fromMs };
     gaps.unshift({ cause: first.from > oldest.full.seq ? 'missing' : 'compacted', from: oldest.end, to });
   }
-  return { history, ranges, log, gaps, segments, merged, hasDiverged: Number.isFinite(lastEpoch) };
+  return { history, ranges, log, gaps, segments, merged, markers, hasDiverged: Number.isFinite(lastEpoch) };
 }
 
 /**
@@ -136,7 +144,7 @@ function entryOf(full: Full, log: readonly Slice[]): number {
   return other === undefined ? full.seq : Math.max(other.segment.run.start, log[0]?.from ?? 0);
 }
 
-function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Range {
+function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Omit<Range, 'missing'> {
   const entry = entryOf(full, log);
   const found = log.findIndex(({ to }) => to >= entry);
   let from = found < 0 ? log.length : found;
@@ -161,17 +169,23 @@ function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Range {
 
 /**
  * Returns the objects that no point in the last `retentionMs` of the log needs, in the order in which they can be
- * removed. The newest full snapshot and the end of the log are always kept.
+ * removed. The newest full snapshot, the newest one with all partitions, and the end of the log are always kept.
  */
-export function expired({ ranges, log, segments }: Catalog, retentionMs: number): StoredObject[] {
+export function expired({ ranges, log, segments, markers }: Catalog, retentionMs: number): StoredObject[] {
   const ageOf = agesIn(log);
   const firstRecent = ranges.findIndex(({ from, full }) => ageOf(from, full.timeMs) < retentionMs);
-  const count = (firstRecent < 0 ? ranges.length : firstRecent) - 1;
+  const lastComplete = ranges.findLastIndex((range) => !isPartial(range));
+  const count = Math.min((firstRecent < 0 ? ranges.length : firstRecent) - 1, Math.max(0, lastComplete));
   if (count < 0) return [];
   // Keep one slice more than is needed, because it shows that nothing is missing before the next one.
   const firstKept = Math.max(0, Math.min(...ranges.slice(count).map(({ from }) => from)) - 1);
   const needed = new Set(log.slice(firstKept).map(({ segment }) => segment));
   // A superseded run goes too, or it would be taken for the parent of the oldest run that is left.
   const isOld = ({ first }: Segment): boolean => first < (log[firstKept]?.from ?? 0);
-  return [...ranges.slice(0, count).map(({ full }) => full), ...segments.filter((s) => !needed.has(s) && isOld(s))];
+  const oldestSeq = Math.min(...ranges.slice(count).map(({ full }) => full.seq));
+  return [
+    ...ranges.slice(0, count).map(({ full }) => full),
+    ...segments.filter((s) => !needed.has(s) && isOld(s)),
+    ...markers.filter(({ seq }) => seq < oldestSeq),
+  ];
 }

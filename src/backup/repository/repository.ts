@@ -9,6 +9,7 @@ import type { SourceStatus } from '../changes/source.js';
 import { encodeSnapshot, SnapshotFormat, SnapshotReader } from '../snapshot-file.js';
 import type { SnapshotSource } from '../snapshot-source.js';
 import { type Catalog, catalogOf } from './catalog.js';
+import { type Marker, markerKey } from './missing-markers.js';
 import {
   divergedKey,
   type Full,
@@ -71,6 +72,10 @@ export class Repository {
   /** Records that the cluster has left the timeline of the runs up to `epoch`. */
   markDiverged(history: string, epoch: number, signal: AbortSignal): Promise<void> {
     return this.store.put(divergedKey(history, epoch), [], signal);
+  }
+
+  markMissing(history: string, marker: Marker, signal: AbortSignal): Promise<void> {
+    return this.store.put(markerKey(history, marker), [], signal);
   }
 
   writeFull(key: string, blocks: AsyncIterable<SnapshotBlock>, signal: AbortSignal): Promise<void> {

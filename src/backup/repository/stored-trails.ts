@@ -63,10 +63,12 @@ async function trailOfSlice(
 
 async function trailOfFull(repository: Repository, full: Full, signal: AbortSignal): Promise<Trail | undefined> {
   let trail: Trail | undefined;
+  let missing: ChangeBatch['missing'] = [];
   for await (const { head, events } of repository.readFull(full, signal).blocks()) {
+    missing = head?.missing ?? missing;
     if (head !== undefined) trail = new Trail(Math.max(1, Math.min(head.compactRevision, head.revision) - 1));
     // The migration of a key between partitions is not a change.
-    trail?.add({ revision: full.revision, events: events.filter(({ came }) => came === 0) });
+    trail?.add({ revision: full.revision, missing, events: events.filter(({ came }) => came === 0) });
   }
   return trail;
 }

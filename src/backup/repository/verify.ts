@@ -5,6 +5,7 @@ import { CorruptionError } from '../../errors.js';
 import { MissingObjectError } from '../../runtime/object-store.js';
 import type { Catalog, Slice } from './catalog.js';
 import { KeyVersions } from './key-versions.js';
+import { isPartial } from './missing-markers.js';
 import { type Full, fullId } from './names.js';
 import type { Repository } from './repository.js';
 import { readLog } from './restore-point.js';
@@ -81,9 +82,11 @@ class Verification {
     }
   }
 
-  async #replay({ after, revision, events }: ChangeBatch): Promise<void> {
+  async #replay({ after, revision, events, missing }: ChangeBatch): Promise<void> {
     await this.#readFullsUpTo(after);
-    if (after > (this.#state?.revision ?? 0)) this.#state = undefined;
+    if (missing.length > 0) await this.#readFullsUpTo(revision - 1);
+    // Without the changes of a partition, its later ones do not follow from the state.
+    if (after > (this.#state?.revision ?? 0) || (missing.length > 0 && revision > after)) this.#state = undefined;
     for (const event of events) {
       const at = event.kv?.modRevision ?? 0;
       if (at > (this.#fulls[0]?.revision ?? at)) await this.#reach(at - 1);
@@ -114,6 +117,10 @@ class Verification {
     const isRead = await this.#check(reading, (now) => (now.ranges[0]?.full.seq ?? 0) > full.seq);
     this.#onRead(full.bytes);
     if (!isRead) return;
+    if (this.#catalog.ranges.some((one) => one.full === full && isPartial(one))) {
+      this.#state = undefined;
+      return;
+    }
     const state = this.#state;
     if (state !== undefined && state.revision >= full.revision && !state.keys.equals(keys))
       this.#reportMix(state.base, `snapshot ${fullId(full)} differs from`);

@@ -59,17 +59,19 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
   }
 
   const source = memberSource(services);
+  const skipping = memberSource(services, { skipsUnreachable: true });
+  const sourceFor = ({ skipsUnreachable }: ChangesRequest) => (skipsUnreachable ? skipping : source);
   return [
     interceptor.unary(ChangesService.status, async (request) => {
       const { incarnation, revision } = await source.status(new AbortController().signal);
       checkIdentity(request);
       return { clusterId, incarnationId: incarnation ?? 0n, revision };
     }),
-    streamOf(ChangesService.base, limits.snapshotsForClientsMax, SnapshotBlock.encode, (_, signal) =>
-      source.base(signal),
+    streamOf(ChangesService.base, limits.snapshotsForClientsMax, SnapshotBlock.encode, (request, signal) =>
+      sourceFor(request).base(signal),
     ),
-    streamOf(ChangesService.follow, limits.changeStreamsMax, ChangeBatch.encode, ({ after }, signal) =>
-      source.follow(after, signal),
+    streamOf(ChangesService.follow, limits.changeStreamsMax, ChangeBatch.encode, (request, signal) =>
+      sourceFor(request).follow(request.after, signal),
     ),
   ];
 }
