@@ -31,7 +31,10 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
         "with --force: skip this many revisions, which the source's clients may have seen",
       ),
       switchFlag('fence-source', 'first make the source refuse writes; the quiet period may then end early'),
-      switchFlag('force', 'do not contact the source; changes that were not copied are lost, and their revisions are issued again without --bump-revision'),
+      switchFlag(
+        'force',
+        'do not contact the source; changes that were not copied are lost, and their revisions are issued again without --bump-revision',
+      ),
       switchFlag('mark-compacted', 'with --force: compact all history, so that watchers must read the keys again'),
       new Flag('quiet-period', 'duration', '25s', 'how long the source must be without writes and keep-alives'),
       new Flag('timeout', 'duration', '30s', 'how long the standby may take to catch up, besides the quiet period'),
