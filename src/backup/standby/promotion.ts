@@ -48,7 +48,10 @@ export async function promoteByForce(
   const loss = possibleLoss(follower);
   const revision = copier.partition.store.revision + bumpRevision;
   await copier.promote(revision, markCompacted ? revision : 0);
-  const advice = bumpRevision > 0 && markCompacted ? '' : ' Restart clients that may have seen later revisions.';
+  const advice =
+    bumpRevision > 0 && markCompacted
+      ? ''
+      : ' Later revisions and their fencing tokens may be issued again, and watches that saw them may miss changes, so restart those clients. Promoting with --bump-revision=1000000000 --mark-compacted prevents this.';
   return { revision, warning: `The forced promotion ${loss}${advice} Make sure that no client uses the source again.` };
 }
 
