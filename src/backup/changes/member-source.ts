@@ -266,6 +266,11 @@ class Follower {
         yield this.#batch(upTo, Math.max(timeMs, round.timeMs), { events, sourceRevision: upTo, ...rest });
         return;
       }
+      // A replay from a snapshot inside this round skips its first batch, so the others repeat the leases of their keys.
+      if (leases.length === 0)
+        leases = [...new Set(events.map(({ kv }) => kv?.lease ?? 0n))].flatMap(
+          (id) => round.leases.granted.get(id) ?? [],
+        );
       yield this.#batch(revision, timeMs, { events, leases, sourceRevision: upTo });
       leases = [];
     }
