@@ -41,7 +41,7 @@ async function openStore(
   const text = s3Endpoint || env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'] || '';
   if (!/^https?:\/\/[^@?#]+$/.test(text) || !URL.canParse(text)) {
     throw new ConfigError(
-      `an S3 target needs ${endpointFlag} or AWS_ENDPOINT_URL: a URL without credentials, such as https://s3.eu-west-1.amazonaws.com`,
+      `an S3 target needs ${endpointFlag} or AWS_ENDPOINT_URL_S3: a URL without credentials, such as https://s3.eu-west-1.amazonaws.com`,
     );
   }
   const endpoint = new URL(text);

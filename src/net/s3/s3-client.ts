@@ -87,7 +87,8 @@ export class S3Client {
         if (isHarmless) return { ...response, body: Buffer.alloc(0) };
         if (code === 'NoSuchKey') throw new MissingObjectError(`s3://${bucket}/${request.key} does not exist`);
         problem = withoutSecrets(`HTTP ${status} ${code} ${textOf(xml, 'Message')}`.trim(), credentials);
-        isThrottled = status === 429 || code === 'SlowDown';
+        // MinIO's codes are SlowDownRead and SlowDownWrite.
+        isThrottled = status === 429 || code.startsWith('SlowDown');
         const isTransient = isThrottled || status < 300 || status >= 500 || code === 'RequestTimeout';
         if (!isTransient) throw new StoreError(`${what} failed: ${problem}`);
       }

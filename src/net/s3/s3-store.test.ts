@@ -114,6 +114,7 @@ describe('the S3 store', () => {
 
   it.each([
     ['throttling', [SLOW_DOWN], 290_000, 310_000],
+    ["MinIO's throttling", [[503, '<Error><Code>SlowDownWrite</Code></Error>']], 290_000, 310_000],
     ['status 429', [[429, '']], 290_000, 310_000],
     [
       'errors of a server that has worked',

@@ -68,3 +68,13 @@ it('stops waiting for a silent proxy when it is aborted', async () => {
   const request = { url: `https://${HOST}:${port}/`, method: 'GET', headers: {} };
   await expect(transport.send(request, stop.signal)).rejects.toThrow('stopped');
 });
+
+it('does not wait for a silent proxy after an abort that precedes the connection', async () => {
+  const stop = new AbortController();
+  const port = await listen(createServer(), HOST);
+  const proxy = createServer().on('connect', () => {});
+  const transport = new Transport({ HTTPS_PROXY: `127.0.0.1:${await listen(proxy, '127.0.0.1')}` });
+  const sending = transport.send({ url: `https://${HOST}:${port}/`, method: 'GET', headers: {} }, stop.signal);
+  stop.abort(new Error('stopped'));
+  await expect(sending).rejects.toThrow('stopped');
+});

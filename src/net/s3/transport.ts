@@ -63,6 +63,8 @@ export class Transport {
   async send({ url, method, headers, body }: HttpRequest, signal?: AbortSignal): Promise<HttpResponse> {
     const target = new URL(url);
     const agent = await this.#agentFor(target);
+    // The listener below would miss an earlier abort.
+    signal?.throwIfAborted();
     const send = target.protocol === 'https:' ? httpsRequest : httpRequest;
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const options = { method, headers, agent, timeout: SILENCE_MS_MAX, ...(signal && { signal }), ...this.#trust };
