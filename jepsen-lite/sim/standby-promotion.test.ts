@@ -69,6 +69,27 @@ it.each([
   expect(await scene.promote(request)).toMatchObject({ warning: '' });
 });
 
+it('is promoted in time although the source is slow to report its many leases', async () => {
+  const scene = await following();
+  const grant = () => scene.writer.call(LeaseService.leaseGrant, { TTL: 3_600 }, 'write');
+  await scene.wait(Promise.all(Array.from({ length: 600 }, grant)));
+  const { world } = scene.source;
+  scene.wrapControl = (real) => ({
+    ...real,
+    async leaseTimes(ids, signal) {
+      await new Promise<void>((resolve) => world.after(30 * ids.length, resolve));
+      return real.leaseTimes(ids, signal);
+    },
+  });
+  expect((await scene.promote()).warning).toContain('too many leases to check: 344 of them were left out');
+});
+
+it('accepts the longest quiet period and timeout that kvctl allows', async () => {
+  const scene = await following();
+  const request = { fenceSource: true, quietMs: 3_600_000, timeoutMs: 7_200_000 };
+  expect(await scene.promote(request)).toMatchObject({ alreadyPromoted: false });
+});
+
 it('says so if the quiet period cannot show whether a lease is renewed', async () => {
   const scene = await following();
   await scene.wait(scene.writer.call(LeaseService.leaseGrant, { TTL: 3_600 }, 'write'));

@@ -5,6 +5,7 @@ import { sourceControl } from '../../cli/changes/source-control.js';
 import { KVService } from '../../proto/gen/rpc.js';
 import { type StandbyPromoteRequestInit, StandbyService } from '../../proto/gen/standby.js';
 import type { ChangeSource } from '../../src/backup/changes/source.js';
+import type { SourceControl } from '../../src/backup/standby/source-control.js';
 import type { Client, ConnectionOptions } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { type Node, startNode } from '../../src/node/node.js';
@@ -29,6 +30,7 @@ export class StandbyScene {
   sourceOptions: Partial<ConnectionOptions> = {};
   /** Lets a test interfere with what the standby reads. */
   wrap = (source: ChangeSource): ChangeSource => source;
+  wrapControl = (control: SourceControl): SourceControl => control;
   readonly #config: Partial<NodeConfig>;
 
   constructor(seed: number, config = AUTO, sourceConfig: Partial<NodeConfig> = { partitions: 0, grows: true }) {
@@ -58,7 +60,8 @@ export class StandbyScene {
       ...this.#config,
     });
     const open = async () => this.wrap(remoteSource(this.source.connectionOptions(name, this.sourceOptions)));
-    const control = async (id: bigint) => sourceControl(this.source.connectionOptions(name, this.sourceOptions), id);
+    const control = async (id: bigint) =>
+      this.wrapControl(sourceControl(this.source.connectionOptions(name, this.sourceOptions), id));
     const standbyOf = this.hasFlag ? { urls: [], open, control } : undefined;
     const deps = { createFront: simListener(runtime), processMetrics: false, standbyOf };
     const node = await this.wait(startNode(config, runtime, deps));

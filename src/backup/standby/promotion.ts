@@ -14,7 +14,8 @@ import { LeaseSample } from './lease-sample.js';
 import type { SourceControl } from './source-control.js';
 
 const TIMEOUT_MS_DEFAULT = 30_000;
-const TIMEOUT_MS_MAX = 3_600_000;
+/** kvctl sends the sum of --timeout and --quiet-period, each of which is at most an hour. */
+const TIMEOUT_MS_MAX = 7_200_000;
 
 export const promotionTimeoutMs = ({ timeoutMs }: StandbyPromoteRequest): number =>
   Math.min(timeoutMs || TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX);
@@ -154,11 +155,11 @@ class CatchUp {
       this.#hasLeases ||= batch.hasAllLeases;
       this.#hasUsers ||= batch.users !== undefined;
       if (this.#hasLeases && control !== undefined && sample === undefined) {
-        const ids = [...this.#store.leases()].flatMap(({ id, revoking }) => (revoking ? [] : [id]));
-        sample = await LeaseSample.take(control, ids, clock, signal);
+        const leases = [...this.#store.leases()].filter(({ revoking }) => !revoking);
+        sample = await LeaseSample.take(control, leases, clock, signal);
         // A source that refuses all writes needs to be watched only for keep-alives.
         if (this.#fence === 'complete') quietUntilMs = sample.takenAtMs + Math.min(quietMs, sample.conclusiveMs);
-        else if (ids.length > 0) quietUntilMs = sample.takenAtMs + quietMs;
+        else if (leases.length > 0) quietUntilMs = sample.takenAtMs + quietMs;
       }
       if (this.#lacking.length > 0 || clock.monotonicMs() < quietUntilMs) continue;
       if (!isFinal) {
@@ -191,11 +192,11 @@ class CatchUp {
   /** Resolves to a lease that a client has renewed, if there is one. */
   async #renewalSince(sample: LeaseSample, signal: AbortSignal): Promise<bigint | undefined> {
     const { renewed, undecided } = await sample.compare(signal);
-    if (undecided > 0) {
-      this.warnings.push(
-        `The quiet period was too short to show whether a client renews ${undecided} of the leases. Make sure that no client uses the source again.`,
-      );
-    }
+    const { omitted } = sample;
+    if (undecided > 0)
+      this.warnings.push(`The quiet period was too short to show whether a client renews ${undecided} of the leases.`);
+    if (omitted > 0) this.warnings.push(`The source has too many leases to check: ${omitted} of them were left out.`);
+    if (undecided + omitted > 0) this.warnings.push('Make sure that no client uses the source again.');
     return renewed;
   }
 
