@@ -228,6 +228,25 @@ describe('a deploy', () => {
     expect((await wait(keys.kv.prefix('cells/.group/homes/'))).kvs).toEqual([]);
   });
 
+  it('shows a resource as unassigned when its wait is over and no worker has room', async () => {
+    const { world, group, wait, join, owns } = await start(2);
+    const workers = [
+      await join('a', undefined, { resourcesMax: 1 }),
+      await join('b', undefined, { restartDelayMs: 1_000 }),
+    ];
+    await owns(workers, [1, 1]);
+    await world.advance(200);
+    await wait(workers[1]?.leave() as Promise<void>);
+    const statesAfter = async (ms: number): Promise<string[]> => {
+      await world.advance(ms);
+      return (await wait(group.status())).resources.map(({ state }) => state).sort();
+    };
+    expect([await statesAfter(500), await statesAfter(1_000)]).toEqual([
+      ['owned', 'reserved'],
+      ['owned', 'unassigned'],
+    ]);
+  });
+
   it('that starts each new worker first moves each resource once', async () => {
     const { world, group, wait, join, owns, acquired } = await start(0);
     const workers = [];

@@ -30,6 +30,10 @@ export class Failures {
     return history !== undefined && (history.failingOn !== undefined || nowMs < pinnedUntilMs(history));
   }
 
+  forget(resource: string): void {
+    this.#histories.delete(resource);
+  }
+
   /** Records what an assignment says. */
   set(worker: string, resource: string, isFailing: boolean, nowMs: number): void {
     const history = this.#histories.get(resource);

@@ -16,6 +16,7 @@ interface Wait {
 
 export class Homes {
   readonly #clock: Clock;
+  readonly #exists: (resource: string) => boolean;
   readonly #stored = new Map<string, Home>();
   /** The number of stored homes with each name. No count is 0. */
   readonly #counts = new Map<string, number>();
@@ -26,8 +27,9 @@ export class Homes {
   /** The deadlines in the plan key. */
   #published: ReadonlyMap<string, number> = new Map();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, exists: (resource: string) => boolean) {
     this.#clock = clock;
+    this.#exists = exists;
   }
 
   get(resource: string): Home | undefined {
@@ -41,7 +43,7 @@ export class Homes {
       this.#stored.set(resource, home);
       this.#counts.set(home.name, (this.#counts.get(home.name) ?? 0) + 1);
     }
-    this.#unchecked.add(resource);
+    this.recheck(resource);
     if (old === undefined) return;
     const count = (this.#counts.get(old.name) as number) - 1;
     if (count > 0) this.#counts.set(old.name, count);
@@ -51,9 +53,10 @@ export class Homes {
     }
   }
 
-  /** Called when a resource or its assignment has changed. */
+  /** Called when a resource or its assignment has changed. A standby checks nothing, so it must not keep removed resources. */
   recheck(resource: string): void {
-    this.#unchecked.add(resource);
+    if (this.#exists(resource) || this.#stored.has(resource)) this.#unchecked.add(resource);
+    else this.#unchecked.delete(resource);
   }
 
   setPublished(deadlines: ReadonlyMap<string, number>): void {
@@ -76,14 +79,21 @@ export class Homes {
     return wait.untilMs;
   }
 
+  get #deadlines(): Map<string, number> {
+    const nowMs = this.#clock.nowMs();
+    return new Map(
+      [...this.#waits].map(([name, { untilMs, untilWallMs }]) => [name, untilMs > nowMs ? untilWallMs : 0]),
+    );
+  }
+
   /** The value for the plan key. */
   get plan(): string {
-    return encodePlan(new Map([...this.#waits].map(([name, { untilWallMs }]) => [name, untilWallMs])));
+    return encodePlan(this.#deadlines);
   }
 
   get isPublished(): boolean {
     if (this.#waits.size !== this.#published.size) return false;
-    return [...this.#waits].every(([name, { untilWallMs }]) => this.#published.get(name) === untilWallMs);
+    return [...this.#deadlines].every(([name, deadline]) => this.#published.get(name) === deadline);
   }
 
   /** Returns up to `count` home keys to write or (without a value) to delete. They are returned until they are stored. */

@@ -16,10 +16,16 @@ import { utf8 } from '../status/reader.js';
 /** The segment that holds the group's own keys. No resource may have this ID. */
 export const GROUP_SEGMENT = '.group';
 
+/** The keys that every protocol has. */
 export type GroupKey =
-  | { readonly kind: 'worker' | 'loads'; readonly worker: string }
-  | { readonly kind: 'resource' | 'home'; readonly resource: string }
-  | { readonly kind: 'assignment'; readonly worker: string; readonly resource: string }
+  | { readonly kind: 'worker'; readonly worker: string }
+  | { readonly kind: 'resource'; readonly resource: string }
+  | { readonly kind: 'assignment'; readonly worker: string; readonly resource: string };
+
+export type AnyGroupKey =
+  | GroupKey
+  | { readonly kind: 'loads'; readonly worker: string }
+  | { readonly kind: 'home'; readonly resource: string }
   | { readonly kind: 'drained'; readonly name: string }
   | { readonly kind: 'plan' };
 
@@ -73,8 +79,14 @@ export class Layout {
     return `${this.group}drained/${encodeURIComponent(name)}`;
   }
 
-  /** Parses a key under `group`. Returns undefined for keys that the recipe does not write. */
+  /** Parses the key of a worker, a resource or an assignment. Returns undefined for any other key under `group`. */
   parse(key: Uint8Array): GroupKey | undefined {
+    const any = this.parseAny(key);
+    return any?.kind === 'worker' || any?.kind === 'resource' || any?.kind === 'assignment' ? any : undefined;
+  }
+
+  /** Parses a key under `group`. Returns undefined for keys that the recipe does not write. */
+  parseAny(key: Uint8Array): AnyGroupKey | undefined {
     const [kind, first, second, ...rest] = utf8(key.subarray(this.#groupBytes)).split('/');
     if (kind === 'plan' && first === undefined) return { kind };
     if (!first || rest.length > 0) return undefined;

@@ -67,7 +67,6 @@ export interface JoinOptions {
 }
 
 const HANDOVER_TIMEOUT_MS_DEFAULT = 10_000;
-const LOAD_EVERY_MS_DEFAULT = 5_000;
 const LOAD_EVERY_MS_MIN = 100;
 
 const resourceId: Kind = {
@@ -187,15 +186,7 @@ export class OwnershipGroup {
     check('options.name', name, nonEmptyText);
     check('options.session', session, sessionOpener);
     check('run', run, callback);
-    const {
-      address = '',
-      resourcesMax,
-      restartDelayMs = 0,
-      joinDelayMs = 0,
-      loadEveryMs = LOAD_EVERY_MS_DEFAULT,
-    } = options;
-    const offer = { name, weight, zone, address, resourcesMax, restartDelayMs };
-    const settings = { ...offer, session, joinDelayMs, loadEveryMs, handoverTimeoutMs, onError, run };
+    const settings = { ...options, name, session, weight, zone, handoverTimeoutMs, onError, run };
     return OwnershipWorker.start(this.#access, settings, this.#closed);
   }
 

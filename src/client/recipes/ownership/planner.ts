@@ -8,7 +8,7 @@ import { Balancer, type Intake, type Move } from './balancer.js';
 import { WRITES_PER_TXN_MAX } from './context.js';
 import { Failures } from './failures.js';
 import { type Clock, Homes } from './homes.js';
-import type { GroupKey, Layout } from './layout.js';
+import type { AnyGroupKey, Layout } from './layout.js';
 import {
   decodeHome,
   decodeLoads,
@@ -36,7 +36,7 @@ const INTAKES: Readonly<Record<Phase, Intake>> = {
 };
 
 /** A snapshot is in key order, but assignments refer to workers, and reports refer to assignments and resources. */
-const STAGES: Readonly<Record<GroupKey['kind'], number>> = {
+const STAGES: Readonly<Record<AnyGroupKey['kind'], number>> = {
   worker: 0,
   drained: 1,
   resource: 1,
@@ -76,7 +76,7 @@ export class Planner {
   constructor(layout: Layout, clock: Clock) {
     this.#layout = layout;
     this.#clock = clock;
-    this.#homes = new Homes(clock);
+    this.#homes = new Homes(clock, (resource) => this.#weights.has(resource));
   }
 
   /** Whether no worker's key is older than the one created at `token`. */
@@ -86,13 +86,13 @@ export class Planner {
 
   apply(changes: readonly CacheChange[]): void {
     const parsed = changes.flatMap(({ key: bytes, kv }) => {
-      const key = this.#layout.parse(bytes);
+      const key = this.#layout.parseAny(bytes);
       return key === undefined ? [] : [{ key, kv }];
     });
     for (const { key, kv } of parsed.sort((a, b) => STAGES[a.key.kind] - STAGES[b.key.kind])) this.#change(key, kv);
   }
 
-  #change(key: GroupKey, kv: KeyValue | undefined): void {
+  #change(key: AnyGroupKey, kv: KeyValue | undefined): void {
     switch (key.kind) {
       case 'worker':
         // A key without a lease was not written by a worker, and would never go away.
@@ -105,6 +105,7 @@ export class Planner {
         break;
       case 'resource':
         this.#weights.setResource(key.resource, kv && decodeTraits(kv.value));
+        if (kv === undefined) this.#failures.forget(key.resource);
         this.#homes.recheck(key.resource);
         break;
       case 'assignment': {

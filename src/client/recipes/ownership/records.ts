@@ -120,7 +120,7 @@ export type Home = Pick<Offer, 'name' | 'restartDelayMs'>;
 export const encodeHome = ({ name, restartDelayMs }: Home): string => JSON.stringify({ name, restartDelayMs });
 export const decodeHome: (value: Uint8Array) => Home = decodeWorker;
 
-/** The value of the plan key: for each absent worker's name, the time of day at which its resources stop waiting. */
+/** The value of the plan key: for each absent worker's name, the time of day at which its resources stop waiting, or 0 after it. */
 export const encodePlan = (awaited: ReadonlyMap<string, number>): string =>
   awaited.size === 0 ? '' : JSON.stringify({ awaited: Object.fromEntries(awaited) });
 

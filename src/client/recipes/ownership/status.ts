@@ -1,7 +1,7 @@
 // Reads the state of a group, for the library, kvctl and the dashboard.
 
 import { oneKey, type Reader, type Stored, utf8 } from '../status/reader.js';
-import { type GroupKey, type Layout, workerIdOf } from './layout.js';
+import { type AnyGroupKey, type Layout, workerIdOf } from './layout.js';
 import {
   decodeHome,
   decodeLoads,
@@ -98,7 +98,7 @@ class Snapshot {
   readonly drained = new Set<string>();
   awaited = new Map<string, number>();
 
-  add(key: GroupKey | undefined, { value, lease, createRevision: token }: Stored): void {
+  add(key: AnyGroupKey | undefined, { value, lease, createRevision: token }: Stored): void {
     if (key?.kind === 'worker' && lease !== 0n)
       this.workers.set(key.worker, { ...decodeWorker(value), id: key.worker, lease, token });
     else if (key?.kind === 'resource') this.resources.set(key.resource, decodeTraits(value));
@@ -145,7 +145,7 @@ class Snapshot {
     }
     if (assigned !== undefined) return [{ ...status, state: 'acquiring' }, undefined];
     const home = this.homes.get(id);
-    const isReserved = home !== undefined && this.awaited.has(home);
+    const isReserved = home !== undefined && (this.awaited.get(home) ?? 0) > 0;
     return [
       isReserved ? { ...status, state: 'reserved', worker: home } : { ...status, state: 'unassigned' },
       undefined,
@@ -156,7 +156,7 @@ class Snapshot {
 /** Scans the group's keys, and reads the owner keys of only those resources for which no token is published. */
 export async function readStatus(reader: Reader, layout: Layout): Promise<GroupStatus> {
   const group = new Snapshot();
-  for await (const one of reader.scan(layout.group)) group.add(layout.parse(one.key), one);
+  for await (const one of reader.scan(layout.group)) group.add(layout.parseAny(one.key), one);
   const unknown = [...group.resources.keys()].filter((id) => group.assignmentOf(id)?.token === undefined);
   const ownerKeys = new Map<string, Stored | undefined>();
   for (let at = 0; at < unknown.length; at += OWNER_KEYS_PER_READ) {

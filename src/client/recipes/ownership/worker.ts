@@ -8,10 +8,12 @@ import { type CallOptions, callOptions } from '../../connection/options.js';
 import { pause, whenAborted, withCancellation } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { backOff, type GroupAccess } from './context.js';
+import type { Handling } from './holdings.js';
 import { type MemberSettings, Membership } from './membership.js';
 import type { OwnedResource } from './owned.js';
+import type { Traits } from './records.js';
 
-export interface WorkerSettings extends MemberSettings {
+export interface WorkerSettings extends Handling, Traits, Partial<Omit<MemberSettings, keyof Handling | keyof Traits>> {
   readonly session: () => Promise<Session>;
   readonly onError: ((error: unknown) => void) | undefined;
 }
@@ -19,13 +21,14 @@ export interface WorkerSettings extends MemberSettings {
 /** A worker's keys are identified by its lease, so two workers must never share a session. */
 const usedSessions = new WeakSet<Session>();
 
+const LOAD_EVERY_MS_DEFAULT = 5_000;
 /** How often `drain` looks at the worker's own state. */
 const DRAINED_POLL_MS = 50;
 
 /** A member of a group. States: joined; rejoining (its session was lost); left. */
 export class OwnershipWorker {
   readonly #access: GroupAccess;
-  readonly #settings: WorkerSettings;
+  readonly #settings: WorkerSettings & MemberSettings;
   readonly #leaving = new AbortController();
   readonly #report: (error: unknown) => void;
   #membership: Membership | undefined;
@@ -33,7 +36,14 @@ export class OwnershipWorker {
 
   private constructor(access: GroupAccess, settings: WorkerSettings) {
     this.#access = access;
-    this.#settings = settings;
+    const {
+      address = '',
+      resourcesMax,
+      restartDelayMs = 0,
+      joinDelayMs = 0,
+      loadEveryMs = LOAD_EVERY_MS_DEFAULT,
+    } = settings;
+    this.#settings = { ...settings, address, resourcesMax, restartDelayMs, joinDelayMs, loadEveryMs };
     this.#report = reporterOf(`the ownership worker ${JSON.stringify(settings.name)}`, settings.onError);
   }
 
