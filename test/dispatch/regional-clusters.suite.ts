@@ -43,6 +43,10 @@ it('starts two regions with kvctl, cuts and heals their link, and stops them', a
     const pinned = await run('kvctl', [`--endpoints=${endpointOf(dir, 'eu')}`, 'placement', 'sequencer', 'eu']);
     expect(pinned.stdout).toBe('eu, node1, eu\n');
 
+    const link = (file: string) => run('kvctl', ['region', 'link', join(dir, file)]);
+    expect((await link('missing.json')).stderr).toContain('no such file');
+    expect((await link('regions.json')).stderr).toContain('options.format is not known');
+
     await cluster('down');
     expect((await cluster('heal')).stderr).toContain('the regions are not running');
     expect((await cluster('up')).code).toBe(0);

@@ -202,6 +202,26 @@ it('shares a queue with a Python worker, which loses its job while it is paused'
   expect(await client.kv.get(`printed/${id}`)).toBeUndefined();
 });
 
+it('adds and removes resources for a program, and hands over the rest when it leaves', async () => {
+  const flags = ['--name=a', '--address=a:80', '--grace=500ms'];
+  const child = spawn(process.execPath, [KVCTL, `--endpoints=${endpoint}`, 'agent', 'own', 'zones', ...flags]);
+  track(child);
+  const send = (message: object): boolean => child.stdin.write(`${JSON.stringify(message)}\n`);
+  const [starts, stops] = [[] as string[], [] as string[]];
+  send({ type: 'add', request: 1, resources: ['z1', { id: 'z2', weight: 2 }] });
+  for await (const line of createInterface({ input: child.stdout })) {
+    const { type, id, token, error } = JSON.parse(line);
+    expect(error).toBeUndefined();
+    if (type === 'ping') send({ type: 'pong' });
+    if (type === 'start' && starts.push(id) === 2) send({ type: 'remove', request: 2, ids: ['z1'] });
+    if (type !== 'stop') continue;
+    send({ type: 'done', id, token });
+    if (stops.push(id) === 1) send({ type: 'leave' });
+  }
+  expect(child.exitCode ?? (await once(child, 'exit'))[0]).toBe(0);
+  expect([stops, await client.ownership.group('zones').workers()]).toEqual([['z1', 'z2'], []]);
+});
+
 it('enqueues for a program, and ends at an invalid message or flag', async () => {
   const child = spawn(process.execPath, [
     KVCTL,
