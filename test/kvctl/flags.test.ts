@@ -176,8 +176,10 @@ describe('with authentication', () => {
   const STDIN: Readonly<Record<string, string>> = { txn: '\nget a\n\n\n', 'user passwd': 'secret\n' };
   const SENDS_NO_REQUEST =
     /^(backup (list|restore|verify)|certs|cluster|completion|dashboard|dispatch|downgrade-data|reset-root-password|snapshot (export|restore|status)|version)/;
+  /** An agent ends with its standard input, and a link retries until it is interrupted. */
+  const RUNS_UNTIL_STOPPED = /^(agent|region link)/;
   const lines = COMMANDS.map(({ path }) => path)
-    .filter((path) => !SENDS_NO_REQUEST.test(path) && STDIN[path] === undefined)
+    .filter((path) => !SENDS_NO_REQUEST.test(path) && !RUNS_UNTIL_STOPPED.test(path) && STDIN[path] === undefined)
     .map((path) => path + (ARGUMENTS.find(([pattern]) => pattern.test(path))?.[1] ?? ''));
 
   /** Exit code 128 would mean that the arguments were refused and no request was sent. */
