@@ -27,6 +27,7 @@ it.each(Object.entries(LOSSES))('default and guarded sessions survive the %s of 
     const { lease } = cluster.client(`c${i}`);
     sessions.push(await world.wait(lease.session(), WAIT_MS));
     sessions.push(await world.wait(lease.session(2, { graceMs: 500, guarded: true }), WAIT_MS));
+    sessions.push(await world.wait(lease.session(10, { graceMs: 250, guarded: true }), WAIT_MS));
     await world.advance(STAGGER_MS);
   }
   const first = cluster.leader as string;
