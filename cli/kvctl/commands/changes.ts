@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import { KVService } from '../../../proto/gen/rpc.js';
-import { type WatchBatch, WatchCompactedError, type Watcher } from '../../../src/client/index.js';
+import { type WatchBatch, WatchCompactedError, type Watcher, WatchRestoredError } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse, refuseFormat } from '../exit.js';
 import { keyRange } from '../key-range.js';
@@ -33,7 +33,8 @@ export const changes: Run = async (context, args) => {
     await context.whileWatching(print(watcher));
   } catch (error) {
     if (error instanceof ExitError) throw error;
-    if (!(error instanceof WatchCompactedError)) throw new ExitError(Exit.error, await context.reason(error));
+    if (!(error instanceof WatchCompactedError) || error instanceof WatchRestoredError)
+      throw new ExitError(Exit.error, await context.reason(error));
     throw new ExitError(
       Exit.error,
       `the changes from revision ${watcher.nextRevision} on cannot be printed: history before revision ${error.compactRevision} has been compacted. Read the keys with "kvctl get --prefix -w json", and continue after the revision in its header`,
