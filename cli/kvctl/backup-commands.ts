@@ -37,6 +37,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
       'Without --to-time and --to-revision it restores the end of the backup, and fails if a gap precedes that.',
       'The result has all history since the full snapshot. It may need a higher --quota-backend-bytes until it is compacted.',
       'The cluster continues at least 1,000,000,000 revisions above all that the target holds, so fencing tokens never repeat.',
+      'The restore is recorded in the target, so that the next one continues above it. A read-only target causes a warning.',
       'The skipped revisions count as compacted, which makes running clients read their keys again.',
       'Run it for every member, as with "snapshot restore". The backup may still grow, so a cluster of several members',
       'needs --from-snapshot and a fixed point. Without them, the command prints the flags to use and changes nothing.',

@@ -1,7 +1,7 @@
 // The restore workload on a simulated cluster, with clock steps, volume rollbacks, crashes and frozen clients.
 
 import { remoteSource } from '../../cli/changes/remote-source.js';
-import { continuationAfter, highestRevisionIn } from '../../src/backup/continuation.js';
+import { Continuation } from '../../src/backup/continuation.js';
 import { BackupRunner } from '../../src/backup/continuous/runner.js';
 import { MemoryStore } from '../../src/backup/repository/memory-store.js';
 import { Repository } from '../../src/backup/repository/repository.js';
@@ -23,6 +23,8 @@ const RUN_MS_PER_RESTORE_MAX = 300_000;
 const EPOCH_MS = Date.UTC(2026, 0);
 const FAULT_MS_MAX = 2_000;
 const FREEZE_MS_MAX = 5_000;
+/** Longer than most recoveries, so that the next restore often precedes the backup of the new history. */
+const BACKUP_OUTAGE_MS_MAX = 40_000;
 
 class SimulatedStage implements Stage {
   readonly random: SimRandom;
@@ -48,14 +50,14 @@ class SimulatedStage implements Stage {
   machineSleep = (machine: string, ms: number): Promise<void> =>
     sleep(this.#cluster.machine(machine).runtime().timers, ms);
 
-  /** A backup follows one incarnation, so each restore needs a new one. */
+  /** Starts one backup for the whole run, as `kvctl backup run` does. */
   startBackup(): void {
-    const source = remoteSource(this.#cluster.connectionOptions('backup'));
+    const nextSource = () => remoteSource(this.#cluster.connectionOptions('backup'));
     const runtime = this.#cluster.machine('backup').runtime();
     const stop = new AbortController();
     this.stopBackup = () => stop.abort();
-    const runner = new BackupRunner({ source, repository: this.repository, runtime });
-    void runner.run(stop.signal).finally(() => source.close());
+    const runner = new BackupRunner({ source: nextSource(), nextSource, repository: this.repository, runtime });
+    void runner.run(stop.signal).finally(() => runner.source.close());
   }
 
   async disturb(): Promise<string | undefined> {
@@ -78,18 +80,21 @@ class SimulatedStage implements Stage {
     return fault;
   }
 
+  #freeze(name: string, msMax: number): void {
+    const machine = this.#cluster.machine(name);
+    machine.freeze();
+    void this.sleep(this.random.below(msMax)).then(() => machine.thaw());
+  }
+
   async restore(point: RestorePoint, applications: readonly string[]): Promise<number> {
     const { signal } = new AbortController();
-    for (const name of applications.filter(() => this.random.float() < 0.4)) {
-      const machine = this.#cluster.machine(name);
-      machine.freeze();
-      void this.sleep(this.random.below(FREEZE_MS_MAX)).then(() => machine.thaw());
-    }
-    this.stopBackup();
-    const continueAt = continuationAfter(highestRevisionIn(await this.repository.catalogs(signal)));
+    for (const name of applications.filter(() => this.random.float() < 0.4)) this.#freeze(name, FREEZE_MS_MAX);
+    if (this.random.float() < 0.5) this.#freeze('backup', BACKUP_OUTAGE_MS_MAX);
+    const continuation = await Continuation.read(this.repository, { plan: JSON.stringify(point), member: '' }, signal);
+    const continueAt = continuation.revision;
     const open = async () => (await openBackup(this.repository, point, signal)).source;
     await restoreInPlace(this.#cluster, open, { continueAt });
-    this.startBackup();
+    await continuation.record(continueAt, signal);
     return continueAt;
   }
 }

@@ -48,7 +48,10 @@ export class AcrossRestores {
       for (const application of this.#applications) await application.start();
       void this.#produce();
       let continuesAt = 0;
-      for (let done = 0; (await this.#recovers(continuesAt)) && done < restores; done++) {
+      for (let done = 0; ; done++) {
+        // Only the end of the run waits for the backup, so a restore may follow one that the backup has not seen.
+        const backedUp = done === restores ? continuesAt : 0;
+        if (!(await this.#recovers(continuesAt, backedUp)) || done === restores) break;
         const fault = await this.#stage.disturb();
         if (fault !== undefined) this.#seen.fault(fault);
         const points = await this.#points();
@@ -84,21 +87,23 @@ export class AcrossRestores {
     );
   }
 
-  /** Waits until everything works above `continuesAt`, and the backup knows of that. Records what does not. */
-  async #recovers(continuesAt: number): Promise<boolean> {
+  /** Waits until everything works above `continuesAt`, and the backup has passed `backedUp`. Records what does not. */
+  async #recovers(continuesAt: number, backedUp: number): Promise<boolean> {
     const deadlineMs = this.#stage.nowMs() + this.#recoveryMsMax;
-    let problem = await this.#problem(continuesAt);
-    for (; problem !== undefined && this.#stage.nowMs() < deadlineMs; problem = await this.#problem(continuesAt))
+    let problem = await this.#problem(continuesAt, backedUp);
+    while (problem !== undefined && this.#stage.nowMs() < deadlineMs) {
       await this.#stage.sleep(POLL_MS);
+      problem = await this.#problem(continuesAt, backedUp);
+    }
     if (problem !== undefined)
       this.#seen.stalled(`${problem}, ${this.#recoveryMsMax} ms after revision ${continuesAt}`);
     return problem === undefined;
   }
 
-  async #problem(continuesAt: number): Promise<string | undefined> {
+  async #problem(continuesAt: number, backedUp: number): Promise<string | undefined> {
     const idle = RESOURCES.find((resource) => !this.#seen.hasWorked(resource, continuesAt));
     if (idle !== undefined) return `no write of a new holder of the ${idle} is accepted`;
-    if (!(await this.#points()).some(({ revision }) => revision > continuesAt)) return 'the backup does not follow';
+    if (!(await this.#points()).some(({ revision }) => revision > backedUp)) return 'the backup does not follow';
     const stored = await this.#producer.kv.prefix(DATA).catch(() => undefined);
     if (stored === undefined) return 'the keys cannot be read';
     for (const { name, views } of this.#applications) {

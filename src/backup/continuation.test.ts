@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
-import { continuationAfter, highestRevisionIn } from './continuation.js';
+import { realRandom } from '../runtime/real.js';
+import { Continuation, continuationAfter, highestRevisionIn } from './continuation.js';
 import { catalogOf } from './repository/catalog.js';
+import { MemoryStore } from './repository/memory-store.js';
 import { fullKey, NO_RUN, segmentKey } from './repository/names.js';
+import { Repository } from './repository/repository.js';
 
 it('finds the highest revision in any history, also behind a gap', () => {
   const run = { id: '1.a', start: 0, parent: NO_RUN };
@@ -21,4 +24,45 @@ it('finds the highest revision in any history, also behind a gap', () => {
 
 it('leaves the margin, and gives the same revision while the backup grows a little', () => {
   expect([1, 5_000, 999_999_999, 2e9, 2e9 + 1].map(continuationAfter)).toEqual([2e9, 2e9, 2e9, 4e9, 4e9]);
+});
+
+/** A target that no restored cluster writes to. */
+function target() {
+  const { signal } = new AbortController();
+  const repository = new Repository(new MemoryStore(), { random: realRandom });
+  const read = (plan: string, member: string) => Continuation.read(repository, { plan, member }, signal);
+  /** Restores the members in turn, and returns their revisions in billions. */
+  const restore = async (plan: string, members: string): Promise<number[]> => {
+    const revisions = [];
+    for (const member of members) {
+      const continuation = await read(plan, member);
+      await continuation.record(continuation.revision, signal);
+      revisions.push(continuation.revision / 1e9);
+    }
+    return revisions;
+  };
+  return { read, restore };
+}
+
+it('gives the members of a restore one revision, and the next restore a higher one', async () => {
+  const { restore } = target();
+  expect(await restore('noon', 'abc')).toEqual([2, 2, 2]);
+  expect(await restore('noon', 'cab')).toEqual([4, 4, 4]);
+  expect(await restore('morning', 'abc')).toEqual([6, 6, 6]);
+});
+
+it('does not complete an unfinished restore that another one has followed', async () => {
+  const { restore } = target();
+  await restore('noon', 'a');
+  expect(await restore('morning', 'abc')).toEqual([4, 4, 4]);
+  expect(await restore('noon', 'bca')).toEqual([6, 6, 6]);
+});
+
+it('reports a chosen revision that an earlier restore has used', async () => {
+  const { read, restore } = target();
+  await restore('noon', 'a');
+  const [joining, again] = [await read('noon', 'b'), await read('noon', 'a')];
+  expect([joining.overlapAt(2e9), joining.repeated]).toEqual([undefined, undefined]);
+  expect([again.overlapAt(2e9), again.repeated]).toEqual(['an earlier restore has continued at 2000000000', 2e9]);
+  expect(again.overlapAt(again.revision)).toBeUndefined();
 });

@@ -1,7 +1,9 @@
 // Continuous backups in a directory, by kvd and by kvctl, and restores from them, with real processes.
 
+import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { issue } from '../../src/net/tls/issue.js';
@@ -69,6 +71,13 @@ it('survives the loss of its writer, and restores three members to a time before
     await expect(abandoned).rejects.toThrow('compacted');
     expect(kvs).toMatchObject([{ value: key, modRevision: revision, lease }]);
   }
+
+  // The restored cluster has no backup, so only the record of its restore keeps the next one above it.
+  await first.kill();
+  removeFolder(first.options.dataDir);
+  const { stdout, stderr } = await startKvctl([...restoreOf(first), ...pinned.slice(0, 2), '-w', 'json']).ended;
+  expect(JSON.parse(stdout)).toMatchObject({ continuesAt: 4_000_000_000 });
+  expect(stderr).toContain('restore this member with --continue-at=2000000000');
 });
 
 it('kvctl backs up with TLS and authentication, across a restart and a forced new cluster', async () => {
@@ -98,22 +107,23 @@ it('kvctl backs up with TLS and authentication, across a restart and a forced ne
     const isThere = (): boolean => existsSync(target) && names().filter((name) => pattern.test(name)).length >= count;
     return until(`an object like ${pattern}`, isThere, 60_000, 200);
   };
-  const first = startKvctl([...run, ...asRoot]);
+  const running = startKvctl([...run, ...asRoot]);
   await hasCopied(/\.db$/);
   await hasCopied(/\.log$/);
   await member.kill();
   await cluster.startAll();
   await kvctl([...asRoot, 'put', 'key', 'after the restart']);
+  const changes = startKvctl(['changes', 'key', '--from-revision=2', ...asRoot]);
+  await once(changes.child.stdout as Readable, 'data');
   await hasCopied(/-1-2-\d+-\d+\.log$/);
 
   await member.kill();
   flags.push('--force-new-cluster');
   await cluster.startAll();
-  expect(await first.ended).toMatchObject({ code: 1, stderr: expect.stringContaining('restored or recovered') });
-  const second = startKvctl([...run, ...asRoot]);
+  expect(await changes.ended).toMatchObject({ code: 1, stderr: expect.stringContaining('restored or replaced') });
   await hasCopied(/\.db$/, 2);
-  second.child.kill('SIGTERM');
-  expect((await second.ended).code).toBe(0);
+  running.child.kill('SIGTERM');
+  expect(await running.ended).toMatchObject({ code: 0, stderr: expect.stringContaining('restored or replaced') });
   const { histories } = JSON.parse(await kvctl(['backup', 'list', target, '-w', 'json']));
   expect(histories).toMatchObject(Array(2).fill({ gaps: [], restorable: [{ to: { revision: 2 } }] }));
 });

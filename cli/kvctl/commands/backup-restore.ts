@@ -1,9 +1,10 @@
 // `backup restore`: creates a member's data directory from a continuous backup.
 
-import { continuationAfter, highestRevisionIn } from '../../../src/backup/continuation.js';
+import { Continuation, continuationAfter, type MemberRestore } from '../../../src/backup/continuation.js';
 import { fullId } from '../../../src/backup/repository/names.js';
 import { type BackupTarget, type OpenedBackup, openBackup } from '../../../src/backup/repository/restore-point.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
+import { messageOf } from '../../../src/errors.js';
 import { asBackupExit, type BackupSourceFlags, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
@@ -33,6 +34,9 @@ function targetOf({ history, fromSnapshot, toRevision, toTime }: Flags): BackupT
   };
 }
 
+const hasSeveralMembers = ({ initialCluster }: Flags): boolean =>
+  new Set(initialCluster.split(',').map((member) => member.split('=')[0])).size > 1;
+
 /** Members that are restored to different points would reject each other, so this refuses before any is written. */
 function checkRepeatable(
   flags: Flags,
@@ -40,9 +44,8 @@ function checkRepeatable(
   { range }: OpenedBackup,
   continueAt: number | undefined,
 ): void {
-  const members = new Set(flags.initialCluster.split(',').map((member) => member.split('=')[0]));
   const isFixed = target.revision !== undefined || FIXED_TIME.test(flags.toTime);
-  if (members.size === 1 || (isFixed && target.snapshot !== undefined)) return;
+  if (!hasSeveralMembers(flags) || (isFixed && target.snapshot !== undefined)) return;
   const point =
     target.revision === undefined
       ? `--to-time=${formatTime(target.timeMs ?? range.end.timeMs)}`
@@ -54,8 +57,33 @@ function checkRepeatable(
 }
 
 /** The revision at which the cluster continues. Undefined if --bump-revision decides it. */
-function continuationOf({ continueAt, bumpRevision }: Flags, highest: number): number | undefined {
-  return bumpRevision > 0 ? undefined : continueAt || continuationAfter(highest);
+function continuationOf({ continueAt, bumpRevision }: Flags, { revision }: Continuation): number | undefined {
+  return bumpRevision > 0 ? undefined : continueAt || revision;
+}
+
+function memberRestoreOf(flags: Flags, { snapshot, revision, timeMs }: BackupTarget, history: string): MemberRestore {
+  const cluster = [flags.initialClusterToken, ...flags.initialCluster.split(',').sort()];
+  return { plan: JSON.stringify([history, snapshot, revision, timeMs, cluster]), member: flags.name };
+}
+
+/** Records the restore in the target, and warns if its revisions may be issued twice. */
+async function record(flags: Flags, continuation: Continuation, continuesAt: number): Promise<void> {
+  const overlap = continuation.overlapAt(continuesAt);
+  const { repeated = continuesAt } = continuation;
+  if (overlap !== undefined) {
+    warn(
+      `the cluster continues at revision ${continuesAt}, but ${overlap}. Unless this member joins a cluster that was restored with the same flags, revisions and fencing tokens repeat: restart all clients, or restore without --continue-at and --bump-revision`,
+    );
+  } else if (repeated !== continuesAt && hasSeveralMembers(flags)) {
+    warn(
+      `this member has been restored to this point before, so this is a new cluster: restore the other members again too. To join the earlier cluster instead, restore this member with --continue-at=${repeated}`,
+    );
+  }
+  await continuation.record(continuesAt, new AbortController().signal).catch((error: unknown) => {
+    warn(
+      `the member is restored, but that could not be recorded in the backup: ${messageOf(error)}. If you restore again before the backup has copied from this cluster, pass --continue-at=${continuationAfter(continuesAt)}`,
+    );
+  });
 }
 
 export const restore: Run = async (context, args) => {
@@ -67,13 +95,13 @@ export const restore: Run = async (context, args) => {
   if (flags.continueAt > 0 && flags.bumpRevision > 0)
     refuse('--continue-at and --bump-revision are mutually exclusive: give one');
   const reached = { history: '', snapshot: '', time: '', revision: 0 };
-  let highest = 0;
+  let continuation: Continuation | undefined;
   const open = async (): Promise<Opened> => {
     const { signal } = new AbortController();
     const repository = await openRepository(context, location);
     const opened = await openBackup(repository, target, signal);
-    highest = highestRevisionIn(await repository.catalogs(signal));
-    const continueAt = continuationOf(flags, highest);
+    continuation = await Continuation.read(repository, memberRestoreOf(flags, target, opened.history), signal);
+    const continueAt = continuationOf(flags, continuation);
     checkRepeatable(flags, target, opened, continueAt);
     const { history, range } = opened;
     const source: SnapshotSource = {
@@ -95,11 +123,7 @@ export const restore: Run = async (context, args) => {
     throw asBackupExit(error);
   });
   const { revision: continuesAt, keys, leases, identity } = restored;
-  if (continuesAt < highest) {
-    warn(
-      `the cluster continues at revision ${continuesAt}, but the backup has reached ${highest}. Unless this member joins a cluster that was restored with the same flags, revisions and fencing tokens repeat: restart all clients, or restore without --continue-at and --bump-revision`,
-    );
-  }
+  if (continuation !== undefined) await record(flags, continuation, continuesAt);
   const clusterId = identity.clusterId.toString(16);
   const revision = reached.revision + flags.bumpRevision;
   if (isJson) return write(`${JSON.stringify({ ...reached, revision, continuesAt, keys, leases, clusterId })}\n`);

@@ -1,9 +1,10 @@
 // `backup run`: writes a continuous backup until it is interrupted.
 
+import type { ChangeSource } from '../../../src/backup/changes/source.js';
 import { completeBackup } from '../../../src/backup/continuous/completion.js';
 import { BackupRunner } from '../../../src/backup/continuous/runner.js';
 import { type BackupStats, backupLimits } from '../../../src/backup/continuous/settings.js';
-import { ConfigError, CorruptionError, errors, RpcError } from '../../../src/errors.js';
+import { ConfigError, CorruptionError, RpcError } from '../../../src/errors.js';
 import { createLogger } from '../../../src/runtime/logging/logger.js';
 import { realClock, realRandom, realTimers } from '../../../src/runtime/real.js';
 import { within } from '../../../src/runtime/within.js';
@@ -43,29 +44,38 @@ export const run: Run = async (context, args) => {
   let metrics: MetricsServer | undefined;
   try {
     const repository = await openRepository(context, location);
-    const source = sourceOver(await context.connection(), undefined, { skipsUnreachable: true });
+    const connection = await context.connection();
+    const nextSource = (): ChangeSource => sourceOver(connection, undefined, { skipsUnreachable: true });
     const logger = createLogger('info', process.stderr.fd, isJson ? 'json' : 'console');
     const runtime = { clock: realClock, timers: realTimers, random: realRandom, logger };
     const failed = new AbortController();
     const onFailure = (error: unknown): void => {
       // Damage is repaired by a new full snapshot. Any other failure at the start usually means a wrong flag.
       const cannotStart = stats.lastWriteMs === 0 && !(error instanceof CorruptionError);
-      if (cannotStart || error instanceof ConfigError || errors.changesOfOtherCluster.is(error)) failed.abort(error);
+      if (cannotStart || error instanceof ConfigError) failed.abort(error);
     };
-    const runner = new BackupRunner({ source, repository, runtime, fullIntervalMs, retentionMs, onFailure });
+    const runner = new BackupRunner({
+      source: nextSource(),
+      nextSource,
+      repository,
+      runtime,
+      fullIntervalMs,
+      retentionMs,
+      onFailure,
+    });
     const stats: BackupStats = runner.stats;
     if (listenMetricsUrl !== '') metrics = await serveBackupMetrics(listenMetricsUrl, stats);
     const stop = new AbortController();
     const running = runner.run(AbortSignal.any([stop.signal, failed.signal]));
     await anyAbort(untilInterrupted(), failed.signal);
     if (!failed.signal.aborted) {
-      const status = await within(source.status(stop.signal), STATUS_MS_MAX, realTimers).catch(() => undefined);
+      const status = await within(runner.source.status(stop.signal), STATUS_MS_MAX, realTimers).catch(() => undefined);
       if (status === undefined) warn('the cluster does not respond, so the backup may lack its last changes');
       else await completeBackup({ repository, runtime, stats, wanted: () => status, hasQuorum: () => true });
     }
     stop.abort();
     await running;
-    await source.close();
+    await runner.source.close();
     failed.signal.throwIfAborted();
     const { revision, lastFullMs } = stats;
     if (lastFullMs === 0) warn('the backup may have no full snapshot to restore from: check with "kvctl backup list"');

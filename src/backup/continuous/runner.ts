@@ -1,6 +1,6 @@
 // Keeps a continuous backup of a cluster up to date (docs/design/continuous-backup.md).
 
-import { messageOf } from '../../errors.js';
+import { errors, messageOf } from '../../errors.js';
 import { type Attempt, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
@@ -19,6 +19,11 @@ import {
 
 export interface BackupOptions extends BackupSchedule {
   readonly source: ChangeSource;
+  /**
+   * For a source that stays with the first cluster that it reaches. Opens its replacement after that cluster has been
+   * restored or forced. The runner closes a source that it replaces.
+   */
+  readonly nextSource?: () => ChangeSource;
   readonly repository: Repository;
   readonly runtime: BackupRuntime;
   /** Called for every failure before it is logged and retried. It may abort the run. */
@@ -34,9 +39,16 @@ const FAILURE_MESSAGES: Readonly<Record<BackupTask, string>> = {
 export class BackupRunner {
   readonly stats = new BackupStats();
   readonly #options: BackupOptions;
+  /** Invariant: it is replaced only between two writers, so that no writer reads from two clusters. */
+  #source: ChangeSource;
 
   constructor(options: BackupOptions) {
     this.#options = options;
+    this.#source = options.source;
+  }
+
+  get source(): ChangeSource {
+    return this.#source;
   }
 
   /**
@@ -44,19 +56,21 @@ export class BackupRunner {
    * `isBackstop` is set: then it waits until the backup has stopped growing. Runs must not overlap.
    */
   async run(signal: AbortSignal, isBackstop = false): Promise<void> {
-    const { source, repository, runtime } = this.#options;
+    const { nextSource, repository, runtime } = this.#options;
     const onFailure = (task: BackupTask, error: unknown): void => {
       this.#options.onFailure?.(error);
       if (signal.aborted) return;
       this.stats.failures[task]++;
       runtime.logger.warn({ error: messageOf(error) }, FAILURE_MESSAGES[task]);
     };
-    const currentHistory = async (): Promise<string> => repository.currentHistory(await source.status(signal), signal);
+    const currentHistory = async (): Promise<string> =>
+      repository.currentHistory(await this.#source.status(signal), signal);
     let mustWait = isBackstop;
     const attempt: Attempt<void> = async (pause) => {
       while (!signal.aborted) {
         if (!mustWait) this.#activate();
         const history = await currentHistory();
+        if (!mustWait) pause.ms = BACKOFF.pauseMs;
         if (mustWait) {
           await this.#untilIdle(history, signal);
           // The active writer may have moved on to a new history.
@@ -65,7 +79,13 @@ export class BackupRunner {
         pause.ms = BACKOFF.pauseMs;
       }
     };
-    await retry(runtime, { ...BACKOFF, onRetry: (error) => onFailure('log', error) }, attempt, { signal });
+    const onRetry = (error: unknown): void => {
+      if (nextSource === undefined || !errors.changesOfOtherCluster.is(error)) return onFailure('log', error);
+      runtime.logger.warn({}, 'backup: the cluster has been restored or replaced; continuing in its own history');
+      void this.#source.close();
+      this.#source = nextSource();
+    };
+    await retry(runtime, { ...BACKOFF, onRetry }, attempt, { signal });
     this.stats.isActive = false;
   }
 
@@ -75,7 +95,7 @@ export class BackupRunner {
     this.stats.isActive = true;
   }
 
-  /** Resolves to true if a newer writer has taken over. */
+  /** Resolves to true if a newer writer has taken over. Rejects if the source must be replaced. */
   async #write(
     history: string,
     onFailure: (task: BackupTask, error: unknown) => void,
@@ -84,8 +104,17 @@ export class BackupRunner {
     const { repository, runtime } = this.#options;
     runtime.logger.info({ target: repository.store.location, history }, 'backup: writing to the target');
     this.stats.lastFullMs = 0;
-    const options = { ...this.#options, history, stats: this.stats, onFailure };
-    const ending = await scoped(signal, (scope) => new BackupWriter(options, scope).run());
+    const options = { ...this.#options, source: this.#source, history, stats: this.stats };
+    let isReplaced = false;
+    const ending = await scoped(signal, (scope) => {
+      const onWriterFailure = (task: BackupTask, error: unknown): void => {
+        isReplaced ||= options.nextSource !== undefined && errors.changesOfOtherCluster.is(error);
+        if (isReplaced) scope.abort();
+        else onFailure(task, error);
+      };
+      return new BackupWriter({ ...options, onFailure: onWriterFailure }, scope).run();
+    });
+    if (isReplaced) throw errors.changesOfOtherCluster();
     if (ending !== 'superseded') return false;
     this.stats.isActive = false;
     runtime.logger.info({}, 'backup: another writer has taken over; waiting until it stops');
