@@ -101,3 +101,18 @@ it('finds each kind of recipe among other keys, and names the folders that it sk
     ]);
     expect(await find('app/bulk/')).toEqual([['queue app/bulk/99/jobs'], []]);
   }));
+
+it('finds the recipes behind another recipe, or behind keys that look like one, each once', () =>
+  inScene(async ({ client, cluster, session }) => {
+    await client.lock.acquire('app/consumer', session);
+    for (const name of ['app/jobs', 'app/jobs/urgent', 'web/work']) await client.queue.open(name).enqueue(1);
+    await client.saga.define('billing', [{ name: 'a', run: () => {} }]).start('s', null);
+    await putAll(client, ['web/waiting/rider-42', ...Array.from({ length: 300 }, (_, i) => `billing/stuck/${i}`)]);
+    const reader = readerOf(cluster.connection('main'), {});
+    const { recipes, skipped } = await findRecipes(reader, Buffer.of(), [prefixRange('')]);
+    // A lock with this name has the keys of an empty outbox.
+    expect([recipes.map(({ kind, name }) => `${kind} ${name}`), skipped]).toEqual([
+      ['outbox app', 'queue app/jobs', 'queue app/jobs/urgent', 'saga billing', 'queue web/work'],
+      [],
+    ]);
+  }));

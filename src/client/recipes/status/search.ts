@@ -4,7 +4,7 @@
 import { CONSUMER, MESSAGES } from '../outbox/status.js';
 import { GROUP_SEGMENT } from '../ownership/layout.js';
 import { ACTIVE, CLAIM, DATA, DEAD, NUMBER_DIGITS, READY, SCHEDULED, WAITING } from '../queue/stored.js';
-import { RECORDS, TOMBSTONES } from '../saga/progress.js';
+import { RECORDS, STUCK, TOMBSTONES } from '../saga/progress.js';
 import { progressIn } from '../saga/status.js';
 import { folder, type Range, type Reader } from './reader.js';
 
@@ -21,19 +21,28 @@ export interface Found {
 }
 
 const PAGE_KEYS = 250;
-const READS_MAX = 200;
+const READS_MAX = 400;
 /** A folder is left after this many entries in a row without a recipe. */
 const ENTRIES_MAX = 200;
 
-const UNIQUE = '[0-9a-z]{2,12}-[0-9a-z]{1,11}';
+/** As `Space.unique` makes it: the first character is the length of a count. */
+const UNIQUE = '[1-9ab][0-9a-z]{1,11}-[0-9a-z]{1,11}';
 const ID = `(?:[0-9a-f]{${NUMBER_DIGITS}}-){1,2}${UNIQUE}`;
 const after = (rest: string): RegExp => new RegExp(`^(.*?[^/])/(?:${rest})$`, 's');
-const JOBS = [ACTIVE, CLAIM, DATA, DEAD, READY, SCHEDULED].join('|');
+const JOBS = [ACTIVE, CLAIM, DATA, DEAD, READY, SCHEDULED];
+
+/** The folders that a recipe has under its name. Other recipes may lie between them, so only these are passed over. */
+const FOLDERS: Readonly<Record<Recipe['kind'], readonly string[]>> = {
+  ownership: [GROUP_SEGMENT],
+  queue: [...JOBS, WAITING],
+  outbox: [MESSAGES, CONSUMER],
+  saga: [...JOBS, WAITING, RECORDS, STUCK, TOMBSTONES],
+};
 
 /** The first group of each pattern is the recipe's name. */
 const SHAPES: readonly (readonly [Recipe['kind'], RegExp])[] = [
   ['ownership', after(`\\${GROUP_SEGMENT}/(?:plan|(?:assigned|drained|resources|workers)/.+)`)],
-  ['queue', after(`(?:${JOBS})/${ID}|${WAITING}/${UNIQUE}`)],
+  ['queue', after(`(?:${JOBS.join('|')})/${ID}|${WAITING}/${UNIQUE}`)],
   ['outbox', after(`${MESSAGES}/${ID}|${CONSUMER}/[0-9a-f]{8,16}`)],
   ['saga', after(`${RECORDS}/.+|${TOMBSTONES}/`)],
 ];
@@ -60,6 +69,8 @@ class Search {
   readonly #mayRead: (prefix: string) => boolean;
   /** The segments of the previous key, each with the number of entries in its folder since the last recipe. */
   #path: { readonly segment: string; readonly entries: number }[] = [];
+  /** The folders of the recipes that were found. */
+  readonly #known = new Set<string>();
   /** The latest name whose records were not a saga's. */
   #rejected: string | undefined;
 
@@ -71,6 +82,23 @@ class Search {
 
   /** Returns the key at which the search continues. */
   async visit(key: string): Promise<string> {
+    if (this.#knownFolderOf(key) === undefined) await this.#identify(key);
+    const known = this.#knownFolderOf(key);
+    if (known !== undefined) return endOf(known);
+    const barren = this.#barrenFolderOf(key);
+    if (barren === undefined) return `${key}\0`;
+    this.skipped.push(barren);
+    return endOf(barren);
+  }
+
+  #knownFolderOf(key: string): string | undefined {
+    for (let end = key.indexOf('/') + 1; end > 0; end = key.indexOf('/', end) + 1)
+      if (this.#known.has(key.slice(0, end))) return key.slice(0, end);
+    return undefined;
+  }
+
+  /** Records the recipe that `key` belongs to, if there is one. */
+  async #identify(key: string): Promise<void> {
     for (const [shape, pattern] of SHAPES) {
       const path = pattern.exec(key)?.[1];
       const name = path === undefined || !this.#mayRead(`${path}/`) ? undefined : nameOf(path);
@@ -78,13 +106,9 @@ class Search {
       if (kind === undefined || name === undefined) continue;
       this.recipes.push({ kind, name });
       this.#path = [];
-      // The resources of a group may have recipes of their own.
-      return endOf(kind === 'ownership' ? `${path}/${GROUP_SEGMENT}/` : `${path}/`);
+      for (const own of FOLDERS[kind]) this.#known.add(`${path}/${own}/`);
+      return;
     }
-    const barren = this.#barrenFolderOf(key);
-    if (barren === undefined) return `${key}\0`;
-    this.skipped.push(barren);
-    return endOf(barren);
   }
 
   /** A saga has the keys of a queue, and other programs have keys named like its records. */
