@@ -82,9 +82,10 @@ const VALUE_SETS: readonly ValueSet[] = [
     values: {
       serviceMonitor: { enabled: true, labels: { release: 'prometheus' } },
       prometheusRule: { enabled: true, labels: { release: 'prometheus' } },
+      recipeExporter: { enabled: true },
     },
     flags: ['--listen-metrics-urls=http://0.0.0.0:2381'],
-    objects: ['servicemonitor/hexkeep', 'prometheusrule/hexkeep'],
+    objects: ['servicemonitor/hexkeep', 'prometheusrule/hexkeep', 'deployment/hexkeep-recipes'],
   },
   {
     name: 'zones',
@@ -135,6 +136,8 @@ const MISTAKES: readonly [values: object, message: string][] = [
   [{ backup: { enabled: true } }, 'exactly one of'],
   [{ backup: { existingClaim: 'backups' } }, 'without backup.enabled'],
   [{ serviceAccount: { annotations: { a: 1 } } }, 'serviceAccount'],
+  [{ auth: { enabled: true, existingSecret: 'root' }, recipeExporter: { enabled: true } }, 'the exporter needs'],
+  [{ recipeExporter: { enabled: true, certificateSecret: 'a' } }, 'exactly if tls.client.requireCertificates'],
   [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, 'selects the pods'],
   [{ extraArgs: ['--data-dir=/a'] }, 'must not contain --data-dir'],
   [{ extraArgs: ['--bootstrap-expect=1'] }, 'must not contain --bootstrap-expect'],
@@ -206,6 +209,38 @@ describe('the chart', () => {
     const manifests = await helm.template({}, '--kube-version=1.35.0');
     expect(manifests).toContain('--zone=$(POD_ZONE)');
     expect(parseAllDocuments(manifests).map((document) => document.get('kind'))).not.toContain('ClusterRole');
+  });
+
+  it.each([
+    { extraArgs: ['--auto-compaction-retention=72h'] },
+    { extraEnv: [{ name: 'ETCD_AUTO_COMPACTION_RETENTION', value: '72h' }] },
+    { historyRetention: '' },
+    { historyRetention: null, recipeExporter: null },
+  ])('does not shorten the history of a release with %j', async (values) => {
+    expect(await helm.template(values)).not.toContain('--auto-compaction-retention=1h');
+  });
+
+  it('runs the recipe exporter as a client with its own credentials, under a job that is not a cluster', async () => {
+    const manifests = await helm.template({
+      tls: { client: { enabled: true, existingSecret: 'client', requireCertificates: true } },
+      networkPolicy: { clients: [{ podSelector: { matchLabels: { app: 'web' } } }] },
+      serviceMonitor: { enabled: true },
+      recipeExporter: { enabled: true, prefixes: ['app/'], loginSecret: 'login', certificateSecret: 'own' },
+    });
+    const objects = parseAllDocuments(manifests).map((document) => document.toJS());
+    const specOf = (kind: string, name: string) =>
+      objects.find((one) => one.kind === kind && one.metadata.name === name).spec;
+    const { metadata, spec } = specOf('Deployment', 'hexkeep-recipes').template;
+    expect(spec.containers[0].args.slice(-3)).toEqual(['--key=/etc/hexkeep/certificate/tls.key', '--', 'app/']);
+    expect(spec.volumes).toMatchObject([
+      { secret: { secretName: 'own' } },
+      { secret: { secretName: 'client', items: [{ key: 'ca.crt' }] } },
+    ]);
+    expect(metadata.labels).not.toMatchObject(specOf('Service', 'hexkeep').selector);
+    expect(specOf('NetworkPolicy', 'hexkeep').ingress[1].from[1].podSelector.matchLabels).toEqual(metadata.labels);
+    expect(specOf('ServiceMonitor', 'hexkeep-recipes').endpoints[0].relabelings[0].replacement).toBe(
+      'recipes/default/Hexkeep',
+    );
   });
 
   it('annotates the service account, and needs no Secret for a backup with a role', async () => {

@@ -32,7 +32,8 @@ resources:
     memory: 1Gi
 
 # How long history is kept before it is compacted. '' keeps it until a client compacts, as Kubernetes' API server does.
-# A backup or a standby that is interrupted for longer needs a new full copy. Compaction flags in extraArgs replace this.
+# A backup or a standby that is interrupted for longer needs a new full copy. Compaction settings in extraArgs or
+# extraEnv replace this.
 historyRetention: 1h
 
 # More flags of kvd, such as --log-level=debug.
@@ -139,6 +140,20 @@ prometheusRule:
   # The rules cover all Hexkeep clusters that a Prometheus scrapes, so enable them in one release only.
   enabled: false
   labels: {}
+
+# Runs "kvctl recipe export", whose metrics the alerts on ownership groups, queues, outboxes and sagas need.
+recipeExporter:
+  enabled: false
+  # The key prefixes to search. Empty searches all keys.
+  prefixes: []
+  # With authentication: a Secret with the keys "username" and "password", of a user who may read the prefixes.
+  loginSecret: ''
+  # With tls.client.requireCertificates: a Secret with tls.crt and tls.key.
+  certificateSecret: ''
+  resources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
 
 podSecurityContext:
   runAsNonRoot: true

@@ -38,6 +38,16 @@
 {{- end -}}
 {{- end -}}
 
+{{- $exporter := .Values.recipeExporter | default dict -}}
+{{- if $exporter.enabled -}}
+{{- if and .Values.auth.enabled (not (or $exporter.loginSecret $exporter.certificateSecret)) -}}
+{{- fail "with auth.enabled, the exporter needs recipeExporter.loginSecret or recipeExporter.certificateSecret" -}}
+{{- end -}}
+{{- if ne (empty $exporter.certificateSecret) (empty .Values.tls.client.requireCertificates) -}}
+{{- fail "set recipeExporter.certificateSecret exactly if tls.client.requireCertificates is true" -}}
+{{- end -}}
+{{- end -}}
+
 {{- if and .Values.networkPolicy.clients (not .Values.networkPolicy.enabled) -}}
 {{- fail "networkPolicy.clients has no effect without networkPolicy.enabled=true" -}}
 {{- end -}}

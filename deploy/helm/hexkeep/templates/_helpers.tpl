@@ -7,6 +7,11 @@ app.kubernetes.io/name: hexkeep
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
+{{- define "hexkeep.exporterLabels" -}}
+app.kubernetes.io/name: hexkeep-recipes
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
 {{- define "hexkeep.labels" -}}
 {{ include "hexkeep.selectorLabels" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
@@ -86,4 +91,25 @@ encryption: { name: {{ quote . }}, keys: [key] }
 {{- if and .Values.backup.enabled .Values.backup.encryptionSecret }}
 backup-encryption: { name: {{ quote .Values.backup.encryptionSecret }}, keys: [key] }
 {{- end }}
+{{- end -}}
+
+{{/* The volumes for a map like that of hexkeep.secrets. */}}
+{{- define "hexkeep.secretVolumes" -}}
+{{- range $volume, $secret := . }}
+- name: {{ $volume }}
+  secret:
+    secretName: {{ quote $secret.name }}
+    # 0440: the files belong to root and to fsGroup.
+    defaultMode: 288
+    items:
+      {{- range $secret.keys }}
+      - { key: {{ . }}, path: {{ . }} }
+      {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Not empty if extraArgs or extraEnv configure compaction. The flag of historyRetention would override a variable. */}}
+{{- define "hexkeep.hasOwnCompaction" -}}
+{{- range .Values.extraArgs }}{{ if hasPrefix "--auto-compaction-" . }}true{{ end }}{{ end -}}
+{{- range .Values.extraEnv }}{{ if hasPrefix "ETCD_AUTO_COMPACTION_" (toString .name) }}true{{ end }}{{ end -}}
 {{- end -}}

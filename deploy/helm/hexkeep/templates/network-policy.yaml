@@ -18,6 +18,11 @@ spec:
       {{- with .Values.networkPolicy.clients }}
       from:
         {{- toYaml . | nindent 8 }}
+        {{- if ($.Values.recipeExporter | default dict).enabled }}
+        - podSelector:
+            matchLabels:
+              {{- include "hexkeep.exporterLabels" $ | nindent 14 }}
+        {{- end }}
       {{- end }}
     - ports: [{ port: 2381 }]
 {{- end }}

@@ -102,7 +102,7 @@ spec:
           {{- end }}
           args:
             {{- include "hexkeep.flags" . | nindent 12 }}
-            {{- if and .Values.historyRetention (not (contains "--auto-compaction-" (join " " .Values.extraArgs))) }}
+            {{- if and .Values.historyRetention (not (include "hexkeep.hasOwnCompaction" .)) }}
             - --auto-compaction-retention={{ .Values.historyRetention }}
             {{- end }}
             {{- range .Values.extraArgs }}
@@ -187,17 +187,7 @@ spec:
               - serviceAccountToken: { path: token, expirationSeconds: 600 }
               - configMap: { name: kube-root-ca.crt, items: [{ key: ca.crt, path: ca.crt }] }
         {{- end }}
-        {{- range $volume, $secret := $secrets }}
-        - name: {{ $volume }}
-          secret:
-            secretName: {{ quote $secret.name }}
-            # 0440: the files belong to root and to fsGroup.
-            defaultMode: 288
-            items:
-              {{- range $secret.keys }}
-              - { key: {{ . }}, path: {{ . }} }
-              {{- end }}
-        {{- end }}
+        {{- include "hexkeep.secretVolumes" $secrets | trim | nindent 8 }}
         {{- with .Values.backup.existingClaim }}
         - name: backup
           persistentVolumeClaim: { claimName: {{ quote . }} }
