@@ -1,21 +1,24 @@
 // A backup and a standby whose source returns to an earlier copy of its volumes, and one that only seems to.
 
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { remoteSource } from '../../cli/changes/remote-source.js';
 import { RoutingEdit } from '../../proto/gen/routing.js';
 import { KVService } from '../../proto/gen/rpc.js';
+import { memberSource } from '../../src/backup/changes/member-source.js';
 import { BackupRunner } from '../../src/backup/continuous/runner.js';
 import { MemoryStore } from '../../src/backup/repository/memory-store.js';
 import { Repository } from '../../src/backup/repository/repository.js';
 import { openBackup } from '../../src/backup/repository/restore-point.js';
 import { verifyHistory } from '../../src/backup/repository/verify.js';
+import type { NodeConfig } from '../../src/config.js';
+import { errors } from '../../src/errors.js';
 import { PeerMethod } from '../../src/multiraft/group-handle.js';
-import { STANDBYS, StandbyScene } from './standby-scene.js';
+import { AUTO, STANDBYS, StandbyScene } from './standby-scene.js';
 
 const { signal: NEVER } = new AbortController();
 
-async function started() {
-  const scene = new StandbyScene(1);
+async function started(sourceConfig?: Partial<NodeConfig>) {
+  const scene = new StandbyScene(1, AUTO, sourceConfig);
   const { source } = scene;
   await source.startAll();
   const runtime = source.machine('backup').runtime();
@@ -129,4 +132,62 @@ it('takes neither migrated keys nor compacted deletions for another timeline', a
   }
   const [catalog = expect.unreachable(), other] = await repository.catalogs(NEVER);
   expect([other, await verifyHistory(repository, catalog, () => {}, NEVER)]).toEqual([undefined, []]);
+});
+
+/** A source with two partitions, whose sequencer skips revisions whenever its leader changes. */
+async function sequenced() {
+  const all = await started({ partitions: 2 });
+  const { source } = all.scene;
+  const restartSource = async (): Promise<void> => {
+    for (const name of source.names) source.crash(name);
+    await source.startAll();
+  };
+  const statusOfSource = () => all.scene.wait(remoteSource(source.connectionOptions('probe', {})).status(NEVER));
+  /** Resolves to a revision that is far above the last change, once the standby has it. */
+  const skipRevisions = async (): Promise<number> => {
+    await restartSource();
+    const { revision } = await statusOfSource();
+    await all.scene.reaches(revision);
+    return revision;
+  };
+  await all.scene.startAll();
+  return { ...all, restartSource, skipRevisions };
+}
+
+it('does not take a source without a sequencer for one that has gone back', async () => {
+  const { scene, world, write, restartSource, skipRevisions } = await sequenced();
+  await write('a', 'b');
+  const revision = await skipRevisions();
+  scene.crash(...STANDBYS);
+  await restartSource();
+  // The partitions know only the revisions of their own changes.
+  const outages = scene.source.names.map((name) => {
+    const { revisions } = (scene.source.node(name) ?? expect.unreachable()).services;
+    return vi.spyOn(revisions ?? expect.unreachable(), 'current').mockRejectedValue(errors.noLeader());
+  });
+  const { services } = scene.source.node('n1') ?? expect.unreachable();
+  const stream = memberSource(services).follow(revision, NEVER);
+  await expect(scene.wait(stream.next())).rejects.toSatisfy(errors.noLeader.is);
+  await scene.startAll();
+  await world.advance(3_000);
+  for (const outage of outages) outage.mockRestore();
+  await scene.reaches(await write('c'));
+  expect((await scene.status()).problem).toBe('');
+});
+
+it('compares the changes before revisions that the source has skipped', async () => {
+  const { scene, world, write, copyVolumes, restartSource, skipRevisions } = await sequenced();
+  await write('common');
+  await world.advance(2_000);
+  const rollBack = copyVolumes();
+  const abandoned = await write('abandoned');
+  const revision = await skipRevisions();
+  scene.crash(...STANDBYS);
+  await rollBack();
+  await restartSource();
+  expect(await write('live')).toBeGreaterThan(revision);
+  await scene.startAll();
+  await world.advance(5_000);
+  const problem = expect.stringContaining(`other changes at revision ${abandoned}`);
+  expect(await scene.status()).toMatchObject({ revision, problem });
 });

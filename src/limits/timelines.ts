@@ -6,6 +6,8 @@ export const timelineLimits = {
   /** The newest revisions that a consumer compares with its source before it resumes, and the size of their events. */
   trailRevisionsMax: 4_096,
   trailBytesMax: 16 * MiB,
+  /** Steps in which a standby reads them from its history. Passing the revisions that a sequencer skipped takes about 40. */
+  trailStepsMax: 1_000,
   /** Segments of a backup that a new writer reads for that comparison, and how many of them at once. */
   trailSegmentsMax: 128,
   trailSegmentsAtOnce: 8,

@@ -66,9 +66,13 @@ function checkLoaded({ router }: Services): void {
   if (router.system.store.standby.phase === StandbyPhase.loading) throw errors.standbyLoading();
 }
 
+/**
+ * The revision never decreases, because consumers take that for a rollback. It therefore needs the sequencer: without
+ * one, `newest` may not cover the unused revisions that a stream has passed before the members restarted.
+ */
 async function status(services: Services): Promise<SourceStatus> {
-  const { clusterId, router } = services;
-  const { revision } = await newest(services);
+  const { clusterId, router, revisions } = services;
+  const revision = Math.max((await newest(services)).revision, (await revisions?.current()) ?? 0);
   checkLoaded(services);
   return { clusterId, incarnation: router.system.store.memberTable.incarnation, revision };
 }
@@ -190,7 +194,8 @@ class Follower {
       while (!signal.aborted) {
         const round = await this.#retrying(() => this.#readRound());
         if (signal.aborted) return;
-        if (queue === undefined && round.revision < this.#revision) throw errors.futureRevision();
+        const mayBeBehind = queue === undefined && round.revision < this.#revision;
+        if (mayBeBehind && (await status(this.#services)).revision < this.#revision) throw errors.futureRevision();
         queue ??= new EventQueue(
           watch,
           { clock, timers: runtime.timers },

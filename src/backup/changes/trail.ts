@@ -111,22 +111,28 @@ export class Trail {
 }
 
 /**
- * Reads the trail's revisions from the source again, as far as it has not compacted them. Resolves to false if it has
- * none of them. Rejects with DivergenceError if they differ, or if the source has not reached them.
+ * Reads the trail's revisions from the source again, as far as it has not compacted them. Resolves to false if no
+ * change was left to compare. Rejects with DivergenceError if they differ, or if the source has not reached them.
  */
 export async function checkTrail(source: ChangeSource, trail: Trail, signal: AbortSignal): Promise<boolean> {
   // The trail may grow meanwhile.
   const { revision, after: oldest, partialUpTo } = trail;
   const all = [...trail.marks];
-  if ((await source.status(signal)).revision < revision) throw wentBack(revision);
+  const isBehind = async (): Promise<boolean> => (await source.status(signal)).revision < revision;
+  // A release before cluster version 6 may report an older revision while it elects a sequencer. It responds only after
+  // that election, so the second response is exact.
+  if ((await isBehind()) && (await isBehind())) throw wentBack(revision);
   // Every cluster begins at revision 1, without keys.
   if (revision <= 1) return true;
-  for (let count = all.length; count > 0; count = count === 1 ? 0 : Math.ceil(count / 4)) {
-    const marks = all.slice(-count);
-    const after = Math.max(oldest, (marks[0] as Mark).revision - 1);
+  // Revisions without changes are compared too, because a source that has gone back may have used them.
+  const starts = all.length === 0 && oldest < revision ? [oldest + 1] : [];
+  for (let count = all.length; count > 0; count = count === 1 ? 0 : Math.ceil(count / 4))
+    starts.push((all.at(-count) as Mark).revision);
+  for (const first of starts) {
+    const marks = all.filter((mark) => mark.revision >= first);
     try {
-      await compare(source.follow(after, signal), marks, revision, partialUpTo);
-      return true;
+      await compare(source.follow(first - 1, signal), marks, { first, upTo: revision, partialUpTo });
+      return marks.length > 0;
     } catch (error) {
       signal.throwIfAborted();
       if (errors.futureRevision.is(error)) throw wentBack(revision);
@@ -139,17 +145,15 @@ export async function checkTrail(source: ChangeSource, trail: Trail, signal: Abo
 async function compare(
   batches: AsyncIterable<ChangeBatch>,
   own: readonly Mark[],
-  upTo: number,
-  partialUpTo: number,
+  { first, upTo, partialUpTo }: { readonly first: number; readonly upTo: number; readonly partialUpTo: number },
 ): Promise<void> {
-  // The first revision may be the one at which either side has compacted, which removes its deletions.
-  const first = (own[0] as Mark).revision;
   const expected = new Map(own.map((mark) => [mark.revision, mark]));
   const checkSame = (revision: number, found: Mark | undefined, without: string): void => {
     const mark = expected.get(revision);
     expected.delete(revision);
     // Only copies of the same partitions can be compared.
     if (mark === undefined ? revision <= partialUpTo : mark.without !== without) return;
+    // The first revision may be the one at which either side has compacted, which removes its deletions.
     if ((mark?.puts ?? 0) === (found?.puts ?? 0) && (revision === first || mark?.deletions === found?.deletions))
       return;
     throw new DivergenceError(`the source has gone back, and has other changes at revision ${revision}`);
