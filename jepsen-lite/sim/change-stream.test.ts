@@ -216,3 +216,25 @@ it('a base has the users that changed while it waited for its revision', async (
   const [first] = await wait(all(memberSource(services()).base(signal)));
   expect(first?.head).toMatchObject({ revision, users: { users: [{ name: 'alice' }] } });
 });
+
+it('a replay from a base inside a round has the leases of its keys', async () => {
+  Object.assign(limits, { changeBatchBytes: 1 });
+  const { cluster, wait, services, put, signal, follow } = await scene(1, { partitions: 1 });
+  const source = memberSource(services());
+  for (const key of ['skipped', 'in the base']) await put(key);
+  const base = await wait(all(source.base(signal)));
+  await wait(services().lessor.grant(7n, 600));
+  const revision = await put('leased', 7n);
+  await put('later');
+  // One round sends these four revisions, each in its own batch.
+  const seen = follow(source, 1);
+  await cluster.world.advance(500);
+  const blocks = async function* (): AsyncGenerator<SnapshotBlock, void, void> {
+    yield* base;
+  };
+  const batches = async function* (): AsyncGenerator<ChangeBatch> {
+    yield* seen.batches;
+  };
+  const replayed = await all(replay({ blocks, digest: Buffer.of() }, batches, { revision }).blocks());
+  expect(leasesOf(replayed)).toMatchObject([{ ID: 7n }]);
+});
