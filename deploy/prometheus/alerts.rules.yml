@@ -182,6 +182,15 @@ groups:
         annotations:
           summary: History of {{ $labels.job }} was compacted before the backup had copied it.
           runbook: docs/guide/runbooks.md#hexkeepbackupgap
+      # Members find a rollback when they start, so the counter may be 1 at its first scrape.
+      - alert: HexkeepBackupDiverged
+        expr: >-
+          sum by (job, cluster) (increase(hexkeep_backup_divergences_total[1h]) > 0
+            or (hexkeep_backup_divergences_total unless hexkeep_backup_divergences_total offset 1h)) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }} has gone back to an earlier state, and its backup has started a new history."
+          runbook: docs/guide/runbooks.md#hexkeepbackupdiverged
       # Twice the default of --backup-full-interval.
       - alert: HexkeepBackupSnapshotOld
         expr: time() - max by (job, cluster) (hexkeep_backup_last_success_timestamp_seconds{task="full"}) > 43200

@@ -76,6 +76,31 @@ tests:
               summary: History of hexkeep was compacted before the backup had copied it.
               runbook: docs/guide/runbooks.md#hexkeepbackupgap
 
+  - name: the volumes are rolled back, and a writer notices it before or after its first scrape
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_backup_divergences_total{job="running", instance="a"}'
+        values: '0x70 1x160'
+      - series: 'hexkeep_backup_divergences_total{job="restarted", instance="b"}'
+        values: '_x150 1x80'
+    alert_rule_test:
+      - { alertname: HexkeepBackupDiverged, eval_time: 30m, exp_alerts: [] }
+      - alertname: HexkeepBackupDiverged
+        eval_time: 75m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: running }
+            exp_annotations:
+              summary: running has gone back to an earlier state, and its backup has started a new history.
+              runbook: docs/guide/runbooks.md#hexkeepbackupdiverged
+      - alertname: HexkeepBackupDiverged
+        eval_time: 155m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: restarted }
+            exp_annotations:
+              summary: restarted has gone back to an earlier state, and its backup has started a new history.
+              runbook: docs/guide/runbooks.md#hexkeepbackupdiverged
+      - { alertname: HexkeepBackupDiverged, eval_time: 220m, exp_alerts: [] }
+
   - name: the newest full snapshot is 20 minutes short of 12 hours old
     interval: 1m
     input_series:
