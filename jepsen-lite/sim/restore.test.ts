@@ -270,6 +270,8 @@ describe('a cluster restored from a snapshot', () => {
     const [first] = await blocksOf(await (await last.start()).save());
     expect(first?.head?.abandoned).toEqual([{ after: revisionIn(await blocksOf(file)), until: 2_000_000 }]);
     await expect(new Scene(25, 1, 1).restore(file, { continueAt: 5 })).rejects.toThrow('below the restored revision');
+    const withoutSpace = { continueAt: Number.MAX_SAFE_INTEGER };
+    await expect(new Scene(25, 1, 1).restore(file, withoutSpace)).rejects.toThrow('is too large');
   });
 
   it.each([0, 1])('gives its abandoned revisions to a standby and to a backup (partitions: %i)', async (partitions) => {

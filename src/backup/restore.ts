@@ -287,9 +287,10 @@ type LoadOptions = LayoutOptions &
 function endOf(head: SnapshotHead, options: LoadOptions): { end: HistoryEnd; abandoned: AbandonedRange[] } {
   const { bumpRevision, markCompacted, continueAt } = options;
   const revision = continueAt ?? head.revision + bumpRevision;
-  if (!Number.isSafeInteger(revision)) {
+  // Leave at least as many revisions for later writes as are skipped.
+  if (!Number.isSafeInteger(revision + (revision - head.revision))) {
     const flag = continueAt === undefined ? `--bump-revision=${bumpRevision}` : `--continue-at=${continueAt}`;
-    throw new ConfigError(`${flag} is too large: revisions must stay below 2^53`);
+    throw new ConfigError(`${flag} is too large: revisions must stay below 2^53, also after later writes`);
   }
   if (revision < head.revision) {
     throw new ConfigError(`--continue-at=${revision} is below the restored revision, ${head.revision}`);
