@@ -2,7 +2,7 @@
 
 import { buffer } from 'node:stream/consumers';
 import { expect } from 'vitest';
-import type { RestoredKeysInit } from '../../proto/gen/hexkeep.js';
+import { PartitionsService, type RestoredKeysInit } from '../../proto/gen/hexkeep.js';
 import { readPartitionFromBackup } from '../../src/backup/partition-restore.js';
 import { op, when } from '../../src/client/index.js';
 import { LOSABLE, loseEu, placeInEu, recoverEu, startBackup, untilRecovered } from '../../test/harness/lost-region.js';
@@ -133,4 +133,33 @@ test('a partition never serves a part of its restored keys', LOSABLE, async (sce
     await send({ upload: 3, page, kvs: [kvOf(`${page}`)], last: page === 2 }, again.plan);
   await untilRecovered(scene);
   expect(await keysIn(scene)).toEqual(['0', '1', '2']);
+});
+
+test('a restore can be repeated if the leader fails just after the last page', LOSABLE, async (scene) => {
+  const { cluster } = scene;
+  await placeInEu(scene);
+  await loseEu(scene);
+  const { plan, partitions } = await recoverEu(scene, { restores: true });
+  await recoverEu(scene, { restores: true, confirm: plan });
+  const founder = partitions[0]?.founder?.name as string;
+  const leader = founder === 'n1' ? 'n2' : 'n1';
+  await scene.moveSequencer(leader);
+  scene.delay(founder, leader, 100);
+  const keys = { partition: 2, upload: 1, kvs: [kvOf('a')], last: true };
+  const request = { lost: ['n3'], confirm: plan, keys };
+  const client = scene.client('us', [leader]);
+  client.call(PartitionsService.recover, request, 'write').catch(() => {});
+  const replica = scene.services(founder).router.groups[1];
+  await scene.until('the founder has the keys', () => replica?.status().term === scene.store.placement.recovery?.term);
+  client.close();
+  cluster.crash(leader);
+  void cluster.start(leader);
+  await cluster.world.advance(8_000);
+
+  // kvctl reads from the backup what the preview awaits, and sends what the running recovery awaits.
+  for (const confirm of ['', plan])
+    expect((await recoverEu(scene, { restores: true, confirm })).partitions).toMatchObject([{ awaitsKeys: true }]);
+  await recoverEu(scene, { confirm: plan, keys: { ...keys, upload: 2 } });
+  await untilRecovered(scene);
+  expect(await keysIn(scene)).toEqual(['a']);
 });

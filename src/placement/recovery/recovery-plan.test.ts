@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { RecoveryReport } from '../../../proto/gen/placement.js';
+import { RecoveryPhase } from '../../../proto/gen/hexkeep.js';
+import { Recovery, RecoveryReport } from '../../../proto/gen/placement.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
 import { RoutingView } from '../routing/routing-view.js';
 import { planRecovery } from './recovery-plan.js';
@@ -16,7 +17,7 @@ const withRange = (version: number, active: boolean): RoutingTable => ({
 });
 
 /** Plans the recovery of partition 2 from one replica with the table `own`. */
-function recovered(own: RoutingTable, newest: RoutingTable): number[] {
+function recovered(own: RoutingTable, newest: RoutingTable, last?: Recovery): number[] {
   const replica = { partition: 2, configuration: { voters: [1n, 2n, 3n] }, routing: own };
   const report = RecoveryReport.decode(RecoveryReport.encode({ replicas: [replica] }));
   const survivors = [{ memberId: 1n, name: 'n1', isCorrupt: false, isVoting: true, region: undefined, report }];
@@ -24,7 +25,7 @@ function recovered(own: RoutingTable, newest: RoutingTable): number[] {
   const input = {
     survivors,
     existing: [2],
-    last: undefined,
+    last,
     regions: new Map(),
     restores: false,
     routes,
@@ -43,4 +44,12 @@ it('refuses a replica that has missed two changes that may have moved keys', () 
   expect(() => recovered(afterSplit, withRange(7, true))).toThrow('missed a move');
   expect(() => recovered(afterSplit, withRange(6, false))).toThrow('missed a move');
   expect(() => recovered(withRange(5, true), withRange(7, true))).toThrow('missed a move');
+});
+
+it('takes over a partition that was created again, although keys are moving', () => {
+  const moving = { ...afterSplit, pending: true, moving: true, nextSlots: slots };
+  const partitions = [{ partition: 2, founder: { memberId: 1n } }];
+  const last = Recovery.decode(Recovery.encode({ phase: RecoveryPhase.FENCED, partitions }));
+  expect(recovered(moving, moving, last)).toEqual([2]);
+  expect(() => recovered(moving, moving)).toThrow('keys are moving');
 });

@@ -76,10 +76,11 @@ export function planRecovery(input: PlanInput): RecoveredPartition[] {
   const { survivors, existing, last, routes } = input;
   return existing.flatMap((partition): RecoveredPartition[] => {
     const isUnfinished = isRecovering(last, partition);
-    const wasRecreated = isUnfinished && last?.partitions.some((one) => one.partition === partition && one.founder);
-    // P7: a replica that was being created may have only some of its keys.
-    const termMin = wasRecreated ? (last?.term ?? 0) : 0;
-    const replicas = replicasOf(survivors, partition).filter(({ term }) => term >= termMin);
+    const recreated = last?.partitions.find((one) => isUnfinished && one.partition === partition && one.founder);
+    // P7: a replica that was being created may have only some of its keys. Until the last page is logged, the
+    // running recovery awaits them all, and a repeated command must read the backup for it.
+    const termMin = recreated === undefined ? 0 : (last?.term ?? 0);
+    const replicas = replicasOf(survivors, partition).filter(({ term }) => term >= termMin && !recreated?.awaitsKeys);
     const conf = confOf([...replicas].sort((a, b) => b.appliedIndex - a.appliedIndex)[0]);
     const votes = (id: NodeId): boolean => replicas.some(({ memberId }) => memberId === id);
     if (replicas.length > 0 && isQuorum(conf, votes) && !isUnfinished) return [];
@@ -94,7 +95,8 @@ export function planRecovery(input: PlanInput): RecoveredPartition[] {
     };
     const intact = replicas.filter(isIntact);
     if (intact[0] === undefined) return [{ ...plan, ...planCreation(input, partition) }];
-    checkRouting(input, partition, intact[0].routing ?? RoutingTable.empty());
+    // A replica that was created again has been frozen since, so it has no part in a move.
+    if (recreated === undefined) checkRouting(input, partition, intact[0].routing ?? RoutingTable.empty());
     return [{ ...plan, replicas: intact.map(positionOf) }];
   });
 }
