@@ -1,6 +1,7 @@
 // The continuous backup continues without an unreachable partition, and says what it lacks.
 
 import { expect } from 'vitest';
+import { sourceOver } from '../../cli/changes/remote-source.js';
 import { EventType } from '../../proto/gen/kv.js';
 import { memberSource } from '../../src/backup/changes/member-source.js';
 import { readPartitionFromBackup } from '../../src/backup/partition-restore.js';
@@ -111,4 +112,38 @@ test('after a gap, a snapshot without the region does not displace the last one 
   const old = [...catalog.ranges.map(({ full }) => full), ...catalog.markers].map(({ key }) => key);
   expect(expired(after, 1).map(({ key }) => key)).toEqual(expect.arrayContaining(old));
   expect([after.ranges.length, stats.gaps]).toEqual([3, 1]);
+});
+
+test('a writer outside the cluster continues without a region that is cut off', LOSABLE, async (scene) => {
+  const client = await placeInEu(scene);
+  scene.locate('backup', 'us');
+  const source = sourceOver(scene.cluster.connection('backup'), undefined, { skipsUnreachable: true });
+  const { repository, stats } = startBackup(scene, undefined, source);
+  await scene.until('there is a snapshot', () => stats.lastFullMs > 0);
+  const { revision: before } = await scene.wait(client.kv.put(RIDE, 'before'));
+  await scene.until('the backup is current', () => stats.revision >= before);
+  scene.cutOff('eu');
+  await scene.cluster.world.advance(5_000);
+  const { revision: during } = await scene.wait(client.kv.put('boston', 'during'));
+  await scene.until('the backup continues', () => stats.revision >= during);
+  const values = { [RIDE]: 'before', boston: 'during' };
+  expect(await restored(scene, repository)).toMatchObject({ values, missing: [[2, before]] });
+
+  const { lastFullMs } = stats;
+  scene.cluster.network.healAll();
+  await scene.until('there is a new snapshot', () => stats.lastFullMs > lastFullMs);
+  expect(await restored(scene, repository)).toMatchObject({ values, missing: [] });
+  expect((await catalogOf(scene, repository)).gaps).toEqual([]);
+});
+
+test('a snapshot also names a prefix whose keys were moving to the missing partition', LOSABLE, async (scene) => {
+  const client = await placeInEu(scene);
+  await scene.wait(Promise.all(Array.from({ length: 30 }, (_, i) => client.kv.put(`graz/a${10 + i}`, 'x'))));
+  client.placement.set('graz/', { regions: ['eu'] }).catch(() => {});
+  await scene.until('some keys have moved', () => Buffer.from(scene.store.routing.table.moved).includes('graz/a'));
+  await loseEu(scene);
+  const blocks = memberSource(scene.services(), { skipsUnreachable: true }).base(signal);
+  const { value } = await scene.wait(blocks.next());
+  expect(value?.head?.missing.map(({ prefixes }) => prefixes.map(String))).toEqual([[VIENNA, 'graz/']]);
+  await scene.wait(blocks.return());
 });

@@ -8,6 +8,7 @@ import {
   RecoveryPhase,
 } from '../../proto/gen/hexkeep.js';
 import { memberSource } from '../../src/backup/changes/member-source.js';
+import type { ChangeSource } from '../../src/backup/changes/source.js';
 import { BackupRunner } from '../../src/backup/continuous/runner.js';
 import type { BackupStats } from '../../src/backup/continuous/settings.js';
 import { MemoryStore } from '../../src/backup/repository/memory-store.js';
@@ -51,14 +52,14 @@ export async function untilRecovered(scene: RegionsScene): Promise<void> {
   await scene.until('the recovery ends', () => scene.store.placement.recovery?.phase === RecoveryPhase.RECOVERED);
 }
 
-/** Starts a continuous backup through n1, by default into a new target. */
+/** Starts a continuous backup through n1, by default into a new target. `source` replaces n1's. */
 export function startBackup(
   scene: RegionsScene,
   target?: Repository,
+  source: ChangeSource = memberSource(scene.services(), { skipsUnreachable: true }),
 ): { repository: Repository; stats: BackupStats; stop(): void } {
   const runtime = scene.cluster.machine('backup').runtime();
   const repository = target ?? new Repository(new MemoryStore(), { random: runtime.random });
-  const source = memberSource(scene.services(), { skipsUnreachable: true });
   const runner = new BackupRunner({ source, repository, runtime });
   const running = new AbortController();
   void runner.run(running.signal);

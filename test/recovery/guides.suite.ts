@@ -190,6 +190,7 @@ describe('Backup and recovery', () => {
     await members[2]?.stop('SIGKILL');
     await shell.waitFor(at(1, 'kvctl put boston/ride 2'), 'OK');
     await shell.waitFor('kvctl backup list backup', 'INCOMPLETE  lacks changes to partition 2');
+    expect(await shell.run('kvctl backup verify backup', 1)).toContain('lacks changes to partition 2');
     const lacks = 'lacks all keys of partition 2 ("vienna/")';
     expect(await shell.run(`${at(1, 'kvctl snapshot save rest.db --accept-data-loss')} 2>&1`)).toContain(lacks);
     expect(await shell.run('kvctl snapshot restore rest.db --data-dir=rest --drop-placement-rules 2>&1')).toContain(

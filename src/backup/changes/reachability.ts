@@ -5,6 +5,7 @@ import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
+import { placedIn } from '../../placement/regions/placed-prefixes.js';
 import { isUnavailable, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 
@@ -37,10 +38,7 @@ export class Reachability {
     const silent = groups.filter((_, i) => !responds[i]).map(({ id }) => id);
     const { owners, table } = router.routes.view;
     if (owners.every((id) => silent.includes(id))) return [];
-    return silent.map((partition) => {
-      const prefixes = table.placed.filter((one) => one.partition === partition).map(({ prefix }) => prefix);
-      return { partition, after, prefixes };
-    });
+    return silent.map((partition) => ({ partition, after, prefixes: placedIn(table, partition) }));
   }
 
   /** Resolves when one of the partitions responds, `signal` aborts or the member stops. */

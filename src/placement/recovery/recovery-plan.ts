@@ -12,7 +12,7 @@ import { rankOf } from '../../mvcc/tables/routing-record.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import { isQuorum } from '../../raft/quorum.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
-import { changedPrefixes, findPrefix } from '../regions/placed-prefixes.js';
+import { changedPrefixes, placedIn } from '../regions/placed-prefixes.js';
 import { sameRules } from '../routing/routing-rules.js';
 import { RoutingView } from '../routing/routing-view.js';
 
@@ -84,14 +84,12 @@ export function planRecovery(input: PlanInput): RecoveredPartition[] {
     const conf = confOf([...replicas].sort((a, b) => b.appliedIndex - a.appliedIndex)[0]);
     const votes = (id: NodeId): boolean => replicas.some(({ memberId }) => memberId === id);
     if (replicas.length > 0 && isQuorum(conf, votes) && !isUnfinished) return [];
-    const { placed, nextPlaced } = routes.table;
-    const rules = [...placed, ...nextPlaced.filter(({ prefix }) => findPrefix(placed, prefix) === undefined)];
     const plan = {
       ...RecoveredPartition.empty(),
       partition,
       voters: [...new Set([...conf.voters, ...conf.votersOutgoing])],
       slots: slotsOf(routes, partition),
-      prefixes: rules.filter((one) => one.partition === partition).map(({ prefix }) => prefix),
+      prefixes: placedIn(routes.table, partition),
     };
     const intact = replicas.filter(isIntact);
     if (intact[0] === undefined) return [{ ...plan, ...planCreation(input, partition) }];

@@ -1,6 +1,7 @@
 // Lists of the prefixes that have placement rules.
 
 import type { PlacedPrefix } from '../../../proto/gen/hexkeep.js';
+import type { RoutingTable } from '../../../proto/gen/routing.js';
 
 export const findPrefix = (list: readonly PlacedPrefix[], prefix: Uint8Array): PlacedPrefix | undefined =>
   list.find((one) => Buffer.compare(one.prefix, prefix) === 0);
@@ -16,4 +17,13 @@ export function changedPrefixes(a: readonly PlacedPrefix[], b: readonly PlacedPr
   const without = (list: readonly PlacedPrefix[], others: readonly PlacedPrefix[]): PlacedPrefix[] =>
     list.filter(({ prefix, partition }) => findPrefix(others, prefix)?.partition !== partition);
   return [...without(a, b), ...without(b, a)];
+}
+
+/** The placed prefixes that may have keys in a partition, including those whose keys are still moving there. */
+export function placedIn(
+  { placed, nextPlaced }: Pick<RoutingTable, 'placed' | 'nextPlaced'>,
+  partition: number,
+): Uint8Array[] {
+  const added = nextPlaced.filter(({ prefix }) => findPrefix(placed, prefix) === undefined);
+  return [...placed, ...added].filter((one) => one.partition === partition).map(({ prefix }) => prefix);
 }
