@@ -22,7 +22,9 @@ def send(**message):
 def handle(job):
     guard = etcd.transactions.create(job["key"]) == job["token"]
     put = etcd.transactions.put(f"printed/{job['id']}", job["value"]["text"])
-    etcd.transaction(compare=[guard], success=[put], failure=[])
+    succeeded, _ = etcd.transaction(compare=[guard], success=[put], failure=[])
+    if not succeeded:
+        raise RuntimeError("the claim has ended")
 
 
 # Jobs run in the loop that responds to pings, so a job that hangs for longer than --ttl goes to another worker.

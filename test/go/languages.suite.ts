@@ -254,3 +254,14 @@ it('enqueues for a program, and ends at an invalid message or flag', async () =>
     stderr: expect.stringContaining('does not end with'),
   });
 });
+
+it.each([
+  ['leaves', '{"type":"leave"}\n'],
+  ['closes its output', ''],
+])('stores the job of a program that %s without waiting for the result', async (name, last) => {
+  const args = [`--endpoints=${endpoint}`, 'agent', 'work', name, '--concurrency=0'];
+  const result = await run('kvctl', args, { stdin: `{"type":"enqueue","request":1,"value":7}\n${last}` });
+  expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('"request":1,"value":') });
+  await using session = await client.lease.session();
+  expect(await client.queue.open(name).tryClaim(session)).toMatchObject({ value: 7 });
+});

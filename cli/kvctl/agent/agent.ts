@@ -51,7 +51,7 @@ export class Agent {
       throw new ExitError(Exit.error, await context.reason(error));
     } finally {
       program.end();
-      await agent.#closing;
+      await Promise.all([agent.#closing, program.responded()]);
     }
     if (program.problem !== undefined) throw new ExitError(Exit.invalidInput, fromUtf8(program.problem));
   }

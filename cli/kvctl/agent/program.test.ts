@@ -79,6 +79,19 @@ it('responds to a request with its value or its error', async () => {
   ]);
 });
 
+it('finishes the requests of a program that has closed its output, even without a last newline', async () => {
+  program.onRequest('slow', () => new Promise((resolve) => setTimeout(resolve, 50, 'stored')));
+  input.end('{"type":"slow","request":1}');
+  await vi.advanceTimersByTimeAsync(0);
+  const responded = vi.fn();
+  void program.responded().then(responded);
+  await vi.advanceTimersByTimeAsync(49);
+  expect([program.ended.aborted, responded.mock.calls.length]).toEqual([true, 0]);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(responded).toHaveBeenCalled();
+  expect(sent.slice(1)).toEqual([{ type: 'result', request: 1, value: 'stored' }]);
+});
+
 it.each([
   ['pong', 'is not valid JSON'],
   ['null', 'its type must be one of pong, done'],

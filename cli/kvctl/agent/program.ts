@@ -37,7 +37,8 @@ export class Program {
   readonly #waiting: (() => void)[] = [];
   #responsive = new AbortController();
   #timer: { cancel(): void } | undefined;
-  #requests = 0;
+  /** The requests in flight. Each resolves when its result has been sent. */
+  readonly #requests = new Set<Promise<void>>();
   /** What was wrong with the message that ended the conversation. */
   problem: string | undefined;
 
@@ -66,17 +67,27 @@ export class Program {
 
   /** Handles a type of request. The response is a "result" with the request's `request` field, and a value or an error. */
   onRequest(type: string, handle: (message: Message) => Promise<unknown>): void {
-    this.on(type, async (message) => {
-      const { request } = message;
+    const outcomeOf = async (message: Message): Promise<Message> => {
       try {
-        if (++this.#requests > REQUESTS_IN_FLIGHT_MAX) throw new Error('too many requests are in flight');
-        this.send({ type: 'result', request, value: await handle(message) });
+        if (this.#requests.size >= REQUESTS_IN_FLIGHT_MAX) throw new Error('too many requests are in flight');
+        return { value: await handle(message) };
       } catch (error) {
-        this.send({ type: 'result', request, error: messageOf(error) });
-      } finally {
-        this.#requests--;
+        return { error: messageOf(error) };
       }
+    };
+    this.on(type, (message) => {
+      const responded: Promise<void> = outcomeOf(message).then((outcome) => {
+        this.#requests.delete(responded);
+        // A program that has closed its output may still be reading.
+        this.#write({ type: 'result', request: message['request'], ...outcome });
+      });
+      this.#requests.add(responded);
     });
+  }
+
+  /** Resolves when the requests that have been received so far have their results. */
+  async responded(): Promise<void> {
+    await Promise.all(this.#requests);
   }
 
   /** Starts reading and pinging. */
@@ -89,7 +100,11 @@ export class Program {
       for (const line of lines) this.#receive(line);
       if (rest.length > LINE_CHARS_MAX) this.end(`a line is longer than ${LINE_CHARS_MAX} characters`);
     });
-    input.once('end', () => this.end()).on('error', () => this.end());
+    input.once('end', () => {
+      this.#receive(rest);
+      this.end();
+    });
+    input.on('error', () => this.end());
     this.#output.on('error', () => this.end());
     this.#ping();
   }
@@ -108,7 +123,11 @@ export class Program {
   }
 
   send(message: Message): void {
-    if (!this.ended.aborted) this.#output.write(`${JSON.stringify(message)}\n`);
+    if (!this.ended.aborted) this.#write(message);
+  }
+
+  #write(message: Message): void {
+    this.#output.write(`${JSON.stringify(message)}\n`);
   }
 
   #ping(): void {
