@@ -20,7 +20,7 @@ export const REGION_COMMANDS: readonly CommandSpec[] = [
       'each region, or several for availability.',
     ].join('\n'),
     examples: ['kvctl region link eu.json --user=link'],
-    flags: [new Flag('interval', 'duration', '1s', 'pause between two copies of a counter, and before a retry')],
+    flags: [new Flag('interval', 'duration', '1s', 'pause after each copy, and before a retry')],
     load: async () => (await import('./commands/region.js')).link,
   },
 ];

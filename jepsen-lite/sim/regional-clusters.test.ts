@@ -1,7 +1,15 @@
 // One cluster per region, simulated: eu is n1 to n3 with its standby s1 to s3, and us is u1.
 
 import { expect, it } from 'vitest';
-import { Code, type OwnedResource, op, RegionalClient, textOf, when } from '../../src/client/index.js';
+import {
+  Code,
+  type OwnedResource,
+  op,
+  RegionalClient,
+  type RegionOptions,
+  textOf,
+  when,
+} from '../../src/client/index.js';
 import { startNode } from '../../src/node/node.js';
 import { createNodeConfig } from '../../src/node/node-config.js';
 import { peerUrlOf } from './cluster.js';
@@ -31,7 +39,7 @@ class Scene extends StandbyScene {
   }
 
   /** A client on the machine `in-REGION`. */
-  clientIn(local: string): RegionalClient {
+  clientIn(local: string, eu: Partial<RegionOptions> = {}): RegionalClient {
     const options = this.source.connectionOptions(`in-${local}`, {
       retryWrites: true,
       callTimeoutMs: 10_000,
@@ -40,7 +48,7 @@ class Scene extends StandbyScene {
     const client = new RegionalClient({
       local,
       regions: {
-        eu: { ...options, prefixes: ['vienna/'], standby: STANDBYS.map((name) => `${name}:2379`) },
+        eu: { ...options, prefixes: ['vienna/'], standby: STANDBYS.map((name) => `${name}:2379`), ...eu },
         us: { ...options, endpoints: ['u1:2379'], prefixes: ['boston/'] },
       },
       mirrored: { 'config/': 'eu' },
@@ -98,6 +106,10 @@ test('requests go to the region of their keys, and never to two', async (scene, 
   await refusal(eu.kv.txn().if(lock.guard()).do(op.put('boston/a', '')).commit()).toThrow('spans the clusters of two');
   await refusal(eu.local.kv.put('boston/a', '')).toThrow('cannot go to region eu: "boston/" is in us');
   await refusal(us.local.kv.put('config/fare', '')).toThrow('"config/" is read-only outside eu');
+  expect(() => eu.local.watch.prefix('boston/')).toThrow('cannot go to region eu: "boston/" is in us');
+  expect(() => eu.local.watch.prefix('')).toThrow('spans the clusters of two');
+  expect(() => eu.local.namespace('bos').namespace('ton/').watch.key('a')).toThrow('"boston/" is in us');
+  us.local.namespace('config/').watch.key('fare').close();
   await refusal(us.kv.get('paris/a')).toMatchObject({ code: Code.invalidArgument });
 });
 
@@ -172,4 +184,31 @@ test('a region fails over to its standby, and no token goes back', async (scene,
   inEu.add(2);
   await scene.becomes(configOf(us), ['config/fare=10']);
   await scene.becomes(() => Promise.all([inEu.flush(), inUs.flush()]), [2, 2]);
+});
+
+test('a mirror keeps its copy from an empty cluster, and two links with different sources write slowly', async (scene, eu, us) => {
+  for (const fare of ['8', '9', '10']) await scene.wait(eu.kv.put('config/fare', fare));
+  const link = us.link();
+  await scene.becomes(configOf(us), ['config/fare=10']);
+  link.close();
+
+  // Without the flag, s1 to s3 are a new cluster.
+  scene.hasFlag = false;
+  await scene.startAll();
+  const errors: unknown[] = [];
+  const misled = scene.clientIn('us', { endpoints: STANDBYS.map((name) => `${name}:2379`) });
+  misled.link({ onError: (error) => errors.push(error) });
+  await scene.source.world.advance(3_000);
+  expect(await scene.wait(configOf(us)())).toEqual(['config/fare=10']);
+  expect(String(errors[0])).toContain('the home region has no keys under "config/"');
+
+  await scene.wait(scene.reader.kv.put('config/fare', '1'));
+  await scene.becomes(configOf(us), ['config/fare=1']);
+  us.link();
+  await scene.source.world.advance(5_000);
+  expect((await scene.wait(us.kv.get('config/fare')))?.version).toBeLessThanOrEqual(14);
+
+  misled.close();
+  await scene.wait(eu.kv.delete('config/fare'));
+  await scene.becomes(configOf(us), []);
 });

@@ -144,12 +144,14 @@ function translations(prefix: Prefix): ReadonlyMap<string, Translation> {
 export class NamespacedConnection implements Connection {
   readonly namespace: NonNullable<Connection['namespace']>;
   readonly #base: Connection;
+  readonly #prefix: Prefix;
   readonly #translations: ReadonlyMap<string, Translation>;
 
   /** Throws TypeError for an empty prefix. */
   constructor(base: Connection, prefix: Bytes) {
     this.#base = base;
-    this.#translations = translations(new Prefix(prefix));
+    this.#prefix = new Prefix(prefix);
+    this.#translations = translations(this.#prefix);
     const outer = base.namespace ?? { root: base, prefix: Buffer.of() };
     this.namespace = { root: outer.root, prefix: Buffer.concat([outer.prefix, toBytes(prefix)]) };
   }
@@ -164,6 +166,11 @@ export class NamespacedConnection implements Connection {
 
   get incarnation(): Connection['incarnation'] {
     return this.#base.incarnation;
+  }
+
+  /** @internal */
+  checkWatch(range: RangeInit): void {
+    this.#base.checkWatch?.(this.#prefix.range(range));
   }
 
   async unary<Req, ReqInit, Res, ResInit>(

@@ -1,4 +1,4 @@
-// The errors of a client of several regional clusters (docs/guide/regions.md). Only `failedOver` follows a sent request.
+// The errors of a client of several regional clusters (docs/guide/regions.md).
 
 import { Code, RpcError } from './rpc-error.js';
 
@@ -17,6 +17,11 @@ export const regionalErrors = {
     new RpcError(Code.failedPrecondition, `the request cannot go to region ${region}: ${reason}`),
   withoutKeys: (): RpcError =>
     new RpcError(Code.invalidArgument, 'the request has no key that selects a region: send it through one region'),
+  emptySource: (prefix: string, revision: number, copiedRevision: number): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `the home region has no keys under ${JSON.stringify(prefix)}, and went back from revision ${copiedRevision} to ${revision}; the copy is kept until the region is restored or has such a key`,
+    ),
   failedOver: (region: string): RpcError =>
     new RpcError(Code.unavailable, `region ${region} has failed over to its standby cluster`),
 } as const;

@@ -2,7 +2,7 @@
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { ServerService, SessionsService } from '../../../proto/gen/hexkeep.js';
-import { LeaseService, WatchService } from '../../../proto/gen/rpc.js';
+import { LeaseService, type WatchCreateRequestInit, WatchService } from '../../../proto/gen/rpc.js';
 import {
   IDEMPOTENCY_CAPABILITY,
   MAX_STALENESS_MS,
@@ -84,6 +84,8 @@ export interface Connection {
   readonly incarnation?: Incarnation | undefined;
   /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
   readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
+  /** Throws RpcError if this connection must not watch these keys. @internal */
+  checkWatch?(range: Pick<WatchCreateRequestInit, 'key' | 'rangeEnd'>): void;
   /**
    * Sends a unary request. Rejects with the server's RpcError, or with DEADLINE_EXCEEDED, CANCELLED or UNAVAILABLE;
    * `retryable` then means that the request had no effect. `onUncertain` is called for each failed attempt that may

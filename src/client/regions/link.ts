@@ -17,7 +17,7 @@ export interface LinkedKeys {
 }
 
 export interface LinkOptions {
-  /** The pause between two copies of a counter, and before a retry. Default: 1,000. */
+  /** The pause after each copy, and before a retry. Default: 1,000. */
   readonly syncMs?: number;
   /** Called with each failure. The link retries. Default: a process warning, except for outages. */
   readonly onError?: (error: unknown, keys: LinkedKeys) => void;
@@ -44,7 +44,10 @@ export class RegionLink implements Disposable {
     for (const [name, region] of Object.entries(layout.mirrored ?? {})) {
       if (region === layout.local) continue;
       const mirror = new Mirror(connectionOf(region), local, name);
-      void this.#repeat({ region, name }, (onSynced) => mirror.round(signal, onSynced));
+      void this.#repeat({ region, name }, async (onSynced) => {
+        // Two links whose sources differ, as during a failover, would otherwise undo each other's writes at full speed.
+        if (await mirror.round(signal, onSynced)) await this.#pause();
+      });
     }
     for (const region of Object.keys(layout.regions).filter((one) => one !== layout.local)) {
       const [from, to] = [new Kv(connectionOf(region)), new Kv(local)];
@@ -67,7 +70,7 @@ export class RegionLink implements Disposable {
     const subject = `the link of ${JSON.stringify(keys.name)} from ${keys.region}`;
     const report = reporterOf(subject, onError && ((error) => onError(error, keys)));
     let isSynced = false;
-    while (!this.#closing.signal.aborted) {
+    while (!this.#closing.signal.aborted && !this.#local.closed) {
       try {
         await round(() => {
           if (!isSynced) callSafely(`onSynced of ${subject}`, () => onSynced?.(keys));

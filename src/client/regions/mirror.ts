@@ -3,7 +3,8 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../proto/gen/rpc.js';
-import { nameOf } from '../bytes.js';
+import { regionalErrors } from '../../errors/regional-client.js';
+import { nameOf, textOf } from '../bytes.js';
 import type { Connection } from '../connection/connection.js';
 import { pause, whenAborted } from '../connection/timing.js';
 import { Kv } from '../kv.js';
@@ -55,12 +56,13 @@ export class Mirror {
   }
 
   /**
-   * Updates the copy, calls `onEqual`, and waits until either side changes.
+   * Updates the copy and calls `onEqual`. If nothing differed, it waits until either side changes. Returns whether
+   * something differed.
    *
    * Invariant: the copy never goes back, however many links run. Each reads the marker before the source, and writes only
    * while the marker is unchanged, so what it writes is newer than what the previous writer had read.
    */
-  async round(closed: AbortSignal, onEqual: () => void): Promise<void> {
+  async round(closed: AbortSignal, onEqual: () => void): Promise<boolean> {
     const ended = new AbortController();
     const { signal } = ended;
     const stopListening = whenAborted(closed, () => ended.abort());
@@ -68,20 +70,28 @@ export class Mirror {
     const kv = new Kv(this.#destination);
     const marker = `${LINK_PREFIX}mirrored/${this.#prefix}`;
     try {
-      let markerRevision = (await kv.get(marker, { signal }))?.modRevision ?? 0;
+      const marked = await kv.get(marker, { signal });
+      let markerRevision = marked?.modRevision ?? 0;
       const copy = await snapshot(this.#destination);
       const original = await snapshot(this.#source);
-      for (const changes of changesBetween(copy.kvs, original.kvs)) {
+      const batches = changesBetween(copy.kvs, original.kvs);
+      // A deletion would have raised the source's revision. This is a new cluster, for example one that awaits its restore.
+      const copiedRevision = marked === undefined ? 0 : Number(textOf(marked.value));
+      if (batches.length > 0 && original.kvs.length === 0 && original.revision < copiedRevision)
+        throw regionalErrors.emptySource(this.#prefix, original.revision, copiedRevision);
+      for (const changes of batches) {
         const txn = kv.txn().if(when.modRevision(marker, '=', markerRevision));
         const { succeeded, header } = await txn
           .do(...changes, op.put(marker, String(original.revision)))
           .commit({ signal });
-        if (!succeeded) return;
+        if (!succeeded) return true;
         markerRevision = header?.revision ?? 0;
       }
       onEqual();
+      if (batches.length > 0) return true;
       const timeout = pause(this.#source.environment, COMPARE_MS_MAX, signal);
       await Promise.race([firstEvent(original.watch), firstEvent(copy.watch), timeout]);
+      return false;
     } finally {
       stopListening();
       ended.abort();

@@ -35,6 +35,10 @@ class KeyedConnection implements Connection {
     return this.#base.incarnation;
   }
 
+  checkWatch(range: Access): void {
+    this.#choose([range]);
+  }
+
   async unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,
@@ -54,7 +58,7 @@ class KeyedConnection implements Connection {
   }
 }
 
-/** Returns a connection that refuses the unary requests which `region` cannot serve. */
+/** Returns a connection that refuses the unary requests and the watches which `region` cannot serve. */
 export const confined = (base: Connection, region: string, map: KeyMap): Connection =>
   new KeyedConnection(base, (accesses) => {
     map.check(region, accesses);

@@ -97,6 +97,7 @@ export class Watches {
   #add(range: WatchCreateRequestInit, options: WatchOptions): Watcher {
     checkOptions(options, watchOptions);
     if (this.#closed) throw clientErrors.closed();
+    this.#connection.checkWatch?.(range);
     const filters: FilterType[] = [];
     if (options.ignorePuts === true) filters.push(FilterType.NOPUT);
     if (options.ignoreDeletes === true) filters.push(FilterType.NODELETE);

@@ -1,0 +1,103 @@
+// What a client, a namespace and a region have in common: keys, watches and recipes.
+
+import { checkOptions, refuseOptions, signal } from './arguments.js';
+import type { Bytes } from './bytes.js';
+import type { Connection } from './connection/connection.js';
+import { Kv } from './kv.js';
+import { Candidates } from './locks/candidates.js';
+import { Elections } from './locks/election.js';
+import { Locks, Semaphores } from './locks/lock.js';
+import { NamespacedConnection } from './namespace.js';
+import { Counters } from './recipes/counters/counters.js';
+import { Outboxes } from './recipes/outbox/outbox.js';
+import { Ownership } from './recipes/ownership/ownership.js';
+import { Queues } from './recipes/queue/queue.js';
+import { Registry } from './recipes/registry/registry.js';
+import { Sagas } from './recipes/saga/saga.js';
+import { atomically, type StmAttempt, type StmOptions } from './stm.js';
+import { type CacheOptions, cacheOptions, type Followed, NearCache, snapshotThenWatch } from './watch/near-cache.js';
+import { Watches } from './watch/watch.js';
+
+/** The operations on keys, either in the whole keyspace or in a namespace. */
+export class Keys {
+  readonly kv: Kv;
+  readonly watch: Watches;
+  readonly lock: Locks;
+  readonly semaphore: Semaphores;
+  readonly election: Elections;
+  readonly counter: Counters;
+  readonly registry: Registry;
+  readonly queue: Queues;
+  readonly outbox: Outboxes;
+  readonly saga: Sagas;
+  readonly ownership: Ownership;
+  readonly #connection: Connection;
+  readonly #children = new Set<{ close(): void }>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    this.kv = new Kv(connection);
+    this.watch = new Watches(connection);
+    const candidates = new Candidates(connection, this.watch);
+    this.lock = new Locks(candidates);
+    this.semaphore = new Semaphores(candidates);
+    this.election = new Elections(connection, candidates, this.watch);
+    this.counter = new Counters(connection);
+    this.registry = new Registry(connection, this.kv, this.watch, (prefix, options) => this.cache(prefix, options));
+    this.#children.add(this.counter).add(this.registry);
+    this.queue = new Queues(connection, this.watch);
+    this.outbox = new Outboxes(connection, this.watch, this.lock);
+    this.saga = new Sagas(connection, this.watch);
+    this.ownership = new Ownership(connection, this.kv, this.watch);
+    this.#children.add(this.ownership);
+  }
+
+  /**
+   * Returns a view of the keys that start with `prefix`. The prefix is added to keys in requests and removed from keys
+   * in responses. Sessions and leases are shared with the client. Throws TypeError for an empty prefix.
+   */
+  namespace(prefix: Bytes): Keys {
+    const keys = new Keys(new NamespacedConnection(this.#connection, prefix));
+    this.#children.add(keys);
+    return keys;
+  }
+
+  /**
+   * Runs `action`, which reads and writes through the given attempt, and commits its writes atomically. If a key that
+   * it read has changed by then, `action` runs again, so it must have no other side effects. Rejects with the error
+   * that `action` throws, with ABORTED after too many conflicts, with FAILED_PRECONDITION if `options.guard` does not
+   * hold, or with the error of a failed request.
+   */
+  atomically<T>(action: (attempt: StmAttempt) => Promise<T> | T, options?: StmOptions): Promise<T> {
+    return atomically(this.#connection, this.kv, action, options);
+  }
+
+  /**
+   * Reads all keys that start with `prefix`, and starts a watch at the next revision, so no change is missed or
+   * repeated.
+   */
+  async snapshotThenWatch(prefix: Bytes, options: { readonly signal?: AbortSignal } = {}): Promise<Followed> {
+    checkOptions(options, { signal });
+    return snapshotThenWatch(this.kv, this.watch, prefix, options.signal);
+  }
+
+  /**
+   * Loads all keys that start with `prefix` into memory and keeps them up to date. Resolves once they are loaded.
+   * `timeoutMs` limits the initial read, and `signal` closes the cache.
+   */
+  async cache(prefix: Bytes, options: CacheOptions = {}): Promise<NearCache> {
+    checkOptions(options, cacheOptions);
+    const cache = await NearCache.open(this.#connection, this.kv, this.watch, prefix, options);
+    this.#children.add(cache);
+    cache.signal.addEventListener('abort', () => this.#children.delete(cache), { once: true });
+    return cache;
+  }
+
+  /** Closes all watches, caches and namespaces, and stops the workers of ownership groups. */
+  close(): void {
+    for (const child of this.#children) child.close();
+    this.watch.close();
+  }
+}
+
+refuseOptions(Keys.prototype, ['namespace']);
