@@ -128,7 +128,7 @@ export const restore: Run = async (context, args) => {
   const revision = reached.revision + flags.bumpRevision;
   if (isJson) return write(`${JSON.stringify({ ...reached, revision, continuesAt, keys, leases, clusterId })}\n`);
   writeError(`it has every change that the backup had copied by ${reached.time}, up to revision ${reached.revision}\n`);
-  if (continuesAt > revision) {
+  if (continuesAt > revision + 1) {
     writeError(`revisions ${revision + 1} to ${continuesAt - 1} count as compacted (--continue-at=${continuesAt})\n`);
   }
 };
