@@ -36,3 +36,34 @@ it('finds a change at a revision that the trail has as unused', async () => {
   await expect(check([], [50])).rejects.toThrow('other changes at revision 50');
   await expect(check([20], [20, 50])).rejects.toThrow('other changes at revision 50');
 });
+
+/** Compares two copies of one revision, given as the keys that it puts. The side `partial` lacks a partition. */
+function checkPartial(partial: 'own' | 'source', own: string[], atSource: string[]): Promise<boolean> {
+  const batchOf = (side: typeof partial, keys: string[]): ChangeBatch => {
+    const events = keys.map((key) => ({ kv: { key: Buffer.from(key), modRevision: 20 } }));
+    const missing = side === partial ? [{ partition: 2, after: 10 }] : [];
+    return ChangeBatch.decode(ChangeBatch.encode({ revision: END, events, missing }));
+  };
+  const trail = new Trail(10);
+  trail.add(batchOf('own', own));
+  const source: ChangeSource = {
+    status: async () => ({ clusterId: 1n, revision: END }),
+    base: () => expect.unreachable(),
+    async *follow() {
+      yield batchOf('source', atSource);
+    },
+    close: async () => {},
+  };
+  return checkTrail(source, trail, signal);
+}
+
+it('finds another timeline although one side lacks a partition', async () => {
+  await expect(checkPartial('source', ['a'], ['b'])).rejects.toThrow('other changes at revision 20');
+  await expect(checkPartial('own', ['a'], ['b'])).rejects.toThrow('other changes at revision 20');
+  await expect(checkPartial('own', ['a'], [])).rejects.toThrow('other changes at revision 20');
+});
+
+it('accepts a revision that lacks the keys of a missing partition', async () => {
+  for (const some of [[], ['a'], ['a', 'b']]) expect(await checkPartial('source', ['a', 'b'], some)).toBe(true);
+  for (const some of [['a'], ['a', 'b']]) expect(await checkPartial('own', some, ['a', 'b'])).toBe(true);
+});

@@ -22,6 +22,7 @@ export const wentBack = (revision: number): DivergenceError =>
 interface Mark {
   readonly revision: number;
   puts: number;
+  putCount: number;
   deletions: number;
   bytes: number;
   /** The partitions that were left out when the revision was copied. */
@@ -37,12 +38,22 @@ type Changes = Pick<ChangeBatch, 'revision'> & {
 export const checksumOfPut = ({ key, value, createRevision, modRevision, version }: KeyValue): number =>
   crc32(value, crc32(key, crc32(`${key.length} ${createRevision} ${modRevision} ${version}`)));
 
-const emptyMark = (revision: number, without = ''): Mark => ({ revision, puts: 0, deletions: 0, bytes: 0, without });
+const emptyMark = (revision: number, without = ''): Mark => ({
+  revision,
+  puts: 0,
+  putCount: 0,
+  deletions: 0,
+  bytes: 0,
+  without,
+});
 const bytesOf = ({ key, value }: KeyValue): number => key.length + value.length;
 
 function addTo(mark: Mark, type: SnapshotChange['type'], kv: KeyValue): void {
   if (type === EventType.DELETE) mark.deletions = (mark.deletions + crc32(kv.key, 1)) >>> 0;
-  else mark.puts = (mark.puts + checksumOfPut(kv)) >>> 0;
+  else {
+    mark.puts = (mark.puts + checksumOfPut(kv)) >>> 0;
+    mark.putCount++;
+  }
   mark.bytes += bytesOf(kv);
 }
 
@@ -142,37 +153,46 @@ export async function checkTrail(source: ChangeSource, trail: Trail, signal: Abo
   return false;
 }
 
+/**
+ * For copies of different partitions. A partial copy has a subset of the puts of a complete one, so it must have fewer
+ * or the same. Two partial copies cannot be compared.
+ */
+function mayAgree(a: Mark, b: Mark): boolean {
+  const [complete, partial] = a.without === '' ? [a, b] : [b, a];
+  return complete.without !== '' || partial.putCount < complete.putCount || partial.puts === complete.puts;
+}
+
 async function compare(
   batches: AsyncIterable<ChangeBatch>,
   own: readonly Mark[],
   { first, upTo, partialUpTo }: { readonly first: number; readonly upTo: number; readonly partialUpTo: number },
 ): Promise<void> {
   const expected = new Map(own.map((mark) => [mark.revision, mark]));
-  const checkSame = (revision: number, found: Mark | undefined, without: string): void => {
-    const mark = expected.get(revision);
+  const checkSame = (found: Mark): void => {
+    const { revision } = found;
+    if (!expected.has(revision) && revision <= partialUpTo) return;
+    const mark = expected.get(revision) ?? emptyMark(revision, found.without);
     expected.delete(revision);
-    // Only copies of the same partitions can be compared.
-    if (mark === undefined ? revision <= partialUpTo : mark.without !== without) return;
     // The first revision may be the one at which either side has compacted, which removes its deletions.
-    if ((mark?.puts ?? 0) === (found?.puts ?? 0) && (revision === first || mark?.deletions === found?.deletions))
-      return;
+    const isSame = mark.puts === found.puts && (revision === first || mark.deletions === found.deletions);
+    if (mark.without === found.without ? isSame : mayAgree(mark, found)) return;
     throw new DivergenceError(`the source has gone back, and has other changes at revision ${revision}`);
   };
   for await (const batch of batches) {
+    const without = partitionsIn(batch.missing);
     const found = new Map<number, Mark>();
     for (const { type, kv } of batch.events) {
       if (kv === undefined || kv.modRevision > upTo) continue;
       addTo(
-        getOrAdd(found, kv.modRevision, () => emptyMark(kv.modRevision)),
+        getOrAdd(found, kv.modRevision, () => emptyMark(kv.modRevision, without)),
         type,
         kv,
       );
     }
-    const without = partitionsIn(batch.missing);
-    for (const [revision, mark] of found) checkSame(revision, mark, without);
+    for (const mark of found.values()) checkSame(mark);
     for (const revision of expected.keys()) {
       if (revision > batch.revision) break;
-      checkSame(revision, undefined, without);
+      checkSame(emptyMark(revision, without));
     }
     if (batch.revision >= upTo) return;
   }
