@@ -32,6 +32,20 @@ describe('failing handlers', () => {
     await owns(workers, [4, 0], 45_000);
   });
 
+  it('do not leave a worker on trial when it has kept a resource that works', async () => {
+    const { world, group, wait, join, owns } = await start(2);
+    const run = ({ id }: OwnedResource) => id !== 'late' && sleep(world, 12_000).then(fail);
+    const a = await join('a', run, { handoverTimeoutMs: 100 });
+    // The third failures come after 36 s, and the trial 10 s later, before this handler has run for twice 12 s.
+    await world.advance(33_000);
+    await wait(group.add(['late']));
+    await world.advance(4_000);
+    const b = await join('b');
+    await owns([a, b], [1, 2], 2_000);
+    await world.advance(25_000);
+    expect((await wait(group.status())).workers).toMatchObject([{ state: 'active' }, { state: 'active' }]);
+  });
+
   it('of one resource move it less and less often, and disturb no other', async () => {
     const { world, group, wait, join, acquired } = await start(0);
     const movedTo: string[] = [];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Balancer, type Move } from './balancer.js';
+import { NO_POLICY, Balancer, type Move } from './balancer.js';
 import type { Traits } from './records.js';
 
 /** A balancer whose moves are stored at once. */
@@ -175,6 +175,20 @@ it('takes the excess from a worker above its cap, even if no other has room', ()
   expect([group.ownedBy('w0').length, group.ownedBy('w1').length]).toEqual([1, 5]);
 });
 
+it('looks at a bounded number of unassigned resources for each batch, and still finds a surplus assignment', () => {
+  const balancer = new Balancer();
+  balancer.setWorker('w', { weight: 1, zone: '' });
+  for (let i = 0; i < 10_000; i++) balancer.setResource(`r${i}`, { weight: 1, zone: '' });
+  balancer.setAssigned('w', 'removed', true);
+  let looks = 0;
+  const homesOf = (): string[] => {
+    looks++;
+    return [];
+  };
+  const moves = balancer.plan(120, { ...NO_POLICY, homesOf });
+  expect([moves.length, moves[0], looks]).toEqual([120, { resource: 'removed', from: 'w' }, 2_000]);
+});
+
 describe('with measured loads', () => {
   /** Each list has the weights of one worker's resources. Returns the workers' loads at rest, and the number of moves. */
   function rest(...lists: number[][]): [loads: number[], moves: number] {
@@ -189,7 +203,7 @@ describe('with measured loads', () => {
       }
     }
     const pinned = new Set<string>();
-    const policy = { isMeasured: true, failed: new Map(), homesOf: () => [], isPinned: (id: string) => pinned.has(id) };
+    const policy = { ...NO_POLICY, isMeasured: true, isPinned: (id: string) => pinned.has(id) };
     let count = 0;
     // The second round shows that nothing moves back when the pins have ended.
     for (let round = 0; round < 2; round++, pinned.clear()) {
@@ -214,6 +228,19 @@ describe('with measured loads', () => {
 
   it('a hot resource stays, and its neighbours leave', () => {
     expect(rest([5_000, ...light(10)], light(5), light(5))).toEqual([[5_000, 100, 100], 10]);
+  });
+
+  it('a heavy resource does not leave its zone and return whenever its pin ends', () => {
+    const balancer = new Balancer();
+    const add = (worker: string, id: string, weight: number, zone: string): void => {
+      balancer.setResource(id, { weight, zone });
+      balancer.setAssigned(worker, id, true);
+    };
+    for (const zone of ['a', 'b']) balancer.setWorker(zone, { weight: 1, zone });
+    for (let i = 0; i < 15; i++) add('a', `light-${i}`, 100, '');
+    add('b', 'hot', 2_900, 'b');
+    add('b', 'heavy', 1_000, 'b');
+    expect(balancer.plan(120, { ...NO_POLICY, isMeasured: true })).toEqual([]);
   });
 
   it('a worker makes room for one of two heavy resources', () => {

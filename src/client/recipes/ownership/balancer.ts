@@ -53,13 +53,15 @@ export interface Policy {
   readonly isMeasured: boolean;
   /** The resources that must leave their workers, each with the workers that must not get it. */
   readonly failed: ReadonlyMap<string, ReadonlySet<string>>;
+  /** Whether any resource prefers a worker. */
+  readonly hasHomes: boolean;
   /** For a resource without a worker: the workers that it prefers, or `wait` to leave it unassigned. */
   homesOf(resource: string): readonly string[] | 'wait';
   /** Whether a resource is exempt from moves that even out the load. */
   isPinned(resource: string): boolean;
 }
 
-const NO_POLICY: Policy = { isMeasured: false, failed: new Map(), homesOf: () => [], isPinned: () => false };
+export const NO_POLICY: Policy = { isMeasured: false, failed: new Map(), hasHomes: false, homesOf: () => [], isPinned: () => false };
 
 interface Resource extends Traits {
   readonly id: string;
@@ -96,8 +98,10 @@ export class Balancer {
   readonly #resources = new Map<string, Resource>();
   /** The workers that each ID is assigned to. No list is empty. */
   readonly #assignees = new Map<string, readonly Worker[]>();
-  /** Invariant: the resources without exactly one assignee, and the assigned IDs that are not resources. */
-  readonly #unsettled = new Set<string>();
+  /** Invariant: the resources without an assignee. */
+  readonly #unassigned = new Set<string>();
+  /** Invariant: the resources with several assignees, and the assigned IDs that are not resources. */
+  readonly #surplus = new Set<string>();
   #workerWeight = 0;
   #resourceWeight = 0;
 
@@ -165,8 +169,11 @@ export class Balancer {
 
   #review(id: string): void {
     const wanted = this.#resources.has(id) ? 1 : 0;
-    if ((this.#assignees.get(id)?.length ?? 0) === wanted) this.#unsettled.delete(id);
-    else this.#unsettled.add(id);
+    const count = this.#assignees.get(id)?.length ?? 0;
+    if (count < wanted) this.#unassigned.add(id);
+    else this.#unassigned.delete(id);
+    if (count > wanted) this.#surplus.add(id);
+    else this.#surplus.delete(id);
   }
 
   /**
@@ -212,21 +219,20 @@ export class Balancer {
   /** Removes surplus assignments, and places the unassigned: the heaviest first, so that the light ones even out the loads. */
   *#settle(policy: Policy): Generator<Move> {
     const unassigned: Resource[] = [];
-    const surplus: Move[] = [];
-    for (const id of this.#unsettled) {
-      const from = this.#assignees.get(id)?.at(-1);
-      if (from !== undefined) surplus.push({ resource: id, from: from.id });
-      else {
-        const homes = policy.homesOf(id);
-        const resource = this.#resources.get(id) as Resource;
-        if (homes === 'wait') continue;
-        // A restarted worker gets its own resources before it looks empty enough to attract others.
-        const home = homes.length > 0 && this.#cheapest(resource, (one) => isHealthy(one) && homes.includes(one.id));
-        if (home) yield { resource: id, to: home.id };
-        else if (unassigned.length < SORTED_MAX) unassigned.push(resource);
-      }
+    for (const id of this.#unassigned) {
+      if (unassigned.length === SORTED_MAX && !policy.hasHomes) break;
+      const homes = policy.homesOf(id);
+      const resource = this.#resources.get(id) as Resource;
+      if (homes === 'wait') continue;
+      // A restarted worker gets its own resources before it looks empty enough to attract others.
+      const home = homes.length > 0 && this.#cheapest(resource, (one) => isHealthy(one) && homes.includes(one.id));
+      if (home) yield { resource: id, to: home.id };
+      else if (unassigned.length < SORTED_MAX) unassigned.push(resource);
     }
-    yield* surplus;
+    for (const id of this.#surplus) {
+      const from = this.#assignees.get(id)?.at(-1) as Worker;
+      yield { resource: id, from: from.id };
+    }
     for (const resource of unassigned.sort(heaviestFirst)) {
       const to = this.#cheapest(resource, isHealthy) ?? this.#cheapest(resource, ({ intake }) => intake !== 'none');
       if (to === undefined) return;
@@ -289,7 +295,10 @@ export class Balancer {
       if (resource === undefined || 2 * resource.weight > from.load) continue;
       let least = this.#cost(resource, from, from.load - resource.weight) - MEASURED_GAP * level;
       let best: Worker | undefined;
-      for (const to of open.filter((other) => other !== from && hasRoom(other))) {
+      // Outside its zone, the penalty would bring the resource back whenever its pin ends.
+      const staysIn = resource.zone !== '' && resource.zone === from.zone ? from.zone : undefined;
+      for (const to of open) {
+        if (to === from || !hasRoom(to) || (staysIn !== undefined && to.zone !== staysIn)) continue;
         const light = resourcesOf(to).filter(({ weight }) => weight * LIGHTER_TIMES <= resource.weight);
         const lightLoad = light.reduce((sum, { weight }) => sum + weight, 0);
         const cost = this.#cost(resource, to, to.load - lightLoad);

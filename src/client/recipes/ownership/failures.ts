@@ -58,7 +58,7 @@ export class Failures {
       const atMs = movedMs + (failingOn === undefined ? FORGET_MS : waitMs(history));
       if (atMs > nowMs) wakeAt(atMs);
       else if (failingOn === undefined) this.#histories.delete(resource);
-      else {
+      else if (healthy.length > 0) {
         if (healthy.every((worker) => workers.has(worker))) workers.clear();
         due.set(resource, workers.add(failingOn));
       }

@@ -116,9 +116,14 @@ export class Health {
 
   /** A worker that has kept some working resources needs no trial. */
   #recover(): void {
-    const provenSinceMs = this.#environment.nowMs() - this.#provenMs;
-    const works = ({ failures, startedMs }: Attempts): boolean =>
-      failures === 0 && startedMs > 0 && startedMs <= provenSinceMs;
-    this.#enter(!this.#isMostlyFailing && [...this.#assigned.values()].some(works) ? undefined : 'recovering');
+    let startedMs = Number.POSITIVE_INFINITY;
+    for (const one of this.#assigned.values())
+      if (one.failures === 0 && one.startedMs > 0) startedMs = Math.min(startedMs, one.startedMs);
+    const leftMs = startedMs + this.#provenMs - this.#environment.nowMs();
+    this.#enter(leftMs <= 0 && !this.#isMostlyFailing ? undefined : 'recovering');
+    if (leftMs <= 0 || leftMs === Number.POSITIVE_INFINITY || this.#signal.aborted) return;
+    // A handler that started while the worker was healthy has no timer, and its resource prevents a trial.
+    this.#trial?.cancel();
+    this.#trial = this.#environment.after(leftMs, () => this.#recover());
   }
 }

@@ -32,6 +32,10 @@ export class Homes {
     this.#exists = exists;
   }
 
+  get isEmpty(): boolean {
+    return this.#stored.size === 0;
+  }
+
   get(resource: string): Home | undefined {
     return this.#stored.get(resource);
   }

@@ -6,6 +6,8 @@ import { LOAD_MAX, type LoadReport } from './records.js';
 export const NOISE_WANTED = 0.015;
 /** The largest weight of the past in the average, which then spans about 20 samples. */
 const KEPT_MAX = 0.95;
+/** After this many samples without a count, the average is 0. Otherwise it would shrink, and be reported, for hours. */
+const IDLE_SAMPLES_MAX = 60;
 /** A report is written if the total, or one resource's load, has changed by this fraction of the total. */
 const CHANGE_MIN = 0.02;
 /** A report lists the heaviest resources that fit into about this size. */
@@ -27,6 +29,7 @@ export class Meter {
   #amount = 0;
   #variance = 0;
   #seconds = 0;
+  #idleSamples = 0;
 
   constructor(nowMs: number) {
     this.#sampledMs = nowMs;
@@ -46,8 +49,10 @@ export class Meter {
   /** Returns undefined until the meter has run for `leastMs`. `kept` is the weight of the earlier samples. */
   sample(nowMs: number, leastMs: number, kept: number): { load: number; variance: number } | undefined {
     if (this.#seconds === 0 && nowMs - this.#sampledMs < leastMs) return undefined;
-    this.#amount = this.#amount * kept + this.counted;
-    this.#variance = this.#variance * kept ** 2 + this.squares;
+    this.#idleSamples = this.counted > 0 ? 0 : this.#idleSamples + 1;
+    const isIdle = this.#idleSamples >= IDLE_SAMPLES_MAX;
+    this.#amount = isIdle ? 0 : this.#amount * kept + this.counted;
+    this.#variance = isIdle ? 0 : this.#variance * kept ** 2 + this.squares;
     this.#seconds = this.#seconds * kept + Math.max(1, nowMs - this.#sampledMs) / 1_000;
     this.#sampledMs = nowMs;
     this.counted = 0;

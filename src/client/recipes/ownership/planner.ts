@@ -69,7 +69,7 @@ export class Planner {
   readonly #workers = new Map<string, Member>();
   readonly #drained = new Set<string>();
   readonly #pinnedUntilMs = new Map<string, number>();
-  /** Every worker seen so far was within its join delay. */
+  /** Every worker seen so far was within its join delay, and had no assignment. */
   #isColdStart = true;
   #refreshAtMs = Number.POSITIVE_INFINITY;
 
@@ -109,8 +109,10 @@ export class Planner {
         this.#homes.recheck(key.resource);
         break;
       case 'assignment': {
-        const isFailing =
-          kv !== undefined && this.#workers.has(key.worker) && decodeProgress(kv.value).error !== undefined;
+        const isCurrent = kv !== undefined && this.#workers.has(key.worker);
+        const isFailing = isCurrent && decodeProgress(kv.value).error !== undefined;
+        // After a quick deploy all workers are joining, but a crash must not wait for their delays.
+        if (isCurrent) this.#isColdStart = false;
         this.#balancer.setAssigned(key.worker, key.resource, kv !== undefined);
         this.#failures.set(key.worker, key.resource, isFailing, this.#clock.nowMs());
         this.#homes.recheck(key.resource);
@@ -195,6 +197,7 @@ export class Planner {
     const moves = this.#balancer.plan(WRITES_PER_TXN_MAX, {
       isMeasured: this.#weights.isMeasured,
       failed: this.#failures.due(nowMs, healthy, wakeAt),
+      hasHomes: !this.#homes.isEmpty,
       homesOf,
       isPinned: (resource) => this.#pinnedUntilMs.has(resource) || this.#failures.isPinned(resource, nowMs),
     });

@@ -16,8 +16,8 @@ export class Weights {
   readonly #loads = new Map<string, number>();
   /** The standard error of each reporting worker's load. */
   readonly #noise = new Map<string, number>();
-  /** The mean load for one unit of declared weight, and the share of a weight that is measured. */
-  #scale: { readonly load: number; readonly trust: number } | undefined;
+  /** The total load and declared weight of the measured resources, and the share of a weight that is measured. */
+  #scale: { readonly total: number; readonly weight: number; readonly trust: number } | undefined;
 
   constructor(balancer: Balancer) {
     this.#balancer = balancer;
@@ -56,20 +56,23 @@ export class Weights {
       total += load;
       weight += (this.#declared.get(id) as Traits).weight;
     }
+    // An idle group keeps its last weights, or resources would move at the start and at the end of each pause.
+    if (total === 0 && this.#loads.size > 0) return;
     // The noise of a typical worker, relative to its load. Few requests say little, so the declared weights count more.
     const noises = [...this.#noise.values()];
     const noise = Math.sqrt(noises.reduce((sum, one) => sum + one ** 2, 0) * noises.length) / total;
     const trust = Math.min(TRUST_MAX, (2 * NOISE_WANTED) / noise);
-    this.#scale = total > 0 ? { load: total / weight, trust } : undefined;
+    this.#scale = total > 0 ? { total, weight, trust } : undefined;
     for (const [id, traits] of this.#declared) this.#balancer.setResource(id, this.#weigh(id, traits));
   }
 
   /** A resource without a measurement is assumed to have the mean load of its declared weight. */
   #weigh(id: string, declared: Traits): Traits {
     if (this.#scale === undefined) return declared;
-    const { load: unit, trust } = this.#scale;
+    const { total, weight, trust } = this.#scale;
     const load = this.#loads.get(id);
-    const weight = load === undefined ? declared.weight : (trust * load) / unit + (1 - trust) * declared.weight;
-    return { weight: Math.round(UNITS * weight), zone: declared.zone };
+    // A load may be newer than the total. One infinite weight would spoil the balancer's sums for good.
+    const measured = load === undefined ? declared.weight : Math.min(1, load / total) * weight;
+    return { weight: Math.round(UNITS * (trust * measured + (1 - trust) * declared.weight)), zone: declared.zone };
   }
 }
