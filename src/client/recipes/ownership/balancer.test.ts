@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { NO_POLICY, Balancer, type Move } from './balancer.js';
+import { Balancer, type Move, NO_POLICY } from './balancer.js';
 import type { Traits } from './records.js';
 
 /** A balancer whose moves are stored at once. */

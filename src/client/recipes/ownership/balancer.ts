@@ -61,7 +61,13 @@ export interface Policy {
   isPinned(resource: string): boolean;
 }
 
-export const NO_POLICY: Policy = { isMeasured: false, failed: new Map(), hasHomes: false, homesOf: () => [], isPinned: () => false };
+export const NO_POLICY: Policy = {
+  isMeasured: false,
+  failed: new Map(),
+  hasHomes: false,
+  homesOf: () => [],
+  isPinned: () => false,
+};
 
 interface Resource extends Traits {
   readonly id: string;

@@ -35,7 +35,9 @@ function group(phase: string, ...lists: string[][]) {
 
 it('takes over from a crashed worker at once, although a deploy has left only joining workers', () => {
   const { planner, assigns } = group('joining', ['a'], ['b']);
-  planner.apply([layout.worker('1'), layout.assignment('1', 'a')].map((key) => ({ key: Buffer.from(key), kv: undefined })));
+  planner.apply(
+    [layout.worker('1'), layout.assignment('1', 'a')].map((key) => ({ key: Buffer.from(key), kv: undefined })),
+  );
   expect(assigns()).toEqual(['2/a']);
 });
 
