@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ChangeBatch } from '../../../proto/gen/changes.js';
-import { KeyValue } from '../../../proto/gen/kv.js';
+import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import type { ChangeSource } from './source.js';
 import { checkTrail, Trail } from './trail.js';
@@ -37,6 +37,15 @@ it('finds a change at a revision that the trail has as unused', async () => {
   await expect(check([20], [20, 50])).rejects.toThrow('other changes at revision 50');
 });
 
+const sourceOf = (batch: ChangeBatch): ChangeSource => ({
+  status: async () => ({ clusterId: 1n, revision: END }),
+  base: () => expect.unreachable(),
+  async *follow() {
+    yield batch;
+  },
+  close: async () => {},
+});
+
 /** Compares two copies of one revision, given as the keys that it puts. The side `partial` lacks a partition. */
 function checkPartial(partial: 'own' | 'source', own: string[], atSource: string[]): Promise<boolean> {
   const batchOf = (side: typeof partial, keys: string[]): ChangeBatch => {
@@ -46,15 +55,7 @@ function checkPartial(partial: 'own' | 'source', own: string[], atSource: string
   };
   const trail = new Trail(10);
   trail.add(batchOf('own', own));
-  const source: ChangeSource = {
-    status: async () => ({ clusterId: 1n, revision: END }),
-    base: () => expect.unreachable(),
-    async *follow() {
-      yield batchOf('source', atSource);
-    },
-    close: async () => {},
-  };
-  return checkTrail(source, trail, signal);
+  return checkTrail(sourceOf(batchOf('source', atSource)), trail, signal);
 }
 
 it('finds another timeline although one side lacks a partition', async () => {
@@ -66,4 +67,15 @@ it('finds another timeline although one side lacks a partition', async () => {
 it('accepts a revision that lacks the keys of a missing partition', async () => {
   for (const some of [[], ['a'], ['a', 'b']]) expect(await checkPartial('source', ['a', 'b'], some)).toBe(true);
   for (const some of [['a'], ['a', 'b']]) expect(await checkPartial('own', some, ['a', 'b'])).toBe(true);
+});
+
+it('finds another timeline that differs only in the key that it deletes', async () => {
+  const batchOf = (deleted: string): ChangeBatch => {
+    const deletion = { type: EventType.DELETE, kv: { key: Buffer.from(deleted), modRevision: 30 } };
+    return ChangeBatch.decode(ChangeBatch.encode({ revision: END, events: [...putsAt([20]), deletion] }));
+  };
+  const trail = new Trail(10);
+  trail.add(batchOf('a'));
+  expect(await checkTrail(sourceOf(batchOf('a')), trail, signal)).toBe(true);
+  await expect(checkTrail(sourceOf(batchOf('b')), trail, signal)).rejects.toThrow('other changes at revision 30');
 });
