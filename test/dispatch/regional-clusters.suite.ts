@@ -39,6 +39,8 @@ it('starts two regions with kvctl, cuts and heals their link, and stops them', a
     await cluster('heal');
     await until('the mirror catches up', async () => (await us.kv.getText('config/fare')) === '12', WAIT_MS);
     expect((await cluster('kill', 'node1')).stderr).toContain(`choose one with --dir ${join(dir, 'eu')}`);
+    const cutOne = await run('kvctl', ['cluster', 'cut', `--dir=${join(dir, 'eu')}`]);
+    expect(cutOne.stderr).toContain(`use the directory of all regions, --dir ${dir}`);
 
     const pinned = await run('kvctl', [`--endpoints=${endpointOf(dir, 'eu')}`, 'placement', 'sequencer', 'eu']);
     expect(pinned.stdout).toBe('eu, node1, eu\n');

@@ -4,7 +4,7 @@
 
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { RegionalOptions } from '../../../src/client/index.js';
 import { ConfigError } from '../../../src/errors.js';
@@ -51,10 +51,13 @@ const writeJson = (file: string, value: unknown): void => writeFileSync(file, `$
 /** Throws ConfigError. */
 export function readRegionsRecord(folder: string): RegionsRecord {
   const file = recordFile(folder);
-  if (!existsSync(file))
-    throw new ConfigError(
-      `there are no local regions in ${folder}: start some with "kvctl cluster up --regions=eu,us"`,
-    );
+  if (!existsSync(file)) {
+    const parent = dirname(folder);
+    const advice = existsSync(recordFile(parent))
+      ? `use the directory of all regions, --dir ${parent}`
+      : 'start some with "kvctl cluster up --regions=eu,us"';
+    throw new ConfigError(`there are no local regions in ${folder}: ${advice}`);
+  }
   let record: Partial<RegionsRecord> | null;
   try {
     record = JSON.parse(readFileSync(file, 'utf8'));
