@@ -29,7 +29,7 @@ it('refuses promotion if a write of the quiet period arrives only after it', { t
     close: () => real.close(),
     async *follow(after, signal) {
       for await (const batch of real.follow(after, signal)) {
-        if (batch.events.length > 0) {
+        if (batch.events.some(({ kv }) => Buffer.from(kv?.key ?? []).toString() === 'late')) {
           // The quiet period ends on an empty batch that the source could have sent just before the write.
           await new Promise<void>((resolve) => source.world.after(QUIET_MS, resolve));
           yield { ...ChangeBatch.empty(), after: batch.after, revision: batch.after, sourceRevision: batch.after };
