@@ -4,6 +4,7 @@ import { expect } from 'vitest';
 import { sourceOver } from '../../cli/changes/remote-source.js';
 import { EventType } from '../../proto/gen/kv.js';
 import { memberSource } from '../../src/backup/changes/member-source.js';
+import { backupLimits } from '../../src/backup/continuous/settings.js';
 import { readPartitionFromBackup } from '../../src/backup/partition-restore.js';
 import { type Catalog, expired } from '../../src/backup/repository/catalog.js';
 import type { Repository } from '../../src/backup/repository/repository.js';
@@ -112,6 +113,27 @@ test('after a gap, a snapshot without the region does not displace the last one 
   const old = [...catalog.ranges.map(({ full }) => full), ...catalog.markers].map(({ key }) => key);
   expect(expired(after, 1).map(({ key }) => key)).toEqual(expect.arrayContaining(old));
   expect([after.ranges.length, stats.gaps]).toEqual([3, 1]);
+});
+
+test('a snapshot follows a recovery without waiting for the next round', LOSABLE, async (scene) => {
+  const client = await placeInEu(scene);
+  const { world } = scene.cluster;
+  const startMs = world.nowMs;
+  const { repository, stats } = startBackup(scene);
+  const { revision } = await scene.wait(client.kv.put(RIDE, 'given up'));
+  await scene.until('the backup is current', () => stats.revision >= revision && stats.lastFullMs > 0);
+  await loseEu(scene);
+  await scene.until('the backup continues', () => stats.missingSinceMs !== undefined);
+  const { plan } = await recoverEu(scene);
+  // Recover just after a round.
+  await world.advance(backupLimits.roundMs - ((world.nowMs - startMs) % backupLimits.roundMs) + 1_000);
+  await recoverEu(scene, { confirm: plan });
+  await untilRecovered(scene);
+  await scene.wait(client.kv.put(`${VIENNA}new`, 'after'));
+  await world.advance(3_000);
+  expect(await restored(scene, repository)).toEqual({ values: { [`${VIENNA}new`]: 'after' }, missing: [], leases: [] });
+  await world.advance(backupLimits.roundMs);
+  expect([(await catalogOf(scene, repository)).ranges.length, stats.gaps]).toEqual([2, 0]);
 });
 
 test('a writer outside the cluster continues without a region that is cut off', LOSABLE, async (scene) => {

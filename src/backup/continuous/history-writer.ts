@@ -134,11 +134,15 @@ export class BackupWriter {
       for await (const batch of source.follow(after, signal, () => this.#checkBeforeResume(signal))) {
         // The endpoint may have become another cluster since the last check.
         if (isFirst) await this.#checkSource(signal);
+        const hasReturned = this.#missing.length > 0 && batch.missing.length === 0;
         if (isFirst || partitionsIn(batch.missing) !== partitionsIn(this.#missing))
           await this.#noteMissing(batch.missing, id, log.nextSeq, signal);
         await log.add(batch);
         this.#trail.add(batch);
         revision = batch.revision;
+        // Snapshots that failed for lack of a partition are no reason to delay the next one.
+        if (hasReturned) [this.#fullFailures, this.#nextFullAttemptMs] = [0, 0];
+        if (hasReturned && !isFirst) void this.#startFullAfterReturn(log, signal);
         if (isFirst && canResume) this.#startFullIfDue(catalog, fullsWritten);
         isFirst = false;
         if (signal.aborted) break;
@@ -243,6 +247,16 @@ export class BackupWriter {
     if (this.#missing.length > 0 && !mayBePartial) return;
     if (runtime.clock.monotonicMs() >= this.#nextFullAttemptMs)
       this.#startFull(this.#log.run.id, this.#log.nextSeq, mayBePartial);
+  }
+
+  /**
+   * A restore lacks even the new changes of a partition that was missing, until a snapshot has it. That snapshot therefore
+   * does not wait for the next round, but only for one in progress, which began too early. `signal` ends with the run.
+   */
+  async #startFullAfterReturn(log: LogWriter, signal: AbortSignal): Promise<void> {
+    await this.#full?.done;
+    if (signal.aborted || this.#full !== undefined || this.#missing.length > 0) return;
+    this.#startFull(log.run.id, log.nextSeq, false);
   }
 
   /** A failure before the head goes to `onNoHead` if that is given. */
