@@ -1052,6 +1052,7 @@ export interface BackupReport {
   lastFullMs: number;
   failures: number;
   fullIntervalMs: number;
+  lastDivergenceMs: number;
 }
 
 /** BackupReport as input to the encoder: omitted fields have their zero value. */
@@ -1061,13 +1062,14 @@ export interface BackupReportInit {
   lastFullMs?: number | undefined;
   failures?: number | undefined;
   fullIntervalMs?: number | undefined;
+  lastDivergenceMs?: number | undefined;
 }
 
 export const BackupReport: Codec<BackupReport, BackupReportInit> = {
   name: 'hexkeep.diagnostics.v1.BackupReport',
-  fields: { isActive: 'bool', lagMs: 'number', lastFullMs: 'number', failures: 'number', fullIntervalMs: 'number' },
+  fields: { isActive: 'bool', lagMs: 'number', lastFullMs: 'number', failures: 'number', fullIntervalMs: 'number', lastDivergenceMs: 'number' },
   empty(): BackupReport {
-    return { isActive: false, lagMs: 0, lastFullMs: 0, failures: 0, fullIntervalMs: 0 };
+    return { isActive: false, lagMs: 0, lastFullMs: 0, failures: 0, fullIntervalMs: 0, lastDivergenceMs: 0 };
   },
   encodeTo(m: BackupReportInit, w: Writer): Writer {
     if (m.isActive === true) w.uint32(8).bool(m.isActive);
@@ -1075,6 +1077,7 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
     if (m.lastFullMs !== undefined && m.lastFullMs !== 0) writeNumber(w.uint32(24), m.lastFullMs);
     if (m.failures !== undefined && m.failures !== 0) writeNumber(w.uint32(32), m.failures);
     if (m.fullIntervalMs !== undefined && m.fullIntervalMs !== 0) writeNumber(w.uint32(40), m.fullIntervalMs);
+    if (m.lastDivergenceMs !== undefined && m.lastDivergenceMs !== 0) writeNumber(w.uint32(48), m.lastDivergenceMs);
     return w;
   },
   encode(m: BackupReportInit): Uint8Array {
@@ -1104,8 +1107,11 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
         case 40:
           m.fullIntervalMs = readUint64(r);
           break;
+        case 48:
+          m.lastDivergenceMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.BackupReport');

@@ -99,6 +99,7 @@ export class BackupWriter {
     }
     await repository.markDiverged(history, lastEpochOf(catalog), signal);
     stats.divergences++;
+    stats.lastDivergenceMs = runtime.clock.wallMs();
     runtime.logger.error(
       { history, reason: this.#divergence.message },
       'backup: the cluster has lost changes that the backup holds; keeping that history and starting a new one',

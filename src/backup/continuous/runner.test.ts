@@ -246,6 +246,7 @@ describe('the backup runner', () => {
     const { stats } = start();
     await world.advance(5_000);
     expect(stats.divergences).toBe(1);
+    expect(stats.lastDivergenceMs).toBeGreaterThan(first.stats.lastWriteMs);
   });
 
   it('takes a full snapshot if the cluster has compacted all that could be compared', async () => {

@@ -57,6 +57,8 @@ export class BackupStats {
   gaps = 0;
   /** How often the cluster was found to have gone back, which starts a new history. */
   divergences = 0;
+  /** On the wall clock; 0 means never. */
+  lastDivergenceMs = 0;
   readonly failures: Record<BackupTask, number> = { log: 0, full: 0, maintenance: 0 };
 
   /** 0 while another writer does the work. It includes the lag of a partition that is left out. */

@@ -166,6 +166,7 @@ export class Reporter {
       lastFullMs: Math.round(lastFullMs),
       failures: Object.values(stats.failures).reduce((sum, count) => sum + count, 0),
       fullIntervalMs: Math.round(schedule?.fullIntervalMs ?? backupLimits.fullIntervalMsDefault),
+      lastDivergenceMs: Math.round(stats.lastDivergenceMs),
     };
   }
 

@@ -328,6 +328,13 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     { report: { 2: { uptimeMs: 9_000, backup: { ...backup, lastFullMs: 0 } } } },
     [],
   ],
+  [
+    'a rollback that a former backup writer found',
+    { report: { 1: { backup: { lastDivergenceMs: NOW_MS - HOUR_MS / 2 } }, 2: { backup } } },
+    ['warning backup-diverged n1'],
+    '30 minutes ago',
+  ],
+  ['a rollback two hours ago', { report: { 2: { backup: { ...backup, lastDivergenceMs: NOW_MS - 2 * HOUR_MS } } } }, []],
   ['no backup writer', { report: { 0: { backup: {} } } }, ['warning backup']],
   ['a certificate for another year', expiring(365 * DAY_MS), []],
   [

@@ -26,6 +26,7 @@ import {
 import {
   alarms,
   backup,
+  backupDiverged,
   certificates,
   compaction,
   diskSpace,
@@ -53,6 +54,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   'lagging-member': laggingMember,
   'frequent-elections': frequentElections,
   'slow-requests': slowRequests,
+  'backup-diverged': backupDiverged,
   backup,
   certificate: certificates,
   'version-skew': versionSkew,

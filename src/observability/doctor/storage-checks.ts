@@ -30,6 +30,8 @@ const DISK_FREE_BYTES_ENOUGH = 4_096 * MiB;
 const DISK_FREE_BYTES_CRITICAL = 256 * MiB;
 const BACKUP_LAG_MS_WARNING = 60_000;
 const BACKUP_LAG_MS_CRITICAL = HOUR_MS;
+/** As long as the alert HexkeepBackupDiverged fires. */
+const DIVERGENCE_REPORTED_MS = HOUR_MS;
 const CERTIFICATE_MS_WARNING = 30 * DAY_MS;
 const CERTIFICATE_MS_CRITICAL = 7 * DAY_MS;
 
@@ -207,6 +209,22 @@ export const backup: Check = ({ reports, absent }) => {
   }
   return problems;
 };
+
+/** The member that found it may no longer be the writer. */
+export const backupDiverged: Check = ({ reports }) =>
+  reports.flatMap((report) => {
+    const foundMs = report.backup?.lastDivergenceMs ?? 0;
+    const ageMs = Math.max(0, report.timeMs - foundMs);
+    if (foundMs === 0 || ageMs > DIVERGENCE_REPORTED_MS) return [];
+    return {
+      severity: Severity.WARNING,
+      summary: 'The cluster has gone back to an earlier state, and its backup has started a new history.',
+      cause: `${durationText(ageMs)} ago, ${report.name} found that the cluster lacks changes that the backup holds. Usually its volumes were rolled back.`,
+      action:
+        'Restart the clients, because revisions and fencing tokens are being issued again. "kvctl backup list" shows the older history, which has the lost changes.',
+      members: [report],
+    };
+  });
 
 export const certificates: Check = ({ reports }) =>
   reports.flatMap((report) =>
