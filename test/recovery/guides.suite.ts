@@ -197,7 +197,7 @@ describe('Backup and recovery', () => {
       lacks,
     );
     const preview = await shell.waitFor(at(1, guide.take('--lost=n3')), '--confirm=');
-    expect(preview).toContain('restore 1 keys from the backup');
+    expect(preview).toContain('restore 1 key from the backup');
     const plan = /--confirm=\S+/.exec(preview)?.[0] ?? '';
     await shell.run(at(1, guide.take('--confirm=restore-PLAN').replace('--confirm=restore-PLAN', plan)));
     expect(await shell.run(at(1, 'kvctl get a z --print-value-only'))).toBe('2\n1');

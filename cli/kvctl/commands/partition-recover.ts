@@ -9,6 +9,7 @@ import {
   type RecoveryMember,
   RecoveryPhase,
 } from '../../../proto/gen/hexkeep.js';
+import { countText } from '../../../src/observability/doctor/wording.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
@@ -124,14 +125,14 @@ async function print(context: Context, response: PartitionRecoverResponse, backu
 }
 
 /** What happens to a partition that `founder` creates again. */
-function describeCreation(one: RecoveredPartition, founder: RecoveryMember, backups: Backups): string[] {
+export function describeCreation(one: RecoveredPartition, founder: RecoveryMember, backups: Backups): string[] {
   const backup = backups.get(one.partition);
   const lines = [`  no replica survives: it is created again on ${label(founder)}`];
   if (!one.restores) lines.push('  ALL ITS KEYS ARE GIVEN UP. To restore them instead, preview with --from-backup');
   else if (backup !== undefined) {
     lines.push(
-      `  restore ${backup.keys} keys from the backup, which ends at ${formatTime(backup.head.timeMs)}`,
-      `  leave out ${backup.leasedKeys} keys with a lease, so that no former owner returns`,
+      `  restore ${countText(backup.keys, 'key')} from the backup, which ends at ${formatTime(backup.head.timeMs)}`,
+      `  leave out ${countText(backup.leasedKeys, 'key')} with a lease, so that no former owner returns`,
       `  writes after revision ${backup.revision} may be missing`,
     );
   }
