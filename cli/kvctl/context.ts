@@ -21,8 +21,6 @@ import { fromUtf8, inline, warn, writeError } from './text.js';
 const FOREVER_MS = 2 ** 31 - 1;
 /** How long to wait for a session's lease to be revoked after Ctrl-C. */
 const INTERRUPTED_TIMEOUT_MS = 1_000;
-/** The explanation for a timeout at an endpoint that is healthy. */
-const SLOW = 'the server is healthy but did not respond in time; raise --command-timeout';
 /**
  * Minimum keepalive interval, as in Go's client. etcd disconnects clients that ping too often
  * (--grpc-keepalive-min-time).
@@ -201,29 +199,40 @@ export class Context {
    * each.
    */
   async reason(error: unknown): Promise<string> {
-    const cause = isLate(error) ? `: ${fromUtf8((await this.#probeEndpoints()).text)}` : '';
+    const cause = isLate(error) ? `: ${fromUtf8(await this.#explainTimeouts())}` : '';
     return inline(errorText(error) + cause, process.stderr);
   }
 
   /** Like `reason`, for a request that was sent to one endpoint. */
   async reasonAt(endpoint: string, error: unknown): Promise<string> {
     return isLate(error)
-      ? `${errorText(error)}: ${fromUtf8((await this.#diagnoseEndpoint(endpoint)) ?? SLOW)}`
+      ? `${errorText(error)}: ${fromUtf8((await this.#diagnoseEndpoint(endpoint)) ?? (await this.#explainTimeout(endpoint)))}`
       : errorText(error);
   }
 
+  /** What is wrong with each endpoint that has a fault. */
   async #probeEndpoints(): Promise<{ readonly text: string; readonly isHopeless: boolean }> {
     const all = (await this.endpoints()).map(async (endpoint) => ({
       endpoint,
       trouble: await this.#diagnoseEndpoint(endpoint),
     }));
-    const probed = await Promise.all(all);
-    const troubled = probed.filter(({ trouble }) => trouble !== undefined);
-    const reported = troubled.length > 0 ? troubled : probed;
+    const troubled = (await Promise.all(all)).filter(({ trouble }) => trouble !== undefined);
     return {
-      text: reported.map(({ endpoint, trouble }) => `${endpoint}: ${trouble ?? SLOW}`).join('; '),
-      isHopeless: troubled.length === probed.length,
+      text: troubled.map(({ endpoint, trouble }) => `${endpoint}: ${trouble}`).join('; '),
+      isHopeless: troubled.length === all.length,
     };
+  }
+
+  async #explainTimeouts(): Promise<string> {
+    const { text } = await this.#probeEndpoints();
+    if (text !== '') return text;
+    const all = (await this.endpoints()).map(async (one) => `${one}: ${await this.#explainTimeout(one)}`);
+    return (await Promise.all(all)).join('; ');
+  }
+
+  async #explainTimeout(endpoint: string): Promise<string> {
+    const { explainTimeout } = await import('./reach.js');
+    return explainTimeout(endpoint, tlsOptions(this.global, [endpoint]));
   }
 
   async #diagnoseEndpoint(endpoint: string): Promise<string | undefined> {

@@ -7,9 +7,12 @@ import { createSecurer } from '../../src/client/connection/tls.js';
 import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
 import { explainTlsError } from '../../src/errors.js';
+import { groupText, listText } from '../../src/observability/doctor/wording.js';
 
 /** Timeout of one probe. It adds to the run time of a command that has already failed. */
 const PROBE_TIMEOUT_MS = 1_000;
+/** A member needs a second or two for `/health` and `/metrics` if a remote partition does not respond. */
+const LEADERS_TIMEOUT_MS = 3_000;
 const RESPONSE_BYTES_MAX = 10_000;
 const METRICS_BYTES_MAX = 64 * 2 ** 20;
 /** The content type of a TLS alert record, with which a TLS server responds to plaintext. */
@@ -50,7 +53,12 @@ function failureText(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffe
  * Returns a function that sends an HTTP GET for a path to `address`. It rejects with an Error whose message explains
  * the failure.
  */
-export function httpGetter(address: string, tls: TlsOptions | undefined, bodyBytesMax = RESPONSE_BYTES_MAX): HttpGet {
+export function httpGetter(
+  address: string,
+  tls: TlsOptions | undefined,
+  bodyBytesMax = RESPONSE_BYTES_MAX,
+  timeoutMs = PROBE_TIMEOUT_MS,
+): HttpGet {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const socketPath = address.startsWith('unix:') ? address.slice('unix:'.length) : undefined;
   const target = socketPath === undefined ? { host, port: Number(port) } : { path: socketPath };
@@ -58,7 +66,7 @@ export function httpGetter(address: string, tls: TlsOptions | undefined, bodyByt
   return (path) =>
     new Promise((resolve, reject) => {
       let connected = false;
-      const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
+      const signal = AbortSignal.timeout(timeoutMs);
       const fail = (error: Error): void => {
         const late = connected
           ? 'the server accepts connections but does not respond: it hangs, or is not an etcd or Hexkeep server'
@@ -99,7 +107,7 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
     if (version.status === FORBIDDEN) return version.body.trim();
     const hasVersion = version.body.includes('"etcdserver"');
     if (!hasVersion && version.status !== NOT_FOUND) return NO_SERVER;
-    const { body } = await get('/health');
+    const { body } = await httpGetter(address, used, RESPONSE_BYTES_MAX, LEADERS_TIMEOUT_MS)('/health');
     const isUnhealthy = /"health":\s*"false"/.test(body);
     // A node that waits to found or join a cluster serves only the probes.
     if (!hasVersion) return isUnhealthy ? NO_CLUSTER : NO_SERVER;
@@ -112,7 +120,23 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
 }
 
 /** Requests `/metrics` from a client endpoint. */
-export function fetchMetrics(endpoint: string, given: TlsOptions | undefined): ReturnType<HttpGet> {
+export function fetchMetrics(endpoint: string, given: TlsOptions | undefined, timeoutMs?: number): ReturnType<HttpGet> {
   const { address, tls } = parseEndpoint(endpoint, given);
-  return httpGetter(address, tls, METRICS_BYTES_MAX)('/metrics');
+  return httpGetter(address, tls, METRICS_BYTES_MAX, timeoutMs)('/metrics');
+}
+
+/**
+ * Explains a timeout at an endpoint in which `diagnoseEndpoint` finds no fault. `/health` ignores the partitions that
+ * placement rules keep in other regions, so only the metrics show whether all have a leader.
+ */
+export async function explainTimeout(endpoint: string, tls: TlsOptions | undefined): Promise<string> {
+  const metrics = (await fetchMetrics(endpoint, tls, LEADERS_TIMEOUT_MS).catch(() => undefined))?.body ?? '';
+  if (/^etcd_server_has_leader(\{.*\})? 1$/m.test(metrics))
+    return 'the server is healthy but did not respond in time; raise --command-timeout';
+  const leaderless = Array.from(metrics.matchAll(/^hexkeep_group_has_leader\{.*\bgroup="(\d+)".*\} 0$/gm), ([, id]) =>
+    groupText(Number(id)),
+  );
+  return leaderless.length > 0
+    ? `the server is running, but finds no leader of ${listText(leaderless)}: run "kvctl doctor"`
+    : 'the server is running but did not respond in time; run "kvctl doctor", or raise --command-timeout';
 }

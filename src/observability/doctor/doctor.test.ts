@@ -334,7 +334,11 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     ['warning backup-diverged n1'],
     '30 minutes ago',
   ],
-  ['a rollback two hours ago', { report: { 2: { backup: { ...backup, lastDivergenceMs: NOW_MS - 2 * HOUR_MS } } } }, []],
+  [
+    'a rollback two hours ago',
+    { report: { 2: { backup: { ...backup, lastDivergenceMs: NOW_MS - 2 * HOUR_MS } } } },
+    [],
+  ],
   ['no backup writer', { report: { 0: { backup: {} } } }, ['warning backup']],
   ['a certificate for another year', expiring(365 * DAY_MS), []],
   [

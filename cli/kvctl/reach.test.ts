@@ -1,0 +1,37 @@
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { limits } from '../../src/limits.js';
+import { diagnoseEndpoint, explainTimeout } from './reach.js';
+
+async function serve(listener: RequestListener): Promise<string> {
+  const server = createServer(listener).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+const metrics = (...leaders: number[]): string =>
+  [
+    `etcd_server_has_leader ${Math.min(...leaders)}`,
+    ...leaders.map((hasLeader, group) => `hexkeep_group_has_leader{group="${group}"} ${hasLeader}`),
+  ].join('\n');
+
+it.each([
+  ['all groups have a leader', metrics(1, 1, 1), 'the server is healthy but did not respond in time; raise'],
+  ['a partition has none', metrics(1, 1, 0), 'finds no leader of partition 2: run "kvctl doctor"'],
+  ['two have none', metrics(1, 0, 0), 'finds no leader of partition 1 and partition 2:'],
+  ['there are no metrics', 'Not Found', 'the server is running but did not respond in time'],
+])('explains a timeout if %s', async (_, body, expected) => {
+  const endpoint = await serve((_, response) => response.end(body));
+  expect(await explainTimeout(endpoint, undefined)).toContain(expected);
+});
+
+it('waits for a health check that itself waits for a partition', async () => {
+  const endpoint = await serve(({ url }, response) => {
+    if (url === '/version') response.end('{"etcdserver":"3.6.0"}');
+    else setTimeout(() => response.end('{"health":"false","reason":"partition 1"}'), limits.healthReadTimeoutMs + 50);
+  });
+  expect(await diagnoseEndpoint(endpoint, undefined)).toContain('unhealthy (partition 1)');
+});
