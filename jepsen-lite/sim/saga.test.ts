@@ -52,6 +52,21 @@ it('runs the steps once, passes results on, and keeps only the record', () =>
     await expect(saga.wait('s')).rejects.toMatchObject({ code: Code.notFound });
   }));
 
+it('does not forget a rerun that has ended in another state than the listed one', () =>
+  inScene(async ({ client, session }) => {
+    const saga = client.saga.define('b', [{ name: 'a', run: ({ input }) => input === 'fails' && throws() }], {
+      attemptsMax: 1,
+    });
+    await saga.start('s', 'succeeds');
+    const { state } = await finish(saga, session);
+    expect(await saga.forget('s', { state })).toBe(true);
+    await saga.start('s', 'fails');
+    await finish(saga, session);
+    expect([state, await saga.forget('s', { state })]).toEqual(['completed', false]);
+    expect(await saga.status('s')).toMatchObject({ state: 'compensated' });
+    await expect(saga.forget('s', { state: 'running' })).rejects.toThrow('completed, compensated or stuck');
+  }));
+
 it('gives each step its own attempts, and then compensates in reverse order', () =>
   inScene(async ({ client, session }) => {
     const log: string[] = [];

@@ -51,5 +51,5 @@ export const discard = onRecipe('more', (target) => {
   const state = stateFlag(target.context, ENDED);
   const selection = ['--state', state && inState(sagas, state)] as const;
   const expected = 'a completed, compensated or stuck saga';
-  return changeEach(target, { done: 'discarded', expected, selection, apply: (id) => sagas.forget(id) });
+  return changeEach(target, { done: 'discarded', expected, selection, apply: (id) => sagas.forget(id, { state }) });
 });

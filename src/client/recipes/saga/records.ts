@@ -2,7 +2,7 @@
 
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
-import { check, checkOptions, nonEmptyText } from '../../arguments.js';
+import { check, checkOptions, nonEmptyText, oneOf } from '../../arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { persistently } from '../../connection/timing.js';
 import { op, when } from '../../txn.js';
@@ -11,7 +11,7 @@ import { createOps } from '../queue/layout.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { within } from '../queue/waiting.js';
 import { readerOf } from '../status/connection-reader.js';
-import { isActive, type Progress, RECORDS, type SagaStatus, STUCK, statusOf } from './progress.js';
+import { isActive, type Progress, RECORDS, type SagaState, type SagaStatus, STUCK, statusOf } from './progress.js';
 import { tombstoneOp } from './runs.js';
 import { readSagas, type SagaSummary } from './status.js';
 
@@ -91,11 +91,17 @@ export class SagaRecords<Input = unknown> {
     });
   }
 
-  /** Deletes the record of a saga, which frees its ID. Resolves to false if there is none, or it is still in progress. */
-  forget(id: string, options: CallOptions = {}): Promise<boolean> {
-    return this.#change(id, options, async (progress, key) =>
-      isActive(progress) ? undefined : [op.delete(key), tombstoneOp(this.#space, id)],
-    );
+  /**
+   * Deletes the record of a saga, which frees its ID. Resolves to false if there is none, it is still in progress, or it is
+   * not in the given `state`. Pass the state that you have seen, because the ID may have run again since.
+   */
+  async forget(id: string, options: CallOptions & { readonly state?: SagaState | undefined } = {}): Promise<boolean> {
+    checkOptions(options, { ...callOptions, state: oneOf('completed', 'compensated', 'stuck') });
+    const { state, ...call } = options;
+    return this.#change(id, call, async (progress, key) => {
+      if (isActive(progress) || (state !== undefined && progress.state !== state)) return undefined;
+      return [op.delete(key), tombstoneOp(this.#space, id)];
+    });
   }
 
   async #change(
