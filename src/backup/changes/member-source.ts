@@ -40,10 +40,25 @@ const UNAVAILABLE_MS_MAX = 2 * limits.requestTimeoutMs;
 export function memberSource(services: Services, { skipsUnreachable }: SourceOptions = {}): ChangeSource {
   const reachability = skipsUnreachable === true ? new Reachability(services) : undefined;
   const closing = new AbortController();
-  const orClosed = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, closing.signal]);
+  // Node keeps a signal of `AbortSignal.any` for as long as it has a listener, and with it every crashed member of a simulation.
+  async function* untilClosed<T>(
+    given: AbortSignal,
+    stream: (signal: AbortSignal) => AsyncGenerator<T, void, void>,
+  ): AsyncGenerator<T, void, void> {
+    const either = new AbortController();
+    const abort = (): void => either.abort();
+    const signals = [given, closing.signal];
+    for (const signal of signals) signal.addEventListener('abort', abort);
+    if (signals.some(({ aborted }) => aborted)) abort();
+    try {
+      yield* stream(either.signal);
+    } finally {
+      for (const signal of signals) signal.removeEventListener('abort', abort);
+    }
+  }
   return {
-    base: (signal) => base(services, reachability, orClosed(signal)),
-    follow: (after, signal) => follow(services, reachability, after, orClosed(signal)),
+    base: (given) => untilClosed(given, (signal) => base(services, reachability, signal)),
+    follow: (after, given) => untilClosed(given, (signal) => follow(services, reachability, after, signal)),
     status: () => status(services),
     close: async () => closing.abort(),
   };
