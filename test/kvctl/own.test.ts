@@ -210,7 +210,7 @@ test('limits can be set, listed in the syntax of "limit set", and deleted', asyn
   expect(other.stdout).toBe('cells prefix=cells/ keys=10 bytes=2048\n');
   expect([other.stderr, (await kvctl('put cells/1 x')).code]).toEqual(['', 0]);
   const full = await kvctl('limit set cells prefix=cells/ keys=1');
-  expect(full.stderr).toBe('There are 1 keys already, so the quota allows no more\n');
+  expect(full.stderr).toBe('The quota allows no more keys: the prefix already has 1\n');
   await kvctl('limit set cells prefix=cells/ keys=10 bytes=2KiB');
   expect((await kvctl('limit list')).stdout).toBe(`${other.stdout.trim()}  # used: keys=1 bytes=8 history=37\n${one}`);
   expect((await kvctl('limit get crawler')).stdout).toBe(one);

@@ -131,7 +131,7 @@ async function checkHistoryKept(context: Context, { name }: Limit): Promise<void
 async function warnIfQuotaReached(context: Context, { prefix, keys }: Limit): Promise<void> {
   const below = { key: prefix, rangeEnd: prefixEnd(prefix) ?? Buffer.of(0), countOnly: true };
   const { count } = await context.ask(KVService.range, below, 'read');
-  if (count >= keys) writeError(`There are ${count} keys already, so the quota allows no more\n`);
+  if (count >= keys) writeError(`The quota allows no more keys: the prefix already has ${count}\n`);
 }
 
 /** Warns if the user does not exist. A limit with a misspelt user name would silently have no effect. */
