@@ -96,9 +96,10 @@ describe('the list of planted bugs', () => {
   it('has no hooks or environment switches in the source', () => {
     for (const path of readdirSync(join(project, 'src'), { recursive: true, encoding: 'utf8' })) {
       if (!path.endsWith('.ts') || path.endsWith('.test.ts')) continue;
-      // These two uses are not switches: one sets libuv's thread pool size, and the other reads gRPC's proxy settings.
+      // These uses are not switches: they set options of libuv and of the AWS SDK, and read gRPC's proxy settings.
       const text = source(join('src', path))
         .replace("process.env['UV_THREADPOOL_SIZE'] ??=", '')
+        .replace("process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??=", '')
         .replace('env: Environment = process.env', '');
       expect(text, path).not.toMatch(/mutant|process\.env/i);
     }

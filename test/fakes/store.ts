@@ -69,6 +69,7 @@ export class FakeStore {
   readonly log: RevisionEvents[] = [];
   readonly current = new Map<string, KeyValue>();
   readonly users = { fence: 0 };
+  readonly alarms = [];
   readonly clusterVersion = 0;
   readonly #leases = new LeaseTable();
   readonly #leaseState: LeaseState = {

@@ -319,7 +319,7 @@ const upkeep: Step[] = [
 
 const usage: Step[] = [
   step('bogus'),
-  step('putt k'),
+  step('snapshto k'),
   step('endpoint bogus'),
   step('lease'),
   step('lease bogus'),
