@@ -1,8 +1,8 @@
 // Reads each partition's part of a cluster snapshot. The code that merges the parts reaches the partitions only through
 // this file.
 
-import { crc32 } from 'node:zlib';
 import { PartBlock, ReadPart as ReadPartRequest, SnapshotBlock } from '../../proto/gen/snapshot.js';
+import { crc32 } from '../checksum.js';
 import { spoolIn } from '../data-directory/spool-folder.js';
 import { KEY_BYTES, Sealer } from '../disk/encryption/sealer.js';
 import { CorruptionError, errors, invariant } from '../errors.js';

@@ -12,8 +12,8 @@
 // All numbers are little-endian.
 
 import { createHash } from 'node:crypto';
-import { crc32 } from 'node:zlib';
 import { SnapshotBlock } from '../../proto/gen/snapshot.js';
+import { crc32 } from '../checksum.js';
 import { ConfigError, CorruptionError } from '../errors.js';
 
 export const SNAPSHOT_MAGIC = Buffer.from('HEXKEEP SNAPSHOT', 'latin1');

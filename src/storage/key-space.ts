@@ -1,8 +1,8 @@
 // The stored form of a state record: its key has the prefix [group u32][generation u32], and its value starts with a
 // CRC-32.
 
-import { crc32 } from 'node:zlib';
 import { asBuffer } from '../bytes.js';
+import { crc32 } from '../checksum.js';
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import type { StoreBatch } from '../runtime/ports.js';
 import { Scratch } from './scratch.js';

@@ -4,7 +4,7 @@
 //   [group u32][0x02][index u64]   log entry
 // Every value starts with a CRC-32 over its key and the rest of the value, which detects damaged and misplaced records.
 
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../checksum.js';
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import type { Entry, EntryType, HardState } from '../raft/raft-types.js';
 import { fromPointText, toPointText } from './point-text.js';

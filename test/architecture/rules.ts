@@ -34,6 +34,7 @@ export const COMMON = [
   'errors',
   'limits',
   'bytes',
+  'checksum',
   'collections',
   'passing-map',
   'features',

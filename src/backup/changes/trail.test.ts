@@ -3,7 +3,7 @@ import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import type { ChangeSource } from './source.js';
-import { checkTrail, Trail } from './trail.js';
+import { checksumOfPut, checkTrail, Trail } from './trail.js';
 
 const { signal } = new AbortController();
 const END = 100;
@@ -29,6 +29,12 @@ function check(own: number[], atSource: number[], reported: number[] = []): Prom
 it('takes a source for behind only if it says so twice', async () => {
   expect(await check([20], [20], [20])).toBe(true);
   await expect(check([20], [20], [20, 20])).rejects.toThrow('gone back to a revision before 100');
+});
+
+it('tells keys with empty values apart', () => {
+  const value = Buffer.from(new ArrayBuffer(0));
+  const checksumOf = (key: string): number => checksumOfPut({ ...KeyValue.empty(), key: Buffer.from(key), value });
+  expect(checksumOf('a')).not.toBe(checksumOf('b'));
 });
 
 it('finds a change at a revision that the trail has as unused', async () => {

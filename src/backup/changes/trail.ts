@@ -1,9 +1,9 @@
 // Checks by content that a source still has the timeline that a consumer has copied (docs/design/change-stream.md).
 
-import { crc32 } from 'node:zlib';
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
+import { crc32 } from '../../checksum.js';
 import { getOrAdd } from '../../collections.js';
 import { errors, invariant } from '../../errors.js';
 import { timelineLimits } from '../../limits/timelines.js';

@@ -1,9 +1,9 @@
 // The current version of each key, with which `backup verify` finds changes that belong to another timeline.
 
-import { crc32 } from 'node:zlib';
 import { EventType } from '../../../proto/gen/kv.js';
 import type { SnapshotBlock, SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { toName } from '../../bytes.js';
+import { crc32 } from '../../checksum.js';
 import { timelineLimits } from '../../limits/timelines.js';
 import { checksumOfPut } from '../changes/trail.js';
 

@@ -7,7 +7,7 @@
 // The first body is the object's key, so a file that was renamed or copied from another backup is detected. The key
 // also says how many batches follow. All numbers are little-endian.
 
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../../checksum.js';
 import { ConfigError, CorruptionError } from '../../errors.js';
 import type { Chunks } from '../../runtime/object-store.js';
 import { FRAME_BYTES, frameOf } from '../snapshot-file.js';

@@ -1,3 +1,4 @@
+import { crc32 } from '../../checksum.js';
 // The on-disk format of a log batch. It lets recovery distinguish a complete batch, a batch torn by a power failure, a
 // batch that was damaged later, and stale bytes from an earlier use of the segment.
 //
@@ -14,8 +15,6 @@
 // | 32 | checksum of the previous batch |
 // | 36 | life: a random number that is chosen each time the log is opened |
 // | 40 | length of the data |
-
-import { crc32 } from 'node:zlib';
 
 export const SECTOR_BYTES = 512;
 const HEAD_BYTES = 48;

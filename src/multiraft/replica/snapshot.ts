@@ -1,9 +1,9 @@
 // Raft snapshots: sends a group's state to a follower whose log is too far behind, and installs a received one. Also
 // discards the state when the group no longer needs this node's replica.
 
-import { crc32 } from 'node:zlib';
 import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
+import { crc32 } from '../../checksum.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { initialStateRecords } from '../../mvcc/initial-state.js';

@@ -1,10 +1,10 @@
 // Payloads of the commands with which a standby cluster copies its source (docs/design/standby.md).
 
-import { crc32 } from 'node:zlib';
 import { ChangeBatch, type ChangeBatchInit } from '../../../proto/gen/changes.js';
 import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import type { ClusterIdentity } from '../../../proto/identity.js';
 import { asBuffer } from '../../bytes.js';
+import { crc32 } from '../../checksum.js';
 import { invariant } from '../../errors.js';
 
 /** A part of an encoded ChangeBatch. One revision may be larger than a log entry. */

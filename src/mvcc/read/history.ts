@@ -1,8 +1,8 @@
 // Reads changes in revision order, for watchers that are catching up and for HashKV.
 
-import { crc32 } from 'node:zlib';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
+import { crc32 } from '../../checksum.js';
 import { limits } from '../../limits.js';
 import type { StateSnapshot } from '../../storage/storage-types.js';
 import type { View } from '../format/feed.js';

@@ -1,10 +1,10 @@
 // The in-memory form of idempotency records in `IdempotencyTable`: a namespace for each user, its callers, and their stored
 // responses.
 
-import { crc32 } from 'node:zlib';
 import type { Answer, WriteId } from '../../../proto/gen/answers.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
+import { crc32 } from '../../checksum.js';
 import { CommandKind } from '../state-machine-types.js';
 import { otherFormOf } from './retried-deletion.js';
 

@@ -1,9 +1,9 @@
 // Gives each partition that owns slots a range of lease IDs, so that a cluster that has grown from one partition spreads
 // its new leases. It runs on the system group's leader (rule F10 of docs/design/rules.md).
 
-import { crc32 } from 'node:zlib';
 import type { LeaseRange, RoutingTable } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { crc32 } from '../../checksum.js';
 import { features } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';

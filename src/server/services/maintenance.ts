@@ -1,6 +1,5 @@
 // etcdserverpb.Maintenance.
 
-import { crc32 } from 'node:zlib';
 import {
   AlarmAction,
   type AlarmMember,
@@ -11,6 +10,7 @@ import {
 } from '../../../proto/gen/rpc.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { SnapshotService } from '../../backup/snapshot-stream.js';
+import { crc32 } from '../../checksum.js';
 import { errors } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import { activeAlarms } from '../../kv/alarms.js';
