@@ -161,7 +161,8 @@ class Writer {
 async function restoredState(source: SnapshotSource, dataDir: string, runtime: Runtime) {
   const initialCluster = [{ name: 'r', peerUrls: ['http://r:2380'] }];
   const member = { name: 'r', dataDir, initialCluster, clusterToken: 'restored', partitions: 1, grows: false };
-  const { revision } = await restoreMember(source, { ...member, bumpRevision: 0, markCompacted: false }, runtime);
+  const options = { ...member, bumpRevision: 0, markCompacted: false, dropsPlacement: true };
+  const { revision } = await restoreMember(source, options, runtime);
   const { state, log } = await openStores(`${dataDir}/member`, runtime);
   const mvcc = await openMvcc({ self: 1n, state: await state.openGroup(1), quotaBytes: 0 });
   try {
