@@ -5,6 +5,7 @@
 
 import type { NodeServices } from '../../kv/node-services.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { isQuorum } from '../../raft/quorum.js';
 import { memberSource } from '../changes/member-source.js';
 import type { Repository } from '../repository/repository.js';
 import { completeBackup } from './completion.js';
@@ -52,21 +53,18 @@ export class MemberBackup {
     const { clusterId, memberId: self, router, revisions, runtime } = this.#services;
     const { memberTable, standby } = router.system.store;
     if (this.#role === undefined || standby.phase === StandbyPhase.loading) return;
-    const isQuorum = (counts: (id: bigint) => boolean): boolean => {
-      const { voters } = router.system.store.confState;
-      return 2 * voters.filter(counts).length > voters.length;
-    };
+    const formQuorum = (has: (id: bigint) => boolean): boolean => isQuorum(router.system.store.confState, has);
     const known = (): number => Math.max(revisions?.known ?? 0, ...router.inUse.map(({ store }) => store.revision));
     const atStop = known();
     // A standby acknowledges no writes, and its source may never pause.
     const othersGoOn = (): boolean =>
-      standby.isReadOnly || isQuorum((id) => id !== self && this.#isConnected(id) && !isLeaving(id));
+      standby.isReadOnly || formQuorum((id) => id !== self && this.#isConnected(id) && !isLeaving(id));
     await completeBackup({
       repository: this.#repository,
       runtime,
       stats: this.stats,
       wanted: () => ({ clusterId, incarnation: memberTable.incarnation, revision: othersGoOn() ? atStop : known() }),
-      hasQuorum: () => isQuorum((id) => id === self || this.#isConnected(id)),
+      hasQuorum: () => formQuorum((id) => id === self || this.#isConnected(id)),
     });
   }
 
