@@ -27,7 +27,7 @@ export const LEASE_HOME = 'hexkeep-lease-home';
 
 /**
  * The histories for which a request was made, separated by commas (identity.ts). A cluster that does not continue all of
- * them refuses the request. See docs/design/incarnations.md.
+ * them refuses the request. See docs/design/membership.md.
  */
 export const INCARNATION = 'hexkeep-incarnation';
 

@@ -1,4 +1,4 @@
-// The cluster version, and the features that each version enables (docs/design/cluster-version.md).
+// The cluster version, and the features that each version enables (docs/design/membership.md).
 //
 // Members of an earlier release would stop at the log entries of a later feature, or apply them differently. A feature
 // is therefore used only once the cluster has reached its version. From then on, members that do not support that

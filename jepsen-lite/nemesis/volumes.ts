@@ -70,7 +70,7 @@ export async function rollBackVolume(
     const isSound = cluster.sick.size === 0 && cluster.isReady(victim) && cluster.isPlaced;
     return isSound && isSafe() && isDispensable(cluster, victim);
   };
-  // A snapshot between a vote and the first entry of that term is a known gap (docs/design/incarnations.md).
+  // A snapshot between a vote and the first entry of that term is a known gap (docs/design/membership.md).
   const isCurrent = ({ store, leadership }: GroupHandle): boolean =>
     store.confState.voters.length === 0 || store.appliedTerm === leadership.term;
   if (!(await until(cluster, () => mayBeLost() && groupsOf(cluster, victim).every(isCurrent)))) return false;

@@ -1,4 +1,4 @@
-// A member whose data was converted for an earlier release can still run this release (docs/design/incarnations.md).
+// A member whose data was converted for an earlier release can still run this release (docs/design/membership.md).
 
 import { expect, it } from 'vitest';
 import { UpgradeService } from '../../proto/gen/upgrade.js';

@@ -1,5 +1,5 @@
 // Data from two separate bootstraps ("incarnations") of a cluster never mixes, whichever members lose their disks
-// (docs/design/incarnations.md).
+// (docs/design/membership.md).
 
 import { describe, expect, it } from 'vitest';
 import { restore } from '../../src/backup/restore.js';

@@ -1,5 +1,5 @@
 // The last phase of a run: an idle cluster must become quiescent, and when a node then crashes or goes silent, the
-// others must take over its groups and serve. (docs/design/leader-balancing.md)
+// others must take over its groups and serve. (docs/design/raft.md)
 
 import type { GroupHandle } from '../../src/multiraft/group-handle.js';
 import type { Group } from '../../src/multiraft/replica/group.js';

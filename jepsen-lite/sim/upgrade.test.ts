@@ -1,4 +1,4 @@
-// When the cluster version rises, and what that enables (docs/design/cluster-version.md).
+// When the cluster version rises, and what that enables (docs/design/membership.md).
 
 import { expect, it } from 'vitest';
 import { UpgradeService } from '../../proto/gen/upgrade.js';

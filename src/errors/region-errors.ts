@@ -1,4 +1,4 @@
-// Errors of regions and placement rules (docs/design/regions.md).
+// Errors of regions and placement rules (docs/design/membership.md).
 
 import { Code, define } from './rpc-error.js';
 

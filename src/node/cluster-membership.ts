@@ -57,7 +57,7 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
 
 type IdentityWriter = (change: Partial<Identity>) => Promise<void>;
 
-/** Creates the checks by which the member proves its place in the cluster (docs/design/incarnations.md). */
+/** Creates the checks by which the member proves its place in the cluster (docs/design/membership.md). */
 function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatcher, record: IdentityWriter): Admission {
   const { config, runtime, identity, host, system } = options;
   const { clusterId, memberId: self, name: formerName } = identity;

@@ -1,5 +1,5 @@
-// Runs a member with automatic membership (docs/design/joining.md): it founds or joins a cluster, serves as a node, and
-// joins again if its data is out of date. With a cluster size it waits after its removal until it is wanted again.
+// Runs a member with automatic membership (docs/design/membership.md): it founds or joins a cluster, serves as a node,
+// and joins again if its data is out of date. With a cluster size it waits after its removal until it is wanted again.
 
 import type { NodeConfig } from '../config.js';
 import { discardMember, joinRecordIn, readJoinRecord, writeJoinRecord } from '../data-directory/join-record.js';

@@ -1,4 +1,4 @@
-// Refuses requests that were made for another history of the cluster (docs/design/incarnations.md).
+// Refuses requests that were made for another history of the cluster (docs/design/membership.md).
 
 import type { DescribeResponse } from '../../proto/gen/hexkeep.js';
 import { formatIdentity, isSameHistory, parseIdentity } from '../../proto/identity.js';

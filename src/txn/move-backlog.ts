@@ -1,5 +1,5 @@
 // Tracks whether a key move keeps up with the writers. If it does not, the move first stops pausing between pages
-// (batches of keys), then throttles the writes that add to its work. docs/design/moving-keys.md explains why every move
+// (batches of keys), then throttles the writes that add to its work. docs/design/partitions.md explains why every move
 // finishes.
 
 import type { KeyValue } from '../../proto/gen/kv.js';

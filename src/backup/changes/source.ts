@@ -5,7 +5,7 @@ import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 
 export interface SourceStatus {
   readonly clusterId: bigint;
-  /** Changes when the cluster's history may have been cut short (docs/design/incarnations.md). Absent or 0: unknown. */
+  /** Changes when the cluster's history may have been cut short (docs/design/membership.md). Absent or 0: unknown. */
   readonly incarnation?: bigint;
   /** Covers every write that the source had acknowledged when the status was requested. */
   readonly revision: number;

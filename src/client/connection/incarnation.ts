@@ -1,5 +1,5 @@
 // One history of the cluster, as a client knows it. Sessions, guards, watches and caches belong to one, and end with it
-// (docs/design/incarnations.md).
+// (docs/design/membership.md).
 
 import type { DescribeResponse } from '../../../proto/gen/hexkeep.js';
 import { type ClusterIdentity, formatIdentity, isSameHistory } from '../../../proto/identity.js';

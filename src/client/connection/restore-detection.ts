@@ -1,5 +1,5 @@
 // A connection that notices when the cluster behind its endpoints has been restored or replaced
-// (docs/design/incarnations.md).
+// (docs/design/membership.md).
 //
 // Invariant: the incarnation has ended before the caller sees a response from a cluster with another ID. Writes, watches
 // and keep-alives name their incarnation, so that a member also refuses them if only the incarnation ID has changed.

@@ -1,6 +1,6 @@
 // Decides whether a peer's data comes from the same bootstrap of the cluster (the same "history") as this member's.
 // Keeps this member's lineage on disk: the ID of that bootstrap and of each member's data directory. The rules and
-// their reasons are in docs/design/incarnations.md.
+// their reasons are in docs/design/membership.md.
 
 import type { PeerLineage, PeerLineageInit } from '../../../proto/gen/peer.js';
 import { ConfigError, invariant, RemovedError } from '../../errors.js';

@@ -1,5 +1,5 @@
 // A lineage identifies the history that a member's data belongs to: one bootstrap of the cluster and all that followed
-// it. See docs/design/incarnations.md.
+// it. See docs/design/membership.md.
 
 import type { PeerLineage } from '../../../proto/gen/peer.js';
 import { features, NEWEST_CLUSTER_VERSION } from '../../features.js';

@@ -1,5 +1,5 @@
 // Compares a member's data with what its peers know about it, to find an older copy of a data directory. A copy has the
-// right lineage, so admission alone would accept it. The rules are in docs/design/incarnations.md.
+// right lineage, so admission alone would accept it. The rules are in docs/design/membership.md.
 
 import type { PeerLineage, PeerLineageInit } from '../../../proto/gen/peer.js';
 import { ConfigError, RpcError } from '../../errors.js';

@@ -1,5 +1,5 @@
 // Finishes a rolling upgrade by raising the cluster version, on request or once the members have run for long enough
-// (docs/design/cluster-version.md).
+// (docs/design/membership.md).
 
 import type { MemberRelease, UpgradeStatus } from '../../../proto/gen/upgrade.js';
 import type { Caller } from '../../../proto/gen/users.js';

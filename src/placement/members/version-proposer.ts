@@ -1,5 +1,5 @@
 // Commits the cluster version of a new cluster together with its incarnation ID, a random ID that tells apart two
-// bootstraps with the same cluster ID (docs/design/incarnations.md).
+// bootstraps with the same cluster ID (docs/design/membership.md).
 
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import type { Caller } from '../../../proto/gen/users.js';

@@ -1,5 +1,5 @@
 // Decides how to divide a partition: at which slot to cut it or, if one prefix dominates it, which routing rule to add
-// first (docs/design/derived-rules.md).
+// first (docs/design/partitions.md).
 
 import { isUtf8 } from 'node:buffer';
 import type { RoutingRule } from '../../../proto/gen/hexkeep.js';

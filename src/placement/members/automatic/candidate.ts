@@ -1,5 +1,5 @@
 // A node that belongs to no cluster. It queries its seeds in rounds, until a cluster admits it or it founds one together
-// with other empty nodes. The protocol and its invariant are in docs/design/joining.md.
+// with other empty nodes. The protocol and its invariant are in docs/design/membership.md.
 
 import {
   type FoundingProposal,

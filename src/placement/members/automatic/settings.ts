@@ -1,4 +1,4 @@
-// The settings of automatic membership. See docs/design/joining.md.
+// The settings of automatic membership. See docs/design/membership.md.
 
 export interface Seeds {
   /** Addresses for `Network.dial`. They may include this node's own. */
