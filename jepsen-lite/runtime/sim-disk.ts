@@ -11,10 +11,11 @@ import {
   type SpaceReserve,
   STAMP_FILE,
 } from '../../src/runtime/ports.js';
+import type { SimDiskBehaviour, WriteOutcome } from './disk-behaviour.js';
 import { DiskHoldups, type DiskPart } from './disk-holdups.js';
 import type { SimRandom } from './random.js';
 import { type SimSegmentData, SimSegmentFolder } from './sim-segments.js';
-import { type SimDiskBehaviour, SimStore, type WriteOutcome } from './sim-store.js';
+import { SimStore } from './sim-store.js';
 import type { SimWorld } from './sim-world.js';
 import { SimStoreFile } from './store-file.js';
 
@@ -270,7 +271,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     return alike[this.#random.below(alike.length)] ?? wrong;
   }
 
-  /** Flips a random bit in a stored value or a log. Returns undefined if it found nothing to damage. */
+  /** Flips a random bit in a stored value, a block file or a log. Returns undefined if it found nothing to damage. */
   flipBit(): Damage | undefined {
     const paths = [...this.#stores].filter(([, file]) => file.keys().length > 0).map(([path]) => path);
     for (const [path, files] of this.#logs) if ([...files].some(({ end }) => end > 0)) paths.push(path);
@@ -278,6 +279,11 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     const file = path === undefined ? undefined : this.#stores.get(path);
     if (path === undefined) return undefined;
     if (file === undefined) return this.#flipBitOfLog(path);
+    const blocks = [...file.blocks.files].filter(([, { length }]) => length > 0);
+    if (blocks.length > 0 && this.#random.float() < 0.5) {
+      const [name, { length }] = blocks[this.#random.below(blocks.length)] as [string, Buffer];
+      return { store: path, repair: file.blocks.flip(name, this.#random.below(length), 1 << this.#random.below(8)) };
+    }
     const keys = file.keys();
     const key = keys[this.#random.below(keys.length)];
     if (key === undefined) return undefined;
@@ -306,6 +312,11 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     return this.#stores.get(path)?.contents() ?? new Map();
   }
 
+  /** The stored bytes of a store's block files. A test may replace them. */
+  blockFiles(path: string): Map<string, Buffer> {
+    return this.#stores.get(path)?.blocks.files ?? new Map();
+  }
+
   snapshot(): DiskSnapshot {
     return copyOf({ files: this.#files, stores: this.#stores, logs: this.#logs });
   }
@@ -327,6 +338,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
       if (powerFails) segment.failPower(() => this.#logRandom.float() < 0.5);
       else segment.endProcess();
     }
+    for (const { blocks } of this.#stores.values()) blocks.crash(powerFails, (most) => this.#random.below(most + 1));
     if (!powerFails) return;
     for (const file of this.#stores.values()) file.failPower((most) => this.#random.below(most + 1));
   }
@@ -365,6 +377,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     for (const [name, file] of this.#stores) {
       if (!isInside(name)) continue;
       for (const [key, value] of file.contents()) bytes += key.length + value.length;
+      for (const { length } of file.blocks.files.values()) bytes += length;
     }
     return Promise.resolve(bytes);
   }

@@ -2,7 +2,7 @@
 
 import { SECTOR_BYTES } from '../../src/disk/wal/batch.js';
 import type { SegmentFile, SegmentFolder } from '../../src/disk/wal/segments.js';
-import type { WriteOutcome } from './sim-store.js';
+import type { WriteOutcome } from './disk-behaviour.js';
 
 /** Small, so that segments are switched often. */
 const LENGTH_MIN = 4 * 1024;

@@ -1,10 +1,13 @@
 // An in-memory OrderedStore, backed by a simulated file that loses data in a power failure as LevelDB does.
 
 import { fromName, toName } from '../../src/bytes.js';
+import { FramedFiles } from '../../src/disk/blocks/framed-files.js';
 import { StoreWrites } from '../../src/disk/leveldb/write-order.js';
 import { search } from '../../src/disk/sorted-names.js';
 import { errors } from '../../src/errors.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreSnapshot } from '../../src/runtime/ports.js';
+import type { SimDiskBehaviour } from './disk-behaviour.js';
+import { SimRawFiles } from './sim-block-files.js';
 import { apply, type Op, type SimStoreFile } from './store-file.js';
 
 const ENTRIES_AT_ONCE = 5;
@@ -16,33 +19,9 @@ const SLICE_RECORDS = 200;
 
 type Before = Map<string, Uint8Array | undefined>;
 
-/** `unknown`: the write failed, but may still have reached the disk. */
-export type WriteOutcome = 'written' | 'lost' | 'unknown';
-
-/** The timing and faults that the simulated disk applies to a store. */
-export interface SimDiskBehaviour {
-  /** Called with each value that is put into a batch. */
-  readonly onData?: ((store: string, data: Uint8Array) => void) | undefined;
-  /** Calls `done` when a write finishes, with the error for its caller. */
-  write(
-    store: string,
-    records: number,
-    bytes: number,
-    sync: boolean,
-    done: (outcome: WriteOutcome, error: Error | undefined) => void,
-  ): void;
-  /** Syncs a log. Rejects if the disk is failing. */
-  syncLog(): Promise<void>;
-  /** Calls `done` when a log has been flushed to a table. */
-  flush(done: () => void): void;
-  /** Resolves to `found` after a simulated read latency. */
-  read<T>(found: T): Promise<T>;
-  /** The key whose record a read of `key` gets: `key` itself, unless the read is misdirected. */
-  misdirect(key: string, keys: () => readonly string[]): string;
-}
-
 export class SimStore implements OrderedStore {
   readonly path: string;
+  readonly files: FramedFiles;
   readonly #file: SimStoreFile;
   readonly #behaviour: SimDiskBehaviour;
   readonly #onClose: () => void;
@@ -63,6 +42,8 @@ export class SimStore implements OrderedStore {
     this.#onClose = onClose;
     this.#data = file.contents();
     this.#writes = new StoreWrites(() => this.#syncOlderLog());
+    const state = () => (this.#dead ? 'dead' : this.#closed ? 'closed' : 'open');
+    this.files = new FramedFiles(new SimRawFiles(path, file.blocks, behaviour, state), this.#writes);
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {

@@ -5,6 +5,7 @@
 // any record, independently (DBImpl::MakeRoomForWrite and CompactMemTable).
 
 import { readableLogs } from '../../src/disk/leveldb/log-order.js';
+import { SimBlockData } from './sim-block-files.js';
 
 export type Op = readonly [key: string, value: Uint8Array | undefined];
 
@@ -19,6 +20,7 @@ export function apply(map: Map<string, Uint8Array>, ops: readonly Op[]): void {
 }
 
 export class SimStoreFile {
+  readonly blocks = new SimBlockData();
   readonly #records = new Map<string, Uint8Array>();
   /**
    * Batches that are not applied to `#records` yet. They are applied lazily, because few runs read the file's contents.
@@ -131,6 +133,7 @@ export class SimStoreFile {
   copy(): SimStoreFile {
     const copy = new SimStoreFile();
     apply(copy.#records, [...this.contents()]);
+    for (const [name, data] of this.blocks.files) copy.blocks.files.set(name, data);
     return copy;
   }
 

@@ -18,7 +18,7 @@ import type {
 import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './leveldb/level-store.js';
 import { type Cut, checkLevel } from './leveldb/start-check.js';
 import { lockFolder, refuseIfLocked } from './os/file-lock.js';
-import { bytesUnder, clearFolder, folderInfo, makeFolders, namesIn } from './os/folders.js';
+import { bytesUnder, clearFolder, folderInfo, makeFolders, namesIn, removeBlockFiles } from './os/folders.js';
 import { deviceOf, type ReserveOf, Reserves } from './os/reserves.js';
 import { syncFolder } from './os/sync.js';
 import { isSegment, RealSegmentFolder } from './wal/segment-files.js';
@@ -137,8 +137,9 @@ export class RealDisk implements Disk {
     return explained(path, hasLevel(path));
   }
 
-  removeStore(path: string): Promise<void> {
-    return removeLevel(path);
+  async removeStore(path: string): Promise<void> {
+    await explained(path, removeBlockFiles(path));
+    await removeLevel(path);
   }
 
   async openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {

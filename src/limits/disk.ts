@@ -27,4 +27,12 @@ export const diskLimits = {
   diskInodesMin: 32,
   /** How often free space is measured while nothing is written. */
   diskSpacePollMs: 500,
+  /** Descriptors that a store keeps open for its block files, and their share of the open-file limit. */
+  blockFilesOpenMax: 1_024,
+  blockFilesOpenShareMax: 1 / 32,
+  /** The removal of block files rests after this many bytes, which limits it to 160 MiB per second. */
+  blockRemovalBytes: 8 * MiB,
+  blockRemovalRestMs: 50,
+  /** What each removed file counts in addition to its size. */
+  blockRemovalFileBytes: 64 * KiB,
 } as const;

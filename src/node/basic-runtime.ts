@@ -13,12 +13,13 @@ import type {
   StoreSnapshot,
 } from '../runtime/ports.js';
 import type { Places } from '../storage/locked-directory.js';
+import { openPagedFiles, pagesPath } from './paged-files.js';
 
 export interface BasicSnapshot extends Pick<StoreSnapshot, 'iterate' | 'close'> {
   getSync(key: Uint8Array): Uint8Array | undefined;
 }
 
-export interface BasicStore extends Omit<OrderedStore, 'snapshot'> {
+export interface BasicStore extends Omit<OrderedStore, 'snapshot' | 'files'> {
   snapshot(): BasicSnapshot;
 }
 
@@ -49,9 +50,9 @@ export function completeRuntime(runtime: Runtime | BasicRuntime, { walDir }: Pla
 function completeDisk(disk: BasicDisk, logger: Logger): Disk {
   return {
     lock: (path, stores) => lock(disk, path, stores),
-    openStore: async (path, options) => completeStore(await disk.openStore(path, options)),
+    openStore: async (path, options) => completeStore(disk, path, await disk.openStore(path, options)),
     hasStore: (path) => disk.hasStore(path),
-    removeStore: (path) => disk.removeStore(path),
+    removeStore: (path) => removeStore(disk, path),
     openLog: async (path, replay) => completeLog(await disk.openLog(path, replay), logger),
     hasLog: (path) => hasLog(disk, path),
     clear: (path) => clear(disk, path),
@@ -107,13 +108,20 @@ async function clear(disk: BasicDisk, path: string): Promise<void> {
   // A member with a complete disk keeps the encrypted data of a separate volume there.
   if (await disk.exists(`${path}/encrypted`))
     throw new ConfigError(`${path}/encrypted requires a disk that implements lock, hasLog and clear`);
-  await disk.removeStore(path);
+  await removeStore(disk, path);
   await disk.remove(path);
 }
 
-function completeStore(store: BasicStore): OrderedStore {
+async function removeStore(disk: BasicDisk, path: string): Promise<void> {
+  if (await disk.hasStore(pagesPath(path))) await disk.removeStore(pagesPath(path));
+  await disk.removeStore(path);
+}
+
+async function completeStore(disk: BasicDisk, path: string, store: BasicStore): Promise<OrderedStore> {
+  const paged = await openPagedFiles(disk, path);
   return {
     path: store.path,
+    files: paged.files,
     getSync: (key) => store.getSync(key),
     getMany: (keys) => store.getMany(keys),
     batch: () => store.batch(),
@@ -122,7 +130,7 @@ function completeStore(store: BasicStore): OrderedStore {
     clear: (gte, lt) => store.clear(gte, lt),
     compactRange: (gte, lt) => store.compactRange(gte, lt),
     approximateBytes: (gte, lt) => store.approximateBytes(gte, lt),
-    close: () => store.close(),
+    close: () => paged.close().finally(() => store.close()),
   };
 }
 

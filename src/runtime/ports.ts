@@ -69,6 +69,55 @@ export interface StoreSnapshot {
   close(): Promise<void>;
 }
 
+/** A position in a block file: how many blocks, and how many bytes of their content, precede it. */
+export interface BlockPlace {
+  readonly number: number;
+  readonly offset: number;
+}
+
+/** Consecutive blocks of one file, with the length of the content of each. */
+export interface BlockRun extends BlockPlace {
+  readonly file: string;
+  readonly lengths: readonly number[];
+}
+
+/** Append-only files of opaque, checksummed blocks. Their names consist of digits and hyphens. */
+export interface BlockFiles {
+  /**
+   * Writes blocks at `at`, which is the end of the previous append; {0,0} creates the file (replacing any of that name).
+   * Blocks and the file's name are durable when it resolves. The caller does not change `blocks`, and appends to one
+   * file do not overlap. A crash may leave any bytes after the last acknowledged block. The caller never appends to a
+   * file that an earlier process wrote.
+   */
+  append(file: string, at: BlockPlace, blocks: readonly Uint8Array[]): Promise<void>;
+  /**
+   * Both reads throw CorruptionError (path, offset, remedy) for a damaged, misplaced, truncated or missing block. The
+   * buffers are the caller's.
+   */
+  readSync(run: BlockRun): Buffer[];
+  /** Yields to the event loop before it reads, so the files must not be removed until it has settled. */
+  read(runs: readonly BlockRun[]): Promise<Buffer[][]>;
+  list(): Promise<string[]>;
+  /** Missing files are ignored. Need not be durable. Removals are paced, so this may take long. */
+  remove(files: readonly string[]): Promise<void>;
+  /**
+   * Declares that a file of an earlier process must be intact up to `end`, for background verification. Appends declare
+   * themselves.
+   */
+  declare(file: string, end: BlockPlace): void;
+  /**
+   * Whether the file's first block, `run`, is encrypted with an older data key than the current one. Always false
+   * without encryption.
+   */
+  hasOldKey(run: BlockRun): boolean;
+}
+
+/** The block files of a store, which can also be copied without knowing the places of their blocks. */
+export interface StoreFiles extends BlockFiles {
+  /** The blocks of a file up to the first one that is incomplete or fails its checksum. */
+  intactBlocks(file: string): Promise<Buffer[]>;
+}
+
 /**
  * An ordered key-value store on disk: LevelDB, or in the simulation memory that loses unsynced writes in a crash.
  *
@@ -81,6 +130,8 @@ export interface StoreSnapshot {
  */
 export interface OrderedStore {
   readonly path: string;
+  /** They are closed and removed with the store. A failed append counts as a failed write of the store. */
+  readonly files: StoreFiles;
   /** The caller may reuse the memory of `key` afterwards. */
   getSync(key: Uint8Array): Uint8Array | undefined;
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;

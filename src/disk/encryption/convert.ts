@@ -22,6 +22,7 @@ export async function copyStore(source: OrderedStore, path: string, conversion: 
   const target = await conversion.to.openStore(path);
   try {
     await copy(source, target, path, conversion);
+    await copyFiles(source, target, path, conversion);
   } finally {
     await target.close();
   }
@@ -47,6 +48,29 @@ export async function copyLog(path: string, { from, to, logger, what }: Conversi
     }
   } finally {
     await source.close();
+  }
+}
+
+/**
+ * Copies the block files without their torn tails. Blocks keep their places. An interrupted copy is repeated only for
+ * the files that it has not completed.
+ */
+async function copyFiles(
+  source: OrderedStore,
+  target: OrderedStore,
+  path: string,
+  conversion: Conversion,
+): Promise<void> {
+  const { clock, logger, what } = conversion;
+  const [names, begun] = [await source.files.list(), new Set(await target.files.list())];
+  let loggedMs = clock.monotonicMs();
+  for (const [files, file] of names.sort().entries()) {
+    // Files are copied one at a time in this order, so a file is complete if the next one exists.
+    if (begun.has(names[files + 1] ?? '')) continue;
+    await target.files.append(file, { number: 0, offset: 0 }, await source.files.intactBlocks(file));
+    if (clock.monotonicMs() - loggedMs < PROGRESS_MS) continue;
+    loggedMs = clock.monotonicMs();
+    logger.info({ path, files, of: names.length }, `${what}: this member starts serving after the conversion`);
   }
 }
 

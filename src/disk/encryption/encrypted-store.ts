@@ -9,6 +9,7 @@ import { CorruptionError, DAMAGE_REMEDY, errors, invariant } from '../../errors.
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreSnapshot } from '../../runtime/ports.js';
 import { coalesced, SerialQueue } from '../../runtime/serial.js';
 import { ChangeList, offsetsIn } from './changes.js';
+import { EncryptedFiles } from './encrypted-files.js';
 import { EMPTY_LEAF, referredBy, referTo } from './leaf.js';
 import { Entry, Table } from './memtable.js';
 import { loadFor, type Merged, merge } from './merge.js';
@@ -75,6 +76,7 @@ interface Write {
 
 export class EncryptedStore implements OrderedStore {
   readonly path: string;
+  readonly files: EncryptedFiles;
   readonly #store: OrderedStore;
   readonly #sealer: Sealer;
   readonly #options: EncryptedStoreOptions;
@@ -107,6 +109,7 @@ export class EncryptedStore implements OrderedStore {
 
   private constructor(store: OrderedStore, sealer: Sealer, options: EncryptedStoreOptions) {
     this.path = store.path;
+    this.files = new EncryptedFiles(store, sealer);
     this.#store = store;
     this.#sealer = sealer;
     this.#options = options;

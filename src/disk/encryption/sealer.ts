@@ -29,6 +29,8 @@ const SALT_AT = 5;
 const NUMBER_AT = 21;
 const HEAD_BYTES = 29;
 const TAG_BYTES = 16;
+/** The bytes that sealing adds to a record. */
+export const SEAL_BYTES = HEAD_BYTES + TAG_BYTES;
 /** Maximum number of cached derived keys, which decrypt the records of earlier sealers. */
 const DERIVED_MAX = 1_000;
 const CIPHER = 'aes-256-gcm';
@@ -65,7 +67,7 @@ export class Sealer {
   seal(place: Uint8Array, parts: readonly Uint8Array[]): Buffer {
     const { head, secret } = this.#ownKey();
     const number = this.#count++;
-    let length = HEAD_BYTES + TAG_BYTES;
+    let length = SEAL_BYTES;
     for (const part of parts) length += part.length;
     const out = Buffer.allocUnsafeSlow(length);
     out.set(head, 0);
@@ -107,7 +109,7 @@ export class Sealer {
   /** Like `open`, but returns undefined if the record is damaged or was encrypted for another `place`. */
   find(place: Uint8Array, sealed: Uint8Array): Buffer | undefined {
     const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.byteLength);
-    if (bytes.length < HEAD_BYTES + TAG_BYTES || bytes[0] !== FORMAT) return undefined;
+    if (bytes.length < SEAL_BYTES || bytes[0] !== FORMAT) return undefined;
     const secret = this.#derive(bytes);
     if (secret === undefined) return undefined;
     const end = bytes.length - TAG_BYTES;

@@ -16,6 +16,8 @@ import type {
   StoreOptions,
   StoreSnapshot,
 } from '../../runtime/ports.js';
+import { FramedFiles } from '../blocks/framed-files.js';
+import { RealFiles } from '../blocks/real-files.js';
 import type { ReserveOf } from '../os/reserves.js';
 import { syncFolder, syncOlderLogs } from '../os/sync.js';
 import { backgroundWrites, longWork } from '../os/thread-pool.js';
@@ -128,6 +130,8 @@ const IMMEDIATELY: Pace = (write) => write();
 
 class LevelStore implements OrderedStore {
   readonly path: string;
+  readonly files: FramedFiles;
+  readonly #rawFiles: RealFiles;
   readonly #db: Db;
   readonly #sync: boolean;
   readonly #writes: StoreWrites;
@@ -156,6 +160,8 @@ class LevelStore implements OrderedStore {
     if (onDamage !== undefined) this.#scrub.start();
     this.#files = new LevelFiles(path, sync, openFilesMax());
     this.#writes = new StoreWrites(() => syncOlderLogs(path).then(() => this.#files.checkSyncs()));
+    this.#rawFiles = new RealFiles(path, sync, reserve);
+    this.files = new FramedFiles(this.#rawFiles, this.#writes);
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -277,7 +283,7 @@ class LevelStore implements OrderedStore {
 
   /** A running compaction stops after its current slice, and rejects. */
   close(): Promise<void> {
-    this.#closing ??= Promise.all([this.#db.close(), this.#files.close()])
+    this.#closing ??= Promise.all([this.#db.close(), this.#files.close(), this.#rawFiles.close()])
       .then(() => {})
       .finally(() => this.#scrub.close());
     return this.#closing;

@@ -44,6 +44,13 @@ export class StoreWrites {
     this.#durable = Math.max(this.#durable, before);
   }
 
+  /** Runs a write to another file of the store, which shares only the rule for failures. */
+  async independent(write: () => Promise<void>): Promise<void> {
+    this.#refuseAfterFailure();
+    await write().catch((error: unknown) => this.#fail(error));
+    this.#refuseAfterFailure();
+  }
+
   #fail(error: unknown): void {
     this.#failure ??= error;
   }

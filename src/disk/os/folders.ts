@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { ConfigError } from '../../errors.js';
 import { isMissing, systemCodeOf } from '../../runtime/io-errors.js';
 import { type FolderInfo, STAMP_FILE } from '../../runtime/ports.js';
+import { BLOCKS_FOLDER, isBlockFile } from '../blocks/framed-files.js';
 import { syncFolder } from './sync.js';
 
 /** The files of a LevelDB and of a log. */
@@ -61,8 +62,18 @@ export async function namesIn(path: string): Promise<string[]> {
   }
 }
 
+/** Durably removes the block files of the store in `store`, and their folder if nothing else is in it. */
+export async function removeBlockFiles(store: string): Promise<void> {
+  const folder = join(store, BLOCKS_FOLDER);
+  if (!(await isFolder(folder))) return;
+  for (const name of (await namesIn(folder)).filter(isBlockFile)) await unlink(join(folder, name));
+  await syncFolder(folder);
+  await rmdir(folder).catch(() => {});
+}
+
 /** See `Disk.clear`. */
 export async function clearFolder(path: string): Promise<void> {
+  await removeBlockFiles(path);
   const isOurs = (name: string): boolean => DATA_FILE.test(name) || name === STAMP_FILE || name === `${STAMP_FILE}.new`;
   const names = (await namesIn(path)).filter(isOurs);
   for (const name of names) await unlink(join(path, name));

@@ -8,8 +8,8 @@ import type { DiskLock } from '../../runtime/ports.js';
 import { lockFolder } from './file-lock.js';
 
 const LOCK_FILE = 'LOCK';
-/** The folders that a member creates in `member` and in a WAL directory. Others belong to other programs. */
-const OWN_FOLDER = /^(?:lock|wal\.lock|encrypted|(?:log|state)(?:\.encrypted)?)$/;
+/** The folders that a member creates in `member`, in a store and in a WAL directory. Others belong to other programs. */
+const OWN_FOLDER = /^(?:lock|wal\.lock|encrypted|segments|(?:log|state)(?:\.encrypted)?)$/;
 
 /** The size and modification time of each file, by relative path. Follows links, because any folder may be one. */
 async function filesIn(root: string, folder = '', found = new Map<string, string>()): Promise<Map<string, string>> {

@@ -23,3 +23,10 @@ export const longWork = new Lane(1);
  * threads free.
  */
 export const backgroundWrites = new Lane(2);
+
+/** A pool that is smaller than a server's has no further threads to spare. */
+const lane = (): Lane =>
+  Number(process.env['UV_THREADPOOL_SIZE']) >= Number(THREADS) ? new Lane(4) : backgroundWrites;
+
+/** The queues for the block files of all stores: for appends and removals, and for reads that may wait for the disk. */
+export const [blockWrites, blockReads] = [lane(), lane()];

@@ -1,6 +1,6 @@
 // Checks that the real and the simulated runtime give the same guarantees.
 
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { EncryptedDisk } from '../../../src/disk/encryption/encrypted-disk.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
+import { blockCases, blockDamageCases } from './block-cases.js';
 import { diskCases, plainDiskCases } from './disk-cases.js';
 import { logCases } from './log-cases.js';
 import { networkCases } from './network-cases.js';
@@ -31,6 +32,10 @@ function realWorld(): TestWorld {
       await new Promise((resolve) => server.close(resolve));
       return `127.0.0.1:${port}`;
     },
+    blockFile: (store, file) => ({
+      read: () => readFileSync(join(store, 'segments', file)),
+      write: (data) => writeFileSync(join(store, 'segments', file), data),
+    }),
     end: async () => rmSync(folder, { recursive: true, force: true }),
   };
 }
@@ -39,8 +44,16 @@ function simWorld(): TestWorld {
   const world = new SimWorld(1);
   const network = new SimNetwork(world);
   let count = 0;
+  let node: SimNode;
   return {
-    machine: () => new SimNode(`m${count++}`, world, network).runtime(),
+    machine: () => {
+      node = new SimNode(`m${count++}`, world, network);
+      return node.runtime();
+    },
+    blockFile: (store, file) => ({
+      read: () => Buffer.from(node.disk.blockFiles(store).get(file) ?? []),
+      write: (data) => node.disk.blockFiles(store).set(file, data),
+    }),
     pass: (ms) => world.advance(ms),
     wait: (promise) => world.wait(promise, 60_000),
     path: () => `/p${count++}`,
@@ -61,7 +74,7 @@ function encrypted(world: TestWorld): TestWorld {
   return { ...world, machine };
 }
 
-const everyDisk = [...diskCases, ...logCases];
+const everyDisk = [...diskCases, ...logCases, ...blockCases, ...blockDamageCases];
 const everything = [...timeCases, ...everyDisk, ...plainDiskCases, ...networkCases];
 
 describe.each([

@@ -13,6 +13,8 @@ export interface TestWorld {
   path(): string;
   /** Returns a network address that has no listener. */
   address(): Promise<string>;
+  /** The stored bytes of a block file of the newest machine. `store` is the `path` property of its store. */
+  blockFile(store: string, file: string): { read(): Buffer; write(data: Buffer): void };
   end(): Promise<void>;
 }
 
