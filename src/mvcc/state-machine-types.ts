@@ -223,7 +223,12 @@ export interface MvccEvent {
   /** For a delete: key and modRevision only. */
   readonly kv: KeyValue;
   readonly prev: KeyValue | undefined;
+  /** Set if `prev` comes without its value, as it may in a part of a mass deletion. Read it with `prevValueBytes`. */
+  readonly prevBytes?: number;
 }
+
+/** The length of the value that an event replaced; 0 if there was none. */
+export const prevValueBytes = ({ prev, prevBytes }: MvccEvent): number => prevBytes ?? prev?.value.length ?? 0;
 
 /** All events of one revision, in order of their sub-revisions. */
 export interface RevisionEvents {
@@ -231,7 +236,8 @@ export interface RevisionEvents {
   readonly events: readonly MvccEvent[];
   /**
    * Only for `onEvents` listeners: these are some of the events of a mass deletion, which is already visible as a whole.
-   * The other parts are announced before the next command is applied.
+   * Later revisions may be announced between its parts, but a key's deletion precedes its later changes. In a part, `sub`
+   * says only whether a key was deleted with its lease: it is then at least SUB_BY_KEY. The audit log relies on that.
    */
   readonly isPart?: boolean;
   /** Only from `history`, on request: the revision is too large, so `events` is empty. Read it with `revisionPage`. */

@@ -125,3 +125,28 @@ it('does not trust the live state after a compaction during the read', async () 
   await expectPrevious();
   expect(compaction).toBeDefined();
 });
+
+it('a pin keeps history readable below later compactions, and delays only their removal', async () => {
+  const replica = await Replica.on();
+  const { store } = replica;
+  const put = (value: string) =>
+    replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k'), value: Buffer.from(value) }));
+  for (const value of ['2', '3', '4', '5']) await put(value);
+  const older = store.pinHistory();
+  const { response } = await replica.run(CommandKind.compact, CompactionRequest.encode({ revision: 5 }));
+  const newer = store.pinHistory();
+  const history = await store.history(3, 5, 99, true, true, older);
+  expect(history.map(({ events: [event] }) => `${event?.prev?.value} ${event?.kv.value}`)).toEqual([
+    '2 3',
+    '3 4',
+    '4 5',
+  ]);
+  expect(String((await store.revisionPage(3, 0, true, older)).events[0]?.prev?.value)).toBe('2');
+  await expect(store.history(3, 5, 99, true)).rejects.toThrow('compacted');
+  await expect(store.history(3, 5, 99, true, true, newer)).rejects.toThrow('compacted');
+  older.release();
+  await expect(store.revisionPage(3, 0, true, older)).rejects.toThrow('compacted');
+  // A replica with watches always has a pin at its compaction revision. The removal must not wait for that one.
+  await (response.kind === 'compact' ? response.physical : expect.unreachable());
+  expect(newer.isValid).toBe(true);
+});

@@ -42,6 +42,8 @@ export function rangeIn(
 
 /** Keeps the revisions readable that are not compacted when it is created, and all later ones. It must be released. */
 export class HistoryPin {
+  /** The compaction revision when the pin was created. */
+  readonly compactRevision: number;
   readonly #memory: Memory;
   readonly #writes: WriteBehind;
   readonly #counters: object;
@@ -50,10 +52,12 @@ export class HistoryPin {
     this.#memory = memory;
     this.#writes = writes;
     this.#counters = memory.counters;
+    this.compactRevision = memory.counters.compactRevision;
     memory.pins.add(this);
   }
 
-  get #isValid(): boolean {
+  /** False once the pin is released or the state is replaced. */
+  get isValid(): boolean {
     return this.#memory.pins.has(this) && this.#counters === this.#memory.counters;
   }
 
@@ -63,10 +67,10 @@ export class HistoryPin {
    * revision at which one has deleted them.
    */
   async read(read: (history: RangeSource) => Promise<void>): Promise<boolean> {
-    if (!this.#isValid) return false;
+    if (!this.isValid) return false;
     const { view } = await this.#writes.frozen();
     try {
-      if (!this.#isValid) return false;
+      if (!this.isValid) return false;
       // The view keeps the history from here on.
       this.release();
       const state = { memory: this.#memory, counters: this.#counters, view, pages: new PageCounts() };

@@ -376,7 +376,7 @@ export class MvccReads {
     }
   }
 
-  /** Call it before proposing a write that may defer reads. */
+  /** Call it before proposing a write that may defer reads, or to let `history` read below later compactions. */
   pinHistory(): HistoryPin {
     return new HistoryPin(this.memory, this.writes);
   }
@@ -409,7 +409,7 @@ export class MvccReads {
   /**
    * Returns the events of whole revisions in [from, to], up to about `eventsMax`. The result is complete if its
    * `weightOfAll` (history.ts) is below `eventsMax`. With `omitsLarge`, it ends at a revision that is too large to be
-   * held in memory, which is marked `isOmitted`. Throws `compacted`.
+   * held in memory, which is marked `isOmitted`. Throws `compacted`, unless `pin` is still valid and keeps `from`.
    */
   async history(
     from: number,
@@ -417,10 +417,12 @@ export class MvccReads {
     eventsMax: number,
     prevKv: boolean,
     omitsLarge = false,
+    pin?: HistoryPin,
   ): Promise<RevisionEvents[]> {
     const { memory, writes } = this;
     const { counters } = memory;
-    const { view, revision, compactRevision } = await this.wholeView();
+    const { view, revision, compactRevision: compacted } = await this.wholeView();
+    const compactRevision = pin?.isValid ? pin.compactRevision : compacted;
     try {
       if (from < compactRevision) throw errors.compacted();
       const prevFrom = prevKv ? compactRevision : undefined;
@@ -433,9 +435,10 @@ export class MvccReads {
     }
   }
 
-  /** Returns the next events of one revision, starting at sub-revision `fromSub`. Throws `compacted`. */
-  async revisionPage(revision: number, fromSub: number, prevKv: boolean): Promise<RevisionPage> {
-    const { view, compactRevision } = await this.wholeView();
+  /** Returns the next events of one revision, starting at sub-revision `fromSub`. Throws `compacted`, like `history`. */
+  async revisionPage(revision: number, fromSub: number, prevKv: boolean, pin?: HistoryPin): Promise<RevisionPage> {
+    const { view, compactRevision: compacted } = await this.wholeView();
+    const compactRevision = pin?.isValid ? pin.compactRevision : compacted;
     try {
       if (revision < compactRevision) throw errors.compacted();
       return await readRevisionPage(view, revision, fromSub, prevKv && revision > compactRevision);

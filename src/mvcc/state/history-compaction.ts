@@ -64,7 +64,7 @@ export class Removal {
       await memory.deletions.swept;
       to = await flushed();
     }
-    await memory.pins.released();
+    await memory.pins.released(to);
     if (from >= to || isCancelled()) return;
     // No frozen view is needed from here on. The changes up to `to` and the versions that they replaced are on disk, and
     // only this removal modifies their records. What is read from a replaced state is discarded.

@@ -1,20 +1,25 @@
 // Keeps history on disk for writes in flight, whose deferred reads must succeed even if a compaction follows them in the
-// log. A pin does not delay the compaction itself, only the removal of its records.
+// log, and for watches. A pin does not delay the compaction itself, only the removal of its records.
+
+interface Pin {
+  /** The pin keeps what a compaction at this revision keeps. */
+  readonly compactRevision: number;
+}
 
 export class HistoryPins {
   /** The callbacks that wait for each pin. */
-  readonly #pins = new Map<object, (() => void)[] | undefined>();
+  readonly #pins = new Map<Pin, (() => void)[] | undefined>();
 
-  add(pin: object): void {
+  add(pin: Pin): void {
     this.#pins.set(pin, undefined);
   }
 
-  has(pin: object): boolean {
+  has(pin: Pin): boolean {
     return this.#pins.has(pin);
   }
 
   /** Idempotent. */
-  release(pin: object): void {
+  release(pin: Pin): void {
     const waiting = this.#pins.get(pin);
     this.#pins.delete(pin);
     for (const resolve of waiting ?? []) resolve();
@@ -24,10 +29,10 @@ export class HistoryPins {
     for (const pin of this.#pins.keys()) this.release(pin);
   }
 
-  /** Resolves when the present pins are released. Later pins do not need the history that is already compacted. */
-  async released(): Promise<void> {
-    const releaseOf = ([pin, waiting = []]: [object, (() => void)[] | undefined]): Promise<void> =>
+  /** Resolves when no pin needs the history that a compaction at `revision` removes. Other pins may stay for ever. */
+  async released(revision: number): Promise<void> {
+    const releaseOf = ([pin, waiting = []]: [Pin, (() => void)[] | undefined]): Promise<void> =>
       new Promise((resolve) => this.#pins.set(pin, [...waiting, resolve]));
-    await Promise.all([...this.#pins].map(releaseOf));
+    await Promise.all([...this.#pins].filter(([pin]) => pin.compactRevision < revision).map(releaseOf));
   }
 }
