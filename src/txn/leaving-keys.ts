@@ -12,7 +12,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { spansOf } from '../mvcc/eval/request-checks.js';
 import { rangeContains } from '../mvcc/format/key-range.js';
-import { CommandKind, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
+import { CommandKind, type MvccEvent, prevValueBytes, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { IdempotencyRecordPage } from '../mvcc/tables/idempotency-table.js';
 import { stampOf } from '../mvcc/tables/routing-stamp.js';
 import { nameIn } from '../mvcc/tables/txn-table.js';
@@ -83,6 +83,8 @@ export class LeavingKeys {
     this.#timers = timers;
     const { store } = group;
     store.onEvents((events) => this.#onEvents(events));
+    // The deleted keys may be announced only after the next page has moved, which would bring them back.
+    store.onMassDeletion(() => this.#discardReadAhead());
     store.routing.onChange(() => this.#onRoutingChange());
     store.answers.exemptWith((kind, request) => {
       const view = this.#move?.view;
@@ -115,10 +117,11 @@ export class LeavingKeys {
     if (changed.size > limits.movePageScanKeys) this.#discardReadAhead();
   }
 
-  #weigh({ view, ranges }: Move, { type, kv, prev }: MvccEvent): void {
+  #weigh({ view, ranges }: Move, event: MvccEvent): void {
+    const { type, kv, prev } = event;
     if (!isAmong(ranges, kv.key)) return;
-    const growth = (cost: (kv: KeyValue) => number): number =>
-      (type === 'put' ? cost(kv) : 0) - (prev === undefined ? 0 : cost(prev));
+    const growth = (cost: (kv: KeyValue, valueBytes?: number) => number): number =>
+      (type === 'put' ? cost(kv) : 0) - (prev === undefined ? 0 : cost(prev, prevValueBytes(event)));
     if (view.next.partitionOf(kv.key) === this.#group.id) this.#scanExtra += Math.max(0, growth(scanCostOf));
     else this.#grownBytes += growth(weightOf);
   }
@@ -278,7 +281,8 @@ const isAmong = (ranges: readonly KeyRange[], key: Uint8Array): boolean =>
  * The cost of scanning a key, counted in keys. A large value counts as several, because a scan of a thousand of them
  * would make the request time out.
  */
-const scanCostOf = (kv: KeyValue): number => 1 + Math.floor(sizeOf(kv) / SCAN_BYTES_PER_KEY);
+const scanCostOf = ({ key, value }: KeyValue, valueBytes = value.length): number =>
+  1 + Math.floor((key.length + valueBytes) / SCAN_BYTES_PER_KEY);
 
 function touchedBy(kind: CommandKind, request: Uint8Array): readonly Touched[] {
   if (kind === CommandKind.put) return [PutRequest.decode(request)];

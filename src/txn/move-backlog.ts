@@ -12,8 +12,8 @@ const REPAID_TIMES = 2;
  * The cost of moving a key, in bytes. It includes a per-key overhead, so that a full page weighs at least
  * `movePageBytes` however small its keys are.
  */
-export const weightOf = ({ key, value }: KeyValue): number =>
-  key.length + value.length + limits.movePageBytes / limits.movePageKeysMin;
+export const weightOf = ({ key, value }: KeyValue, valueBytes = value.length): number =>
+  key.length + valueBytes + limits.movePageBytes / limits.movePageKeysMin;
 
 export interface PageReport {
   /** Bytes (by `weightOf`) that writers have added to the keys still to move, since the previous batch. */

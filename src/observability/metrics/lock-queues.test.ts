@@ -3,13 +3,14 @@ import { beforeEach, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
-import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
+import type { MayChange, RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { Sources } from '../sources.js';
 import { addLockMetrics } from './lock-queues.js';
 
 let registry: Registry;
 let emit: (events: RevisionEvents) => void;
 let reset: () => void;
+let deleteMany: (mayChange: MayChange) => void;
 let nowMs: number;
 const leadership = { isLeader: true };
 
@@ -21,6 +22,8 @@ beforeEach(() => {
     onEvents: (fn: typeof emit) => (emit = fn),
     onReset: (fn: () => void) => (reset = fn),
     onKeysMoved() {},
+    onMassDeletion: (fn: typeof deleteMany) => (deleteMany = fn),
+    current: () => null,
   };
   const group = { store, leadership, onMoved() {} } as unknown as GroupHandle;
   addLockMetrics(new Sources(registry), [group], { monotonicMs: () => nowMs, wallMs: () => 0 });
@@ -85,4 +88,13 @@ it('follows a bounded number of candidates, and forgets them when a snapshot rep
   reset();
   join('job/1', 1);
   expect(await figures()).toMatchObject({ waiters: 0, admitted: 2 });
+});
+
+it('does not count a candidate as waiting for keys that a mass deletion has removed, and announces later', async () => {
+  for (const key of ['job/1', 'job/2', 'other/1', 'other/2']) join(key, Number(key.at(-1)));
+  deleteMany(({ start }) => start.startsWith('job/'));
+  join('job/3', 3);
+  nowMs = 5_000;
+  for (const key of ['job/1', 'job/2']) apply('delete', key);
+  expect(await figures()).toEqual({ waiters: 1, admitted: 3, seconds: 0 });
 });

@@ -2,10 +2,10 @@
 // Hexkeep's, queue by writing `<name>/<lease ID in hex>` themselves, so the Lock service does not see their waits.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { asBuffer } from '../../bytes.js';
+import { asBuffer, fromName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
-import type { MvccEvent } from '../../mvcc/state-machine-types.js';
+import type { MayChange, MvccEvent } from '../../mvcc/state-machine-types.js';
 import { PERMITS_MAX, permitsIn, shared } from '../../queue/candidate.js';
 import type { Clock } from '../../runtime/ports.js';
 import type { Sources } from '../sources.js';
@@ -56,6 +56,7 @@ class LockQueues {
     this.#totals = totals;
     this.#clock = clock;
     group.store.onEvents(({ events }) => this.#applied(events));
+    group.store.onMassDeletion((mayChange) => this.#dropDeleted(mayChange));
     // In these cases keys disappear without delete events.
     group.store.onReset(() => this.#clear());
     group.store.onKeysMoved(() => this.#clear());
@@ -71,6 +72,18 @@ class LockQueues {
   #clear(): void {
     for (const { holders, waiters } of this.#queues.values()) this.#totals.candidates -= holders.size + waiters.size;
     this.#queues.clear();
+  }
+
+  /** The events of a mass deletion may come after later candidates have joined, which would then count as waiting. */
+  #dropDeleted(mayChange: MayChange): void {
+    for (const [name, { holders, waiters }] of this.#queues) {
+      // Waiters leave first, so that none of them is admitted only to be deleted.
+      for (const suffix of [...waiters.keys(), ...holders.keys()]) {
+        const key = name + suffix;
+        if (mayChange({ start: key, end: `${key}\0` }) && this.#group.store.current(key) === null)
+          this.#leave(fromName(key));
+      }
+    }
   }
 
   #applied(events: readonly MvccEvent[]): void {

@@ -8,7 +8,7 @@ import { AppliedDeletions } from './applied-deletions.js';
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
 
-it("lists the keys of a large lease up to the limit, and summarizes the revision's other parts", () => {
+it('lists the keys of a large lease up to the limit, and summarizes its other parts, also if those of two leases alternate', () => {
   Object.assign(limits, { auditDeletedBytesMax: 40 });
   const listeners: ((events: RevisionEvents) => void)[] = [];
   const router = { groups: [{ store: { onEvents: listeners.push.bind(listeners) } }] } as unknown as Router;
@@ -24,7 +24,8 @@ it("lists the keys of a large lease up to the limit, and summarizes the revision
     for (const listener of listeners) listener({ revision, events, isPart: true });
   };
   announce(5, ['a', 'b']);
-  announce(5, ['c', 'd', 'e']);
   announce(6, ['f', 'g']);
-  expect(records).toEqual(['a-:1 b-:1', 'c-e\0:3', 'f-:1 g-:1']);
+  announce(5, ['d', 'e', 'c']);
+  announce(6, ['h']);
+  expect(records).toEqual(['a-:1 b-:1', 'f-:1 g-:1', 'c-e\0:3', 'h-h\0:1']);
 });

@@ -67,23 +67,22 @@ function register<Key, Item>(lists: Map<Key, Set<Item[]>>, key: Key): readonly [
 /** Approximate size of a key's entry in a record, without the key. */
 const LISTED_KEY_BYTES = 24;
 
-/** One entry for keys of a lease that are in order: the range from the first to the last, with their number. */
+/** One entry for keys of a lease: the range from the lowest to the highest, with their number. */
 function summaryOf(deleted: readonly Deletion[]): Deletion {
-  const [first, last] = [deleted[0] as Deletion, deleted.at(-1) as Deletion];
-  return { key: first.key, rangeEnd: Buffer.concat([last.key, Buffer.of(0)]), count: deleted.length };
+  const keys = deleted.map(({ key }) => key).sort(Buffer.compare);
+  const [first, last] = [keys[0] as Uint8Array, keys.at(-1) as Uint8Array];
+  return { key: first, rangeEnd: Buffer.concat([last, Buffer.of(0)]), count: keys.length };
 }
 
-/** How many bytes of keys have been listed for a partition's newest mass deletion. */
-interface Listed {
-  revision: number;
-  bytes: number;
-}
+/** How many bytes of keys have been listed for each of a partition's pending mass deletions, by revision. */
+type Listed = Map<number, number>;
 
 /** Each part of a mass deletion gets its own records. Beyond the limit for one revision, parts are summarized. */
 function limited(end: LeaseEnd, listed: Listed): LeaseEnd {
-  if (listed.revision !== end.revision) Object.assign(listed, { revision: end.revision, bytes: 0 });
-  if (listed.bytes >= limits.auditDeletedBytesMax) return { ...end, deleted: [summaryOf(end.deleted)] };
-  for (const { key } of end.deleted) listed.bytes += LISTED_KEY_BYTES + key.length;
+  let bytes = listed.get(end.revision) ?? 0;
+  if (bytes >= limits.auditDeletedBytesMax) return { ...end, deleted: [summaryOf(end.deleted)] };
+  for (const { key } of end.deleted) bytes += LISTED_KEY_BYTES + key.length;
+  listed.set(end.revision, bytes);
   return end;
 }
 
@@ -102,8 +101,11 @@ export class AppliedDeletions {
     this.#router = router;
     this.#recordEnd = recordEnd;
     for (const { store } of router.groups) {
-      const listed = { revision: 0, bytes: 0 };
-      store.onEvents((events) => this.#applied(events, listed));
+      const listed: Listed = new Map();
+      store.onEvents((events) => {
+        if (listed.size > 0 && !events.isPart && store.massDeletion === undefined) listed.clear();
+        this.#applied(events, listed);
+      });
     }
   }
 

@@ -11,3 +11,19 @@ it('after a compaction, the count of history bytes is too high by less than a hu
     expect(excess).toBeLessThanOrEqual(compacted / 10);
   }
 });
+
+it('a compaction removes the late parts of a mass deletion, and no later revision', () => {
+  const ledger = new Ledger();
+  for (const [revision, bytes] of [
+    [6, 1],
+    [5, 1_000],
+    [7, 1],
+    [5, 1_000],
+    [8, 1],
+  ] as const)
+    ledger.add(revision, bytes);
+  expect(ledger.bytes).toBe(2_003);
+  ledger.compact(5);
+  ledger.add(5, 1_000);
+  expect(ledger.bytes).toBe(3);
+});

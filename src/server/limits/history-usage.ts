@@ -20,10 +20,18 @@ export class Ledger {
   bytes = 0;
   /** Buckets in revision order. */
   #buckets: { lastRevision: number; bytes: number }[] = [];
+  #compactRevision = 0;
 
+  /** The parts of a mass deletion may be added after later revisions, and after a compaction. */
   add(revision: number, bytes: number): void {
+    if (revision <= this.#compactRevision) return;
     const last = this.#buckets.at(-1);
-    if (last === undefined || last.bytes >= this.bytes * BUCKET_FRACTION) {
+    if (last !== undefined && revision <= last.lastRevision) {
+      const at = this.#buckets.findLastIndex(({ lastRevision }) => lastRevision <= revision);
+      const own = this.#buckets[at];
+      if (own?.lastRevision === revision) own.bytes += bytes;
+      else this.#buckets.splice(at + 1, 0, { lastRevision: revision, bytes });
+    } else if (last === undefined || last.bytes >= this.bytes * BUCKET_FRACTION) {
       this.#buckets.push({ lastRevision: revision, bytes });
     } else {
       last.lastRevision = revision;
@@ -33,6 +41,7 @@ export class Ledger {
   }
 
   compact(revision: number): void {
+    this.#compactRevision = revision;
     this.#buckets = this.#buckets.filter(({ lastRevision }) => lastRevision > revision);
     this.bytes = this.#buckets.reduce((sum, { bytes }) => sum + bytes, 0);
   }

@@ -1,7 +1,9 @@
 import { afterEach, expect, it } from 'vitest';
+import { KeyValue } from '../../../proto/gen/kv.js';
 import { MovingCluster } from '../../../test/fakes/moving-cluster.js';
 import { limits } from '../../limits.js';
 import { packNumbers } from '../../multiraft/transport/wire.js';
+import type { MvccEvent, RevisionEvents } from '../../mvcc/state-machine-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { Usage } from './usage.js';
 
@@ -105,3 +107,44 @@ it.each([1, 3])(
     expect([...counts]).toEqual([length]);
   },
 );
+
+it('counts the late parts of a mass deletion once, without their values, whether a scan precedes or follows it', async () => {
+  cluster = await MovingCluster.start();
+  const { router, scheduler } = cluster;
+  const { store } = cluster.partition(1);
+  const kvOf = (key: string, value = ''): KeyValue => ({
+    ...KeyValue.empty(),
+    key: Buffer.from(key),
+    value: Buffer.from(value),
+    lease: 7n,
+  });
+  let visible = [kvOf('ka', '12345'), kvOf('kb', '12345')];
+  let announce = (_: RevisionEvents): void => {};
+  store.onEvents = (listener) => {
+    announce = listener;
+  };
+  store.keys = async function* () {
+    yield visible;
+  };
+  const usage = new Usage({ router, runtime: scheduler.host().runtime as Runtime });
+  const counts = async (prefix: string): Promise<number[]> => {
+    await usage.refresh(Buffer.from(prefix));
+    const { keys, bytes, leases } = usage.of(Buffer.from(prefix));
+    return [keys, bytes, leases];
+  };
+  usage.follow(new Set(['']));
+  expect(await counts('')).toEqual([2, 14, 1]);
+  const revision = store.revision + 1;
+  visible = [];
+  Object.defineProperties(store, { revision: { value: revision }, massDeletion: { value: new Promise(() => {}) } });
+  usage.follow(new Set(['', 'k']));
+  const gone = (key: string): MvccEvent => ({ type: 'delete', sub: 0, kv: kvOf(key), prev: kvOf(key), prevBytes: 5 });
+  announce({ revision, events: [gone('kb')], isPart: true });
+  const again = { ...kvOf('kb', '1'), lease: 0n };
+  announce({ revision: revision + 1, events: [{ type: 'put', sub: 0, kv: again, prev: undefined }] });
+  announce({ revision, events: [gone('ka')], isPart: true });
+  expect([await counts(''), await counts('k')]).toEqual([
+    [1, 3, 0],
+    [1, 3, 0],
+  ]);
+});

@@ -9,7 +9,7 @@ import type { NodeServices } from '../../kv/node-services.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { packNumbers, unpackNumbers } from '../../multiraft/transport/wire.js';
-import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
+import { prevValueBytes, type RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { HistoryUsage } from './history-usage.js';
 
 /** How long usage reported by another member is cached. */
@@ -31,14 +31,20 @@ class Tally {
   bytes = 0;
   /** Number of keys attached to each lease. */
   readonly byLease = new Map<bigint, number>();
+  /** The revision of the scan. It has already missed the keys of a mass deletion whose parts are announced later. */
+  readonly scannedRevision: number;
+
+  constructor(scannedRevision: number) {
+    this.scannedRevision = scannedRevision;
+  }
 
   get leases(): number {
     return this.byLease.size;
   }
 
-  add({ key, value, lease }: KeyValue, sign: 1 | -1): void {
+  add({ key, lease }: KeyValue, valueBytes: number, sign: 1 | -1): void {
     this.keys += sign;
-    this.bytes += sign * (key.length + value.length);
+    this.bytes += sign * (key.length + valueBytes);
     if (lease === 0n) return;
     const keys = (this.byLease.get(lease) ?? 0) + sign;
     if (keys === 0) this.byLease.delete(lease);
@@ -49,7 +55,7 @@ class Tally {
 /** The usage of one prefix in one group. */
 class Counted {
   readonly prefix: Buffer;
-  shown = new Tally();
+  shown = new Tally(0);
   /** The tally that replaces `shown` once its scan ends. Both receive every change. */
   #counting: Tally | undefined;
   /** The replica that `shown` was counted from. */
@@ -88,15 +94,13 @@ class Counted {
 
   async count(group: GroupHandle): Promise<void> {
     this.#counting = undefined;
-    // The scan would already miss keys whose deletion `follow` has yet to count.
-    while (group.store.massDeletion !== undefined) await group.store.massDeletion;
     const replica = ReplicaView.of(group);
     if (replica === undefined) return;
-    const tally = new Tally();
+    const tally = new Tally(replica.store.revision);
     this.#counting = tally;
     for await (const kvs of replica.store.keys(this.prefix, prefixEnd(this.prefix) ?? TO_LAST)) {
       if (this.#counting !== tally) return;
-      for (const kv of kvs) tally.add(kv, 1);
+      for (const kv of kvs) tally.add(kv, kv.value.length, 1);
     }
     if (this.#counting !== tally) return;
     this.shown = tally;
@@ -104,12 +108,14 @@ class Counted {
     this.#counting = undefined;
   }
 
-  follow({ events }: RevisionEvents): void {
-    for (const { type, kv, prev } of events) {
+  follow({ revision, events, isPart }: RevisionEvents): void {
+    for (const event of events) {
+      const { type, kv, prev } = event;
       if (Buffer.compare(kv.key.subarray(0, this.prefix.length), this.prefix) !== 0) continue;
       for (const tally of this.#counting === undefined ? [this.shown] : [this.shown, this.#counting]) {
-        if (prev !== undefined) tally.add(prev, -1);
-        if (type === 'put') tally.add(kv, 1);
+        if (isPart && revision <= tally.scannedRevision) continue;
+        if (prev !== undefined) tally.add(prev, prevValueBytes(event), -1);
+        if (type === 'put') tally.add(kv, kv.value.length, 1);
       }
     }
   }
