@@ -1,4 +1,4 @@
-// Supports programs that pass their own runtime to `startNode`, with the disk interface of the first release. The
+// Supports programs that pass their own runtime to `startNode`, with the disk interface of an earlier release. The
 // operations that `Disk` has gained since then are built from the ones that such a disk has.
 
 import { ConfigError, CorruptionError } from '../errors.js';
@@ -14,6 +14,17 @@ import type {
 } from '../runtime/ports.js';
 import type { Places } from '../storage/locked-directory.js';
 import { openPagedFiles, pagesPath } from './paged-files.js';
+
+export interface OwnStore extends Omit<OrderedStore, 'files'>, Partial<Pick<OrderedStore, 'files'>> {}
+
+export interface OwnDisk extends Omit<Disk, 'openStore'> {
+  openStore(path: string, options?: StoreOptions): Promise<OwnStore>;
+}
+
+/** A `Runtime` whose stores need not have block files. */
+export interface OwnRuntime extends Omit<Runtime, 'disk'> {
+  readonly disk: OwnDisk;
+}
 
 export interface BasicSnapshot extends Pick<StoreSnapshot, 'iterate' | 'close'> {
   getSync(key: Uint8Array): Uint8Array | undefined;
@@ -36,31 +47,66 @@ export interface BasicRuntime extends Omit<Runtime, 'disk'> {
   readonly disk: BasicDisk;
 }
 
-const isComplete = (runtime: Runtime | BasicRuntime): runtime is Runtime =>
-  (['lock', 'hasLog', 'clear'] as const).every((name) => typeof (runtime.disk as Partial<Disk>)[name] === 'function');
+const isComplete = (disk: OwnDisk | BasicDisk): disk is OwnDisk =>
+  (['lock', 'hasLog', 'clear'] as const).every((name) => typeof (disk as Partial<Disk>)[name] === 'function');
 
 /** Throws ConfigError if a basic disk is combined with a WAL directory, whose other files `clear` would have to keep. */
-export function completeRuntime(runtime: Runtime | BasicRuntime, { walDir }: Places): Runtime {
-  if (isComplete(runtime)) return runtime;
-  if (walDir !== undefined) throw new ConfigError('walDir requires a disk that implements lock, hasLog and clear');
-  return { ...runtime, disk: completeDisk(runtime.disk, runtime.logger) };
+export function completeRuntime(runtime: OwnRuntime | BasicRuntime, { walDir }: Places): Runtime {
+  const { disk, logger } = runtime;
+  if (!isComplete(disk) && walDir !== undefined)
+    throw new ConfigError('walDir requires a disk that implements lock, hasLog and clear');
+  return { ...runtime, disk: withBlockFiles(isComplete(disk) ? disk : completeDisk(disk, logger)) };
 }
 
 // The wrappers forward each call, because the given objects may be instances of classes with private fields.
-function completeDisk(disk: BasicDisk, logger: Logger): Disk {
-  return {
-    lock: (path, stores) => lock(disk, path, stores),
-    openStore: async (path, options) => completeStore(disk, path, await disk.openStore(path, options)),
+const forwarded = (disk: OwnDisk | BasicDisk) =>
+  ({
     hasStore: (path) => disk.hasStore(path),
-    removeStore: (path) => removeStore(disk, path),
-    openLog: async (path, replay) => completeLog(await disk.openLog(path, replay), logger),
-    hasLog: (path) => hasLog(disk, path),
-    clear: (path) => clear(disk, path),
     exists: (path) => disk.exists(path),
     writeFile: (path, data) => disk.writeFile(path, data),
     readFile: (path) => disk.readFile(path),
     remove: (path) => disk.remove(path),
     usedBytes: (path) => disk.usedBytes(path),
+  }) satisfies Partial<Disk>;
+
+function completeDisk(disk: BasicDisk, logger: Logger): OwnDisk {
+  return {
+    ...forwarded(disk),
+    lock: (path, stores) => lock(disk, path, stores),
+    openStore: async (path, options) => completeStore(await disk.openStore(path, options)),
+    removeStore: (path) => disk.removeStore(path),
+    openLog: async (path, replay) => completeLog(await disk.openLog(path, replay), logger),
+    hasLog: (path) => hasLog(disk, path),
+    clear: (path) => clear(disk, path),
+  };
+}
+
+function withBlockFiles(disk: OwnDisk): Disk {
+  return {
+    ...forwarded(disk),
+    ...(disk.openReserve && { openReserve: disk.openReserve.bind(disk) }),
+    ...(disk.folderInfo && { folderInfo: disk.folderInfo.bind(disk) }),
+    lock: (path, stores) => disk.lock(path, stores),
+    async openStore(path, options) {
+      const store = await disk.openStore(path, options);
+      if (store.files !== undefined) return store as OrderedStore;
+      const { files, close } = await openPagedFiles(disk, path).catch(async (error: unknown) => {
+        await store.close();
+        throw error;
+      });
+      const snapshot: OrderedStore['snapshot'] = (preload) => store.snapshot(preload);
+      return { ...forwardedStore(store), files, snapshot, close: () => close().finally(() => store.close()) };
+    },
+    async removeStore(path) {
+      if (await disk.hasStore(pagesPath(path))) await disk.removeStore(pagesPath(path));
+      await disk.removeStore(path);
+    },
+    openLog: (path, replay) => disk.openLog(path, replay),
+    hasLog: (path) => disk.hasLog(path),
+    async clear(path) {
+      if (await disk.hasStore(pagesPath(path))) await disk.clear(pagesPath(path));
+      await disk.clear(path);
+    },
   };
 }
 
@@ -108,29 +154,26 @@ async function clear(disk: BasicDisk, path: string): Promise<void> {
   // A member with a complete disk keeps the encrypted data of a separate volume there.
   if (await disk.exists(`${path}/encrypted`))
     throw new ConfigError(`${path}/encrypted requires a disk that implements lock, hasLog and clear`);
-  await removeStore(disk, path);
+  await disk.removeStore(path);
   await disk.remove(path);
 }
 
-async function removeStore(disk: BasicDisk, path: string): Promise<void> {
-  if (await disk.hasStore(pagesPath(path))) await disk.removeStore(pagesPath(path));
-  await disk.removeStore(path);
+function completeStore(store: BasicStore): OwnStore {
+  const { files } = store as Pick<OwnStore, 'files'>;
+  return { ...forwardedStore(store), ...(files && { files }), snapshot: () => completeSnapshot(store.snapshot()) };
 }
 
-async function completeStore(disk: BasicDisk, path: string, store: BasicStore): Promise<OrderedStore> {
-  const paged = await openPagedFiles(disk, path);
+function forwardedStore(store: Omit<BasicStore, 'snapshot'>): Omit<BasicStore, 'snapshot'> {
   return {
     path: store.path,
-    files: paged.files,
     getSync: (key) => store.getSync(key),
     getMany: (keys) => store.getMany(keys),
     batch: () => store.batch(),
     iterate: (range) => store.iterate(range),
-    snapshot: () => completeSnapshot(store.snapshot()),
     clear: (gte, lt) => store.clear(gte, lt),
     compactRange: (gte, lt) => store.compactRange(gte, lt),
     approximateBytes: (gte, lt) => store.approximateBytes(gte, lt),
-    close: () => paged.close().finally(() => store.close()),
+    close: () => store.close(),
   };
 }
 

@@ -42,7 +42,7 @@ import { Health } from '../server/health.js';
 import { type ListenerDeps, type Server, startServer } from '../server/server.js';
 import { DiskMonitor, ReopenError } from '../storage/disk-monitor.js';
 import { minorOf, reportedBy } from '../version.js';
-import { type BasicRuntime, completeRuntime } from './basic-runtime.js';
+import { type BasicRuntime, completeRuntime, type OwnRuntime } from './basic-runtime.js';
 import { watchMembership } from './cluster-membership.js';
 import { createServices } from './create-services.js';
 import { type Node, startReopening } from './reopening-node.js';
@@ -90,10 +90,10 @@ export interface JoinHooks {
  * Starts a node. Rejects with ConfigError or CorruptionError, without changing any data, if the configuration is
  * invalid, the data directory is locked or corrupt, or a port is in use.
  */
-export function startNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node>;
+export function startNode(config: NodeConfig, runtime: OwnRuntime, deps: NodeDeps): Promise<Node>;
 // This overload stays last, because programs obtain the type of their runtime with `Parameters<typeof startNode>`.
 export function startNode(config: NodeConfig, runtime: BasicRuntime, deps: NodeDeps): Promise<Node>;
-export async function startNode(config: NodeConfig, given: Runtime | BasicRuntime, deps: NodeDeps): Promise<Node> {
+export async function startNode(config: NodeConfig, given: OwnRuntime | BasicRuntime, deps: NodeDeps): Promise<Node> {
   checkRegion(config.region);
   const runtime = completeRuntime(given, config);
   return startReopening(config, runtime, deps, (each) => openNode(each, runtime, deps));
