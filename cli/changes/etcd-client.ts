@@ -1,4 +1,4 @@
-// The requests that following a running etcd needs (docs/design/etcd-files.md).
+// The requests that following a running etcd needs (docs/design/recovery.md).
 
 import { ServerService } from '../../proto/gen/hexkeep.js';
 import { KVService, LeaseService, MaintenanceService, type ResponseHeader } from '../../proto/gen/rpc.js';

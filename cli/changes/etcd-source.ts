@@ -1,4 +1,4 @@
-// The change stream of a running etcd: a snapshot, then one watch of all keys (docs/design/etcd-files.md).
+// The change stream of a running etcd: a snapshot, then one watch of all keys (docs/design/recovery.md).
 //
 // Each revision of etcd has at least one event, so the events alone prove that the stream is complete. Progress
 // notifications are not used, because those of etcd 3.4 and early 3.5 can overtake events.

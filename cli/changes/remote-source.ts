@@ -1,4 +1,4 @@
-// The change stream of another Hexkeep cluster, read through its Changes service (docs/design/change-stream.md).
+// The change stream of another Hexkeep cluster, read through its Changes service (docs/design/backup.md).
 
 import { ChangeBatch, type ChangesFragment, type ChangesRequestInit, ChangesService } from '../../proto/gen/changes.js';
 import { SnapshotBlock } from '../../proto/gen/snapshot.js';

@@ -1,4 +1,4 @@
-// Hung, slow and full disks in whole clusters (docs/design/disk-faults.md).
+// Hung, slow and full disks in whole clusters (docs/design/operation.md).
 
 import { describe, expect, it } from 'vitest';
 import { AlarmType } from '../../proto/gen/rpc.js';

@@ -1,5 +1,5 @@
 // Authenticates callers and changes users and roles, using this node's replica of the system group's user table.
-// src/server/interceptor.ts enforces the permissions. docs/design/auth.md explains how a change takes effect on all
+// src/server/interceptor.ts enforces the permissions. docs/design/access.md explains how a change takes effect on all
 // members at once.
 
 import type { Caller, UserChangeInit } from '../../proto/gen/users.js';

@@ -1,5 +1,5 @@
 // JSON Web Tokens (RFC 7519, RFC 8725) with etcd's claims: username, revision, exp. Other programs may also issue them.
-// docs/design/jwt.md explains the checks, and why they do not use a library.
+// docs/design/access.md explains the checks, and why they do not use a library.
 
 import { isUtf8 } from 'node:buffer';
 import { createHmac } from 'node:crypto';

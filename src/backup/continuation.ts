@@ -1,5 +1,5 @@
 // Chooses the revision at which a cluster continues after it is restored from a continuous backup
-// (docs/design/restore.md).
+// (docs/design/backup.md).
 //
 // A restored cluster may issue revisions that the backup never sees. Each restore of a member therefore leaves an empty
 // object `restored-REVISION-PLAN-MEMBER` in the target. It is not in a folder of its own, because a folder that the

@@ -1,4 +1,4 @@
-// The partitions, routing table and placement with which a restored cluster starts (docs/design/restore.md).
+// The partitions, routing table and placement with which a restored cluster starts (docs/design/backup.md).
 
 import { Placement } from '../../proto/gen/placement.js';
 import type { RoutingTable } from '../../proto/gen/routing.js';

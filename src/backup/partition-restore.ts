@@ -1,5 +1,5 @@
 // Reads from a backup the keys with which a partition that has lost all its replicas starts again
-// (docs/design/partition-recovery.md).
+// (docs/design/recovery.md).
 
 import { EventType, type KeyValue } from '../../proto/gen/kv.js';
 import type { SnapshotChange, SnapshotHead } from '../../proto/gen/snapshot.js';

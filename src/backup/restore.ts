@@ -1,4 +1,4 @@
-// Creates the data directory of a member of a new cluster from a snapshot (docs/design/restore.md).
+// Creates the data directory of a member of a new cluster from a snapshot (docs/design/backup.md).
 //
 // Each member is restored independently from the same file. All members then have the same state at the same log index
 // in each group, so the cluster needs no seed member and is consistent from the start.

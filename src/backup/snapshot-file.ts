@@ -1,6 +1,6 @@
 // The snapshot file. Its contents are specific to Hexkeep (etcd's is a bbolt file), but the envelope is etcd's: a
 // multiple of 512 bytes followed by their SHA-256, so tools that check only the envelope accept it. See
-// docs/design/restore.md.
+// docs/design/backup.md.
 //
 //    magic     16 bytes
 //    format    u32

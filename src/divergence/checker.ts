@@ -1,5 +1,5 @@
 // Schedules comparisons of a group's replicas. Each member compares after it starts; the leader also compares after
-// compactions and periodically (docs/design/divergence.md).
+// compactions and periodically (docs/design/operation.md).
 
 import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import type { AlarmMember } from '../../proto/gen/rpc.js';

@@ -1,4 +1,4 @@
-// Limits for hung and full disks (docs/design/disk-faults.md). Use them through src/limits.ts.
+// Limits for hung and full disks (docs/design/operation.md). Use them through src/limits.ts.
 
 import { KiB, MiB } from './units.js';
 

@@ -1,4 +1,4 @@
-// Limits of the checks on wall clocks (docs/design/time.md).
+// Limits of the checks on wall clocks (docs/design/backup.md).
 
 export const timeLimits = {
   /** Clocks agree if they differ by no more than this. */

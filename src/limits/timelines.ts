@@ -1,4 +1,4 @@
-// Limits of the checks that keep two timelines apart (docs/design/change-stream.md).
+// Limits of the checks that keep two timelines apart (docs/design/backup.md).
 
 const MiB = 1024 * 1024;
 

@@ -1,4 +1,4 @@
-// Limits of the usage reports (docs/design/usage.md). Use them through src/limits.ts.
+// Limits of the usage reports (docs/design/observability.md). Use them through src/limits.ts.
 
 export const usageLimits = {
   /** Levels of a prefix tree, when keys are split at a separator and when each byte is a level. */

@@ -1,5 +1,5 @@
 // What a node does about stalled and full disks, its own and those that its peers report in their heartbeats
-// (docs/design/disk-faults.md).
+// (docs/design/operation.md).
 //
 // Invariant: a node gives up leadership because of its disk only if connected voters with better disks form a quorum.
 // Otherwise an election would gain nothing, and would interrupt the reads and renewals that need no disk.

@@ -1,4 +1,4 @@
-// The runner of a node's background jobs (docs/design/jobs.md).
+// The runner of a node's background jobs (docs/design/structure.md).
 
 import { getOrAdd } from '../collections.js';
 import { InvariantViolation, messageOf } from '../errors.js';

@@ -1,4 +1,4 @@
-// One budget for all memory that a member holds on behalf of its callers. docs/design/memory-budget.md explains the shares.
+// One budget for all memory that a member holds on behalf of its callers. docs/design/limits.md explains the shares.
 
 import { errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';

@@ -1,4 +1,4 @@
-// The port to a backup target: a directory or an S3-compatible bucket (docs/design/continuous-backup.md).
+// The port to a backup target: a directory or an S3-compatible bucket (docs/design/backup.md).
 
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 

@@ -1,4 +1,4 @@
-// Decides whether a member's disks are stalled or full (docs/design/disk-faults.md).
+// Decides whether a member's disks are stalled or full (docs/design/operation.md).
 //
 // It counts checks instead of reading a clock, so a paused process does not blame its disk, and a write costs nothing.
 

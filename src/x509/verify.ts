@@ -1,4 +1,4 @@
-// Builds a chain from a leaf to a trust anchor, by the rules of Go's crypto/x509 (docs/design/tls.md).
+// Builds a chain from a leaf to a trust anchor, by the rules of Go's crypto/x509 (docs/design/access.md).
 
 import type { Certificate } from './certificate.js';
 import { forbiddenName } from './name-constraints.js';

@@ -1,4 +1,4 @@
-// The architecture rules (docs/design/layers.md), and a checker that finds violations in a source file.
+// The architecture rules (docs/design/structure.md), and a checker that finds violations in a source file.
 
 import { posix } from 'node:path';
 import { scan } from './scan.js';

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { LAYERS } from '../architecture/rules.js';
 import { ROOT } from '../harness/paths.js';
 
 const pages = [
@@ -128,6 +129,11 @@ describe('rules', () => {
   });
 });
 
+it('the design overview lists the layers in the order that is enforced', () => {
+  const listed = [...read('docs/design/README.md').matchAll(/^\| `([\w-]+)\/` \|/gm)].map(([, folder]) => folder);
+  expect(listed).toEqual(LAYERS.toReversed());
+});
+
 describe('the request paths in the design overview', () => {
   const [, text = ''] = read('docs/design/README.md').split('\n## Request paths\n');
   const filesByTitle = new Map<string, readonly string[]>(
@@ -148,7 +154,7 @@ describe('the request paths in the design overview', () => {
     ['A watch event', 10],
     ['A lease keep-alive', 10],
     ['A transaction over two partitions', 20],
-  ])('%s passes through at most %i files', (title, filesMax) => {
+  ])('%s takes at most %i steps', (title, filesMax) => {
     const files = filesByTitle.get(title) ?? [];
     expect(files).not.toEqual([]);
     expect(files.length).toBeLessThanOrEqual(filesMax);

@@ -1,4 +1,4 @@
-// A member on a real file system that runs out of space or inodes (docs/design/disk-faults.md). Needs root.
+// A member on a real file system that runs out of space or inodes (docs/design/operation.md). Needs root.
 
 import { randomBytes } from 'node:crypto';
 import { linkSync, readdirSync, rmSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// The change stream of a cluster, read inside one of its members (docs/design/change-stream.md).
+// The change stream of a cluster, read inside one of its members (docs/design/backup.md).
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import type { MissingPartition, SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';

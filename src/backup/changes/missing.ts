@@ -1,4 +1,4 @@
-// What a snapshot or a batch lacks because a partition was unreachable (docs/design/change-stream.md).
+// What a snapshot or a batch lacks because a partition was unreachable (docs/design/backup.md).
 
 import type { MissingPartition } from '../../../proto/gen/snapshot.js';
 

@@ -1,4 +1,4 @@
-// Turns a base snapshot and the changes after it into a snapshot at a later revision (docs/design/change-stream.md).
+// Turns a base snapshot and the changes after it into a snapshot at a later revision (docs/design/backup.md).
 
 import { createHash } from 'node:crypto';
 import type { ChangeBatch } from '../../../proto/gen/changes.js';

@@ -1,4 +1,4 @@
-// A cluster as a base snapshot and an ordered stream of changes (docs/design/change-stream.md).
+// A cluster as a base snapshot and an ordered stream of changes (docs/design/backup.md).
 
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';

@@ -1,4 +1,4 @@
-// Checks by content that a source still has the timeline that a consumer has copied (docs/design/change-stream.md).
+// Checks by content that a source still has the timeline that a consumer has copied (docs/design/backup.md).
 
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';

@@ -1,4 +1,4 @@
-// Keeps a continuous backup of a cluster up to date (docs/design/continuous-backup.md).
+// Keeps a continuous backup of a cluster up to date (docs/design/backup.md).
 
 import { errors, messageOf } from '../../errors.js';
 import { type Attempt, retry } from '../../runtime/retry.js';

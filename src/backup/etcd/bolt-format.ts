@@ -1,4 +1,4 @@
-// The layout of a bbolt database, as written on a little-endian machine (docs/design/etcd-files.md).
+// The layout of a bbolt database, as written on a little-endian machine (docs/design/recovery.md).
 //
 //    page header      id u64, flags u16, count u16, overflow u32 (the number of further pages that belong to it)
 //    meta             magic u32, version u32, page size u32, flags u32, root page u64, root sequence u64,

@@ -1,4 +1,4 @@
-// Writes a Hexkeep snapshot in etcd's format (docs/design/etcd-files.md).
+// Writes a Hexkeep snapshot in etcd's format (docs/design/recovery.md).
 
 import { createHash } from 'node:crypto';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';

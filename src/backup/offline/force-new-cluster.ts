@@ -1,4 +1,4 @@
-// --force-new-cluster: turns a surviving member into a cluster of its own (docs/design/lost-quorum.md).
+// --force-new-cluster: turns a surviving member into a cluster of its own (docs/design/recovery.md).
 //
 // The identity file records the phase, and every phase can be repeated, so any start completes an interrupted run.
 

@@ -1,4 +1,4 @@
-// Sets the password that `kvctl reset-root-password` has left in the data directory (docs/design/lost-quorum.md).
+// Sets the password that `kvctl reset-root-password` has left in the data directory (docs/design/recovery.md).
 
 import { Passwords } from '../../auth/passwords.js';
 import { passwordResetIn } from '../../data-directory/member-identity.js';

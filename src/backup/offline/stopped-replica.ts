@@ -1,4 +1,4 @@
-// The replicas in the stores of a stopped member (docs/design/lost-quorum.md).
+// The replicas in the stores of a stopped member (docs/design/recovery.md).
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import { foundersOf, type Identity } from '../../data-directory/member-identity.js';

@@ -1,4 +1,4 @@
-// Combines the replicas of stopped members into one cluster state (docs/design/lost-quorum.md).
+// Combines the replicas of stopped members into one cluster state (docs/design/recovery.md).
 
 import { EventType } from '../../../proto/gen/kv.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';

@@ -1,4 +1,4 @@
-// The times in a change log, whose writers' clocks may have stepped (docs/design/continuous-backup.md).
+// The times in a change log, whose writers' clocks may have stepped (docs/design/backup.md).
 
 import { timeLimits } from '../../limits/time.js';
 import type { Segment } from './names.js';

@@ -1,4 +1,4 @@
-// The names of a backup's objects. A listing alone tells what can be restored (docs/design/continuous-backup.md).
+// The names of a backup's objects. A listing alone tells what can be restored (docs/design/backup.md).
 //
 //   v1-CLUSTER-INCARNATION/full/TIME-REVISION-RUN-SEQ.db
 //   v1-CLUSTER-INCARNATION/log/RUN-START-PARENT-FIRST-LAST-AFTER-REVISION-FROM-TO.log

@@ -1,4 +1,4 @@
-// Reads and writes the objects of a backup, with optional encryption (docs/design/continuous-backup.md).
+// Reads and writes the objects of a backup, with optional encryption (docs/design/backup.md).
 
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { openFile, sealFile } from '../../disk/encryption/sealed-file.js';

@@ -1,4 +1,4 @@
-// What a promotion needs of the source besides its changes (docs/design/standby.md).
+// What a promotion needs of the source besides its changes (docs/design/recovery.md).
 
 export interface LeaseTimes {
   /** In whole seconds, rounded towards zero. */

@@ -1,4 +1,5 @@
-// A member's part in a standby cluster (docs/design/standby.md). In any other cluster it sets no timer and sends nothing.
+// A member's part in a standby cluster (docs/design/recovery.md). In any other cluster it sets no timer and sends
+// nothing.
 
 import {
   StandbyCall,

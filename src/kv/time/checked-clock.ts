@@ -1,4 +1,4 @@
-// A member's wall clock, checked against its monotonic clock and the other members (docs/design/time.md). Every time
+// A member's wall clock, checked against its monotonic clock and the other members (docs/design/backup.md). Every time
 // that the time map or a change stream stores comes from it.
 
 import type { WallRange } from '../../../proto/gen/users.js';

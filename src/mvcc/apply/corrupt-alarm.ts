@@ -1,4 +1,4 @@
-// Decides which members refuse writes under a CORRUPT alarm (docs/design/divergence.md).
+// Decides which members refuse writes under a CORRUPT alarm (docs/design/operation.md).
 
 import { AlarmAction, type AlarmMember, type AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';

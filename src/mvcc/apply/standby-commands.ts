@@ -1,5 +1,5 @@
-// Applies the commands with which a standby cluster copies its source (docs/design/standby.md). Each is checked against
-// the replicated position before it changes anything.
+// Applies the commands with which a standby cluster copies its source (docs/design/recovery.md). Each is checked
+// against the replicated position before it changes anything.
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';

@@ -1,4 +1,4 @@
-// The revisions that restores have skipped, stored in the system group's state (docs/design/restore.md). Clients may
+// The revisions that restores have skipped, stored in the system group's state (docs/design/backup.md). Clients may
 // have seen them in the cluster that was restored, so they count as compacted, while older history stays readable.
 
 import { AbandonedRange } from '../../../proto/gen/snapshot.js';

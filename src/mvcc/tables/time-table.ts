@@ -1,4 +1,4 @@
-// The map from time to revision, stored in the system group's state (docs/design/time.md).
+// The map from time to revision, stored in the system group's state (docs/design/backup.md).
 //
 // Samples are kept in levels, one record each. Level 0 has the newest and is small, because every sample rewrites it. A
 // full level moves its older half to the next one. From level 1 on, that halves their number.

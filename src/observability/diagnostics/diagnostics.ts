@@ -1,4 +1,4 @@
-// Serves this member's reports to the others, and collects theirs (docs/design/diagnostics.md).
+// Serves this member's reports to the others, and collects theirs (docs/design/observability.md).
 
 import {
   type DoctorResponse,

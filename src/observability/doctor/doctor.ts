@@ -1,4 +1,4 @@
-// Turns the reports of the members into findings (docs/design/diagnostics.md).
+// Turns the reports of the members into findings (docs/design/observability.md).
 
 import type { DoctorResponse, Finding } from '../../../proto/gen/diagnostics.js';
 import type { Check, Evidence } from './evidence.js';

@@ -1,4 +1,4 @@
-// A member's usage reports for the whole cluster (docs/design/usage.md).
+// A member's usage reports for the whole cluster (docs/design/observability.md).
 
 import {
   MemberTrafficRequest,

@@ -1,4 +1,4 @@
-// Recovers partitions that have lost their quorum for good; see docs/design/partition-recovery.md. The system group's
+// Recovers partitions that have lost their quorum for good; see docs/design/recovery.md. The system group's
 // leader plans and drives a recovery. Its progress is in the placement table, so a new leader continues it.
 
 import {

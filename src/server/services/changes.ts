@@ -1,4 +1,4 @@
-// hexkeep.changes.v1.Changes: the change stream for backups and standby clusters (docs/design/change-stream.md).
+// hexkeep.changes.v1.Changes: the change stream for backups and standby clusters (docs/design/backup.md).
 
 import { ChangeBatch, type ChangesRequest, ChangesService } from '../../../proto/gen/changes.js';
 import { SnapshotBlock } from '../../../proto/gen/snapshot.js';

@@ -1,4 +1,4 @@
-// Balanced ownership: the workers of a group share a changing set of resources. See docs/design/ownership.md.
+// Balanced ownership: the workers of a group share a changing set of resources. See docs/design/recipes.md.
 
 import {
   atLeast,

@@ -1,4 +1,4 @@
-// The keys of a work queue (docs/design/queue.md).
+// The keys of a work queue (docs/design/recipes.md).
 //
 // Invariant: a job has its `data` key and exactly one of `ready`, `scheduled`, `active` and `dead`, whose value is its
 // JobState. A `claim` key exists only beside an `active` key. An `active` key without one belongs to a lost session.
