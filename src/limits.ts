@@ -347,6 +347,12 @@ export const limits = {
    * waiting for.
    */
   watchClaimRetryMs: 30,
+  /** How long a replica keeps compacted history for watches that were up to date, at most. */
+  watchKeptHistoryMsMax: 300_000,
+  /** It keeps none for a client that has accepted no response for this long, or for a feed that has not advanced. */
+  watchStallMs: 10_000,
+  /** How often it checks whether that history is still needed. */
+  watchKeptHistoryCheckMs: 50,
   watchProgressIntervalMs: 600_000,
   /** How often to check whether the watches that replay history from earlier routing rules have caught up. */
   watchReplayCheckMs: 500,

@@ -2,7 +2,9 @@
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
+import { EventQueue } from '../../src/backup/changes/event-queue.js';
 import { limits } from '../../src/limits.js';
+import { sleep } from '../../src/runtime/sleep.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
 import { SimCluster } from './cluster.js';
 
@@ -55,8 +57,11 @@ async function scene(size: number, partitions: number) {
   };
   const stores = () =>
     ['n1', 'n2', 'n3'].flatMap((name) => cluster.node(name)?.services.router.groups.map(({ store }) => store) ?? []);
-  return { wait, client, stores, lease: ID, watch, finish };
+  return { cluster, world, put, filled, wait, client, stores, lease: ID, watch, finish };
 }
+
+const sizeOf = (stores: readonly { sizeBytes: number }[]): number =>
+  stores.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 
 const eventsOf = (lines: readonly string[], id: number): string =>
   lines.flatMap((line) => (line.startsWith(`${id}@`) ? line.split(' ').slice(1) : [])).join(' ');
@@ -87,6 +92,90 @@ describe.each([
       expect(eventsOf(lines, 1)).toBe(`${KEYS.map((key) => `-${key}<v`).join(' ')} +jobs/07=v`);
       expect(eventsOf(lines, 2)).toBe('-jobs/07 +jobs/07=v');
     }
+  });
+
+  /** Deletes the keys, and compacts the next revision before the deletion has been read. */
+  async function deleteAndCompact({ wait, client, put }: Awaited<ReturnType<typeof scene>>): Promise<void> {
+    await wait(client.call(KVService.deleteRange, JOBS, 'once'));
+    const revision = (await put('other')).header?.revision ?? 0;
+    await wait(client.call(KVService.compact, { revision }, 'once'));
+  }
+
+  it('reaches the watches and change streams that were up to date, although a compaction follows', async () => {
+    const all = await scene(size, partitions);
+    const { cluster, world, filled, stores, wait, watch, finish } = all;
+    const watchers = watch();
+    const nodes = watchers.map((_, i) => cluster.node(`n${i + 1}`)?.services ?? expect.unreachable());
+    const queues = nodes.map(({ watch, runtime }) => new EventQueue(watch, runtime, { samples: [] }, filled, []));
+    await wait(sleep(nodes[0]?.runtime.timers ?? expect.unreachable(), 500));
+    let resumeReads = (): void => {};
+    const compacted = new Promise<void>((resolve) => {
+      resumeReads = resolve;
+    });
+    for (const { store } of nodes.flatMap(({ router }) => router.groups)) {
+      const history = store.history.bind(store);
+      store.history = (...args) => compacted.then(() => history(...args));
+    }
+    await deleteAndCompact(all);
+    await world.until('all have compacted', WAIT_MS, () =>
+      nodes.every(({ router }) =>
+        router.groups.every(({ isHere, store }) => !isHere || store.compactRevision > filled),
+      ),
+    );
+    const late = new WatchClient(nodes[0]?.watch ?? expect.unreachable());
+    late.create('jobs/', { end: 'jobs0', startRevision: filled + 1 });
+    const keptBytes = sizeOf(stores());
+    resumeReads();
+    for (const lines of await finish(watchers)) {
+      expect(eventsOf(lines, 0)).toBe(`${KEYS.map((key) => `-${key}`).join(' ')} +other=v +jobs/07=v`);
+      expect(eventsOf(lines, 1)).toBe(`${KEYS.map((key) => `-${key}<v`).join(' ')} +jobs/07=v`);
+    }
+    expect(late.received.at(-1)).toMatchObject({ canceled: true, events: [] });
+    for (const queue of queues) {
+      const keys: string[] = [];
+      await world.until('the change stream is complete', WAIT_MS, () => {
+        keys.push(...(queue.take(Number.MAX_SAFE_INTEGER)?.events.map(({ kv }) => String(kv?.key)) ?? []));
+        return keys.length >= KEYS.length + 2;
+      });
+      expect(keys).toEqual([...KEYS, 'other', 'jobs/07']);
+    }
+    await world.until('the history is removed', 1_000, () => sizeOf(stores()) < keptBytes / 4);
+  });
+
+  it('keeps no history for a client that has stopped reading', async () => {
+    const all = await scene(size, partitions);
+    const { world, stores, watch } = all;
+    const watchers = watch();
+    for (const watcher of watchers) watcher.room = 1;
+    await all.put('jobs/07');
+    await world.until('the streams are full', WAIT_MS, () => watchers.every(({ room }) => room === 0));
+    const filledBytes = sizeOf(stores());
+    await deleteAndCompact(all);
+    expect(sizeOf(stores())).toBeGreaterThan(filledBytes);
+    await world.until('the history is removed', limits.watchStallMs + 1_000, () => sizeOf(stores()) < filledBytes / 4);
+    for (const watcher of watchers) watcher.drain(Number.POSITIVE_INFINITY);
+    await world.until('the watches are cancelled', WAIT_MS, () =>
+      watchers.every(({ received }) => received.filter(({ compactRevision }) => compactRevision > 0).length === 3),
+    );
+  });
+
+  it('serves in turns more watchers than fit in memory together, and reads once for equal ones', async () => {
+    const { cluster, world, filled, wait, client } = await scene(size, partitions);
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 40_000 });
+    const { watch } = cluster.node('n1')?.services ?? expect.unreachable();
+    const [equal, distinct] = [new WatchClient(watch), new WatchClient(watch)];
+    const create = (watcher: WatchClient, end: string) => watcher.create('jobs/', { end, startRevision: filled + 1 });
+    const eventsIn = ({ received }: WatchClient) => received.filter(({ events }) => events.length > 0);
+    for (let i = 0; i < 50; i++) create(equal, 'jobs0');
+    await wait(client.call(KVService.deleteRange, JOBS, 'once'));
+    await world.until('the equal watches are served', WAIT_MS, () => eventsIn(equal).length === 50);
+    expect(new Set(eventsIn(equal).map(({ events }) => events)).size).toBe(1);
+    for (let i = 0; i < 20; i++) create(distinct, `jobs/z${i}`);
+    await world.until('the distinct watches are served', WAIT_MS, () => eventsIn(distinct).length === 20);
+    for (const { events } of [...eventsIn(equal), ...eventsIn(distinct)])
+      expect(events.map(({ kv }) => String(kv?.key))).toEqual(KEYS);
+    // The watchers of one turn share the keys that it has read. At most five lists fit.
+    expect(new Set(eventsIn(distinct).map(({ events }) => events[0]?.kv)).size).toBeGreaterThanOrEqual(4);
   });
 
   it('refuses previous keys and watchers that need more memory than there is, and serves the others', async () => {

@@ -793,6 +793,7 @@ export interface Follow {
   want: number;
   begin: boolean;
   omitsLarge: boolean;
+  neededAfter: number;
 }
 
 /** Follow as input to the encoder: omitted fields have their zero value. */
@@ -802,13 +803,14 @@ export interface FollowInit {
   want?: number | undefined;
   begin?: boolean | undefined;
   omitsLarge?: boolean | undefined;
+  neededAfter?: number | undefined;
 }
 
 export const Follow: Codec<Follow, FollowInit> = {
   name: 'hexkeep.remote.v1.Follow',
-  fields: { feed: 'number', from: 'number', want: 'number', begin: 'bool', omitsLarge: 'bool' },
+  fields: { feed: 'number', from: 'number', want: 'number', begin: 'bool', omitsLarge: 'bool', neededAfter: 'number' },
   empty(): Follow {
-    return { feed: 0, from: 0, want: 0, begin: false, omitsLarge: false };
+    return { feed: 0, from: 0, want: 0, begin: false, omitsLarge: false, neededAfter: 0 };
   },
   encodeTo(m: FollowInit, w: Writer): Writer {
     if (m.feed !== undefined && m.feed !== 0) writeNumber(w.uint32(8), m.feed);
@@ -816,6 +818,7 @@ export const Follow: Codec<Follow, FollowInit> = {
     if (m.want !== undefined && m.want !== 0) writeNumber(w.uint32(24), m.want);
     if (m.begin === true) w.uint32(32).bool(m.begin);
     if (m.omitsLarge === true) w.uint32(40).bool(m.omitsLarge);
+    if (m.neededAfter !== undefined && m.neededAfter !== 0) writeNumber(w.uint32(48), m.neededAfter);
     return w;
   },
   encode(m: FollowInit): Uint8Array {
@@ -845,8 +848,11 @@ export const Follow: Codec<Follow, FollowInit> = {
         case 40:
           m.omitsLarge = r.bool();
           break;
+        case 48:
+          m.neededAfter = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.Follow');

@@ -17,12 +17,13 @@ import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/read/history.js';
 import { largeResultBytesMax } from '../mvcc/read/large-result.js';
 import type { RevisionEvents } from '../mvcc/state-machine-types.js';
-import type { Runtime } from '../runtime/ports.js';
-import { nextTick } from '../runtime/sleep.js';
-import { collectRevision } from './large-revision.js';
+import type { Runtime, Timer } from '../runtime/ports.js';
+import { nextTick, sleep } from '../runtime/sleep.js';
+import { collectTurn, type Turn } from './large-revision.js';
 import type { Feed, Receiver, Watcher, WatcherIndex } from './watcher.js';
 
 const RETRY_MS = 100;
+const ENCODING_CHECK_MS = 10;
 
 /** A receiver's flow-control state within one round. */
 interface Admission {
@@ -48,6 +49,16 @@ export class CatchUp {
   readonly #index: WatcherIndex;
   /** Lagging watchers, in the order in which they will be served. */
   readonly #queue = new Set<Watcher>();
+  /**
+   * The watchers in `#queue` that were synced and lag although their clients kept up. The source keeps history for them,
+   * so a compaction cancels them only once a read fails.
+   */
+  readonly #kept = new Set<Watcher>();
+  /** The collected events of a large revision, while watchers wait for them. */
+  #turn: Turn | undefined;
+  #turnExpiry: Timer | undefined;
+  /** The watchers that have been served from `#turn`, if another turn must follow. */
+  #takers: Watcher[] = [];
   #running = false;
   #closed = false;
   /** Whether the next round starts at the lowest position. */
@@ -69,22 +80,33 @@ export class CatchUp {
     return this.#queue.size;
   }
 
-  add(watcher: Watcher): void {
+  /** See SourceListener.neededAfter. */
+  get neededAfter(): number {
+    let revision = Number.POSITIVE_INFINITY;
+    for (const { nextRevision, receiver } of this.#kept)
+      if (nextRevision <= revision && !receiver.isStalled) revision = nextRevision - 1;
+    return revision;
+  }
+
+  add(watcher: Watcher, isKept: boolean): void {
+    if (isKept) this.#kept.add(watcher);
     this.#queue.add(watcher);
     this.#index.add(watcher);
     watcher.receiver.lagging++;
-    if (watcher.nextRevision < this.#feed.source.compactRevision) this.#cancel(watcher);
+    if (!isKept && watcher.nextRevision < this.#feed.source.compactRevision) this.#cancel(watcher);
     else this.kick();
   }
 
   remove(watcher: Watcher): void {
     this.#queue.delete(watcher);
+    this.#kept.delete(watcher);
     this.#index.remove(watcher);
     watcher.receiver.lagging--;
   }
 
   close(): void {
     this.#closed = true;
+    this.#endTurn();
   }
 
   /** Buffers a live revision, to be delivered after the chunk that is being read. */
@@ -104,7 +126,8 @@ export class CatchUp {
   cancelCompacted(compactRevision: number): void {
     // The read in progress may have missed events that the compaction removed.
     this.#epoch++;
-    for (const watcher of [...this.#queue]) if (watcher.nextRevision < compactRevision) this.#cancel(watcher);
+    for (const watcher of [...this.#queue])
+      if (watcher.nextRevision < compactRevision && !this.#kept.has(watcher)) this.#cancel(watcher);
   }
 
   kick(): void {
@@ -137,9 +160,7 @@ export class CatchUp {
     let delayMs = 0;
     if (head !== undefined) {
       try {
-        const chunk = await this.#read(head.nextRevision);
-        if (chunk !== undefined && !this.#closed) this.#serve(chunk);
-        if (chunk?.endsAtLarge && !this.#closed) await this.#serveLarge(chunk.covered + 1);
+        await this.#serveFrom(head.nextRevision);
       } catch (error) {
         delayMs = this.#readFailed(head, error);
       }
@@ -148,6 +169,13 @@ export class CatchUp {
     this.#running = false;
     if (delayMs === 0) this.kick();
     else this.#runtime.timers.after(delayMs, () => this.kick());
+  }
+
+  async #serveFrom(revision: number): Promise<void> {
+    if (revision === this.#turn?.revision) return this.#serveLarge(revision);
+    const chunk = await this.#read(revision);
+    if (chunk !== undefined && !this.#closed) this.#serve(chunk);
+    if (chunk?.endsAtLarge && !this.#closed) await this.#serveLarge(chunk.covered + 1);
   }
 
   async #read(from: number): Promise<Chunk | undefined> {
@@ -218,41 +246,64 @@ export class CatchUp {
     }
   }
 
-  /** Delivers one large revision to the watchers that have reached it, and cancels those that need too much of it. */
+  /** Delivers one large revision to the watchers that have reached it, have buffer space and are in the current turn. */
   async #serveLarge(revision: number): Promise<void> {
+    const { logger, timers } = this.#runtime;
     const isWaiting = (watcher: Watcher): boolean => this.#queue.has(watcher) && watcher.nextRevision === revision;
-    const watchers = [...this.#queue].filter((watcher) => isWaiting(watcher) && watcher.receiver.hasRoom);
-    if (watchers.length === 0) return;
-    const { memory, logger, timers } = this.#runtime;
-    const bytesMax = largeResultBytesMax(memory);
-    const prevKv = watchers.some((watcher) => watcher.prevKv);
-    const collected = await collectRevision(this.#feed.source.pages(revision, prevKv), watchers, bytesMax);
-    if (this.#closed) return;
-    if (collected.size < watchers.length) {
-      const cancelled = watchers.length - collected.size;
-      logger.warn({ revision, cancelled }, 'watch: a revision has too many events for this member to send');
-    }
-    let delivered = 0;
-    for (const watcher of watchers) {
+    const waiting = [...this.#queue].filter(isWaiting);
+    const ready = waiting.filter(({ receiver }) => receiver.hasRoom);
+    if (ready.length === 0) return;
+    if (this.#turn?.revision !== revision || !ready.some(({ selection }) => this.#turn?.lists.has(selection)))
+      await this.#nextTurn(revision, [...ready, ...waiting.filter(({ receiver }) => !receiver.hasRoom)]);
+    this.#turnExpiry?.cancel();
+    let [delivered, cancelled] = [0, 0];
+    for (const watcher of ready) {
       if (delivered > limits.watchSliceEvents) {
         delivered = 0;
         await nextTick(timers);
-        if (this.#closed) return;
       }
-      if (!isWaiting(watcher)) continue;
-      const events = collected.get(watcher);
-      if (events === undefined) {
+      if (this.#closed) return;
+      if (!isWaiting(watcher) || !watcher.receiver.hasRoom) continue;
+      const shared = this.#turn?.lists.get(watcher.selection);
+      if (shared === undefined) continue;
+      if (shared === null) {
         // Clients handle a compaction by reading the keys again and watching from a later revision.
         this.#feed.remove(watcher);
         watcher.receiver.compacted(watcher, revision + 1, `revision ${revision} has too many events to send`);
+        cancelled++;
         continue;
       }
-      for (const event of events) if (watcher.state === 'lagging') watcher.deliver(revision, event);
-      delivered += events.length;
+      if (this.#turn?.isFull) this.#takers.push(watcher);
+      watcher.deliverAll(revision, shared);
+      delivered += shared.events.length;
       if (!isWaiting(watcher)) continue;
       watcher.advance(revision + 1);
       this.#requeue(watcher);
     }
+    if (cancelled > 0)
+      logger.warn({ revision, cancelled }, 'watch: a revision has too many events for this member to send');
+    // A stream takes one large response at a time, so its other watchers need the turn again when it has drained.
+    if (waiting.some(isWaiting)) this.#turnExpiry = timers.after(limits.watchStallMs, () => this.#endTurn());
+    else this.#endTurn();
+  }
+
+  async #nextTurn(revision: number, watchers: readonly Watcher[]): Promise<void> {
+    const { memory, timers } = this.#runtime;
+    const takers = this.#takers;
+    this.#endTurn();
+    // The last turn's lists stay in memory until they are encoded. The memory budget bounds this wait, and the encoded
+    // responses.
+    while (takers.some(({ state, receiver }) => state !== 'closed' && receiver.isEncoding))
+      await sleep(timers, ENCODING_CHECK_MS);
+    const prevKv = watchers.some((watcher) => watcher.prevKv);
+    const pages = this.#feed.source.pages(revision, prevKv);
+    this.#turn = await collectTurn(revision, pages, watchers, largeResultBytesMax(memory), timers);
+  }
+
+  #endTurn(): void {
+    this.#turnExpiry?.cancel();
+    this.#turn = undefined;
+    this.#takers = [];
   }
 
   #requeue(watcher: Watcher): void {
@@ -270,9 +321,11 @@ export class CatchUp {
   #readFailed(head: Watcher, error: unknown): number {
     if (error instanceof RpcError && error.code === Code.outOfRange) {
       // The store decides whether the compaction revision itself is readable. It refused, so cancel watchers at that
-      // revision too.
+      // revision too. History may still be kept for those that are ahead of the failed read.
       const { compactRevision } = this.#feed.source;
-      for (const watcher of [...this.#queue]) if (watcher.nextRevision <= compactRevision) this.#cancel(watcher);
+      const lostUpTo = Math.min(compactRevision, head.nextRevision);
+      for (const watcher of [...this.#queue])
+        if (watcher.nextRevision <= (this.#kept.has(watcher) ? lostUpTo : compactRevision)) this.#cancel(watcher);
       if (head.state !== 'lagging') return 0;
     }
     this.#runtime.logger.warn({ err: error, group: this.#feed.source.id }, 'watch: cannot read history; retrying');

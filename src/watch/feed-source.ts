@@ -10,9 +10,12 @@ export interface SourceListener {
   compacted(revision: number): void;
   /**
    * Called when the changes since the last event are available only from history. Any history read in progress is
-   * invalid. If `mayChange` is given, ranges that it rejects have had no changes.
+   * invalid. If `mayChange` is given, ranges that it rejects have had no changes. `isKept` means that the changes
+   * stay readable despite compactions, for as long as `neededAfter` says so.
    */
-  reset(mayChange?: MayChange): void;
+  reset(mayChange?: MayChange, isKept?: boolean): void;
+  /** The revision after which events must stay readable despite compactions; infinity if none must. */
+  neededAfter(): number;
 }
 
 export interface FeedSource {
@@ -32,7 +35,7 @@ export interface FeedSource {
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]>;
   /** Sets the listener. Call it once, before any event can occur. */
   listen(listener: SourceListener): void;
-  /** Called when the first watcher is added. */
+  /** Called when the first watcher is added. From then on the source keeps the history that the listener needs. */
   begin(): void;
   /** Called when the last watcher is removed. */
   end(): void;

@@ -7,6 +7,7 @@
 
 import { toName } from '../bytes.js';
 import { invariant } from '../errors.js';
+import { limits } from '../limits.js';
 import { intervalOf } from '../mvcc/format/key-range.js';
 import type { MayChange, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -19,6 +20,9 @@ export class GroupFeed implements Feed {
   readonly #live = new WatcherIndex();
   readonly #catchUp: CatchUp;
   readonly #timers: Runtime['timers'];
+  readonly #clock: Runtime['clock'];
+  /** Since when the feed has been at this revision, below the compaction revision. */
+  #behind: { readonly revision: number; readonly sinceMs: number } | undefined;
   /** Synced watchers have received everything at or below this revision. */
   #lastRevision: number;
   #size = 0;
@@ -27,9 +31,10 @@ export class GroupFeed implements Feed {
   readonly #matched: Watcher[] = [];
   readonly #overflowed = new Set<Receiver>();
 
-  constructor(source: FeedSource, runtime: Pick<Runtime, 'timers' | 'logger' | 'memory'>) {
+  constructor(source: FeedSource, runtime: Pick<Runtime, 'clock' | 'timers' | 'logger' | 'memory'>) {
     this.source = source;
     this.#timers = runtime.timers;
+    this.#clock = runtime.clock;
     this.#lastRevision = source.revision;
     this.#catchUp = new CatchUp(this, new WatcherIndex(), runtime);
     source.listen({
@@ -39,7 +44,9 @@ export class GroupFeed implements Feed {
         this.#catchUp.cancelCompacted(revision);
         this.advancePast(revision);
       },
-      reset: (mayChange) => this.#onReset(mayChange),
+      reset: (mayChange, isKept) => this.#onReset(mayChange, isKept),
+      neededAfter: () =>
+        Math.min(this.#catchUp.neededAfter, this.#isStalled() ? Number.POSITIVE_INFINITY : this.#lastRevision),
     });
   }
 
@@ -112,9 +119,18 @@ export class GroupFeed implements Feed {
     this.#live.add(watcher);
   }
 
-  #lag(watcher: Watcher): void {
+  #lag(watcher: Watcher, isKept = false): void {
     watcher.state = 'lagging';
-    this.#catchUp.add(watcher);
+    this.#catchUp.add(watcher, isKept);
+  }
+
+  /** An unavailable partition must not keep the others from removing their compacted history. */
+  #isStalled(): boolean {
+    const revision = this.#lastRevision;
+    if (revision >= this.source.compactRevision) return false;
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#behind?.revision !== revision) this.#behind = { revision, sinceMs: nowMs };
+    return nowMs - this.#behind.sinceMs > limits.watchStallMs;
   }
 
   #onEvents(batch: RevisionEvents): void {
@@ -159,20 +175,22 @@ export class GroupFeed implements Feed {
   #fallBehind(): void {
     for (const receiver of this.#overflowed) {
       for (const watcher of receiver.watchers) {
-        if (watcher.feed === this && watcher.state === 'synced') this.#leave(watcher, this.#lastRevision + 1);
+        // While this member encodes a large response, the backlog does not show that the client is slow.
+        if (watcher.feed === this && watcher.state === 'synced')
+          this.#leave(watcher, this.#lastRevision + 1, receiver.isEncoding);
       }
     }
     this.#overflowed.clear();
   }
 
-  #leave(watcher: Watcher, nextRevision: number): void {
+  #leave(watcher: Watcher, nextRevision: number, isKept: boolean): void {
     this.#live.remove(watcher);
     watcher.advance(nextRevision);
-    this.#lag(watcher);
+    this.#lag(watcher, isKept);
   }
 
   /** Handles a reset of the source, such as a snapshot. The skipped revisions are available only from history. */
-  #onReset(mayChange: MayChange = () => true): void {
+  #onReset(mayChange: MayChange = () => true, isKept = false): void {
     const next = this.#lastRevision + 1;
     const { revision } = this.source;
     invariant(revision >= this.#lastRevision, `watch: snapshot at ${revision} is behind ${this.#lastRevision}`);
@@ -180,7 +198,7 @@ export class GroupFeed implements Feed {
     this.#catchUp.restart();
     for (const watcher of this.#live.all()) {
       // A watcher of other keys stays synced. Otherwise the next compaction could cancel it.
-      if (watcher.nextRevision <= revision && mayChange(intervalOf(watcher))) this.#leave(watcher, next);
+      if (watcher.nextRevision <= revision && mayChange(intervalOf(watcher))) this.#leave(watcher, next, isKept);
     }
     this.#catchUp.cancelCompacted(this.source.compactRevision);
     this.#notifyWaiting();

@@ -12,6 +12,7 @@ import type { FeedSource } from './feed-source.js';
 import { GroupFeed } from './group-feed.js';
 import { type HeldUntil, MergedSource } from './merged-source.js';
 import { type ReroutingHost, WatchRerouting } from './rerouting.js';
+import type { SharedEvents } from './response.js';
 import { GroupSource, PlacedSource } from './source.js';
 import { Stream, type StreamHost, type WatchSink } from './watch-stream.js';
 import { type Feed, type Receiver, Watcher } from './watcher.js';
@@ -301,6 +302,8 @@ export class Hub implements StreamHost, ReroutingHost {
 class LocalSubscription implements Receiver {
   readonly hasRoom = true;
   readonly overflowing = false;
+  readonly isEncoding = false;
+  readonly isStalled = false;
   readonly watchers: Watcher[] = [];
   lagging = 0;
   readonly #listener: SubscriptionListener;
@@ -325,6 +328,10 @@ class LocalSubscription implements Receiver {
 
   event(_watcher: Watcher, revision: number, event: MvccEvent): void {
     this.#listener.event(revision, event);
+  }
+
+  events(watcher: Watcher, revision: number, { events }: SharedEvents): void {
+    for (const event of events) if (watcher.state !== 'closed') this.#listener.event(revision, event);
   }
 
   compacted(_watcher: Watcher, compactRevision: number): void {

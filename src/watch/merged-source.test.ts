@@ -415,7 +415,13 @@ it('H8: waits for partitions that own keys, and for former owners until their la
     (id) => until[Number(id) - 1] ?? 0,
   );
   let resets = 0;
-  merged.listen({ events: () => {}, advanced: () => {}, compacted: () => {}, reset: () => resets++ });
+  merged.listen({
+    events: () => {},
+    advanced: () => {},
+    compacted: () => {},
+    reset: () => resets++,
+    neededAfter: () => 0,
+  });
   const closed = async (part: Part, revision: number): Promise<number> => {
     part.close(revision);
     await scheduler.settle();

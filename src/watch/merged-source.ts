@@ -8,7 +8,8 @@
 // once its last events are released or in a gap.
 //
 // A gap is a range of revisions whose live events were missed: before the first watcher, when a snapshot replaced a
-// partition's state, or when the buffer overflowed. Once all of a gap is closed, watchers read it from history.
+// partition's state, at a mass deletion, or when the buffer overflowed. Once all of a gap is closed, watchers read it from
+// history.
 
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
@@ -77,7 +78,8 @@ export class MergedSource implements FeedSource {
         events: (batch) => this.#applied(part, batch),
         advanced: () => this.#schedule(),
         compacted: () => this.#listener?.compacted(this.compactRevision),
-        reset: () => this.#replaced(part),
+        reset: (_, isKept) => this.#replaced(part, isKept),
+        neededAfter: () => this.#listener?.neededAfter() ?? Number.POSITIVE_INFINITY,
       });
       return part;
     });
@@ -215,10 +217,10 @@ export class MergedSource implements FeedSource {
     this.#schedule();
   }
 
-  /** Handles a snapshot in one partition. The events between its old and new state were not announced. */
-  #replaced(part: Part): void {
+  /** Handles a snapshot or a mass deletion in one partition, whose events were not announced. */
+  #replaced(part: Part, isKept: boolean | undefined): void {
     if (this.#open && part.isIn) this.#openGap(part.source.revision);
-    this.#listener?.reset();
+    this.#listener?.reset(undefined, isKept);
   }
 
   #openGap(end: number): void {
@@ -250,7 +252,7 @@ export class MergedSource implements FeedSource {
     const closed = this.#closed;
     if (this.#gapEnd > this.#revision && closed >= this.#gapEnd) {
       this.#revision = this.#gapEnd;
-      this.#listener?.reset();
+      this.#listener?.reset(undefined, true);
     }
     // Events after a gap (revisions to be read from history) cannot be delivered before the gap is. The reset above may
     // also have cancelled the last watcher as compacted.

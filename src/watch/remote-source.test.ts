@@ -20,6 +20,7 @@ it('H4: does not advance while the leader has routing rules that this node does 
     events: () => {},
     advanced: (revision) => void seen.push(`comes to ${revision}`),
     compacted: () => {},
+    neededAfter: () => 0,
     reset: () => void seen.push(`begins at ${source.revision}`),
   });
   source.begin();

@@ -100,7 +100,16 @@ export class RemoteSource implements FeedSource {
     while (this.#poll === poll) {
       this.#requested = begins ? Number.MAX_SAFE_INTEGER : this.#wanted > this.revision ? this.#wanted : 0;
       const want = begins ? 0 : this.#requested;
-      const body = Follow.encode({ feed: this.#feed, from: this.revision, want, begin: begins, omitsLarge: true });
+      const needed = this.#listener?.neededAfter() ?? Number.POSITIVE_INFINITY;
+      const neededAfter = Number.isFinite(needed) ? Math.max(1, needed) : 0;
+      const body = Follow.encode({
+        feed: this.#feed,
+        from: this.revision,
+        want,
+        begin: begins,
+        omitsLarge: true,
+        neededAfter,
+      });
       try {
         const response = Followed.decode(await group.callLeader(PeerMethod.follow, body, POLL_TIMEOUT_MS));
         if (this.#poll !== poll) return;
@@ -125,7 +134,7 @@ export class RemoteSource implements FeedSource {
   #take({ history, compactRevision }: Followed, begins: boolean): void {
     for (const batch of (history?.revisions ?? []).map(eventsOf)) {
       this.revision = batch.revision;
-      if (batch.isOmitted) this.#listener?.reset();
+      if (batch.isOmitted) this.#listener?.reset(undefined, true);
       else this.#listener?.events(batch);
     }
     const covered = Math.max(this.revision, history?.covered ?? 0);

@@ -33,6 +33,23 @@ export function toWireEvent(event: MvccEvent, prevKv: boolean): Event {
   };
 }
 
+/** The events of a large revision for all watchers that get the same ones. Nothing may modify them. */
+export interface SharedEvents {
+  readonly events: readonly MvccEvent[];
+  readonly wire: Event[];
+  /** The sum of `eventBytes`. */
+  readonly bytes: number;
+}
+
+/** For a `wire` list that several watchers get: the slices of it that are already encoded, so that each is encoded once. */
+export const encodedSlices = new WeakMap<readonly Event[], Uint8Array[]>();
+
+export function share(events: readonly MvccEvent[], prevKv: boolean, watchers: number): SharedEvents {
+  const wire = events.map((event) => toWireEvent(event, prevKv));
+  if (watchers > 1) encodedSlices.set(wire, []);
+  return { events, wire, bytes: wire.reduce((sum, event) => sum + eventBytes(event), 0) };
+}
+
 /** Builds an empty response. The API layer fills in the header fields other than the revision. */
 export function response(watchId: number, revision: number): WatchResponse {
   return {

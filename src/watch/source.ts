@@ -3,6 +3,7 @@
 
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
+import { KeptHistory } from '../multiraft/remote/kept-history.js';
 import { pageAtLeader } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { pagesOf } from '../mvcc/read/revision-page.js';
@@ -13,6 +14,7 @@ import { RemoteSource, type RemoteSourceOptions } from './remote-source.js';
 
 /** The events of a local replica. Its log is in revision order, so each event is announced when it is applied (D3). */
 export class GroupSource implements FeedSource {
+  readonly kept: KeptHistory;
   readonly #group: GroupHandle;
   readonly #timers: Timers;
   readonly #known: () => number;
@@ -30,6 +32,7 @@ export class GroupSource implements FeedSource {
     this.#group = group;
     this.#timers = timers;
     this.#known = known;
+    this.kept = new KeptHistory(group.store, timers, () => this.#listener?.neededAfter() ?? Number.POSITIVE_INFINITY);
   }
 
   get id(): number {
@@ -49,28 +52,35 @@ export class GroupSource implements FeedSource {
   }
 
   history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
-    return this.#group.store.history(from, to, eventsMax, prevKv, true);
+    return this.#group.store.history(from, to, eventsMax, prevKv, true, this.kept.pinFor(from));
   }
 
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
-    return pagesOf((sub) => this.#group.store.revisionPage(revision, sub, prevKv));
+    return pagesOf((sub) => this.#group.store.revisionPage(revision, sub, prevKv, this.kept.pinFor(revision)));
   }
 
   listen(listener: SourceListener): void {
     const { store, closed } = this.#group;
     this.#listener = listener;
     // Watchers read a mass deletion from history, where it is whole.
-    store.onMassDeletion((mayChange) => listener.reset(mayChange));
+    store.onMassDeletion((mayChange) => listener.reset(mayChange, true));
     store.onEvents((batch) => void (batch.isPart || listener.events(batch)));
     closed.onAdvance(() => listener.advanced(this.revision));
-    store.onCompact((revision) => listener.compacted(revision));
+    store.onCompact((revision) => {
+      listener.compacted(revision);
+      // The feed may just have advanced to the compaction.
+      this.kept.trim();
+    });
     store.onReset(() => listener.reset());
   }
 
-  begin(): void {}
+  begin(): void {
+    this.kept.open();
+  }
 
   /** Stops retrying. A request in flight may still complete. */
   end(): void {
+    this.kept.close();
     this.#wanted = 0;
     this.#retry?.cancel();
     this.#retry = undefined;
@@ -159,7 +169,7 @@ export class PlacedSource implements FeedSource {
     return pagesOf(async (sub) => {
       const replica = this.#local.revision < revision ? undefined : ReplicaView.of(group);
       if (replica === undefined) return pageAtLeader(group, revision, sub, prevKv);
-      return replica.read((store) => store.revisionPage(revision, sub, prevKv));
+      return replica.read((store) => store.revisionPage(revision, sub, prevKv, this.#local.kept.pinFor(revision)));
     });
   }
 
@@ -178,7 +188,8 @@ export class PlacedSource implements FeedSource {
       events: (batch) => void (isLocalActive() && listener.events(batch)),
       advanced: (revision) => void (isLocalActive() && listener.advanced(revision)),
       compacted: (revision) => void (isLocalActive() && listener.compacted(revision)),
-      reset: (mayChange) => void (isLocalActive() && listener.reset(mayChange)),
+      reset: (mayChange, isKept) => void (isLocalActive() && listener.reset(mayChange, isKept)),
+      neededAfter: () => listener.neededAfter(),
     });
   }
 
@@ -223,6 +234,7 @@ export class PlacedSource implements FeedSource {
     if (this.#local.revision < this.#remote.revision) return this.#local.demand(this.#remote.revision);
     this.#remote.end();
     this.#active = this.#local;
+    if (this.#open) this.#local.begin();
     // The local replica's events beyond the remote source's revision were not forwarded, so watchers must read them
     // from history.
     this.#listener?.reset();

@@ -1,23 +1,23 @@
 // The watches of one client stream. Watch IDs, the order of created, canceled and event responses, and progress follow
 // etcd's Watch service.
 
-import type { Event } from '../../proto/gen/kv.js';
-import { FilterType, type WatchCreateRequest, type WatchRequest, type WatchResponse } from '../../proto/gen/rpc.js';
-import { errors, invariant, type RpcError } from '../errors.js';
+import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../proto/gen/rpc.js';
+import { errors, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { watchSpan } from '../mvcc/format/key-range.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
-import { eventBytes, fragments, response, toWireEvent } from './response.js';
+import { Outbox, type Sink } from './outbox.js';
+import { response, type SharedEvents } from './response.js';
 import { type Feed, type Receiver, Watcher } from './watcher.js';
 
 /** The watch_id of responses that belong to no watch. */
 const NO_WATCH = -1;
 
 /** The destination of responses. The API adapter implements it on top of the transport's stream. */
-export interface WatchSink {
-  /** Returns false if the transport's buffer is full; wait for drained() then. */
-  send(response: WatchResponse): boolean;
+export interface WatchSink extends Sink {
+  /** See Receiver. */
+  isEncoding?(): boolean;
   /** Ends the stream with this error. Called when the client keeps sending requests without reading the responses. */
   fail?(error: RpcError): void;
   /** The stream's reservation in the member's memory budget, to which its watches are charged. */
@@ -77,6 +77,8 @@ export class Stream implements Receiver {
   #progressNext: number | undefined;
   #closed = false;
   #isScheduled = false;
+  /** While the transport is full: since when the client has accepted nothing. */
+  #blockedSinceMs: number | undefined;
   lagging = 0;
 
   constructor(host: StreamHost, sink: WatchSink) {
@@ -116,6 +118,7 @@ export class Stream implements Receiver {
   /** Call when the transport can accept more responses. */
   drained(): void {
     this.#outbox.unblock();
+    this.#blockedSinceMs = undefined;
     this.#send();
   }
 
@@ -148,6 +151,22 @@ export class Stream implements Receiver {
   get overflowing(): boolean {
     const max = this.#outbox.blocked ? limits.watchBlockedStreamBufferBytesMax : limits.watchStreamBufferBytesMax;
     return this.#outbox.bytes > max;
+  }
+
+  get isEncoding(): boolean {
+    return this.#sink.isEncoding?.() ?? false;
+  }
+
+  get isStalled(): boolean {
+    if (this.#blockedSinceMs === undefined) return false;
+    const nowMs = this.#host.nowMs();
+    if (this.isEncoding) this.#blockedSinceMs = nowMs;
+    return nowMs - this.#blockedSinceMs > limits.watchStallMs;
+  }
+
+  events(watcher: Watcher, revision: number, shared: SharedEvents): void {
+    this.#outbox.events(watcher, revision, shared, this.#byWatcher.get(watcher)?.fragment ?? false);
+    this.#schedule();
   }
 
   event(watcher: Watcher, revision: number, event: MvccEvent): void {
@@ -196,6 +215,7 @@ export class Stream implements Receiver {
       const watch = this.#byWatcher.get(watcher);
       if (watch !== undefined) watch.lastSentMs = now;
     });
+    if (this.#outbox.blocked) this.#blockedSinceMs ??= now;
     if (this.#outbox.controls === 0) this.#sizeMax = this.size;
     if (this.lagging > 0 && this.hasRoom) this.#resume();
   }
@@ -346,144 +366,5 @@ export class Stream implements Receiver {
   #giveUp(): void {
     this.close();
     this.#sink.fail?.(errors.tooManyRequests());
-  }
-}
-
-interface EventsItem {
-  readonly watcher: Watcher;
-  readonly fragment: boolean;
-  readonly events: Event[];
-  /** The newest revision in this item. All the watch's events of that revision go into the same item. */
-  revision: number;
-  bytes: number;
-}
-
-type Item = EventsItem | WatchResponse;
-
-const isEvents = (item: Item): item is EventsItem => 'watcher' in item;
-
-/**
- * The ordered queue of a stream's unsent responses. New events of a watch join its queued response, which keeps the
- * number of messages low.
- */
-class Outbox {
-  readonly #sink: WatchSink;
-  #items: Item[] = [];
-  /** Index in #items of the first unsent item. */
-  #sent = 0;
-  /** Unsent fragments of the current item. */
-  #pieces: WatchResponse[] = [];
-  /** For each watcher, the queued item that further events join. */
-  readonly #open = new Map<Watcher, EventsItem>();
-  #bytes = 0;
-  #controls = 0;
-  #blocked = false;
-
-  constructor(sink: WatchSink) {
-    this.#sink = sink;
-  }
-
-  get blocked(): boolean {
-    return this.#blocked;
-  }
-
-  /** Bytes of queued events. */
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  /** The number of queued responses without events. */
-  get controls(): number {
-    return this.#controls;
-  }
-
-  get empty(): boolean {
-    return this.#sent === this.#items.length && this.#pieces.length === 0;
-  }
-
-  /** Whether the watcher has a queued response that further events would join. */
-  holds(watcher: Watcher): boolean {
-    return this.#open.has(watcher);
-  }
-
-  event(watcher: Watcher, revision: number, event: MvccEvent, fragment: boolean): void {
-    const wire = toWireEvent(event, watcher.prevKv);
-    const bytes = eventBytes(wire);
-    this.#bytes += bytes;
-    const open = this.#open.get(watcher);
-    if (open !== undefined) {
-      invariant(revision >= open.revision, `watch: revision ${revision} queued behind ${open.revision}`);
-      // A new response begins only between revisions.
-      if (open.revision === revision || open.bytes < limits.requestBytesMax) {
-        open.events.push(wire);
-        open.revision = revision;
-        open.bytes += bytes;
-        return;
-      }
-    }
-    const item: EventsItem = { watcher, fragment, events: [wire], revision, bytes };
-    this.#open.set(watcher, item);
-    this.#items.push(item);
-  }
-
-  control(message: WatchResponse): void {
-    this.#controls++;
-    this.#items.push(message);
-  }
-
-  /**
-   * Queues a progress response, which says that everything up to its revision is delivered. Later events must not join
-   * an earlier response, because the client sets its position to that revision when it reads this one.
-   */
-  progress(message: WatchResponse): void {
-    this.#open.clear();
-    this.control(message);
-  }
-
-  unblock(): void {
-    this.#blocked = false;
-  }
-
-  /**
-   * Sends until the queue is empty or the transport is full. Calls `sentEvents` for each watcher whose events were
-   * sent.
-   */
-  flush(sentEvents: (watcher: Watcher) => void): void {
-    while (!this.#blocked) {
-      const piece = this.#pieces.shift();
-      if (piece !== undefined) {
-        if (!this.#sink.send(piece)) this.#blocked = true;
-        continue;
-      }
-      const item = this.#items[this.#sent];
-      if (item === undefined) break;
-      this.#sent++;
-      if (isEvents(item)) {
-        this.#take(item);
-        sentEvents(item.watcher);
-      } else {
-        this.#controls--;
-        this.#pieces.push(item);
-      }
-    }
-    if (this.#sent === this.#items.length) {
-      this.#items.length = 0;
-      this.#sent = 0;
-    } else if (this.#sent > 1_000 && this.#sent * 2 > this.#items.length) {
-      this.#items = this.#items.slice(this.#sent);
-      this.#sent = 0;
-    }
-  }
-
-  #take(item: EventsItem): void {
-    this.#bytes -= item.bytes;
-    if (this.#open.get(item.watcher) === item) this.#open.delete(item.watcher);
-    if (item.fragment) {
-      this.#pieces = fragments(item.watcher.id, item.revision, item.events, limits.requestBytesMax);
-      return;
-    }
-    const message = response(item.watcher.id, item.revision);
-    message.events = item.events;
-    this.#pieces.push(message);
   }
 }

@@ -5,6 +5,7 @@ import type { KeySpan } from '../mvcc/format/key-range.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { FeedSource } from './feed-source.js';
 import { RangeTree } from './range-tree.js';
+import type { SharedEvents } from './response.js';
 
 /** Delivers events to watchers. GroupFeed (group-feed.ts) implements it and documents the members. */
 export interface Feed {
@@ -32,6 +33,12 @@ export interface Receiver {
   /** Partitions whose events the receiver's watches of all keys neither get nor wait for. */
   readonly without?: readonly number[] | undefined;
   event(watcher: Watcher, revision: number, event: MvccEvent): void;
+  /** Receives all of the watcher's events of a large revision. There is at least one. */
+  events(watcher: Watcher, revision: number, shared: SharedEvents): void;
+  /** Whether a large response is being encoded, or waits for the memory for that. */
+  readonly isEncoding: boolean;
+  /** Whether the client has accepted no response for `watchStallMs`. */
+  readonly isStalled: boolean;
   /** Whether there is buffer space for events from history. Checked only between revisions. */
   readonly hasRoom: boolean;
   /**
@@ -106,6 +113,11 @@ export class Watcher {
     this.receiver.advanced();
   }
 
+  /** Equal for watchers that get the same events. */
+  get selection(): string {
+    return JSON.stringify([this.key, this.end, this.prevKv, this.#noPut, this.#noDelete]);
+  }
+
   /** Whether the event passes the watcher's filters. */
   wants({ type }: MvccEvent): boolean {
     return !(type === 'put' ? this.#noPut : this.#noDelete);
@@ -113,13 +125,25 @@ export class Watcher {
 
   /** Passes an event in the watcher's range to the receiver, unless a filter drops it. */
   deliver(revision: number, event: MvccEvent): void {
+    this.#checkOrder(revision);
+    if (!this.wants(event)) return;
+    this.#deliveredRevision = revision;
+    this.receiver.event(this, revision, event);
+  }
+
+  /** Passes on a whole revision, of which `shared` has the events that this watcher's `selection` gets. */
+  deliverAll(revision: number, shared: SharedEvents): void {
+    this.#checkOrder(revision);
+    if (shared.events.length === 0) return;
+    this.#deliveredRevision = revision;
+    this.receiver.events(this, revision, shared);
+  }
+
+  #checkOrder(revision: number): void {
     invariant(
       revision >= this.nextRevision && revision >= this.#deliveredRevision,
       `watch: revision ${revision} is repeated or out of order, after ${this.#deliveredRevision} (next ${this.nextRevision})`,
     );
-    if (!this.wants(event)) return;
-    this.#deliveredRevision = revision;
-    this.receiver.event(this, revision, event);
   }
 
   /** Marks everything below `revision` as delivered. */

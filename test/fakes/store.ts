@@ -97,6 +97,10 @@ export class FakeStore {
     this.#compacts.push(fn);
   }
   onMassDeletion(): void {}
+  /** Keeps nothing: `history` fails below the compaction revision, as it does once a pin has expired. */
+  pinHistory(): { compactRevision: number; release(): void } {
+    return { compactRevision: this.compactRevision, release: () => {} };
+  }
   onReset(fn: () => void): void {
     this.#resets.push(fn);
   }

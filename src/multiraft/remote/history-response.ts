@@ -4,25 +4,27 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { HistoryInit, ReadHistory, RevisionEventsInit } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
 import { weightOfAll } from '../../mvcc/read/history.js';
+import type { HistoryPin } from '../../mvcc/read/pinned-history.js';
 import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 import type { GroupHandle } from '../group-handle.js';
 
 /** Reads the events of [from, to], in as many whole revisions as fit in one message. Throws compacted. */
 export async function historyOf(
   { store }: GroupHandle,
-  from: number,
-  to: number,
-  eventsMax: number,
-  prevKv: boolean,
-  omitsLarge: boolean,
+  { from, to, eventsMax, prevKv, omitsLarge }: Omit<ReadHistory, 'isPage' | 'fromSub'>,
+  pin: HistoryPin | undefined,
 ): Promise<HistoryInit> {
-  const all = await store.history(from, to, eventsMax, prevKv, omitsLarge);
+  const all = await store.history(from, to, eventsMax, prevKv, omitsLarge, pin);
   return wireHistory(all, weightOfAll(all) >= eventsMax ? (all.at(-1)?.revision ?? to) : to);
 }
 
 /** Reads one page of a large revision. Throws compacted. */
-export async function pageOf({ store }: GroupHandle, { from, fromSub, prevKv }: ReadHistory): Promise<HistoryInit> {
-  const { events, nextSub } = await store.revisionPage(from, fromSub, prevKv);
+export async function pageOf(
+  { store }: GroupHandle,
+  { from, fromSub, prevKv }: ReadHistory,
+  pin: HistoryPin | undefined,
+): Promise<HistoryInit> {
+  const { events, nextSub } = await store.revisionPage(from, fromSub, prevKv, pin);
   return { revisions: [wireOf({ revision: from, events })], nextSub };
 }
 

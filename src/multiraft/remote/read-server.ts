@@ -60,7 +60,11 @@ export class ReadServer {
     this.#self = self;
     this.#remainders = new Cursors(runtime, abandon);
     serveSubmitted(group, groups, disks);
-    new FollowServer({ group, timers: runtime.timers, closedRevision: (revision) => this.#closedRevision(revision) });
+    const { kept } = new FollowServer({
+      group,
+      timers: runtime.timers,
+      closedRevision: (revision) => this.#closedRevision(revision),
+    });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
     const serve = (method: PeerMethod, handler: LeaderHandler): void =>
       group.setLeaderHandler(method, fromOneReplica(group, handler));
@@ -76,10 +80,9 @@ export class ReadServer {
     );
     serve(PeerMethod.readHistory, async (body) => {
       const request = ReadHistory.decode(body);
-      const { from, to, eventsMax, prevKv, omitsLarge } = request;
-      await this.#reach(to);
-      if (request.isPage) return History.encode(await pageOf(group, request));
-      return History.encode(await historyOf(group, from, to, eventsMax, prevKv, omitsLarge));
+      await this.#reach(request.to);
+      const read = request.isPage ? pageOf : historyOf;
+      return History.encode(await read(group, request, kept.pinFor(request.from)));
     });
     serve(PeerMethod.hashKv, async (body) => {
       const [revision = 0] = unpackNumbers(body, 1);

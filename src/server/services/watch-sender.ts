@@ -9,7 +9,7 @@ import { limits } from '../../limits.js';
 import type { ServerStream } from '../../rpc/handlers.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
 import { nextTick } from '../../runtime/sleep.js';
-import { eventBytes } from '../../watch/response.js';
+import { encodedSlices, eventBytes } from '../../watch/response.js';
 import type { Api } from '../api.js';
 
 export interface SenderHandlers {
@@ -44,6 +44,11 @@ export class WatchSender {
     this.#memory = memory;
     this.#handlers = handlers;
     out.onDrain(() => this.#drained());
+  }
+
+  /** Whether a large response is being encoded, or waits for the memory for that. */
+  get isEncoding(): boolean {
+    return this.#isEncoding;
   }
 
   /** Returns false on backpressure. */
@@ -82,12 +87,14 @@ export class WatchSender {
     const message = Buffer.allocUnsafe(head.length + bytes);
     message.set(head);
     let length = head.length;
-    for (let at = 0; at < response.events.length; at += limits.watchSliceEvents) {
+    const shared = encodedSlices.get(response.events);
+    for (let at = 0, i = 0; at < response.events.length; at += limits.watchSliceEvents, i++) {
       await nextTick(this.#api.services.runtime.timers);
       if (this.#isClosed) return;
       const events = response.events.slice(at, at + limits.watchSliceEvents);
       this.#handlers.sending(events, bytesOf(events));
-      const slice = WatchResponse.encode({ events });
+      const slice = shared?.[i] ?? WatchResponse.encode({ events });
+      if (shared !== undefined) shared[i] = slice;
       message.set(slice, length);
       length += slice.length;
     }

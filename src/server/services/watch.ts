@@ -34,7 +34,13 @@ export function createWatchMethods(api: Api): RpcMethod[] {
         drained: () => stream.drained(),
         failed: fail,
       });
-      const stream = watch.open({ memory, client, send: (response) => sender.send(response), fail });
+      const stream = watch.open({
+        memory,
+        client,
+        send: (response) => sender.send(response),
+        isEncoding: () => sender.isEncoding,
+        fail,
+      });
       traffic?.watchOpened(client);
       // A caller that has half-closed still gets its events (etcd's behaviour): only the end of
       // the call closes its watches.

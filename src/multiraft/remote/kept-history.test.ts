@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { CompactionRequest, PutRequest } from '../../../proto/gen/rpc.js';
+import { Replica } from '../../../test/fakes/replica.js';
+import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { limits } from '../../limits.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { KeptHistory } from './kept-history.js';
+
+it('releases the history of each compaction when it has been read, or at the time limit', async () => {
+  const scheduler = new Scheduler();
+  const replica = await Replica.on();
+  const { store } = replica;
+  let needed = 1;
+  const kept = new KeptHistory(store, scheduler.host().runtime.timers, () => needed);
+  kept.open();
+  for (let i = 0; i < 8; i++) await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k') }));
+  for (const revision of [4, 8]) await replica.run(CommandKind.compact, CompactionRequest.encode({ revision }));
+  const isReadable = (from: number): Promise<boolean> =>
+    store.history(from, 9, 99, false, true, kept.pinFor(from)).then(
+      ([first]) => first?.revision === from,
+      () => false,
+    );
+  const readable = () => Promise.all([2, 5, 9].map(isReadable));
+  await scheduler.advance(1_000);
+  expect(await readable()).toEqual([true, true, true]);
+  needed = 4;
+  await scheduler.advance(1_000);
+  expect(await readable()).toEqual([false, true, true]);
+  await scheduler.advance(limits.watchKeptHistoryMsMax - 1_000);
+  expect([await readable(), kept.isKeeping]).toEqual([[false, false, true], false]);
+});

@@ -1,0 +1,157 @@
+// The ordered queue of a stream's unsent responses. New events of a watch join its queued response, which keeps the
+// number of messages low.
+
+import type { Event } from '../../proto/gen/kv.js';
+import type { WatchResponse } from '../../proto/gen/rpc.js';
+import { invariant } from '../errors.js';
+import { limits } from '../limits.js';
+import type { MvccEvent } from '../mvcc/state-machine-types.js';
+import { eventBytes, fragments, response, type SharedEvents, toWireEvent } from './response.js';
+import type { Watcher } from './watcher.js';
+
+export interface Sink {
+  /** Returns false if the transport's buffer is full; wait for drained() then. */
+  send(response: WatchResponse): boolean;
+}
+
+interface EventsItem {
+  readonly watcher: Watcher;
+  readonly fragment: boolean;
+  readonly events: Event[];
+  /** The newest revision in this item. All the watch's events of that revision go into the same item. */
+  revision: number;
+  bytes: number;
+}
+
+type Item = EventsItem | WatchResponse;
+
+const isEvents = (item: Item): item is EventsItem => 'watcher' in item;
+
+export class Outbox {
+  readonly #sink: Sink;
+  #items: Item[] = [];
+  /** Index in #items of the first unsent item. */
+  #sent = 0;
+  /** Unsent fragments of the current item. */
+  #pieces: WatchResponse[] = [];
+  /** For each watcher, the queued item that further events join. */
+  readonly #open = new Map<Watcher, EventsItem>();
+  #bytes = 0;
+  #controls = 0;
+  #blocked = false;
+
+  constructor(sink: Sink) {
+    this.#sink = sink;
+  }
+
+  get blocked(): boolean {
+    return this.#blocked;
+  }
+
+  /** Bytes of queued events. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The number of queued responses without events. */
+  get controls(): number {
+    return this.#controls;
+  }
+
+  get empty(): boolean {
+    return this.#sent === this.#items.length && this.#pieces.length === 0;
+  }
+
+  /** Whether the watcher has a queued response that further events would join. */
+  holds(watcher: Watcher): boolean {
+    return this.#open.has(watcher);
+  }
+
+  event(watcher: Watcher, revision: number, event: MvccEvent, fragment: boolean): void {
+    const wire = toWireEvent(event, watcher.prevKv);
+    const bytes = eventBytes(wire);
+    this.#bytes += bytes;
+    const open = this.#open.get(watcher);
+    if (open !== undefined) {
+      invariant(revision >= open.revision, `watch: revision ${revision} queued behind ${open.revision}`);
+      // A new response begins only between revisions.
+      if (open.revision === revision || open.bytes < limits.requestBytesMax) {
+        open.events.push(wire);
+        open.revision = revision;
+        open.bytes += bytes;
+        return;
+      }
+    }
+    const item: EventsItem = { watcher, fragment, events: [wire], revision, bytes };
+    this.#open.set(watcher, item);
+    this.#items.push(item);
+  }
+
+  /** Queues a large revision as a response of its own, which no later event joins. */
+  events(watcher: Watcher, revision: number, { wire, bytes }: SharedEvents, fragment: boolean): void {
+    this.#bytes += bytes;
+    this.#open.delete(watcher);
+    this.#items.push({ watcher, fragment, events: wire, revision, bytes });
+  }
+
+  control(message: WatchResponse): void {
+    this.#controls++;
+    this.#items.push(message);
+  }
+
+  /**
+   * Queues a progress response, which says that everything up to its revision is delivered. Later events must not join
+   * an earlier response, because the client sets its position to that revision when it reads this one.
+   */
+  progress(message: WatchResponse): void {
+    this.#open.clear();
+    this.control(message);
+  }
+
+  unblock(): void {
+    this.#blocked = false;
+  }
+
+  /**
+   * Sends until the queue is empty or the transport is full. Calls `sentEvents` for each watcher whose events were
+   * sent.
+   */
+  flush(sentEvents: (watcher: Watcher) => void): void {
+    while (!this.#blocked) {
+      const piece = this.#pieces.shift();
+      if (piece !== undefined) {
+        if (!this.#sink.send(piece)) this.#blocked = true;
+        continue;
+      }
+      const item = this.#items[this.#sent];
+      if (item === undefined) break;
+      this.#sent++;
+      if (isEvents(item)) {
+        this.#take(item);
+        sentEvents(item.watcher);
+      } else {
+        this.#controls--;
+        this.#pieces.push(item);
+      }
+    }
+    if (this.#sent === this.#items.length) {
+      this.#items.length = 0;
+      this.#sent = 0;
+    } else if (this.#sent > 1_000 && this.#sent * 2 > this.#items.length) {
+      this.#items = this.#items.slice(this.#sent);
+      this.#sent = 0;
+    }
+  }
+
+  #take(item: EventsItem): void {
+    this.#bytes -= item.bytes;
+    if (this.#open.get(item.watcher) === item) this.#open.delete(item.watcher);
+    if (item.fragment) {
+      this.#pieces = fragments(item.watcher.id, item.revision, item.events, limits.requestBytesMax);
+      return;
+    }
+    const message = response(item.watcher.id, item.revision);
+    message.events = item.events;
+    this.#pieces.push(message);
+  }
+}
