@@ -174,8 +174,8 @@ describe.each([
     await world.until('the distinct watches are served', WAIT_MS, () => eventsIn(distinct).length === 20);
     for (const { events } of [...eventsIn(equal), ...eventsIn(distinct)])
       expect(events.map(({ kv }) => String(kv?.key))).toEqual(KEYS);
-    // The watchers of one turn share the keys that it has read. At most five lists fit.
-    expect(new Set(eventsIn(distinct).map(({ events }) => events[0]?.kv)).size).toBeGreaterThanOrEqual(4);
+    // The watchers of one turn share the keys that it has read. Seven lists fit.
+    expect(new Set(eventsIn(distinct).map(({ events }) => events[0]?.kv)).size).toBe(3);
   });
 
   it('refuses previous keys and watchers that need more memory than there is, and serves the others', async () => {

@@ -3,13 +3,14 @@
 // A watcher gets a revision whole or not at all. Watchers that get the same events share one list of them. One pass over the
 // revision, a turn, collects as many lists as fit in memory; the other watchers wait for a later turn.
 
+import type { Event } from '../../proto/gen/kv.js';
 import { toName } from '../bytes.js';
 import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
 import { byPlace, type MvccEvent } from '../mvcc/state-machine-types.js';
 import type { Timers } from '../runtime/ports.js';
 import { nextTick } from '../runtime/sleep.js';
-import { mvccEventBytes, type SharedEvents, share } from './response.js';
+import { encodedSlices, eventBytes, mvccEventBytes, type SharedEvents, toWireEvent } from './response.js';
 import { type Watcher, WatcherIndex } from './watcher.js';
 
 /** Estimated memory for an event's objects, and for its entry in each list. */
@@ -27,11 +28,33 @@ export interface Turn {
   readonly isFull: boolean;
 }
 
+/** An event with its two forms for a response, which all lists share. */
+interface Entry extends MvccEvent {
+  readonly plain: Event;
+  readonly withPrev: Event;
+}
+
+function entryOf(event: MvccEvent): Entry {
+  const { type, sub, kv, prev } = event;
+  const plain = toWireEvent(event, false);
+  return { type, sub, kv, prev, plain, withPrev: prev === undefined ? plain : toWireEvent(event, true) };
+}
+
 interface List {
+  readonly place: number;
   /** The first watcher with this selection, and their number. */
   readonly watcher: Watcher;
   watchers: number;
-  readonly events: MvccEvent[];
+  readonly entries: Entry[];
+  /** The memory of its events that are in no list with a lower `place`. */
+  eventBytes: number;
+}
+
+function sharedOf({ watcher, watchers, entries }: List): SharedEvents {
+  // Partitions are read one after the other.
+  const wire = entries.sort(byPlace).map(({ plain, withPrev }) => (watcher.prevKv ? withPrev : plain));
+  if (watchers > 1) encodedSlices.set(wire, []);
+  return { events: entries, wire, bytes: wire.reduce((sum, event) => sum + eventBytes(event), 0) };
 }
 
 /** The first of `watchers` always has an entry in the result; the others get one in their order, within `bytesMax`. */
@@ -43,16 +66,17 @@ export async function collectTurn(
   timers: Pick<Timers, 'defer'>,
 ): Promise<Turn> {
   const bySelection = new Map<string, List>();
-  for (const watcher of watchers)
-    getOrAdd(bySelection, watcher.selection, () => ({ watcher, watchers: 0, events: [] })).watchers++;
+  for (const watcher of watchers) {
+    const create = (): List => ({ place: bySelection.size, watcher, watchers: 0, entries: [], eventBytes: 0 });
+    getOrAdd(bySelection, watcher.selection, create).watchers++;
+  }
   const collected = await collect(pages, [...bySelection.values()], bytesMax);
   const lists = new Map<string, SharedEvents | null>();
   if (collected.length === 0) lists.set((watchers[0] as Watcher).selection, null);
   let sorted = 0;
-  for (const { watcher, watchers: count, events } of collected) {
-    // Partitions are read one after the other.
-    lists.set(watcher.selection, share(events.sort(byPlace), watcher.prevKv, count));
-    sorted += events.length;
+  for (const list of collected) {
+    lists.set(list.watcher.selection, sharedOf(list));
+    sorted += list.entries.length;
     if (sorted <= limits.watchSliceEvents) continue;
     sorted = 0;
     await nextTick(timers);
@@ -60,10 +84,10 @@ export async function collectTurn(
   return { revision, lists, isFull: lists.size < bySelection.size };
 }
 
-/** Fills `lists`, and drops the later half of them whenever they exceed `bytesMax`. Resolves to the remaining ones. */
+/** Fills `lists`, and drops the last of them whenever they exceed `bytesMax`. Resolves to the remaining ones. */
 async function collect(pages: AsyncIterable<readonly MvccEvent[]>, lists: List[], bytesMax: number): Promise<List[]> {
   const index = new WatcherIndex();
-  const byWatcher = new Map(lists.map(({ watcher, events }) => [watcher, events]));
+  const byWatcher = new Map(lists.map((list) => [list.watcher, list]));
   for (const { watcher } of lists) index.add(watcher);
   const matched: Watcher[] = [];
   let bytes = 0;
@@ -71,33 +95,27 @@ async function collect(pages: AsyncIterable<readonly MvccEvent[]>, lists: List[]
     for (const event of events) {
       matched.length = 0;
       index.match(toName(event.kv.key), matched);
-      let takers = 0;
+      if (matched.length === 0) continue;
+      const entry = entryOf(event);
+      let first: List | undefined;
       for (const watcher of matched) {
         if (!watcher.wants(event)) continue;
-        byWatcher.get(watcher)?.push(event);
-        takers++;
+        const list = byWatcher.get(watcher) as List;
+        list.entries.push(entry);
+        bytes += ENTRY_BYTES;
+        if (first === undefined || list.place < first.place) first = list;
       }
-      if (takers > 0) bytes += bytesOf(event) + takers * ENTRY_BYTES;
+      if (first === undefined) continue;
+      first.eventBytes += bytesOf(event);
+      bytes += bytesOf(event);
     }
     while (bytes > bytesMax) {
-      for (const dropped of lists.splice(Math.floor(lists.length / 2))) {
-        index.remove(dropped.watcher);
-        dropped.events.length = 0;
-      }
-      bytes = bytesOfAll(lists);
+      const dropped = lists.pop() as List;
+      index.remove(dropped.watcher);
+      bytes -= dropped.eventBytes + dropped.entries.length * ENTRY_BYTES;
+      dropped.entries.length = 0;
     }
     if (lists.length === 0) break;
   }
   return lists;
-}
-
-function bytesOfAll(lists: readonly List[]): number {
-  const distinct = new Set<MvccEvent>();
-  let bytes = 0;
-  for (const { events } of lists) {
-    for (const event of events) distinct.add(event);
-    bytes += events.length * ENTRY_BYTES;
-  }
-  for (const event of distinct) bytes += bytesOf(event);
-  return bytes;
 }

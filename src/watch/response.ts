@@ -41,14 +41,15 @@ export interface SharedEvents {
   readonly bytes: number;
 }
 
-/** For a `wire` list that several watchers get: the slices of it that are already encoded, so that each is encoded once. */
-export const encodedSlices = new WeakMap<readonly Event[], Uint8Array[]>();
-
-export function share(events: readonly MvccEvent[], prevKv: boolean, watchers: number): SharedEvents {
-  const wire = events.map((event) => toWireEvent(event, prevKv));
-  if (watchers > 1) encodedSlices.set(wire, []);
-  return { events, wire, bytes: wire.reduce((sum, event) => sum + eventBytes(event), 0) };
+export interface EncodedSlice {
+  readonly events: readonly Event[];
+  /** The sum of `eventBytes`. */
+  readonly bytes: number;
+  readonly encoded: Uint8Array;
 }
+
+/** For a `wire` list that several watchers get: the slices of it that are already encoded, so that each is encoded once. */
+export const encodedSlices = new WeakMap<readonly Event[], EncodedSlice[]>();
 
 /** Builds an empty response. The API layer fills in the header fields other than the revision. */
 export function response(watchId: number, revision: number): WatchResponse {

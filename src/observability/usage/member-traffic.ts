@@ -39,7 +39,13 @@ function sampleOf(
   return { caller, kind, address, type, span, sentBytes, writtenBytes, load, atMs };
 }
 
-const keysOfEvents = (events: readonly Event[]): Span | undefined => spanOf(events.flatMap(({ kv }) => kv ?? []));
+/** Many watches may get the same slices of a large revision, and nearly all of those are sampled. */
+const spans = new WeakMap<readonly Event[], Span | undefined>();
+
+function keysOfEvents(events: readonly Event[]): Span | undefined {
+  if (!spans.has(events)) spans.set(events, spanOf(events.flatMap(({ kv }) => kv ?? [])));
+  return spans.get(events);
+}
 
 export class MemberTraffic implements RequestObserver, StreamObserver {
   readonly #runtime: Pick<Runtime, 'clock' | 'timers'>;

@@ -7,7 +7,7 @@ import { limits } from '../../limits.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { realTimers } from '../../runtime/real.js';
 import { nextTick } from '../../runtime/sleep.js';
-import { response } from '../../watch/response.js';
+import { encodedSlices, response } from '../../watch/response.js';
 import { createApi } from '../api.js';
 import { WatchSender } from './watch-sender.js';
 
@@ -97,4 +97,21 @@ it('fails without encoding if the memory budget refuses the response', async () 
   expect(handlers.failed.mock.calls).toEqual([[refusal]]);
   expect(handlers.sending).not.toHaveBeenCalled();
   expect(sent).toEqual([]);
+});
+
+it('encodes the events that several watches share once', async () => {
+  const shared = responseOf(10);
+  encodedSlices.set(shared.events, []);
+  const all = [await setUp(), await setUp()];
+  const encode = vi.spyOn(WatchResponse, 'encode');
+  for (const [watchId, { sender }] of all.entries()) sender.send({ ...shared, watchId });
+  while (all.some(({ sender }) => sender.isEncoding)) await nextTick(realTimers);
+  expect(encode.mock.calls.filter(([{ events = [] }]) => events.length > 0)).toHaveLength(3);
+  encode.mockRestore();
+  const keys = shared.events.map(({ kv }) => String(kv?.key));
+  const received = all.map(({ sent }) => [sent[0]?.watchId, sent[0]?.events.map(({ kv }) => String(kv?.key))]);
+  expect(received).toEqual([
+    [0, keys],
+    [1, keys],
+  ]);
 });

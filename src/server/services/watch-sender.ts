@@ -9,7 +9,7 @@ import { limits } from '../../limits.js';
 import type { ServerStream } from '../../rpc/handlers.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
 import { nextTick } from '../../runtime/sleep.js';
-import { encodedSlices, eventBytes } from '../../watch/response.js';
+import { type EncodedSlice, encodedSlices, eventBytes } from '../../watch/response.js';
 import type { Api } from '../api.js';
 
 export interface SenderHandlers {
@@ -22,6 +22,12 @@ export interface SenderHandlers {
 
 /** An upper bound on the encoded size. */
 const bytesOf = (events: readonly Event[]): number => events.reduce((sum, event) => sum + eventBytes(event), 0);
+
+const encodeSlice = (events: Event[]): EncodedSlice => ({
+  events,
+  bytes: bytesOf(events),
+  encoded: WatchResponse.encode({ events }),
+});
 
 export class WatchSender {
   readonly #api: Api;
@@ -91,12 +97,11 @@ export class WatchSender {
     for (let at = 0, i = 0; at < response.events.length; at += limits.watchSliceEvents, i++) {
       await nextTick(this.#api.services.runtime.timers);
       if (this.#isClosed) return;
-      const events = response.events.slice(at, at + limits.watchSliceEvents);
-      this.#handlers.sending(events, bytesOf(events));
-      const slice = shared?.[i] ?? WatchResponse.encode({ events });
+      const slice = shared?.[i] ?? encodeSlice(response.events.slice(at, at + limits.watchSliceEvents));
       if (shared !== undefined) shared[i] = slice;
-      message.set(slice, length);
-      length += slice.length;
+      this.#handlers.sending(slice.events, slice.bytes);
+      message.set(slice.encoded, length);
+      length += slice.encoded.length;
     }
     this.#isEncoding = false;
     if (this.#out.send(message.subarray(0, length))) this.#drained();
