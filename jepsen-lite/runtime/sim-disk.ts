@@ -273,18 +273,20 @@ export class SimDisk implements Disk, SimDiskBehaviour {
 
   /** Flips a random bit in a stored value, a block file or a log. Returns undefined if it found nothing to damage. */
   flipBit(): Damage | undefined {
-    const paths = [...this.#stores].filter(([, file]) => file.keys().length > 0).map(([path]) => path);
+    const paths = [...this.#stores]
+      .filter(([, file]) => file.keys().length + file.blocks.files.size > 0)
+      .map(([path]) => path);
     for (const [path, files] of this.#logs) if ([...files].some(({ end }) => end > 0)) paths.push(path);
     const path = paths[this.#random.below(paths.length)];
     const file = path === undefined ? undefined : this.#stores.get(path);
     if (path === undefined) return undefined;
     if (file === undefined) return this.#flipBitOfLog(path);
+    const keys = file.keys();
     const blocks = [...file.blocks.files].filter(([, { length }]) => length > 0);
-    if (blocks.length > 0 && this.#random.float() < 0.5) {
+    if (blocks.length > 0 && (keys.length === 0 || this.#random.float() < 0.5)) {
       const [name, { length }] = blocks[this.#random.below(blocks.length)] as [string, Buffer];
       return { store: path, repair: file.blocks.flip(name, this.#random.below(length), 1 << this.#random.below(8)) };
     }
-    const keys = file.keys();
     const key = keys[this.#random.below(keys.length)];
     if (key === undefined) return undefined;
     const old = file.get(key);

@@ -16,6 +16,7 @@ import type {
   Workload,
 } from '../runtime/ports.js';
 import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './leveldb/level-store.js';
+import { scrubbedOpenMax, type UnverifiedTables } from './leveldb/scrub.js';
 import { type Cut, checkLevel } from './leveldb/start-check.js';
 import { lockFolder, refuseIfLocked } from './os/file-lock.js';
 import { bytesUnder, clearFolder, folderInfo, makeFolders, namesIn, removeBlockFiles } from './os/folders.js';
@@ -62,6 +63,19 @@ async function cutOff(cuts: readonly Cut[]): Promise<void> {
       }
     }
     await syncFolder(dirname(file));
+  }
+}
+
+async function prepareLevel(path: string, unverified: UnverifiedTables): Promise<void> {
+  try {
+    const cuts = await checkLevel(path, unverified);
+    if (cuts.length === 0) return;
+    await refuseIfOpen(path);
+    await cutOff(cuts);
+  } catch (error) {
+    // If another process has the store open, its files change during the check. That is not corruption.
+    if (await isLocked(join(path, 'LOCK'))) throw inUse(path);
+    throw explain(path, error);
   }
 }
 
@@ -119,18 +133,16 @@ export class RealDisk implements Disk {
 
   async openStore(path: string, options?: StoreOptions): Promise<OrderedStore> {
     await makeFolder(path);
+    // Only a member opens a reserve. An offline tool would end before the scrub has verified what it has read.
+    const isScrubbed = options?.onDamage !== undefined && this.#reserves !== undefined;
+    const unverified: UnverifiedTables = { countMax: isScrubbed ? scrubbedOpenMax() : 0, tables: [] };
     try {
-      const cuts = await checkLevel(path);
-      if (cuts.length > 0) {
-        await refuseIfOpen(path);
-        await cutOff(cuts);
-      }
+      await prepareLevel(path, unverified);
+      return await openLevel(path, options, this.#sync, await this.#reserveOf(path), unverified.tables);
     } catch (error) {
-      // If another process has the store open, its files change during the check. That is not corruption.
-      if (await isLocked(join(path, 'LOCK'))) throw inUse(path);
-      throw explain(path, error);
+      await Promise.allSettled(unverified.tables.map(({ handle }) => handle.close()));
+      throw error;
     }
-    return openLevel(path, options, this.#sync, await this.#reserveOf(path));
   }
 
   hasStore(path: string): Promise<boolean> {

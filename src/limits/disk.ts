@@ -33,6 +33,12 @@ export const diskLimits = {
   /** The removal of block files rests after this many bytes, which limits it to 160 MiB per second. */
   blockRemovalBytes: 8 * MiB,
   blockRemovalRestMs: 50,
-  /** What each removed file counts in addition to its size. */
-  blockRemovalFileBytes: 64 * KiB,
+  /** What each file that is removed or scrubbed counts in addition to its size. */
+  blockFileOverheadBytes: 64 * KiB,
+  /** A member verifies the tables of a store before it opens it if they hold at most this much. */
+  startVerifiedBytesMax: 64 * MiB,
+  /** Otherwise a scrub round reads this much of them, until all have been verified once. */
+  scrubFirstRoundBytes: 64 * MiB,
+  /** The share of the open-file limit that the scrub may use. */
+  scrubOpenShareMax: 1 / 16,
 } as const;

@@ -167,7 +167,10 @@ export interface StoreOptions {
    * Default false.
    */
   readonly staggered?: boolean;
-  /** Turns on background checksum verification of the store's files, and is called when that finds damage. */
+  /**
+   * Turns on background checksum verification of the store's files. Once that has found damage, this is called
+   * repeatedly until the store is closed.
+   */
   readonly onDamage?: (error: Error) => void;
 }
 

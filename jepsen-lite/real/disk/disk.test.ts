@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -86,6 +86,38 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     await run(`const f = fs.openSync(data + '/log', 'a'); fs.writeSync(f, 'new');`);
     disk.loseUnsynced(() => 0);
     expect(size('log')).toBe(3);
+  });
+
+  it('undoes the creations and removals of block files until their folder is synced', async () => {
+    await run(`const folder = data + '/segments'; fs.mkdirSync(folder);
+      const { O_RDWR, O_CREAT, O_DSYNC } = fs.constants;
+      const create = (name) => fs.writeSync(fs.openSync(folder + '/' + name, O_RDWR | O_CREAT | O_DSYNC), 'block', 0);
+      for (const name of ['1', '2', '3']) create(name);
+      fs.unlinkSync(folder + '/1');
+      fs.fsyncSync(fs.openSync(folder, 'r'));
+      fs.unlinkSync(folder + '/2');
+      create('4');
+      fs.writeSync(fs.openSync(folder + '/3', 'r+'), 'unsynced', 5);`);
+    expect(disk.loseUnsynced(() => 0)).toBe('8 of 8 unsynced bytes lost, 2 creations and removals undone');
+    expect(readdirSync(join(data, 'segments')).sort()).toEqual(['2', '3']);
+    expect([size('segments/2'), size('segments/3')]).toEqual([5, 5]);
+  });
+
+  it.each([
+    [true, ['first', 'second']],
+    [false, []],
+  ])('keeps the acknowledged blocks of a store if it syncs (%s)', async (sync, kept) => {
+    const url = pathToFileURL(resolve('dist/src/disk/real-disk.js')).href;
+    await run(`import(${JSON.stringify(url)}).then(async ({ RealDisk }) => {
+        const { files } = await new RealDisk(${sync}).openStore(data + '/db');
+        await files.append('1', { number: 0, offset: 0 }, [Buffer.from('first')]);
+        await files.append('1', { number: 1, offset: 5 }, [Buffer.from('second')]);
+        process.kill(process.pid, 'SIGKILL');
+      });`).catch(() => {});
+    disk.loseUnsynced(() => 0);
+    const store = await new RealDisk().openStore(join(data, 'db'));
+    expect((await store.files.intactBlocks('1')).map(String)).toEqual(kept);
+    await store.close();
   });
 
   it('sees what LevelDB writes', async () => {

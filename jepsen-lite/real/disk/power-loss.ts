@@ -1,6 +1,16 @@
 // Simulates a power failure on a directory: each file keeps its synced data and part of its unsynced data.
 
-import { closeSync, existsSync, openSync, readdirSync, statSync, truncateSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeSync,
+} from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ShimState, Undo } from './shim-state.js';
 
@@ -24,6 +34,7 @@ export function loseUnsynced(
 ): string {
   if (!existsSync(folder)) return 'nothing was there';
   if (!state.isLoaded) throw new Error(`the shim was not loaded into the server of ${folder}`);
+  const names = undoNames(folder, state.namesPath, random);
   const synced = state.synced();
   const undos = state.takeUndos();
   let lost = 0;
@@ -51,7 +62,29 @@ export function loseUnsynced(
     unsynced += present - safe;
     lost += present - kept;
   }
-  return `${lost} of ${unsynced} unsynced bytes lost`;
+  return `${lost} of ${unsynced} unsynced bytes lost${names > 0 ? `, ${names} creations and removals undone` : ''}`;
+}
+
+/** Undoes a random half of the unsynced creations and removals that `names` records (see shim.c), and counts them. */
+function undoNames(folder: string, names: string, random: () => number): number {
+  const folders = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ parentPath, name }) => join(parentPath, name));
+  const byInode = new Map(folders.map((path) => [String(statSync(path, { bigint: true }).ino), path]));
+  let undone = 0;
+  // Creations sort first, so a file that was removed and created again can come back.
+  for (const entry of readdirSync(names).sort()) {
+    const [kind, inode = '', ...name] = entry.split('.');
+    const parent = byInode.get(inode);
+    const path = parent && join(parent, name.join('.'));
+    if (path !== undefined && existsSync(path) === (kind === 'c') && random() < 0.5) {
+      if (kind === 'c') rmSync(path);
+      else renameSync(join(names, entry), path);
+      undone++;
+    }
+    rmSync(join(names, entry), { force: true });
+  }
+  return undone;
 }
 
 /** Reverts a random subset of the overwritten sectors. Returns the number of bytes reverted. */

@@ -1,7 +1,7 @@
 // The file shared between this process and a server that runs with the shim. It holds the fault settings and the synced
 // lengths, laid out as `struct state` in shim.c.
 
-import { closeSync, ftruncateSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
+import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 
 const HEADER_BYTES = 24;
 const SLOTS = 1 << 16;
@@ -35,6 +35,12 @@ export class ShimState {
       ftruncateSync(file, bytes);
       closeSync(file);
     }
+    mkdirSync(this.namesPath);
+  }
+
+  /** The folder that records the unsynced creations and removals of block files. */
+  get namesPath(): string {
+    return `${this.path}.names`;
   }
 
   get #undoPath(): string {

@@ -5,11 +5,16 @@
  *
  * For in-place overwrites, the old bytes are kept in a second mapped file until the overwrite is synced.
  *
+ * For block files (in a folder named "segments"), creations and removals are tracked too, as entries of the folder
+ * JEPSEN_DISK_STATE.names, until their folder is synced: c.FOLDER.NAME is empty, and u.FOLDER.NAME is a hard link to the
+ * removed file. FOLDER is an inode number.
+ *
  * Files are identified by inode number, so renames need no tracking. A synced length is reset before open
  * returns and recorded only after a sync succeeds, so unsynced bytes never count as synced, whenever the
  * process dies.
  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -67,6 +72,7 @@ static struct undos *undos;
 static char undos_taken;
 static const char *folder;
 static size_t folder_length;
+static char names[PATH_MAX / 2];
 /* Per descriptor, whether its file is under the tracked directory. */
 static volatile char ours[FDS];
 /* The newest log of the applied state; a process creates its first log when it opens the database. */
@@ -109,6 +115,7 @@ __attribute__((constructor)) static void load(void) {
   folder_length = strlen(folder);
   char undo_path[PATH_MAX];
   snprintf(undo_path, sizeof undo_path, "%s.undo", path);
+  snprintf(names, sizeof names, "%s.names", path);
   undos = map(undo_path, sizeof *undos);
   state = map(path, sizeof *state);
   __atomic_store_n(&state->loaded, 1, __ATOMIC_SEQ_CST);
@@ -147,11 +154,64 @@ static void set_synced(uint64_t inode, uint64_t length) {
   __atomic_store_n(&slot_of(inode)->synced, length, __ATOMIC_SEQ_CST);
 }
 
+static int is_tracked(const char *path) {
+  return state != NULL && path != NULL && strncmp(path, folder, folder_length) == 0 && path[folder_length] == '/';
+}
+
+/* Writes the path of the entry of this kind to `entry`. Returns 0 unless `path` is a block file's. */
+static int entry_of(const char *path, char kind, char entry[PATH_MAX]) {
+  static const char suffix[] = "/segments";
+  if (!is_tracked(path)) return 0;
+  const char *name = strrchr(path, '/');
+  size_t length = sizeof suffix - 1;
+  if ((size_t)(name - path) < length || strncmp(name - length, suffix, length) != 0) return 0;
+  struct stat info;
+  snprintf(entry, PATH_MAX, "%.*s", (int)(name - path), path);
+  if (stat(entry, &info) != 0) return 0;
+  snprintf(entry, PATH_MAX, "%s/%c.%llu.%s", names, kind, (unsigned long long)info.st_ino, name + 1);
+  return 1;
+}
+
+static void note_creation(const char *path, int flags) {
+  char entry[PATH_MAX];
+  if ((flags & O_CREAT) == 0 || !entry_of(path, 'c', entry) || access(path, F_OK) == 0) return;
+  int fd = REAL(open)(entry, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (fd < 0) give_up("a creation can not be recorded\n");
+  REAL(close)(fd);
+}
+
+int unlink(const char *path) {
+  char entry[PATH_MAX];
+  struct stat info;
+  if (entry_of(path, 'u', entry) && stat(path, &info) == 0) {
+    if (!knows(info.st_ino)) set_synced(info.st_ino, (uint64_t)info.st_size);
+    if (link(path, entry) != 0 && errno != EEXIST) give_up("a removed file can not be kept\n");
+  }
+  return REAL(unlink)(path);
+}
+
+/* Syncs a folder, and then drops the entries that it had before the sync. */
+static int sync_folder(int fd, uint64_t inode, int (*real_sync)(int)) {
+  struct dirent **entries = NULL;
+  int count = scandir(names, &entries, NULL, NULL);
+  int result = real_sync(fd);
+  int saved = errno;
+  for (int i = 0; i < count; i++) {
+    unsigned long long parent;
+    char entry[PATH_MAX];
+    snprintf(entry, sizeof entry, "%s/%s", names, entries[i]->d_name);
+    if (result == 0 && sscanf(entries[i]->d_name, "%*c.%llu", &parent) == 1 && parent == inode) REAL(unlink)(entry);
+    free(entries[i]);
+  }
+  free(entries);
+  errno = saved;
+  return result;
+}
+
 static void opened(int fd, const char *path) {
   if (fd < 0 || fd >= FDS) return;
   ours[fd] = 0;
-  if (state == NULL || path == NULL) return;
-  if (strncmp(path, folder, folder_length) != 0 || path[folder_length] != '/') return;
+  if (!is_tracked(path)) return;
   struct stat info;
   if (fstat(fd, &info) != 0) return;
   if (!S_ISREG(info.st_mode)) {
@@ -174,6 +234,7 @@ static int is_full(int fd) { return is_ours(fd) && __atomic_load_n(&state->full,
     va_start(list, flags);                                 \
     mode_t mode = va_arg(list, mode_t);                    \
     va_end(list);                                          \
+    note_creation(path, flags);                            \
     int fd = REAL(name)(path, flags, mode);                \
     opened(fd, path);                                      \
     return fd;                                             \
@@ -187,6 +248,7 @@ OPEN(open64)
     va_start(list, flags);                                 \
     mode_t mode = va_arg(list, mode_t);                    \
     va_end(list);                                          \
+    note_creation(path, flags);                            \
     int fd = REAL(name)(at, path, flags, mode);            \
     opened(fd, path);                                      \
     return fd;                                             \
@@ -311,6 +373,14 @@ static void settle_all(uint64_t inode) {
   give_undos();
 }
 
+/* A synced write extends the synced length only if all bytes before it are synced. */
+static void extend(int fd, uint64_t at, uint64_t length) {
+  struct stat info;
+  if (fstat(fd, &info) != 0) return;
+  uint64_t synced = slot_of(info.st_ino)->synced;
+  if (at <= synced && at + length > synced) set_synced(info.st_ino, at + length);
+}
+
 static size_t sum(const struct iovec *parts, int count) {
   size_t bytes = 0;
   for (int i = 0; i < count; i++) bytes += parts[i].iov_len;
@@ -340,6 +410,7 @@ WRITE(writev, (int fd, const struct iovec *parts, int count), (fd, parts, count)
     if (is_synced && fails_to_sync()) return -1;           \
     ssize_t written = REAL(name) passed;                   \
     if (is_synced && written == (ssize_t)(bytes)) settle(undo); \
+    if (is_synced && written > 0) extend(fd, (uint64_t)at, (uint64_t)written); \
     return written;                                        \
   }
 PWRITE(pwrite, (int fd, const void *data, size_t length, off_t at), (fd, data, length, at), length)
@@ -377,7 +448,8 @@ FFLUSH(fflush_unlocked)
     if (!is_ours(fd)) return REAL(name)(fd);                                            \
     if (fails_to_sync()) return -1;                                                     \
     struct stat info;                                                                   \
-    int known = fstat(fd, &info) == 0 && S_ISREG(info.st_mode);                         \
+    int known = fstat(fd, &info) == 0;                                                  \
+    if (known && S_ISDIR(info.st_mode)) return sync_folder(fd, info.st_ino, REAL(name)); \
     int result = REAL(name)(fd);                                                        \
     if (result == 0 && known) set_synced(info.st_ino, (uint64_t)info.st_size);          \
     if (result == 0 && known) settle_all(info.st_ino);                                  \

@@ -1,5 +1,6 @@
 // Disk fault injection through a small library (shim.c) that is compiled on demand and preloaded into the server.
-// Limits of the model: file names are durable immediately, and appended data is only ever lost from the end.
+// Limits of the model: the names of all files but block files are durable immediately, and appended data is only ever
+// lost from the end.
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

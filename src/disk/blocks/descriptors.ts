@@ -43,6 +43,11 @@ export class Descriptors {
     return forgotten === this.#forgotten ? this.#cache(file, fd) : { fd, users: 1 };
   }
 
+  /** Like `acquire`, but neither uses nor changes the cache. */
+  async acquireUncached(file: string): Promise<Descriptor> {
+    return { fd: await openFile(join(this.#folder, file), constants.O_RDONLY), users: 1 };
+  }
+
   /** Closes on the thread pool, because closing an unlinked file frees its blocks. All writes were synced before. */
   release(descriptor: Descriptor): void {
     if (--descriptor.users === 0) close(descriptor.fd, () => {});

@@ -11,6 +11,8 @@ import type { StoreWrites } from '../leveldb/write-order.js';
 /** The folder of a store's block files, within the store's folder. */
 export const BLOCKS_FOLDER = 'segments';
 export const isBlockFile = (name: string): boolean => /^[\d-]+$/.test(name);
+/** An empty file that records damage within the first bytes of a block file: `<file>.<bytes>.damaged`. */
+export const BLOCK_MARKER = /^([\d-]+)\.(\d+)\.damaged$/;
 
 const HEAD_BYTES = 8;
 /** Bytes that one step of a walk over a file reads, unless a single block is larger. */
@@ -20,6 +22,8 @@ export interface Span {
   readonly file: string;
   readonly at: number;
   readonly bytes: number;
+  /** Nobody waits for these bytes. They are read from the file that has the name now, and never on the event loop. */
+  readonly isBackground?: boolean;
 }
 
 /** A read returns fewer bytes than requested at the end of a file, and undefined if the file is missing. */
@@ -140,7 +144,10 @@ export class FramedFiles implements StoreFiles {
     let [at, number] = [0, 0];
     for (let stepBytes = WALK_BYTES; at < bytesMax; ) {
       const bytes = Math.min(stepBytes, bytesMax - at);
-      const [data = Buffer.alloc(0)] = await this.#raw.read([{ file, at, bytes }], (found) => found);
+      const [data = Buffer.alloc(0)] = await this.#raw.read(
+        [{ file, at, bytes, isBackground: true }],
+        (found) => found,
+      );
       let used = 0;
       for (let block = contentAt(data, 0, nameSum, number); block; block = contentAt(data, used, nameSum, ++number)) {
         visit(block);

@@ -2,7 +2,7 @@
 
 import { constants, fdatasync, read, readSync, write } from 'node:fs';
 import { stat, unlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { CorruptionError, DAMAGE_REMEDY, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -10,12 +10,12 @@ import { isFull, isMissing, systemCodeOf } from '../../runtime/io-errors.js';
 import { openFilesMax } from '../../runtime/open-file-limit.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { pause } from '../../timer.js';
-import { makeFolders, namesIn } from '../os/folders.js';
+import { blockFilesIn, knownSizes, makeFolders } from '../os/folders.js';
 import type { ReserveOf } from '../os/reserves.js';
 import { isDsyncDurable, syncFolder } from '../os/sync.js';
 import { blockReads, blockWrites } from '../os/thread-pool.js';
 import { type Descriptor, Descriptors } from './descriptors.js';
-import { BLOCKS_FOLDER, isBlockFile, type RawFiles, type Span } from './framed-files.js';
+import { BLOCKS_FOLDER, type RawFiles, type Span } from './framed-files.js';
 import { LoopReads } from './inline-reads.js';
 
 const [readAt, writeAt, flush] = [promisify(read), promisify(write), promisify(fdatasync)];
@@ -37,6 +37,7 @@ export class RealFiles implements RawFiles {
   #removedBytes = 0;
   /** The writes that have begun. A write that still waits for space or for a thread is refused after `close`. */
   readonly #writing = new Set<Promise<void>>();
+  readonly #sizes = new Map<string, number>();
   #folder: Promise<void> | undefined;
   #isClosed = false;
 
@@ -50,6 +51,7 @@ export class RealFiles implements RawFiles {
     const flags = constants.O_RDWR | (sync && isDsyncDurable() ? constants.O_DSYNC : 0);
     const countMax = Math.min(limits.blockFilesOpenMax, openFilesMax() * limits.blockFilesOpenShareMax);
     this.#descriptors = new Descriptors(this.path, flags, countMax);
+    knownSizes.set(this.path, this.#sizes);
   }
 
   async append(file: string, at: number, data: Buffer): Promise<void> {
@@ -83,6 +85,7 @@ export class RealFiles implements RawFiles {
     try {
       for (let done = 0; done < data.length; )
         done += (await writeAt(descriptor.fd, data, done, data.length - done, at + done)).bytesWritten;
+      this.#sizes.set(file, at + data.length);
       if (this.#sync && (!isDsyncDurable() || data.length === 0)) await flush(descriptor.fd);
     } finally {
       this.#descriptors.release(descriptor);
@@ -115,7 +118,7 @@ export class RealFiles implements RawFiles {
     for (let next = 0; next < spans.length; ) {
       const first = next;
       const span = spans[first] as Span;
-      if (!loop.shouldReadOnLoop(span.bytes)) {
+      if (span.isBackground === true || !loop.shouldReadOnLoop(span.bytes)) {
         next += POOLED_SPANS_MAX;
         const pooled = spans.slice(first, next).map(async (one, i) => {
           found[first + i] = decode(await blockReads.run(() => this.#readOnPool(one)), first + i);
@@ -127,11 +130,11 @@ export class RealFiles implements RawFiles {
     return found;
   }
 
-  async #readOnPool({ file, at, bytes }: Span): Promise<Buffer | undefined> {
+  async #readOnPool({ file, at, bytes, isBackground }: Span): Promise<Buffer | undefined> {
     this.#refuseIfClosed();
     let descriptor: Descriptor | undefined;
     try {
-      descriptor = await this.#descriptors.acquire(file);
+      descriptor = await (isBackground ? this.#descriptors.acquireUncached(file) : this.#descriptors.acquire(file));
       const data = Buffer.allocUnsafe(bytes);
       for (let done = 0, more = 0; done < bytes; done += more) {
         more = (await readAt(descriptor.fd, data, done, bytes - done, at + done)).bytesRead;
@@ -151,8 +154,8 @@ export class RealFiles implements RawFiles {
     throw new CorruptionError(join(this.path, file), at, 'part of the file is unreadable', DAMAGE_REMEDY);
   }
 
-  async list(): Promise<string[]> {
-    return (await namesIn(this.path)).filter(isBlockFile);
+  list(): Promise<string[]> {
+    return blockFilesIn(dirname(this.path));
   }
 
   /** Removes one file at a time. After `close` the remaining files stay, as they may after a crash. */
@@ -172,12 +175,13 @@ export class RealFiles implements RawFiles {
   async #unlink(file: string): Promise<void> {
     const path = join(this.path, file);
     try {
-      this.#removedBytes += (await stat(path)).size + limits.blockRemovalFileBytes;
+      this.#removedBytes += (await stat(path)).size + limits.blockFileOverheadBytes;
       await unlink(path);
     } catch (error) {
       if (!isMissing(error)) throw error;
     }
     this.#descriptors.forget(file);
+    this.#sizes.delete(file);
   }
 
   /** Without the sync the file system discards the blocks of many files at once, and log writes queue behind that. */
@@ -197,5 +201,6 @@ export class RealFiles implements RawFiles {
     this.#isClosed = true;
     await Promise.allSettled([...this.#writing, this.#unlinking]);
     this.#descriptors.forgetAll();
+    if (knownSizes.get(this.path) === this.#sizes) knownSizes.delete(this.path);
   }
 }

@@ -6,6 +6,9 @@ import type { BlockPlace, BlockRun, OrderedStore, StoreFiles } from '../../runti
 import { BLOCKS_FOLDER } from '../blocks/framed-files.js';
 import { SEAL_BYTES, type Sealer } from './sealer.js';
 
+/** Decryption blocks the event loop, so a read yields after about this many blocks. */
+const STEP_BLOCKS = 64;
+
 const associatedDataOf = (file: string, number: number): Buffer => Buffer.from(`block ${file} ${number}`, 'latin1');
 
 const sealedPlace = ({ number, offset }: BlockPlace): BlockPlace => ({ number, offset: offset + number * SEAL_BYTES });
@@ -38,8 +41,16 @@ export class EncryptedFiles implements StoreFiles {
   }
 
   async read(runs: readonly BlockRun[]): Promise<Buffer[][]> {
-    const found = await this.#files.read(runs.map(sealedRun));
-    return runs.map((run, i) => this.#open(run, found[i] as Buffer[]));
+    const found: Buffer[][] = [];
+    do {
+      const first = found.length;
+      let end = first;
+      for (let blocks = 0; end < runs.length && blocks < STEP_BLOCKS; )
+        blocks += (runs[end++] as BlockRun).lengths.length;
+      const sealed = await this.#files.read(runs.slice(first, end).map(sealedRun));
+      for (const [i, blocks] of sealed.entries()) found.push(this.#open(runs[first + i] as BlockRun, blocks));
+    } while (found.length < runs.length);
+    return found;
   }
 
   async intactBlocks(file: string): Promise<Buffer[]> {

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
+import { runOf, START } from '../../../test/support/compliance/block-cases.js';
 import type { EncryptionConfig } from '../../config.js';
 import { dataIn } from '../../data-directory/member-identity.js';
 import { ConfigError, CorruptionError } from '../../errors.js';
-import type { Disk, DiskLog, LogFields, OrderedStore } from '../../runtime/ports.js';
+import type { BlockFiles, BlockRun, Disk, DiskLog, LogFields, OrderedStore } from '../../runtime/ports.js';
 import { nameOfKey } from './data-keys.js';
 import { encryptedPath } from './encrypted-disk.js';
 import { keyFileIn, openDisk } from './open-disk.js';
@@ -19,6 +20,9 @@ const [KEY, OTHER] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
 const RECORDS = 12;
 const BATCHES = 3;
 const BATCHES_FOUND = ['user-data 0', 'user-data 1', 'user-data 2'];
+
+const FILES = ['1-1', '1-2', '1-3'];
+const blocksOf = (file: string): Buffer[] => [Buffer.from(`${MARK} ${file}`), Buffer.from(MARK)];
 
 const given = (...keys: Buffer[]): EncryptionConfig => ({ keys: async () => keys });
 
@@ -73,6 +77,11 @@ class Machine {
       const batch = store.batch();
       for (let i = 0; i < records; i++) batch.put(Buffer.from(`${MARK}/${i}`), Buffer.from(`${path} ${i}`));
       await this.world.wait(batch.write({ sync: true }), 10_000);
+      if (path === STATE) {
+        for (const file of FILES) await this.world.wait(store.files.append(file, START, blocksOf(file)), 1_000);
+        const stored = this.disk.blockFiles(store.path);
+        stored.set('1-2', Buffer.concat([stored.get('1-2') as Buffer, Buffer.from('a torn tail')]));
+      }
       await store.close();
     }
     const log = await this.world.wait(
@@ -112,6 +121,8 @@ class Machine {
         }
       }
       await all.close();
+      if (path === STATE)
+        for (const file of FILES) expect(store.files.readSync(runOf(file, blocksOf(file)))).toEqual(blocksOf(file));
       await this.world.wait(store.close(), 1_000);
     }
     return count;
@@ -121,13 +132,20 @@ class Machine {
     const stores = [LOG, STATE, encryptedPath(LOG), encryptedPath(STATE)].map((path) => this.disk.contents(path));
     const names = stores.flatMap((contents) => [...contents.keys()]);
     const identity = Buffer.from((await this.disk.readFile(IDENTITY)) ?? []);
-    return identity.includes(MARK) || names.some((name) => name.includes(MARK));
+    const blocks = [STATE, encryptedPath(STATE)].flatMap((path) => [...this.disk.blockFiles(path).values()]);
+    return [identity, ...blocks].some((data) => data.includes(MARK)) || names.some((name) => name.includes(MARK));
   }
 }
 
 function mortalStore(store: OrderedStore, change: <T>(work: () => Promise<T>) => Promise<T>): OrderedStore {
   return Object.assign(Object.create(store) as OrderedStore, {
     path: store.path,
+    files: {
+      list: () => store.files.list(),
+      intactBlocks: (file: string) => store.files.intactBlocks(file),
+      readSync: (run: BlockRun) => store.files.readSync(run),
+      append: (...args: Parameters<BlockFiles['append']>) => change(() => store.files.append(...args)),
+    },
     getSync: store.getSync.bind(store),
     getMany: store.getMany.bind(store),
     iterate: store.iterate.bind(store),

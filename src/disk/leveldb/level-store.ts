@@ -16,8 +16,10 @@ import type {
   StoreOptions,
   StoreSnapshot,
 } from '../../runtime/ports.js';
+import { BlockScrub } from '../blocks/block-scrub.js';
 import { FramedFiles } from '../blocks/framed-files.js';
 import { RealFiles } from '../blocks/real-files.js';
+import { blockFilesIn } from '../os/folders.js';
 import type { ReserveOf } from '../os/reserves.js';
 import { syncFolder, syncOlderLogs } from '../os/sync.js';
 import { backgroundWrites, longWork } from '../os/thread-pool.js';
@@ -27,7 +29,7 @@ import { FrozenView } from './frozen-view.js';
 import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
 import { lookUp } from './lookup.js';
 import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
-import { LevelScrub } from './scrub.js';
+import { LevelScrub, scrubbedOpenMax, type UnverifiedTables } from './scrub.js';
 import { StoreWrites } from './write-order.js';
 
 const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
@@ -42,8 +44,6 @@ const SLICE_BYTES = 32 * 1024 * 1024;
  * then the slice is compacted again.
  */
 const PASSES_MAX = 3;
-/** The fraction of the process's open-file limit that the scrub (background checksum verification) may use. */
-const SCRUB_FILES_SHARE = 1 / 16;
 
 /**
  * The largest fraction by which the `staggered` option randomly shrinks the write buffer, so that replicas do not all
@@ -56,12 +56,13 @@ export function writeBufferOf({ writeBufferBytes, staggered }: StoreOptions, cha
   return Math.round((writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES) * (staggered === true ? 1 - STAGGER * chance : 1));
 }
 
-/** Opens or creates a LevelDB. Rejects with ConfigError or CorruptionError. */
+/** Opens or creates a LevelDB, which takes over `unverified`. Rejects with ConfigError or CorruptionError. */
 export async function openLevel(
   path: string,
   options: StoreOptions = {},
   sync = true,
   reserve: ReserveOf = () => undefined,
+  unverified: UnverifiedTables['tables'] = [],
 ): Promise<OrderedStore> {
   const db: Db = new ClassicLevel(path, {
     keyEncoding: 'buffer',
@@ -78,7 +79,7 @@ export async function openLevel(
   }
   // LevelDB has synced the recovered log data and the manifest, but not the manifest's directory entry.
   if (sync) await syncFolder(path);
-  return new LevelStore(path, db, sync, options, reserve);
+  return new LevelStore(path, db, sync, options, reserve, unverified);
 }
 
 /** Files that indicate a LevelDB. LOCK and LOG do not: they may be left over from a removed database. */
@@ -89,7 +90,7 @@ export async function hasLevel(path: string): Promise<boolean> {
     if (error.code === 'ENOENT') return [];
     throw error;
   });
-  return names.some((name) => LEVEL_FILE.test(name));
+  return names.some((name) => LEVEL_FILE.test(name)) || (await blockFilesIn(path)).length > 0;
 }
 
 export async function removeLevel(path: string): Promise<void> {
@@ -144,24 +145,33 @@ class LevelStore implements OrderedStore {
   readonly #lookups = new Set<Promise<unknown>>();
   #closing: Promise<void> | undefined;
 
-  constructor(path: string, db: Db, sync: boolean, { patient = false, onDamage }: StoreOptions, reserve: ReserveOf) {
+  constructor(
+    path: string,
+    db: Db,
+    sync: boolean,
+    { patient = false, onDamage }: StoreOptions,
+    reserve: ReserveOf,
+    unverified: UnverifiedTables['tables'],
+  ) {
     this.path = path;
     this.#db = db;
     this.#sync = sync;
     this.#batches = new NativeBatches(db);
     this.#isPatient = patient;
     this.#reserve = reserve;
-    this.#scrub = new LevelScrub({
-      folder: path,
-      liveTables: () => this.#tables(),
-      openTablesMax: openFilesMax() * SCRUB_FILES_SHARE,
-      onDamage: (error) => onDamage?.(error),
-    });
-    if (onDamage !== undefined) this.#scrub.start();
     this.#files = new LevelFiles(path, sync, openFilesMax());
     this.#writes = new StoreWrites(() => syncOlderLogs(path).then(() => this.#files.checkSyncs()));
     this.#rawFiles = new RealFiles(path, sync, reserve);
     this.files = new FramedFiles(this.#rawFiles, this.#writes);
+    this.#scrub = new LevelScrub({
+      folder: path,
+      liveTables: () => this.#tables(),
+      openTablesMax: scrubbedOpenMax(),
+      unverified,
+      blocks: new BlockScrub(this.files),
+      onDamage: (error) => onDamage?.(error),
+    });
+    if (onDamage !== undefined) this.#scrub.start();
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {

@@ -1,13 +1,16 @@
-import { closeSync, openSync, readdirSync, readFileSync, statSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { CorruptionError } from '../../errors.js';
+import { limits } from '../../limits.js';
+import type { OrderedStore } from '../../runtime/ports.js';
 import { openStateStore } from '../../storage/shared-state.js';
 import { removeFolder, temporaryFolder } from '../os/temporary-folder.js';
 import { RealDisk } from '../real-disk.js';
 import { tablesIn } from './defragment.js';
 import { LevelScrub } from './scrub.js';
+import { checkLevel } from './start-check.js';
 import { verifyTable } from './table-format.js';
 
 const KEY = 'locks/primary-owner';
@@ -41,11 +44,11 @@ function flip(file: string, offset: number): void {
 }
 
 /** A LevelDB without our checks, whose oldest table holds KEY. */
-async function openRaw(value = 'value'): Promise<{ db: ClassicLevel; table: string; damage: () => void }> {
+async function openRaw(): Promise<{ db: ClassicLevel; table: string; damage: () => void }> {
   const db = new ClassicLevel(folder, { compression: false, writeBufferSize: 64 * MiB });
   cleanups.push(() => db.close());
   for (const key of ['a', 'm']) await db.put(key, 'value');
-  await db.put(KEY, value);
+  await db.put(KEY, 'value');
   await flush(db);
   const [table] = named('.ldb') as [string];
   const offset = readFileSync(table).indexOf(KEY) + KEY.length - 1;
@@ -83,17 +86,11 @@ describe('a flipped bit in a key', () => {
     for (const file of named('.ldb')) await verifyTable(file, statSync(file).size);
   });
 
-  it('prevents the start, even in a table that is older than 256 MiB of other tables', async () => {
-    const value = 'x'.repeat(16 * MiB);
-    const { db, table, damage } = await openRaw(value);
-    // Tables that overlap no other are not merged with it.
-    for (let i = 10; i < 26; i++) {
-      await db.put(`z${i}`, value);
-      await flush(db);
-    }
+  it('prevents the start of a member with a small store', async () => {
+    const { db, table, damage } = await openRaw();
     await db.close();
     damage();
-    await expect(disk.openStore(folder)).rejects.toMatchObject({ name: 'CorruptionError', file: table });
+    await expect(checkLevel(folder, { countMax: 100, tables: [] })).rejects.toMatchObject({ file: table });
   });
 
   it.each([100, 0])('is found by the scrub within 30 rounds, with %i tables open', async (openTablesMax) => {
@@ -156,6 +153,66 @@ describe('a flipped bit in a key', () => {
       await new Promise(setImmediate);
     }
     expect(failures).toMatchObject([{ file: table }]);
+  });
+});
+
+describe('a store with more than 64 MiB of tables', () => {
+  let large: Awaited<ReturnType<typeof openRaw>>;
+  let reported: Error[];
+
+  beforeEach(async () => {
+    large = await openRaw();
+    reported = [];
+    // Tables that overlap no other are not merged with it.
+    for (let i = 0; i < 5; i++) {
+      await large.db.put(`z${i}`, 'x'.repeat(14 * MiB));
+      await flush(large.db);
+    }
+    await large.db.close();
+    large.damage();
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  });
+
+  const options = { onDamage: (error: Error) => reported.push(error) };
+  const refusal = () => ({ name: 'CorruptionError', file: large.table });
+
+  async function openAsMember(): Promise<OrderedStore> {
+    const member = new RealDisk(false);
+    await member.openReserve([]);
+    const store = await member.openStore(folder, options);
+    cleanups.push(() => store.close());
+    return store;
+  }
+
+  it('is verified in the first rounds after a member has opened it, and then before every start', async () => {
+    const store = await openAsMember();
+    for (let round = 0; round < 2 && reported.length === 0; round++) {
+      vi.advanceTimersByTime(round * limits.scrubRoundMs);
+      while (vi.getTimerCount() === 0) await new Promise(setImmediate);
+    }
+    expect(reported).toMatchObject([refusal()]);
+    await store.close();
+    await expect(openAsMember()).rejects.toMatchObject(refusal());
+  });
+
+  it('has a table verified that LevelDB has compacted before the first round', async () => {
+    const store = await openAsMember();
+    // This is what the scrub sees of a compaction.
+    rmSync(large.table);
+    await store.close();
+    expect(reported).toMatchObject([refusal()]);
+  });
+
+  it('is verified before it is opened by an offline tool, or if descriptors are lacking', async () => {
+    await expect(disk.openStore(folder, options)).rejects.toMatchObject(refusal());
+    await expect(checkLevel(folder, { countMax: 5, tables: [] })).rejects.toMatchObject(refusal());
+  });
+
+  it('is not opened by a member if a table is truncated or missing', async () => {
+    truncateSync(large.table, 100);
+    await expect(openAsMember()).rejects.toMatchObject(refusal());
+    rmSync(large.table);
+    await expect(openAsMember()).rejects.toThrow(large.table);
   });
 });
 

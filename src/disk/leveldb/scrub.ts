@@ -1,21 +1,32 @@
-// Verifies the tables of an open LevelDB in the background.
+// Verifies the tables of an open LevelDB, and the block files beside it, in the background.
 //
 // LevelDB does not verify what it merges: it copies a damaged block into a new table with a valid checksum and removes the
 // evidence. So the scrub keeps tables open, and verifies each one a last time after LevelDB has unlinked it.
 
 import { type FileHandle, open, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { CorruptionError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { openFilesMax } from '../../runtime/open-file-limit.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { startTimer } from '../../timer.js';
+import type { BlockScrub } from '../blocks/block-scrub.js';
 import { syncFolder } from '../os/sync.js';
 import type { LevelTable } from './defragment.js';
 import { verifyOpenTable, verifyTable } from './table-format.js';
 
 /** An empty file that records damage in the table with that number, so that it is not forgotten when the table is gone. */
 export const DAMAGE_MARKER = /^\d+\.damaged$/;
-const TABLE_FILE = /^\d+\.(?:ldb|sst)$/;
+export const TABLE_FILE = /^\d+\.(?:ldb|sst)$/;
+
+/** How many tables the scrub of a store may keep open. */
+export const scrubbedOpenMax = (): number => Math.floor(openFilesMax() * limits.scrubOpenShareMax);
+
+/** The tables that a start leaves to the scrub. They were opened before LevelDB could compact them. */
+export interface UnverifiedTables {
+  readonly countMax: number;
+  readonly tables: { readonly name: string; readonly size: number; readonly handle: FileHandle }[];
+}
 
 export interface ScrubOptions {
   readonly folder: string;
@@ -23,14 +34,19 @@ export interface ScrubOptions {
   readonly liveTables: () => readonly Pick<LevelTable, 'number' | 'size'>[];
   /** How many tables may be kept open. Other tables can be verified only until LevelDB deletes them. */
   readonly openTablesMax: number;
-  /** Called once, for the first corruption found. */
+  /** The scrub closes them. */
+  readonly unverified?: UnverifiedTables['tables'] | undefined;
+  readonly blocks?: BlockScrub;
+  /** Called for the first corruption found. After `start` that is repeated, because nobody may be listening yet. */
   readonly onDamage: (error: CorruptionError) => void;
 }
+
+const UNVERIFIED = Number.NEGATIVE_INFINITY;
 
 interface Tracked {
   readonly size: number;
   handle: FileHandle | undefined;
-  /** The round in which it was last verified, or first tracked. */
+  /** The round in which it was last verified, or first tracked. `UNVERIFIED` if the start left it to the scrub. */
   round: number;
 }
 
@@ -48,19 +64,24 @@ export class LevelScrub {
   #openCount = 0;
   #timer: ReturnType<typeof startTimer> | undefined;
   #damage: CorruptionError | undefined;
+  /** Whether the damage has been recorded on disk, as far as possible, and reported. */
+  #isReported = false;
   #isClosed = false;
 
   constructor(options: ScrubOptions) {
     this.#options = options;
+    for (const { name, ...table } of options.unverified ?? []) this.#tables.set(name, { ...table, round: UNVERIFIED });
+    this.#openCount = this.#tables.size;
   }
 
-  /** Runs rounds until the scrub is closed or finds damage. */
-  start(): void {
-    if (this.#isClosed || this.#damage !== undefined) return;
-    this.#timer = startTimer(limits.scrubRoundMs, () => {
+  /** Runs rounds until the scrub is closed, the first one after `delayMs`. */
+  start(delayMs = 0): void {
+    if (this.#isClosed) return;
+    this.#timer = startTimer(delayMs, () => {
+      if (this.#isReported) this.#options.onDamage(this.#damage as CorruptionError);
       // Corruption is already reported through `onDamage`. After any other error, such as EMFILE, the next round
       // retries.
-      const next = (): void => this.start();
+      const next = (): void => this.start(limits.scrubRoundMs);
       this.round().then(next, next);
     });
     this.#timer.unref();
@@ -75,13 +96,18 @@ export class LevelScrub {
       let bytes = 0;
       for (const [name, table] of [...this.#tables]) {
         const isDue = this.#round - table.round >= limits.scrubRestRounds;
-        if (!isDue || this.#isClosed || bytes >= limits.scrubRoundBytes) break;
+        const bytesMax = table.round === UNVERIFIED ? limits.scrubFirstRoundBytes : limits.scrubRoundBytes;
+        if (!isDue || this.#isClosed || bytes >= bytesMax) break;
         table.round = this.#round;
         this.#tables.delete(name);
         this.#tables.set(name, table);
         await this.#verify(name, table);
         bytes += table.size;
       }
+      const damage = await this.#options.blocks?.round(this.#round, () => this.#isClosed);
+      if (damage === undefined) return;
+      await this.#report(...damage);
+      throw damage[1];
     });
   }
 
@@ -159,20 +185,23 @@ export class LevelScrub {
     } catch (error) {
       // LevelDB has merged and deleted the table since the folder was listed.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-      if (error instanceof CorruptionError) await this.#report(name, error);
+      if (error instanceof CorruptionError) await this.#report(name.replace(/\.\w+$/, '.damaged'), error);
       throw error;
     }
   }
 
-  async #report(name: string, error: CorruptionError): Promise<void> {
+  /** `marker` is relative to the store's folder. */
+  async #report(marker: string, error: CorruptionError): Promise<void> {
     const { folder, onDamage } = this.#options;
     this.#damage = error;
     // Write the marker first, because `onDamage` ends the process. The member must stop even if the marker cannot be
     // written.
-    await open(join(folder, name.replace(/\.\w+$/, '.damaged')), 'w', 0o600)
-      .then((marker) => marker.close())
-      .then(() => syncFolder(folder))
+    const path = join(folder, marker);
+    await open(path, 'w', 0o600)
+      .then((file) => file.close())
+      .then(() => syncFolder(dirname(path)))
       .catch(() => {});
+    this.#isReported = true;
     onDamage(error);
   }
 }

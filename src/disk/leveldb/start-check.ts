@@ -6,8 +6,11 @@
 // edit of the manifest, and a manifest before CURRENT refers to it. Logs and unreferenced files may end anywhere, or in
 // zeros.
 
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { open, readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { limits } from '../../limits.js';
+import { checkMarkedFiles } from '../blocks/block-scrub.js';
+import { blockFilesIn } from '../os/folders.js';
 import {
   type BatchLogEnd,
   hasIntactRecordAfter,
@@ -18,8 +21,8 @@ import {
 } from './log-format.js';
 import { readableLogs } from './log-order.js';
 import { type Manifest, readManifest } from './manifest.js';
-import { DAMAGE_MARKER } from './scrub.js';
-import { damaged, readable, verifyTable } from './table-format.js';
+import { DAMAGE_MARKER, TABLE_FILE, type UnverifiedTables } from './scrub.js';
+import { checkLength, damaged, readable, verifyTable } from './table-format.js';
 
 /** LevelDB creates this manifest for an empty database, and replaces it as soon as it opens that database. */
 const FIRST_MANIFEST = 'MANIFEST-000001';
@@ -33,16 +36,17 @@ export interface Cut {
 
 /**
  * Rejects with CorruptionError at the first corruption found. A folder without a database passes. Resolves to the
- * remains of a power failure that LevelDB must not read, in the order in which they must be cut.
+ * remains of a power failure that LevelDB must not read, in the order in which they must be cut. Without
+ * `unverified`, every table is verified. With it, the caller must close the tables that are added to it, also after a rejection.
  */
-export async function checkLevel(folder: string): Promise<Cut[]> {
+export async function checkLevel(folder: string, unverified?: UnverifiedTables): Promise<Cut[]> {
   const names = await readdir(folder);
   const logs = names.filter((n) => /^\d+\.log$/.test(n));
   const manifests = names.filter((n) => /^MANIFEST-\d+$/.test(n));
-  const tables = names.filter((n) => /^\d+\.(?:ldb|sst)$/.test(n));
+  const tables = names.filter((n) => TABLE_FILE.test(n));
   const isNew = tables.length === 0 && logs.length === 0 && manifests.every((name) => name === FIRST_MANIFEST);
   if (!names.includes('CURRENT')) {
-    if (isNew) return [];
+    if (isNew && (await blockFilesIn(folder)).length === 0) return [];
     throw damaged(join(folder, 'CURRENT'), -1, 'the file is missing, but the database exists');
   }
   const name = await currentManifest(folder, manifests);
@@ -62,8 +66,9 @@ export async function checkLevel(folder: string): Promise<Cut[]> {
   if (end === 0) throw damaged(file, 0, 'the manifest is empty');
   const manifest = manifestOf(file, data.subarray(0, end));
   const cuts = await checkLogs(folder, logs, manifest.log);
-  await checkTables(folder, tables, manifest.tables);
+  await checkTables(folder, names, manifest.tables, unverified);
   cuts.push(...checkMarkers(folder, names, manifest.tables));
+  for (const marker of await checkMarkedFiles(folder)) cuts.push({ file: marker, length: undefined });
   if (end < data.length) cuts.push({ file, length: end });
   return cuts;
 }
@@ -124,15 +129,31 @@ async function checkLogs(folder: string, names: readonly string[], oldest: numbe
 }
 
 /**
- * Verifies every block of every table: once LevelDB runs, it may merge a damaged block into a new table with a valid
- * checksum.
+ * Once LevelDB runs, it may merge a damaged block into a new table with a valid checksum. So each table is either
+ * verified now, or opened for the scrub, which can then verify it even after LevelDB has deleted it.
  */
-async function checkTables(folder: string, names: readonly string[], live: ReadonlyMap<number, number>): Promise<void> {
+async function checkTables(
+  folder: string,
+  names: readonly string[],
+  live: ReadonlyMap<number, number>,
+  unverified: UnverifiedTables | undefined,
+): Promise<void> {
+  const isSmall = [...live.values()].reduce((sum, size) => sum + size, 0) <= limits.startVerifiedBytesMax;
+  const wasDamaged = names.some((name) => DAMAGE_MARKER.test(name));
   // LevelDB itself reports a table that is listed in the manifest but missing.
-  for (const name of names) {
-    const size = live.get(numberOf(name));
-    if (size !== undefined) await verifyTable(join(folder, name), size);
-  }
+  const tables = names
+    .filter((name) => TABLE_FILE.test(name) && live.has(numberOf(name)))
+    .sort((a, b) => numberOf(b) - numberOf(a));
+  const left = tables.splice(0, isSmall || wasDamaged ? 0 : (unverified?.countMax ?? 0));
+  for (const name of tables) await verifyTable(join(folder, name), live.get(numberOf(name)) as number);
+  const opened = left.map(async (name) => {
+    const [file, size] = [join(folder, name), live.get(numberOf(name)) as number];
+    const handle = await open(file, 'r');
+    unverified?.tables.push({ name, size, handle });
+    await checkLength(handle, file, size);
+  });
+  await Promise.allSettled(opened);
+  await Promise.all(opened);
 }
 
 /**

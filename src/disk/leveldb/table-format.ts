@@ -34,12 +34,16 @@ export async function verifyTable(file: string, size: number): Promise<void> {
   await verifyOpenTable(handle, file, size).finally(() => handle.close());
 }
 
-/** Like `verifyTable`, for an open file, which may have been unlinked since. */
-export async function verifyOpenTable(handle: FileHandle, file: string, size: number): Promise<void> {
+export async function checkLength(handle: FileHandle, file: string, size: number): Promise<void> {
   const found = (await handle.stat()).size;
   if (found !== size || size < FOOTER_BYTES) {
     throw damaged(file, Math.min(found, size), `the table has ${found} bytes, ${size} were written`);
   }
+}
+
+/** Like `verifyTable`, for an open file, which may have been unlinked since. */
+export async function verifyOpenTable(handle: FileHandle, file: string, size: number): Promise<void> {
+  await checkLength(handle, file, size);
   const read = async (offset: number, length: number): Promise<Buffer> => {
     if (offset + length > size) throw damaged(file, offset, 'a block lies beyond the end of the table');
     const out = Buffer.allocUnsafe(length);

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { ConfigError } from '../../errors.js';
 import { isMissing, systemCodeOf } from '../../runtime/io-errors.js';
 import { type FolderInfo, STAMP_FILE } from '../../runtime/ports.js';
-import { BLOCKS_FOLDER, isBlockFile } from '../blocks/framed-files.js';
+import { BLOCK_MARKER, BLOCKS_FOLDER, isBlockFile } from '../blocks/framed-files.js';
 import { syncFolder } from './sync.js';
 
 /** The files of a LevelDB and of a log. */
@@ -62,11 +62,15 @@ export async function namesIn(path: string): Promise<string[]> {
   }
 }
 
+export const blockFilesIn = async (store: string): Promise<string[]> =>
+  (await namesIn(join(store, BLOCKS_FOLDER))).filter(isBlockFile);
+
 /** Durably removes the block files of the store in `store`, and their folder if nothing else is in it. */
 export async function removeBlockFiles(store: string): Promise<void> {
   const folder = join(store, BLOCKS_FOLDER);
   if (!(await isFolder(folder))) return;
-  for (const name of (await namesIn(folder)).filter(isBlockFile)) await unlink(join(folder, name));
+  for (const name of await namesIn(folder))
+    if (isBlockFile(name) || BLOCK_MARKER.test(name)) await unlink(join(folder, name));
   await syncFolder(folder);
   await rmdir(folder).catch(() => {});
 }
@@ -82,13 +86,25 @@ export async function clearFolder(path: string): Promise<void> {
   await rmdir(path).catch(() => {});
 }
 
-/** See `Disk.usedBytes`. Files also disappear during the walk, because LevelDB removes them. */
-export async function bytesUnder(path: string): Promise<number> {
+/** For each folder whose only writer keeps them up to date, the sizes of its files. It may have tens of thousands. */
+export const knownSizes = new Map<string, Map<string, number>>();
+
+/**
+ * See `Disk.usedBytes`. Files also disappear during the walk, because LevelDB removes them. The walk ends once it has
+ * found `enoughBytes`.
+ */
+export async function bytesUnder(path: string, enoughBytes = Number.POSITIVE_INFINITY): Promise<number> {
+  const known = knownSizes.get(path);
   let bytes = 0;
   for (const entry of await readdir(path, { withFileTypes: true }).catch(() => [])) {
-    const inner = join(path, entry.name);
-    if (entry.isDirectory()) bytes += entry.name === RESERVE_FOLDER ? 0 : await bytesUnder(inner);
-    else if (entry.isFile()) bytes += (await stat(inner).catch(() => undefined))?.size ?? 0;
+    if (bytes >= enoughBytes) break;
+    const { name } = entry;
+    if (entry.isFile()) {
+      const size = known?.get(name) ?? (await stat(join(path, name)).catch(() => undefined))?.size;
+      if (size !== undefined && known?.has(name) === false) known.set(name, size);
+      bytes += size ?? 0;
+    } else if (entry.isDirectory() && name !== RESERVE_FOLDER)
+      bytes += await bytesUnder(join(path, name), enoughBytes - bytes);
   }
   return bytes;
 }

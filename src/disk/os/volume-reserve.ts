@@ -80,7 +80,8 @@ export class VolumeReserve {
       const size = (await stat(volume.#pathOf(number)).catch(() => undefined))?.size;
       if (size === limits.diskReserveFileBytes) volume.#files.push(number);
     }
-    await volume.#measureUse();
+    // A start must not wait for a walk over all files. Only a release needs the exact figure, and measures it.
+    await volume.#measureUse(limits.diskReserveBytesMax);
     await volume.#measure();
     return volume;
   }
@@ -122,9 +123,9 @@ export class VolumeReserve {
     return join(this.#reserve, String(number));
   }
 
-  async #measureUse(): Promise<void> {
+  async #measureUse(enoughBytes?: number): Promise<void> {
     this.#hasWritten = false;
-    this.#usedBytes = await bytesUnder(this.#folder);
+    this.#usedBytes = await bytesUnder(this.#folder, enoughBytes);
   }
 
   async #measure(): Promise<void> {

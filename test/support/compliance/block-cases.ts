@@ -72,6 +72,9 @@ export const blockCases: readonly Case[] = [
       }
       const both = await world.wait(again.files.read([runOf('3-1-43', OTHERS, 4), runOf('3-1-42', BLOCKS, 4)]));
       same(both.map(String), ['oooo', 'last'], 'two runs');
+      const many = Array.from({ length: 200 }, (_, i) => runOf('3-1-42', BLOCKS, i % 3, 1 + (i % 3)));
+      const expected = many.map(({ number }) => String(BLOCKS[number]));
+      same((await world.wait(again.files.read(many))).map(String), expected, 'many runs');
       same(again.files.hasOldKey(runOf('3-1-42', BLOCKS, 0, 1)), false, 'old key');
       await world.wait(again.close());
     },
