@@ -52,6 +52,7 @@ export const features = {
   partialBackups: { since: 6, name: 'a backup without an unreachable partition' },
   storedVersion: { since: 6, name: 'storing the cluster version' },
   writeFence: { since: 6, name: 'fencing the source of a standby' },
+  segments: { since: 7, name: 'storing history in segments' },
 } as const satisfies Record<string, Feature>;
 
 /** The newest cluster version that this release supports. New clusters start at it. */

@@ -307,6 +307,10 @@ export const limits = {
 
   /** Bytes of current values that one group caches in memory. */
   mvccCacheBytesMax: 32 * MiB,
+  /** A value up to this size is also stored with its key, so that a list of small values reads no segment. */
+  inlineValueBytesMax: 512,
+  /** A segment ends with the first flush after its changes have this size. */
+  segmentBytes: 4 * MiB,
   /** Bytes of a group's in-memory key index; a larger index is discarded. */
   keyIndexBytesMax: 64 * MiB,
   /** A range of up to this many keys is served synchronously from the key index if all the values are cached. */

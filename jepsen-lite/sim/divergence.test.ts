@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { AlarmType } from '../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../src/config.js';
 import type { NodeServices } from '../../src/kv/node-services.js';
-import { currentKey, decodeCurrent, encodeCurrent } from '../../src/mvcc/format/state-records.js';
+import { currentKey, decodeCurrent, encodeCurrent, Tag } from '../../src/mvcc/format/state-records.js';
 import { Health } from '../../src/server/health.js';
 import type { GroupState } from '../../src/storage/storage-types.js';
 import { SimCluster } from './cluster.js';
@@ -52,9 +52,15 @@ class Scenario extends SimCluster {
   /** Rewrites the record of KEY on one member's disk, with a valid checksum. */
   async setOnDisk(name: string, value: string): Promise<void> {
     const { state } = this.servicesOf(name).router.forKey(KEY).store as unknown as { state: GroupState };
-    const current = decodeCurrent(KEY, state.getSync(currentKey(KEY)) ?? expect.fail('the key is not on disk'));
+    const current = decodeCurrent(
+      KEY,
+      state.getSync(currentKey(Tag.current, KEY)) ?? expect.fail('the key is not on disk'),
+    );
     const batch = state.batch();
-    batch.put(currentKey(KEY), encodeCurrent({ ...current, kv: { ...current.kv, value: Buffer.from(value) } }));
+    batch.put(
+      currentKey(Tag.current, KEY),
+      encodeCurrent({ ...current, kv: { ...current.kv, value: Buffer.from(value) } }),
+    );
     await this.wait(state.write(batch).then(() => state.sync()));
   }
 

@@ -10,11 +10,11 @@ import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
+import type { StateView } from '../mvcc/state/state-view.js';
 import { stateAt } from '../mvcc/state-transfer.js';
 import type { NodeId } from '../raft/raft-types.js';
 import type { Disk, OrderedStore, Random } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
-import type { StateSnapshot } from '../storage/storage-types.js';
 
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
 
@@ -71,7 +71,7 @@ export function partsOf(services: Services): ReadPart {
  * Returns a frozen view of the local replica that includes everything up to `revision`, or undefined if there is no
  * local replica.
  */
-async function frozenAt(group: GroupHandle, revision: number): Promise<StateSnapshot | undefined> {
+async function frozenAt(group: GroupHandle, revision: number): Promise<StateView | undefined> {
   const replica = ReplicaView.of(group);
   if (replica === undefined) return undefined;
   try {

@@ -82,7 +82,7 @@ const writeOf = (user: string): Contents => ({
 const ADD = TxnRequest.encode({ failure: [{ requestTxn: { success: [{ requestAdd: { key: Buffer.of(1) } }] } }] });
 const ADD_ONCE = OnceWrite.encode({ id: { name: 'a' }, kind: CommandKind.txn, request: ADD });
 
-const DELETION = { revision: 2, sub: 0, start: 'a', end: 'b', leases: [] };
+const DELETION = { revision: 2, id: 0, sub: 0, start: 'a', end: 'b', leases: [] };
 const BCRYPT = { password: `$2a$10$${'a'.repeat(53)}` };
 const bcryptUsers = { ...users, users: [{ ...User.empty(), name: 'root', ...BCRYPT }] };
 

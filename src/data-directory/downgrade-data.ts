@@ -15,7 +15,8 @@ import { downgradeOf } from '../mvcc/format/command-table.js';
 import { getDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
 import { decodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { getConf } from '../mvcc/format/state-records.js';
-import { splitAllBlocks } from '../mvcc/format/version-blocks.js';
+import { splitBlocks } from '../mvcc/history/records/version-blocks.js';
+import { openMvcc } from '../mvcc/state-machine.js';
 import { type Command, CommandKind } from '../mvcc/state-machine-types.js';
 import { forgetOwners } from '../mvcc/tables/lease-table.js';
 import { LimitTable } from '../mvcc/tables/limit-table.js';
@@ -24,7 +25,7 @@ import { storedTable } from '../mvcc/tables/routing-record.js';
 import { StandbyTable } from '../mvcc/tables/standby-table.js';
 import { forgetTimes } from '../mvcc/tables/time-table.js';
 import { forgetFence, UserTable } from '../mvcc/tables/user-table.js';
-import { type Entry, EntryType, type LogReader } from '../raft/raft-types.js';
+import { type Entry, EntryType, type LogReader, NO_NODE } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { LockedDirectory } from '../storage/locked-directory.js';
 import { giveBack } from '../storage/log-migration.js';
@@ -149,6 +150,27 @@ async function dropNewerEntries(log: GroupLog, state: GroupState, format: number
   }
 }
 
+async function leaveSegments(state: GroupState): Promise<void> {
+  // The store also removes what an interrupted conversion has left.
+  const store = await openMvcc({ self: NO_NODE, state, quotaBytes: 0 });
+  try {
+    await store.convert('records');
+    await store.backgroundWork();
+  } finally {
+    await store.close();
+  }
+  await state.sync();
+}
+
+async function splitAllBlocks(state: GroupState): Promise<void> {
+  for await (const split of splitBlocks(state)) {
+    const batch = state.batch();
+    split(batch);
+    await state.write(batch);
+  }
+  await state.sync();
+}
+
 async function forgetNewerRecords(state: GroupState): Promise<void> {
   const batch = state.batch();
   forgetFence(state, batch);
@@ -237,6 +259,7 @@ async function convert({ dataDir, log: logFolder }: LockedDirectory, runtime: Ru
           .then(() => dropNewerEntries(groupLog, group, format))
           .then(resolve, reject);
       });
+      await leaveSegments(group);
       await forgetNewerRecords(group);
       await forgetIncarnation(group);
     }

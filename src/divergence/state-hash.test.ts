@@ -7,7 +7,8 @@ import { RandomCommands } from '../../test/fakes/random-commands.js';
 import { Scheduler } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { encodeCommand, stamp, takesRevision } from '../mvcc/format/command.js';
-import { changeKey, currentKey, leaseKey } from '../mvcc/format/state-records.js';
+import { currentKey, leaseKey, Tag } from '../mvcc/format/state-records.js';
+import { changeKey } from '../mvcc/history/records/version-blocks.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
@@ -84,7 +85,7 @@ describe('the state hash', () => {
   );
 
   it.each([
-    ['keys', currentKey(Buffer.from('b'))],
+    ['keys', currentKey(Tag.wholeCurrent, Buffer.from('b'))],
     ['history', changeKey(4, 0)],
     ['tables', leaseKey(5n)],
   ])('of the %s changes when a record is lost', async (part, record) => {

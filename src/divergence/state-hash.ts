@@ -1,7 +1,7 @@
 // Hashes one replica's state at a revision, reading it from disk in rate-limited slices.
 //
 // Invariant: replicas that have applied the same log get the same hashes, regardless of what each has applied since,
-// has physically removed or stores in blocks. A hash that a replica cannot compute exactly is left empty.
+// has physically removed or the layout that it uses. A hash that a replica cannot compute exactly is left empty.
 
 import { createHash } from 'node:crypto';
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
@@ -10,20 +10,11 @@ import { UserTable } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import { limits } from '../limits.js';
 import { batches } from '../mvcc/format/feed.js';
-import { scanAt, scanCurrent } from '../mvcc/format/scan.js';
-import {
-  decodeChange,
-  decodeLease,
-  leaseOfKey,
-  leaseRange,
-  metaKey,
-  readCounters,
-  revisionOfChange,
-} from '../mvcc/format/state-records.js';
-import { scanChanges } from '../mvcc/format/version-blocks.js';
+import { decodeLease, leaseOfKey, leaseRange, metaKey, readCounters } from '../mvcc/format/state-records.js';
+import { scanAt, scanCurrent } from '../mvcc/read/scan.js';
+import type { StateView } from '../mvcc/state/state-view.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
 import { STANDBY_POSITION } from '../mvcc/tables/standby-table.js';
-import type { StateSnapshot } from '../storage/storage-types.js';
 
 /** Must be incremented whenever the same state would produce different hashes. */
 export const HASH_FORMAT = 1;
@@ -73,12 +64,7 @@ class Digest {
   }
 }
 
-async function keysSlice(
-  view: StateSnapshot,
-  at: StateHashRequest,
-  from: Buffer,
-  digest: Digest,
-): Promise<Next<Buffer>> {
+async function keysSlice(view: StateView, at: StateHashRequest, from: Buffer, digest: Digest): Promise<Next<Buffer>> {
   const { revision, compactRevision } = await readCounters(view);
   // Revisions are cluster-wide, so an idle partition may be compacted beyond its own newest revision. Its current keys
   // are then still the keys at `at.revision`.
@@ -94,7 +80,7 @@ async function keysSlice(
 }
 
 async function historySlice(
-  view: StateSnapshot,
+  view: StateView,
   at: StateHashRequest,
   from: number,
   digest: Digest,
@@ -102,13 +88,11 @@ async function historySlice(
   if (from > at.revision) return DONE;
   if ((await readCounters(view)).compactRevision >= from) return UNAVAILABLE;
   let last = from;
-  for await (const entries of scanChanges(view, from, at.revision)) {
-    for (const [place, record] of entries) {
-      const revision = revisionOfChange(place);
+  for await (const changes of view.history.scan({ revision: from, sub: 0 }, at.revision)) {
+    for (const { revision, type, kv } of changes) {
       if (revision !== last && digest.endsSlice()) return revision;
       last = revision;
       // A deletion is hashed with version 0, which distinguishes it from any put.
-      const { type, kv } = decodeChange(revision, record);
       digest.add(revision, type === 'put' ? kv : { ...kv, createRevision: 0, version: 0, lease: 0n });
     }
   }
@@ -116,7 +100,7 @@ async function historySlice(
 }
 
 /** Leases and users have no revisions, so they can be compared only between replicas that are at the same index. */
-async function hashTables(view: StateSnapshot, { index }: StateHashRequest): Promise<Uint8Array> {
+async function hashTables(view: StateView, { index }: StateHashRequest): Promise<Uint8Array> {
   if (view.appliedIndex !== index) return EMPTY;
   const { revision, compactRevision } = await readCounters(view);
   const hash = createHash('sha256').update(`${revision} ${compactRevision}\n`);
@@ -139,7 +123,7 @@ export async function hashReplica(
 ): Promise<StateHashResponse> {
   // Each slice opens its own view. A view held during a pause would keep deleted data, and data under a retired
   // encryption key, on disk.
-  const inView = <T>(read: (view: StateSnapshot) => Promise<T>): Promise<T | typeof UNAVAILABLE> =>
+  const inView = <T>(read: (view: StateView) => Promise<T>): Promise<T | typeof UNAVAILABLE> =>
     pace(async () => {
       const view = await store.frozen();
       try {
@@ -151,7 +135,7 @@ export async function hashReplica(
     });
   const inSlices = async <Position>(
     first: Position,
-    slice: (view: StateSnapshot, at: StateHashRequest, from: Position, digest: Digest) => Promise<Next<Position>>,
+    slice: (view: StateView, at: StateHashRequest, from: Position, digest: Digest) => Promise<Next<Position>>,
   ): Promise<Uint8Array> => {
     const digest = new Digest();
     for (let from = first; ; ) {

@@ -32,14 +32,6 @@ class WatchedState extends MemoryState {
     await super.commit(batch, applied);
     if (getDeferredDeletions(this).length > 0) await this.flushed();
   }
-
-  async copy(): Promise<MemoryState> {
-    const copy = new MemoryState();
-    const replacement = copy.replace();
-    await replacement.put(await this.iterate({}).nextMany(1e9));
-    await replacement.finish({ index: this.appliedIndex, term: this.appliedTerm });
-    return copy;
-  }
 }
 
 /** Makes values comparable whatever class holds their bytes. */
@@ -111,7 +103,9 @@ async function compare(seed: number): Promise<number> {
   disk.flushed = async () => {
     flushes++;
     expect(await visible(sliced)).toBe(await visible(atOnce));
-    expect(await stored(await openMvcc({ ...options, state: await disk.copy() }))).toBe(await stored(atOnce));
+    expect(await stored(await openMvcc({ ...options, state: disk.copy(new MemoryState()) }))).toBe(
+      await stored(atOnce),
+    );
     const expected = await atOnce.hashKv(0);
     views.push(sliced.hashKv(0).then((hash) => expect(hash).toEqual(expected)));
   };

@@ -13,7 +13,7 @@ import { EntryType } from '../raft/raft-types.js';
 import type { KeyRange, StoreIterator, Timers } from '../runtime/ports.js';
 import type { StateSnapshot } from '../storage/storage-types.js';
 import { encodeCommand, stamp } from './format/command.js';
-import { ALL_HISTORY, changeRange, historyKey } from './format/state-records.js';
+import { only, Tag } from './format/state-records.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { CommandKind, type RevisionEvents } from './state-machine-types.js';
 import { HistoryWriter, stateAt } from './state-transfer.js';
@@ -33,7 +33,7 @@ const eventsShown = (all: readonly RevisionEvents[]): string[] =>
     events.map(({ type, kv, prev }) => `${revision} ${type} ${shown(kv)} after ${prev && shown(prev)}`),
   );
 
-const HISTORY = historyKey(latin1('a'), 0, 0)[0];
+const HISTORY = Tag.history;
 
 /** Counts history lookups, and the backward ones that find no record. In LevelDB, those skip over all deleted records. */
 class CountingState extends MemoryState {
@@ -269,7 +269,7 @@ describe('keys that move', () => {
       await part.apply(CommandKind.put, PutRequest.encode({ key: latin1('z') }), last);
       await compact(part, last);
       const count = async (range: KeyRange): Promise<number> => (await part.state.iterate(range).nextMany(999)).length;
-      expect([await count(ALL_HISTORY), await count(changeRange(0, last))]).toEqual([0, part.store.keyCount]);
+      expect([await count(only(Tag.history)), await count(only(Tag.change))]).toEqual([0, part.store.keyCount]);
     }
   });
 

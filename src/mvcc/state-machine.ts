@@ -11,7 +11,8 @@
 //    format/          encodings of log entries and disk records, and scans over those records
 //    eval/            request validation, transaction evaluation, range responses
 //    apply/           command execution
-//    state/           in-memory state, cache and key index; flushing; removal of compacted history
+//    state/           in-memory state, cache and key index; flushing; mass deletions; background work
+//    history/         the versions on disk: segments, the layout of release 0.1.0, and the conversion between them
 //    tables/          everything besides keys: leases, transactions, idempotency records, members, users, routing
 //    read/            the read interface, watch history and hashes
 //    state-transfer   export and import of whole states
@@ -21,16 +22,17 @@ import type { Member } from '../../proto/gen/rpc.js';
 import { invariant } from '../errors.js';
 import { type ConfState, type Entry, EntryType, type NodeId } from '../raft/raft-types.js';
 import type { Logger } from '../runtime/ports.js';
-import type { StateReplacement, StateSnapshot } from '../storage/storage-types.js';
+import type { StateReplacement } from '../storage/storage-types.js';
 import { DiskReadNeeded, Executor } from './apply/executor.js';
 import { decodeCommand } from './format/command.js';
-import { putDeferredDeletions } from './format/deferred-deletions.js';
 import { readConf } from './format/state-records.js';
+import { type Layout, layoutOf, newHistory } from './history/open-history.js';
+import { importRecords } from './history/segments/segment-transfer.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
-import { sweepDeletions } from './state/deletion-sweep.js';
-import { Removal } from './state/history-compaction.js';
+import { BackgroundWork } from './state/background-work.js';
+import { sweep } from './state/deletion-sweep.js';
 import { loadTables } from './state/memory.js';
-import type { PendingDeletions } from './state/pending-deletions.js';
+import type { StateView } from './state/state-view.js';
 import type {
   ApplyResult,
   Command,
@@ -56,7 +58,8 @@ export class MvccStore extends MvccReads {
   readonly #self: NodeId;
   readonly #logger: Logger | undefined;
   readonly #executor: Executor;
-  readonly #removal: Removal;
+  readonly #background: BackgroundWork;
+  readonly #mayUseSegments: () => boolean;
   readonly #appliedListeners: ((command: Command, result: ApplyResult) => void)[] = [];
   readonly #eventListeners: ((events: RevisionEvents) => void)[] = [];
   readonly #moveListeners: ((events: RevisionEvents) => void)[] = [];
@@ -65,54 +68,73 @@ export class MvccStore extends MvccReads {
   readonly #massDeletionListeners: ((mayChange: MayChange) => void)[] = [];
   #indexBuild: Promise<unknown> = Promise.resolve();
   #generation = 0;
+  /** Defined while commands must wait, and while a task waits for the end of an apply batch. */
+  #exclusive: Promise<unknown> | undefined;
+  #applyEnded: (() => void) | undefined;
+  #isApplying = false;
 
   constructor(options: MvccOptions) {
     super(options);
     const { self, logger } = options;
     this.#self = self;
     this.#logger = logger;
-    this.#removal = new Removal(this.memory, this.writes);
+    this.#mayUseSegments = options.mayUseSegments ?? (() => false);
+    this.#background = new BackgroundWork(this.memory, this.writes, (what, error) =>
+      logger?.error({ error: String(error) }, `${what} failed`),
+    );
     this.#executor = new Executor({
       self,
       memory: this.memory,
       sequenced: this.sequenced,
       logger,
       read: (scan) => this.scan(scan),
-      flush: () => this.writes.settle(),
       mayDeferDeletions: options.mayDeferDeletions ?? (() => true),
       massDeletionListeners: this.#massDeletionListeners,
       listeners: this.#eventListeners,
       moveListeners: this.#moveListeners,
       compacted: (revision) => {
         for (const listener of this.#compactListeners) listener(revision);
-        return this.#removeHistory();
+        return this.#background.removeHistory();
       },
     });
   }
 
   async load(): Promise<void> {
     this.memory.switchToLoaded(await loadTables(this.state));
-    if (this.memory.deletions !== undefined) {
+    if (!this.memory.deletions.isEmpty) {
       this.#logger?.info({ revision: this.revision }, 'finishing an interrupted deletion of many keys');
-      await this.#sweep(this.memory.deletions);
+      this.#startSweeps();
+      await this.memory.deletions.swept;
     }
-    this.#buildKeyIndex();
-    this.#removeHistory();
+    this.#startBackgroundWork();
   }
 
-  #sweep(deletions: PendingDeletions): Promise<void> {
-    const { memory, state, writes } = this;
+  #startBackgroundWork(): void {
+    this.#buildKeyIndex();
+    if (this.memory.hasLeftovers) this.#background.removeLeftovers();
+    this.#background.removeHistory();
+  }
+
+  /** Sweeps run one after another, in revision order. */
+  #startSweeps(): void {
+    const { memory, writes } = this;
     const announce = (part: RevisionEvents): void => {
       for (const listener of this.#eventListeners) listener(part);
     };
-    const sweep = async (): Promise<void> => {
-      // An index that is being built would have to buffer every deleted name.
-      await this.#indexBuild;
-      await sweepDeletions({ memory, state, writes, announce }, deletions);
-      memory.deletions = undefined;
-    };
-    deletions.follow(sweep());
-    return deletions.swept;
+    const { all } = memory.deletions;
+    for (const [at, deletion] of all.entries()) {
+      deletion.start(async () => {
+        try {
+          // An index that is being built would have to buffer every deleted name.
+          await (all[at - 1]?.swept ?? this.#indexBuild);
+          await sweep({ memory, writes, announce }, deletion);
+          if (memory.deletions.isEmpty) writes.flushed().catch(() => {});
+        } catch (error) {
+          writes.failed(error);
+          throw error;
+        }
+      });
+    }
   }
 
   #buildKeyIndex(): void {
@@ -123,12 +145,6 @@ export class MvccStore extends MvccReads {
         'could not build the in-memory key index; ranges and counts will be slower',
       );
     this.#indexBuild = versions.learnKeys(counters).then((problem) => problem && logged(problem), logged);
-  }
-
-  #removeHistory(): Promise<void> {
-    const removed = this.#removal.start();
-    removed.catch((error) => this.#logger?.error({ error: String(error) }, 'removing compacted history failed'));
-    return removed;
   }
 
   /** Whether this group copies another cluster, and its position. */
@@ -192,9 +208,12 @@ export class MvccStore extends MvccReads {
    */
   async apply(entries: readonly Entry[]): Promise<void> {
     const { memory } = this;
+    while (this.#exclusive !== undefined) await this.#exclusive;
+    this.#isApplying = true;
     try {
       const writing = this.writes.begin();
       if (writing !== undefined) await writing;
+      if (memory.counters.sizeBytes === 0) this.#startWithSegments();
       this.#executor.hasShortQueue = entries.length <= FEW_ENTRIES;
       for (const entry of entries) {
         invariant(
@@ -211,16 +230,53 @@ export class MvccStore extends MvccReads {
         memory.appliedIndex = entry.index;
         memory.appliedTerm = entry.term;
         memory.midway = false;
-        if (memory.deletions !== undefined) {
-          putDeferredDeletions(memory.batch, memory.deletions.all);
-          await this.#sweep(memory.deletions);
-        }
+        if (memory.deletions.isEmpty) continue;
+        this.#startSweeps();
+        // Release 0.1.0 would take the keys of later commands for deleted ones, if it found the sweep unfinished.
+        if (this.layout === 'records' || memory.deletions.delaysCommands) await memory.deletions.swept;
       }
       await this.writes.end();
     } catch (error) {
       this.writes.failed(error);
       throw error;
+    } finally {
+      this.#isApplying = false;
+      this.#applyEnded?.();
     }
+  }
+
+  /** Resolves when no history is being removed, collected or converted. */
+  backgroundWork(): Promise<void> {
+    return this.#background.idle();
+  }
+
+  // ---- the layout ----
+
+  get layout(): Layout {
+    return layoutOf(this.memory.history);
+  }
+
+  /** A state without versions needs no conversion. */
+  #startWithSegments(): void {
+    const { memory } = this;
+    if (this.layout === 'segments' || memory.hasLeftovers || this.keyCount > 0 || !this.#mayUseSegments()) return;
+    memory.useHistory(newHistory('segments', memory.disk));
+  }
+
+  /**
+   * Converts the stored versions while commands are applied. It needs space for a second copy. Resolves without effect if
+   * the state is replaced or closed meanwhile.
+   */
+  convert(layout: Layout): Promise<void> {
+    const { memory } = this;
+    const exclusively = async <T>(task: () => Promise<T>): Promise<T> => {
+      const ended = this.#isApplying ? new Promise<void>((resolve) => (this.#applyEnded = resolve)) : undefined;
+      const done = Promise.resolve(ended).then(task);
+      const reset = (): void => (this.#exclusive = this.#applyEnded = undefined);
+      this.#exclusive = done.then(reset, reset);
+      return done;
+    };
+    return this.#background.convert({ memory, wholeView: () => this.wholeView(), exclusively }, layout);
   }
 
   /** Executes a command atomically. If it needs a disk read first, changes nothing and returns that read. */
@@ -265,11 +321,11 @@ export class MvccStore extends MvccReads {
   // ---- whole states ----
 
   /** Returns a frozen view that includes everything that is visible now. The caller must close it. */
-  async frozen(): Promise<StateSnapshot> {
+  async frozen(): Promise<StateView> {
     return (await this.wholeView()).view;
   }
 
-  /** Exports the whole state at one applied index as chunks, for a follower. Equal states give identical bytes. */
+  /** Exports the whole state at one applied index as chunks, for a follower. */
   async exportSnapshot(): Promise<ExportedSnapshot> {
     const view = await this.frozen();
     const { appliedIndex, appliedTerm } = view;
@@ -280,15 +336,16 @@ export class MvccStore extends MvccReads {
 
   /** Decodes chunks (in order) into a replacement. */
   importChunk(replacement: StateReplacement, chunk: Uint8Array): Promise<void> {
-    return replacement.put(decodeChunk(chunk));
+    return importRecords(replacement, decodeChunk(chunk));
   }
 
   /**
    * Prepares for replacing the state: flushes what is visible and then stops flushing, since a later flush would move
    * the applied index back. Reads are served from the old state until `reload` completes.
    */
-  suspend(): Promise<void> {
-    return this.writes.suspend();
+  async suspend(): Promise<void> {
+    await this.memory.deletions.swept;
+    await this.writes.suspend();
   }
 
   /** Counts how often the state was discarded. Invariant: within one generation the applied index never decreases. */
@@ -304,23 +361,25 @@ export class MvccStore extends MvccReads {
     // Switch and notify listeners in the same tick. They must know of the reset before this group reports any later
     // revision as complete, or watchers would miss events (D1).
     this.memory.switchToLoaded(tables);
-    this.#buildKeyIndex();
-    const resumed = this.writes.resume();
-    this.#removeHistory();
+    this.writes.resume();
+    this.#startBackgroundWork();
     this.memory.leases.announceReset();
     for (const listener of this.#resetListeners) listener();
-    await resumed;
   }
 
-  defragment(): Promise<void> {
-    return this.state.compact();
+  async defragment(): Promise<void> {
+    await this.#background.defragment();
+    await this.state.compact();
   }
 
   async close(): Promise<void> {
     this.memory.pins.releaseAll();
-    await this.writes.close();
     this.memory.versions.dropKeyIndex();
     await this.#indexBuild;
-    await this.#removal.idle();
+    // A failed sweep has been reported.
+    await this.memory.deletions.swept?.catch(() => {});
+    await this.writes.close();
+    await this.#background.idle();
+    this.memory.release();
   }
 }

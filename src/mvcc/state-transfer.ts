@@ -10,31 +10,27 @@ import { fromName, toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { ConfState } from '../raft/raft-types.js';
-import type { GroupState, StateBatch, StateSnapshot } from '../storage/storage-types.js';
+import type { GroupState, StateBatch, StateReplacement } from '../storage/storage-types.js';
 import { batches, type Entry } from './format/feed.js';
-import { splitHistoryRecord } from './format/key-history.js';
 import { toSnapshotLease } from './format/snapshot-lease.js';
 import {
-  ALL_HISTORY,
   attachmentKey,
-  decodeChange,
   decodeLease,
   encodeLease,
   encodeStub,
   leaseKey,
   leaseOfKey,
   leaseRange,
-  newCounters,
-  plainRanges,
   putConf,
   putCounters,
   readCounters,
-  revisionOfChange,
   stubKey,
-  subOfChange,
 } from './format/state-records.js';
-import { scanChanges } from './format/version-blocks.js';
-import { Versions } from './state/versions.js';
+import type { StoredChange } from './history/history-types.js';
+import { type Layout, newHistory, openHistory, useHistory } from './history/open-history.js';
+import { importRecords, lengthOf } from './history/segments/segment-transfer.js';
+import { StateBuilder } from './history/state-builder.js';
+import { openView, type StateView } from './state/state-view.js';
 import { type LeaseLife, type LeaseRecord, SUB_BY_KEY } from './state-machine-types.js';
 import { AbandonedRevisions } from './tables/abandoned-revisions.js';
 import { ATTACHED } from './tables/lease-table.js';
@@ -45,27 +41,14 @@ import { putFirstUsers } from './tables/user-table.js';
 
 // ---- snapshots for followers ----
 
-/**
- * Yields all records of a state in order, with one record per change and per version: the format that earlier releases
- * understand.
- */
-async function* singleRecords(view: StateSnapshot): AsyncGenerator<readonly Entry[]> {
-  const [first, second, third, last] = plainRanges;
-  for (const range of [first, second]) yield* batches(view.iterate(range));
-  for await (const entries of batches(view.iterate(ALL_HISTORY))) yield entries.flatMap(splitHistoryRecord);
-  yield* batches(view.iterate(third));
-  yield* scanChanges(view, 0, Number.MAX_SAFE_INTEGER - 1);
-  yield* batches(view.iterate(last));
-}
-
 /** [key length u32][key][value length u32][value] pairs; closes the view. */
-export async function* exportChunks(view: StateSnapshot): AsyncGenerator<Uint8Array> {
+export async function* exportChunks(view: StateView): AsyncGenerator<Uint8Array> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
   try {
-    for await (const entries of singleRecords(view)) {
+    for await (const entries of view.history.export()) {
       for (const [key, value] of entries) {
-        parts.push(length(key), key, length(value), value);
+        parts.push(lengthOf(key), key, lengthOf(value), value);
         bytes += 8 + key.length + value.length;
         if (bytes < limits.snapshotChunkBytes) continue;
         yield Buffer.concat(parts);
@@ -79,10 +62,15 @@ export async function* exportChunks(view: StateSnapshot): AsyncGenerator<Uint8Ar
   }
 }
 
-function length(bytes: Uint8Array): Buffer {
-  const out = Buffer.allocUnsafe(4);
-  out.writeUInt32LE(bytes.length);
-  return out;
+/** Copies a state that no store has open. */
+export async function copyState(state: GroupState, replacement: StateReplacement): Promise<void> {
+  const disk = state.hold();
+  const view = openView(disk, await openHistory(disk));
+  try {
+    for await (const records of view.history.export()) await importRecords(replacement, records);
+  } finally {
+    await view.close().finally(disk.release);
+  }
 }
 
 export function decodeChunk(chunk: Uint8Array): [Buffer, Buffer][] {
@@ -112,7 +100,7 @@ const NO_EVENTS: SnapshotChange[] = [];
  *
  * Throws `compacted` before the first block if the view no longer has that revision.
  */
-export async function* stateAt(view: StateSnapshot, revision: number): AsyncGenerator<SnapshotBlock, void, void> {
+export async function* stateAt(view: StateView, revision: number): AsyncGenerator<SnapshotBlock, void, void> {
   try {
     const { compactRevision, removedRevision } = await readCounters(view);
     if (compactRevision > revision) throw errors.compacted();
@@ -134,7 +122,7 @@ export async function* stateAt(view: StateSnapshot, revision: number): AsyncGene
     for await (const records of batches(view.iterate(leaseRange), limits.snapshotBlockRecords)) {
       yield { head: undefined, leases: records.map(toLease), events: NO_EVENTS };
     }
-    for await (const records of scanChanges(view, 0, revision, limits.snapshotBlockRecords)) {
+    for await (const records of view.history.scan({ revision: 0, sub: 0 }, revision, limits.snapshotBlockRecords)) {
       yield { head: undefined, leases: NO_LEASES, events: records.map(toEvent) };
     }
   } finally {
@@ -144,12 +132,12 @@ export async function* stateAt(view: StateSnapshot, revision: number): AsyncGene
 
 const toLease = ([key, value]: Entry): SnapshotLease => toSnapshotLease(decodeLease(leaseOfKey(key), value));
 
-function toEvent([key, value]: Entry): SnapshotChange {
-  const revision = revisionOfChange(key);
-  const { type, kv, moved } = decodeChange(revision, value);
-  const came = moved ? revision : 0;
-  return { type: type === 'put' ? EventType.PUT : EventType.DELETE, kv, sub: subOfChange(key), came };
-}
+const toEvent = ({ type, kv, moved, revision, sub }: StoredChange): SnapshotChange => ({
+  type: type === 'put' ? EventType.PUT : EventType.DELETE,
+  kv,
+  sub,
+  came: moved ? revision : 0,
+});
 
 // ---- restoring a group from a cluster snapshot ----
 
@@ -162,10 +150,6 @@ export interface HistoryEnd {
   readonly revisionBound: number;
 }
 
-/** Maximum records (changes or leases) and bytes per write batch. */
-const BATCH_RECORDS = 2_000;
-const BATCH_BYTES = 4 * 1024 * 1024;
-
 /**
  * Writes changes as the same records that applying their commands would have produced. Changes must be added in
  * revision order. A key's earlier versions may be missing, as they are after a compaction.
@@ -173,11 +157,8 @@ const BATCH_BYTES = 4 * 1024 * 1024;
 export class HistoryWriter {
   readonly #state: GroupState;
   readonly #mayHaveGaps: boolean;
-  readonly #versions: Versions;
-  readonly #counters = newCounters();
-  #batch: StateBatch;
-  #records = 0;
-  #bytes = 0;
+  readonly #builder: StateBuilder;
+  readonly #release: () => void;
   #revision = 0;
   #byKey = 0;
   /** Keys that left a partition in the current revision, and the names of the keys known to have arrived in another. */
@@ -191,16 +172,21 @@ export class HistoryWriter {
   };
 
   /** With `mayHaveGaps`, the deletion before a key's first version may be missing, because a replica ended before it. */
-  constructor(state: GroupState, mayHaveGaps = false) {
+  constructor(state: GroupState, mayHaveGaps = false, layout: Layout = 'records') {
     this.#state = state;
     this.#mayHaveGaps = mayHaveGaps;
-    this.#versions = new Versions(state, false);
-    this.#batch = state.batch();
+    const disk = state.hold();
+    this.#release = disk.release;
+    this.#builder = new StateBuilder(disk, newHistory(layout, disk), this.#attachments);
+  }
+
+  get #batch(): StateBatch {
+    return this.#builder.batch;
   }
 
   /** Number of live keys so far. */
   get keyCount(): number {
-    return this.#counters.keyCount;
+    return this.#builder.counters.keyCount;
   }
 
   /** Adds a change. Returns a promise if the batch must be written first; await it before adding more. */
@@ -221,14 +207,14 @@ export class HistoryWriter {
     if (came > 0) this.#movedIn.add(name);
     // A key's first version has no predecessor, so skip the lookup.
     const isFirst = !deleted && came === 0 && kv.version === 1 && !this.#mayHaveGaps;
-    const old = isFirst ? null : this.#versions.current(name);
+    const old = isFirst ? null : this.#builder.newest(name);
     // Skip a moved key whose version is already written, because the snapshot also contained the original put from the
     // source partition.
     if (came > 0 && old?.kv.modRevision === kv.modRevision) return undefined;
     const move = came > 0 ? { moved: true, came } : {};
     const change = { type: deleted ? ('delete' as const) : ('put' as const), name, sub: place, kv, old, ...move };
-    this.#versions.record(change, this.#batch, this.#counters, this.#attachments);
-    return this.#added(kv.key.length + kv.value.length);
+    this.#builder.add(change);
+    return this.#builder.writeIfFull();
   }
 
   /**
@@ -239,36 +225,18 @@ export class HistoryWriter {
   #endMoves(): void {
     for (const kv of this.#movedOut.splice(0)) {
       const name = toName(kv.key);
-      const old = this.#movedIn.has(name) ? null : this.#versions.current(name);
+      const old = this.#movedIn.has(name) ? null : this.#builder.newest(name);
       if (old === null) continue;
       const change = { type: 'delete' as const, name, sub: this.#byKey++, kv, old, moved: true };
-      this.#versions.record(change, this.#batch, this.#counters, this.#attachments);
-      this.#records++;
+      this.#builder.add(change);
     }
     this.#movedIn.clear();
-  }
-
-  #added(bytes: number): Promise<void> | undefined {
-    this.#records++;
-    this.#bytes += bytes;
-    return this.#records < BATCH_RECORDS && this.#bytes < BATCH_BYTES ? undefined : this.#write();
-  }
-
-  async #write(): Promise<void> {
-    const batch = this.#batch;
-    this.#versions.writeUnwritten(batch);
-    await this.#state.write(batch);
-    // Clear the versions held in memory: they share buffers with the snapshot file's blocks.
-    this.#versions.clear();
-    this.#batch = this.#state.batch();
-    this.#records = 0;
-    this.#bytes = 0;
   }
 
   /** Adds a lease. The result is as for `add`. */
   addLease(lease: LeaseRecord): Promise<void> | undefined {
     this.#batch.put(leaseKey(lease.id), encodeLease(lease));
-    return this.#added(0);
+    return this.#builder.writeIfFull();
   }
 
   /**
@@ -277,7 +245,7 @@ export class HistoryWriter {
    */
   addStub({ id, incarnation }: LeaseLife): Promise<void> | undefined {
     this.#batch.put(stubKey(id), encodeStub(incarnation));
-    return this.#added(0);
+    return this.#builder.writeIfFull();
   }
 
   /** Adds the routing table by which the keys were distributed. */
@@ -306,12 +274,13 @@ export class HistoryWriter {
     this.#endMoves();
     for (const [name, id] of this.leased) {
       this.#batch.put(attachmentKey(id, fromName(name)), ATTACHED);
-      await this.#added(0);
+      await this.#builder.writeIfFull();
     }
-    putCounters(this.#batch, { ...this.#counters, ...end });
-    this.#versions.writeUnwritten(this.#batch);
-    await this.#state.commit(this.#batch, applied);
+    putCounters(this.#batch, { ...this.#builder.counters, ...end });
+    useHistory(this.#builder.history, this.#batch);
+    await this.#builder.write((batch) => this.#state.commit(batch, applied));
     await this.#state.sync();
+    this.#release();
   }
 
   /** Stores the Raft configuration of the finished state. Resolves when it is on disk. */

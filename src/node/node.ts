@@ -13,7 +13,7 @@ import { foundersOf, type Identity } from '../data-directory/member-identity.js'
 import { DivergenceChecker } from '../divergence/checker.js';
 import { followCorruptAlarm } from '../divergence/quarantine.js';
 import { ConfigError, REMOVED, RemovedError } from '../errors.js';
-import { features, isEnabled } from '../features.js';
+import { type Feature, features, isEnabled } from '../features.js';
 import { startCompaction } from '../kv/compaction.js';
 import { startIdempotencyExpiry } from '../kv/idempotency-retention.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -246,6 +246,11 @@ class RunningNode implements Node {
   #openGroup(id: number, revisions: Revisions | undefined): Promise<Group> {
     const { partitions, grows } = this.#identity;
     const founders = foundersOf(this.#identity);
+    // The identity file counts too, because a partition may replay its log before the system group does.
+    const isKnownEnabled = (feature: Feature): boolean =>
+      [this.#identity.lineage, this.#services?.router.system.store].some(
+        (known) => known !== undefined && isEnabled(known, feature),
+      );
     return openGroup({
       id,
       // With automatic partitioning, the other groups are created only when they receive keys.
@@ -259,11 +264,8 @@ class RunningNode implements Node {
       requestRevisions: revisions && ((count, traces) => revisions.take(count, traces)),
       candidacyNumber: candidacyNumber(id, grows, this.#config),
       keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(id),
-      // The identity file counts too, because a partition may replay its log before the system group does.
-      mayDeferDeletions: () =>
-        [this.#identity.lineage, this.#services?.router.system.store].some(
-          (known) => known !== undefined && isEnabled(known, features.deferredDeletions),
-        ),
+      mayDeferDeletions: () => isKnownEnabled(features.deferredDeletions),
+      mayUseSegments: () => isKnownEnabled(features.segments),
     });
   }
 

@@ -1,5 +1,5 @@
-// Tracks the open views of one generation of a group's state. `StateSnapshot.getLatest` reads the live store, so a
-// replaced generation may be removed only after its last view has closed.
+// Tracks the open views of one generation of a group's state. Views and holders read the live store, so a
+// replaced generation may be removed only after the last of them has closed.
 
 export class OpenViews {
   readonly #open = new Set<object>();

@@ -2,15 +2,33 @@
 // key [group u32][0xffffffff] holds the active generation. A snapshot from another node is written to a new generation,
 // which one synced record then activates.
 
-import { asBuffer } from '../bytes.js';
 import { CorruptionError, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
-import { KeySpace, PREFIX_BYTES, prefixOf } from './key-space.js';
+import { generationFiles, removeGenerationFiles } from './generation-files.js';
+import { KeySpace, prefixOf } from './key-space.js';
 import { OpenViews } from './open-views.js';
+import {
+  APPLIED_KEY,
+  decodePosition,
+  encodePosition,
+  type Position,
+  PrefixBatch,
+  prefixIterator,
+  prefixSnapshot,
+  readRecord,
+  type Source,
+} from './prefixed-records.js';
 import { SpareMemory } from './spare-memory.js';
-import type { GroupState, StateBatch, StateReplacement, StateSnapshot, WriteProgress } from './storage-types.js';
+import type {
+  GroupState,
+  StateBatch,
+  StateGeneration,
+  StateReplacement,
+  StateSnapshot,
+  WriteProgress,
+} from './storage-types.js';
 
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
@@ -113,6 +131,11 @@ export class StateStore implements WriteProgress {
   write(batch: StoreBatch, options: { readonly sync: boolean }): Promise<void> {
     const written = batch.write(options);
     this.#onWrite?.(written);
+    return this.written(written);
+  }
+
+  /** Follows a write of records or blocks, and reports its failure. */
+  written(written: Promise<void>): Promise<void> {
     this.#writesInFlight++;
     written.then(this.#ended, this.#ended);
     return written.catch((error) => this.#failed(error));
@@ -148,34 +171,11 @@ export class StateStore implements WriteProgress {
   }
 }
 
-type Owner = Pick<StateStore, 'write' | 'clear' | 'compact' | 'readFailed' | 'spareCache'>;
-/** What readers need: the path for errors, and where to report them. */
-type Source = Pick<OrderedStore, 'path'> & Pick<StateStore, 'readFailed'>;
+type Owner = Pick<StateStore, 'write' | 'written' | 'fail' | 'clear' | 'compact' | 'readFailed' | 'spareCache'>;
 
 const POINTER_GENERATION = 0xffffffff;
-/** The key of the applied position within a generation. Keys that start with 0xff are reserved for the store. */
-const APPLIED_KEY = Buffer.from([0xff, 0x01]);
 const NO_NAME = Buffer.alloc(0);
-const NO_VALUE = NO_NAME;
 const UPGRADE_BATCH_RECORDS = 1_000;
-
-interface Position {
-  readonly index: number;
-  readonly term: number;
-}
-
-function encodePosition(at: Position): Buffer {
-  const out = Buffer.allocUnsafe(16);
-  out.writeDoubleLE(at.index, 0);
-  out.writeDoubleLE(at.term, 8);
-  return out;
-}
-
-function decodePosition(value: Uint8Array | undefined): Position {
-  if (value === undefined) return { index: 0, term: 0 };
-  const bytes = asBuffer(value);
-  return { index: bytes.readDoubleLE(0), term: bytes.readDoubleLE(8) };
-}
 
 class StoredGroupState implements GroupState {
   readonly group: number;
@@ -224,7 +224,7 @@ class StoredGroupState implements GroupState {
     const position = this.#store.getSync(old.key(APPLIED_KEY));
     if (position === undefined || old.verified(APPLIED_KEY, position) === undefined) return;
     const replacement = this.replace();
-    const iterator = new PrefixIterator(this.#source, this.#store.iterate(withPrefix(old.prefix, {})), old);
+    const iterator = prefixIterator(this.#source, this.#store, old, {});
     for (let pairs = await iterator.nextMany(UPGRADE_BATCH_RECORDS); pairs.length > 0; ) {
       await replacement.put(pairs);
       pairs = await iterator.nextMany(UPGRADE_BATCH_RECORDS);
@@ -262,7 +262,10 @@ class StoredGroupState implements GroupState {
   }
 
   #queueClear(from: number, to: number): Promise<void> {
-    return this.#staging.run(() => this.#writer.clear(prefixOf(this.group, from), prefixOf(this.group, to)));
+    return this.#staging.run(async () => {
+      await this.#writer.clear(prefixOf(this.group, from), prefixOf(this.group, to));
+      await removeGenerationFiles(this.#store.files, this.group, from, to);
+    });
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -280,8 +283,7 @@ class StoredGroupState implements GroupState {
   }
 
   iterate(range: KeyRange): StoreIterator {
-    const records = this.#store.iterate(withPrefix(this.#space.prefix, range));
-    return new PrefixIterator(this.#source, records, this.#space, range.keysOnly);
+    return prefixIterator(this.#source, this.#store, this.#space, range);
   }
 
   batch(): StateBatch {
@@ -307,6 +309,28 @@ class StoredGroupState implements GroupState {
 
   snapshot(): StateSnapshot {
     return prefixSnapshot(this.#source, this.#store, this.#space, this.#views);
+  }
+
+  hold(): StateGeneration {
+    const [store, source, writer, space, views] = [this.#store, this.#source, this.#writer, this.#space, this.#views];
+    const generation: StateGeneration = {
+      spareCache: writer.spareCache,
+      files: generationFiles(store.files, this.group, this.#generation, writer),
+      getSync: (key) => readRecord(source, store, space, key),
+      iterate: (range) => prefixIterator(source, store, space, range),
+      snapshot: () => prefixSnapshot(source, store, space, views),
+      batch: () => new PrefixBatch(store.batch(), space),
+      write: (batch) => this.write(batch),
+      clear: (gte, lt) => writer.clear(space.key(gte), space.key(lt)),
+      sync: () => this.sync(),
+      failed: (error) => {
+        writer.fail(error);
+        return error;
+      },
+      release: () => views.delete(generation),
+    };
+    views.add(generation);
+    return generation;
   }
 
   async sync(): Promise<void> {
@@ -343,6 +367,11 @@ class StoredGroupState implements GroupState {
     };
     return {
       put: (pairs) => this.#staging.run(() => write(pairs)),
+      append: (file, at, blocks) =>
+        this.#staging.run(async () => {
+          await write([]);
+          await generationFiles(this.#store.files, this.group, generation, this.#writer).append(file, at, blocks);
+        }),
       finish: (applied) =>
         this.#staging.run(async () => {
           await write([[APPLIED_KEY, encodePosition(applied)]]);
@@ -377,101 +406,4 @@ class StoredGroupState implements GroupState {
   idle(): Promise<void> {
     return this.#staging.idle();
   }
-}
-
-function readRecord(
-  source: Source,
-  view: Pick<OrderedStore, 'getSync'>,
-  space: KeySpace,
-  name: Uint8Array,
-): Uint8Array | undefined {
-  try {
-    const stored = view.getSync(space.temporaryKey(name));
-    return stored && space.unseal(source.path, name, stored);
-  } catch (error) {
-    return source.readFailed(error);
-  }
-}
-
-function withPrefix(prefix: Buffer, range: KeyRange): KeyRange {
-  const key = (bytes: Uint8Array): Buffer => Buffer.concat([prefix, bytes]);
-  const lower = range.gt !== undefined ? { gt: key(range.gt) } : { gte: key(range.gte ?? Buffer.alloc(0)) };
-  const upper = range.lte !== undefined ? { lte: key(range.lte) } : { lt: key(range.lt ?? Buffer.from([0xff])) };
-  const limit = range.limit === undefined ? {} : { limit: range.limit };
-  return { ...lower, ...upper, ...limit, reverse: range.reverse ?? false, keysOnly: range.keysOnly ?? false };
-}
-
-class PrefixBatch implements StateBatch {
-  readonly inner: StoreBatch;
-  readonly #space: KeySpace;
-
-  constructor(inner: StoreBatch, space: KeySpace) {
-    this.inner = inner;
-    this.#space = space;
-  }
-
-  get length(): number {
-    return this.inner.length;
-  }
-
-  put(key: Uint8Array, value: Uint8Array): void {
-    this.#space.put(this.inner, key, value);
-  }
-
-  del(key: Uint8Array): void {
-    this.#space.del(this.inner, key);
-  }
-}
-
-class PrefixIterator implements StoreIterator {
-  readonly #source: Source;
-  readonly #inner: StoreIterator;
-  readonly #space: KeySpace;
-  readonly #keysOnly: boolean;
-
-  constructor(source: Source, inner: StoreIterator, space: KeySpace, keysOnly = false) {
-    this.#source = source;
-    this.#inner = inner;
-    this.#space = space;
-    this.#keysOnly = keysOnly;
-  }
-
-  async nextMany(count: number): Promise<[Uint8Array, Uint8Array][]> {
-    try {
-      const entries = await this.#inner.nextMany(count);
-      for (const entry of entries) {
-        entry[0] = entry[0].subarray(PREFIX_BYTES);
-        entry[1] = this.#keysOnly ? NO_VALUE : this.#space.unseal(this.#source.path, entry[0], entry[1]);
-      }
-      return entries;
-    } catch (error) {
-      return this.#source.readFailed(error);
-    }
-  }
-
-  close(): Promise<void> {
-    return this.#inner.close();
-  }
-}
-
-function prefixSnapshot(source: Source, store: OrderedStore, space: KeySpace, views: OpenViews): StateSnapshot {
-  const inner = store.snapshot([space.key(APPLIED_KEY)]);
-  const applied = decodePosition(readRecord(source, { getSync: (key) => inner.preloaded(key) }, space, APPLIED_KEY));
-  views.add(inner);
-  return {
-    appliedIndex: applied.index,
-    appliedTerm: applied.term,
-    get: (key) =>
-      inner
-        .get(space.key(key))
-        .then((stored) => stored && space.unseal(source.path, key, stored))
-        .catch(source.readFailed),
-    getLatest: (key) => readRecord(source, store, space, key),
-    iterate: (range) =>
-      new PrefixIterator(source, inner.iterate(withPrefix(space.prefix, range)), space, range.keysOnly),
-    close: () => {
-      views.delete(inner);
-      return inner.close();
-    },
-  };
 }

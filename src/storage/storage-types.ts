@@ -2,7 +2,7 @@
 // synced) and `state` (applied state of all groups; not synced, and replayed from the log).
 
 import type { Entry, HardState, LogReader, SnapshotMeta } from '../raft/raft-types.js';
-import type { KeyRange, StoreIterator } from '../runtime/ports.js';
+import type { BlockFiles, BlockPlace, KeyRange, StoreIterator } from '../runtime/ports.js';
 import type { SpareMemory } from './spare-memory.js';
 
 /** A snapshot point: the log starts after this entry, whose effect is in the applied state. */
@@ -75,6 +75,26 @@ export interface StateSnapshot {
   close(): Promise<void>;
 }
 
+/** One generation of a group's state. It stays on disk until it is released, even if the state is replaced. */
+export interface StateGeneration {
+  readonly spareCache?: SpareMemory | undefined;
+  /** Files that belong to the generation, and are removed with it. */
+  readonly files: BlockFiles;
+  getSync(key: Uint8Array): Uint8Array | undefined;
+  iterate(range: KeyRange): StoreIterator;
+  snapshot(): StateSnapshot;
+  batch(): StateBatch;
+  /** Writes without moving the applied position. */
+  write(batch: StateBatch): Promise<void>;
+  /** Removes the records in [gte, lt). Not atomic. */
+  clear(gte: Uint8Array, lt: Uint8Array): Promise<void>;
+  sync(): Promise<void>;
+  /** Reports corruption that a reader has found, so that the node stops. Returns the error. */
+  failed(error: Error): Error;
+  /** Idempotent. */
+  release(): void;
+}
+
 /**
  * The applied state of one group, as its own ordered key space. Keys that start with 0xff are reserved for the store,
  * for example for the applied index.
@@ -98,6 +118,8 @@ export interface GroupState {
   /** Writes without moving the applied position (background removal of compacted history). */
   write(batch: StateBatch): Promise<void>;
   snapshot(): StateSnapshot;
+  /** Returns the present generation. The caller must release it. */
+  hold(): StateGeneration;
   /** Makes all earlier commits durable, so that the log may be truncated. */
   sync(): Promise<void>;
   /**
@@ -120,6 +142,8 @@ export interface GroupState {
  */
 export interface StateReplacement {
   put(pairs: readonly (readonly [Uint8Array, Uint8Array])[]): Promise<void>;
+  /** Like `BlockFiles.append`, for a file of the new generation. */
+  append(file: string, at: BlockPlace, blocks: readonly Uint8Array[]): Promise<void>;
   finish(applied: { readonly index: number; readonly term: number }): Promise<void>;
   abort(): Promise<void>;
 }

@@ -1,7 +1,13 @@
 // A group's applied state in memory, for testing the layers above storage.
 
-import type { KeyRange, StoreIterator } from '../../src/runtime/ports.js';
-import type { GroupState, StateBatch, StateReplacement, StateSnapshot } from '../../src/storage/storage-types.js';
+import type { BlockFiles, BlockPlace, BlockRun, KeyRange, StoreIterator } from '../../src/runtime/ports.js';
+import type {
+  GroupState,
+  StateBatch,
+  StateGeneration,
+  StateReplacement,
+  StateSnapshot,
+} from '../../src/storage/storage-types.js';
 
 const name = (key: Uint8Array): string => Buffer.from(key).toString('latin1');
 
@@ -38,12 +44,92 @@ function iterate(entries: ReadonlyMap<string, Uint8Array>, range: KeyRange): Sto
   };
 }
 
+export class MemoryFiles implements BlockFiles {
+  readonly blocks = new Map<string, Buffer[]>();
+  blocksRead = 0;
+
+  async append(file: string, at: BlockPlace, blocks: readonly Uint8Array[]): Promise<void> {
+    const before = at.number === 0 ? [] : (this.blocks.get(file) ?? []);
+    if (before.length !== at.number || bytesOf(before) !== at.offset) throw new Error(`${file}: not at the end`);
+    this.blocks.set(file, [...before, ...blocks.map((block) => Buffer.from(block))]);
+  }
+  readSync({ file, number, offset, lengths }: BlockRun): Buffer[] {
+    const all = this.blocks.get(file) ?? [];
+    const found = all.slice(number, number + lengths.length);
+    if (bytesOf(all.slice(0, number)) !== offset || lengths.some((length, i) => found[i]?.length !== length))
+      throw new Error(`${file}: no such blocks at ${number}`);
+    this.blocksRead += found.length;
+    return found.map((block) => Buffer.from(block));
+  }
+  async read(runs: readonly BlockRun[]): Promise<Buffer[][]> {
+    await Promise.resolve();
+    return runs.map((run) => this.readSync(run));
+  }
+  async list(): Promise<string[]> {
+    return [...this.blocks.keys()];
+  }
+  async remove(files: readonly string[]): Promise<void> {
+    for (const file of files) this.blocks.delete(file);
+  }
+  declare(): void {}
+  hasOldKey(): boolean {
+    return false;
+  }
+  get bytes(): number {
+    return bytesOf([...this.blocks.values()].flat());
+  }
+}
+
+const bytesOf = (blocks: readonly Buffer[]): number => blocks.reduce((sum, { length }) => sum + length, 0);
+
 export class MemoryState implements GroupState {
   readonly group = 1;
   generation = 0;
   appliedIndex = 0;
   appliedTerm = 0;
+  files = new MemoryFiles();
   #entries = new Map<string, Uint8Array>();
+
+  /** What a crash would leave now. */
+  copy<State extends MemoryState>(into: State): State {
+    Object.assign(into, {
+      generation: this.generation,
+      appliedIndex: this.appliedIndex,
+      appliedTerm: this.appliedTerm,
+    });
+    into.#entries = new Map(this.#entries);
+    for (const [file, blocks] of this.files.blocks) into.files.blocks.set(file, blocks);
+    return into;
+  }
+
+  /** Until the state is replaced, calls go to its own methods, which subclasses may override. */
+  hold(): StateGeneration {
+    const old = new MemoryState();
+    old.#entries = this.#entries;
+    const state = (): MemoryState => {
+      if (old.#entries === this.#entries) return this;
+      return Object.assign(old, this.#replacedAt.get(old.#entries));
+    };
+    return {
+      files: this.files,
+      getSync: (key) => state().getSync(key),
+      iterate: (range) => state().iterate(range),
+      snapshot: () => state().snapshot(),
+      batch: () => this.batch(),
+      write: (batch) => state().write(batch),
+      clear: async (gte, lt) => {
+        const batch = this.batch();
+        for (const key of old.#entries.keys())
+          if (name(gte) <= key && key < name(lt)) batch.del(Buffer.from(key, 'latin1'));
+        await state().write(batch);
+      },
+      sync: () => this.sync(),
+      failed: (error) => error,
+      release: () => {},
+    };
+  }
+
+  readonly #replacedAt = new WeakMap<object, { appliedIndex: number; appliedTerm: number }>();
 
   getSync(key: Uint8Array): Uint8Array | undefined {
     return this.#entries.get(name(key));
@@ -83,12 +169,16 @@ export class MemoryState implements GroupState {
   async sync(): Promise<void> {}
   replace(): StateReplacement {
     const staged = new Map<string, Uint8Array>();
+    const files = new MemoryFiles();
     return {
+      append: (file, at, blocks) => files.append(file, at, blocks),
       put: async (pairs) => {
         for (const [key, value] of pairs) staged.set(name(key), value);
       },
       finish: async (applied) => {
+        this.#replacedAt.set(this.#entries, { appliedIndex: this.appliedIndex, appliedTerm: this.appliedTerm });
         this.#entries = staged;
+        this.files = files;
         this.generation++;
         this.appliedIndex = applied.index;
         this.appliedTerm = applied.term;

@@ -30,7 +30,7 @@ export class Replica {
    * revisions itself.
    */
   protected static store(state: MemoryState, sequenced: boolean): Promise<MvccStore> {
-    return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced });
+    return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced, mayUseSegments: () => true });
   }
 
   async run(kind: CommandKind, payload: Uint8Array, revision = 0, fence = 0): Promise<ApplyResult> {

@@ -75,6 +75,7 @@ export class FakeStore {
   readonly #leaseState: LeaseState = {
     table: this.#leases,
     batch: () => NO_BATCH,
+    awaitSweeps: () => {},
     refuses: () => false,
     deleteKeysOf: (ids) => this.#deleteKeysOf(ids),
   };

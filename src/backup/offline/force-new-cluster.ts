@@ -9,7 +9,7 @@ import { type Identity, writeIdentity } from '../../data-directory/member-identi
 import { ConfigError, invariant } from '../../errors.js';
 import { giveUp } from '../../multiraft/replica/reconcile.js';
 import { EARLIER_RELEASE, LEGACY_DIRECTORY, versionWith } from '../../multiraft/transport/lineage.js';
-import { batches } from '../../mvcc/format/feed.js';
+import { copyState } from '../../mvcc/state-transfer.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
 import { StandbyPhase, StandbyTable, type StandbyView } from '../../mvcc/tables/standby-table.js';
 import { firstConf } from '../../raft/conf-change.js';
@@ -218,7 +218,7 @@ class Forcing {
     // The term is reset too, so that the group can be created again (M14).
     if (staged.appliedIndex === 0) return giveUp(log, state, { term: 0, vote: NO_NODE, commit: 0 });
     const replacement = state.replace();
-    for await (const records of batches(staged.iterate({}))) await replacement.put(records);
+    await copyState(staged, replacement);
     await replacement.finish({ index: staged.appliedIndex, term: staged.appliedTerm });
     await this.#restartLog(replica);
   }

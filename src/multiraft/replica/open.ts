@@ -35,6 +35,7 @@ export interface OpenGroupOptions {
   readonly requestRevisions?: RequestRevisions | undefined;
   readonly keyOwnershipOf?: KeyOwnershipOf | undefined;
   readonly mayDeferDeletions?: (() => boolean) | undefined;
+  readonly mayUseSegments?: (() => boolean) | undefined;
   readonly candidacyNumber?: number | undefined;
 }
 
@@ -47,7 +48,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   // As in etcd's --quota-backend-bytes, a negative value means no quota. The store uses 0 for that.
   const quotaBytes = config.quotaBytes === 0 ? limits.quotaBytesDefault : Math.max(0, config.quotaBytes);
   const { logger, timers } = host.runtime;
-  const { sequenced, keyOwnershipOf, mayDeferDeletions } = options;
+  const { sequenced, keyOwnershipOf, mayDeferDeletions, mayUseSegments } = options;
   const store = await openMvcc({
     self,
     state,
@@ -55,6 +56,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     sequenced,
     keyOwnershipOf,
     mayDeferDeletions,
+    mayUseSegments,
     logger,
     timers,
   });

@@ -6,8 +6,9 @@ import { limits } from '../../limits.js';
 import { WriteTxn } from '../eval/write-txn.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { NO_END } from '../format/key-range.js';
+import { unlink } from '../state/deletion-sweep.js';
 import type { Memory } from '../state/memory.js';
-import { PendingDeletions } from '../state/pending-deletions.js';
+import { PendingDeletion, PendingDeletions } from '../state/pending-deletions.js';
 import { type MayChange, type MvccEvent, type RevisionEvents, SUB_BY_KEY } from '../state-machine-types.js';
 
 export interface CommitHost {
@@ -50,7 +51,10 @@ export class Commits {
     const { counters, versions, batch, leases } = memory;
     counters.revision = revision;
     const events: MvccEvent[] = [];
+    if (!memory.deletions.isEmpty) this.#unlinkHidden(changes);
+    let reserved = 0;
     for (const change of changes) {
+      for (; isPart && (deferred[reserved]?.sub ?? change.sub) < change.sub; reserved++) memory.history.reserve();
       versions.record(change, batch, counters, leases);
       if (change.moved !== true) events.push({ type: change.type, sub: change.sub, kv: change.kv, prev: change.prev });
     }
@@ -64,15 +68,34 @@ export class Commits {
     for (const listener of listeners) listener(changed);
   }
 
+  /** A key that is created again may still be stored in the version that a mass deletion has deleted. */
+  #unlinkHidden(changes: Changes['changes']): void {
+    const { memory, listeners } = this.#host;
+    for (const { name, old } of changes) {
+      const stored = old === null && memory.deletions.covers(name) ? memory.versions.stored(name) : null;
+      const deletion = stored && memory.deletions.of(name, stored);
+      if (stored === null || !deletion) continue;
+      const part = {
+        revision: deletion.record.revision,
+        events: [unlink(memory, deletion, name, stored)],
+        isPart: true,
+      };
+      for (const listener of listeners) listener(part);
+    }
+  }
+
   #defer(deletions: readonly DeferredDeletion[], changes: Changes['changes']): void {
     const { memory, massDeletionListeners } = this.#host;
-    memory.deletions ??= new PendingDeletions();
-    const pending = memory.deletions;
-    for (const deletion of deletions) pending.add(deletion, (id) => memory.leases.takeKeys(id));
+    const pending = new PendingDeletions(
+      deletions.map((one) => new PendingDeletion(one, (id) => memory.leases.takeKeys(id))),
+    );
+    for (const deletion of pending.all) memory.versions.defer(deletion);
+    memory.history.reserve();
+    memory.deletionsChanged();
     const mayChange: MayChange = ({ start, end }) =>
       changes.length > SEARCHED_CHANGES_MAX ||
       changes.some(({ name }) => start <= name && name < end) ||
-      pending.overlaps(start, end);
+      pending.overlaps({ start, end });
     for (const listener of massDeletionListeners) listener(mayChange);
   }
 
@@ -87,15 +110,14 @@ export class Commits {
     if (leases.length === 0) return;
     if (this.#leaseKeys.index !== index) this.#leaseKeys = { index, count: 0 };
     for (const id of leases) this.#leaseKeys.count += memory.leases.keyCount(id);
-    // After one deferred deletion the rest of the command is deferred too, so that revisions are stored in order.
-    if (memory.deletions === undefined && !this.shouldDefer(this.#leaseKeys.count)) {
+    if (!this.shouldDefer(this.#leaseKeys.count)) {
       for (const name of leases.flatMap((id) => memory.leases.keys(id).map(toName)).sort()) txn.deleteKey(name);
       return this.commit(txn);
     }
     // Earlier releases left attachments of missing keys. A lease that has only those takes no revision.
-    const exists = (name: string): boolean => memory.current(name) !== null && memory.deletions?.deletes(name) !== true;
+    const exists = (name: string): boolean => memory.current(name) !== null;
     if (!leases.some((id) => memory.leases.someKey(id, exists))) return;
-    const deletion = { revision: txn.revision, sub: SUB_BY_KEY, start: '', end: NO_END, leases };
+    const deletion = { revision: txn.revision, id: SUB_BY_KEY, sub: SUB_BY_KEY, start: '', end: NO_END, leases };
     this.commit({ revision: txn.revision, changes: [], deferred: [deletion] });
   }
 }

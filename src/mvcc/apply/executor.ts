@@ -31,7 +31,7 @@ import { type ApplyResult, type Command, CommandKind, nextVersion, type Outcome 
 import { once } from '../tables/idempotent-write.js';
 import { checkStamp } from '../tables/routing-stamp.js';
 import { nameIn } from '../tables/txn-table.js';
-import { type Changes, type CommitHost, Commits } from './commits.js';
+import { type CommitHost, Commits } from './commits.js';
 import { corruptionStopsWrites, raisesFence } from './corrupt-alarm.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
 import { isRefusedByStandby, runStandbyCommand } from './standby-commands.js';
@@ -72,8 +72,6 @@ export interface ExecutorHost extends CommitHost {
   readonly logger: Logger | undefined;
   /** Reads a range from disk, including all changes that are visible but not yet flushed. */
   read(scan: Scan): Promise<void>;
-  /** Resolves when everything visible is on disk. */
-  flush(): Promise<void>;
   /** Reports a compaction. Resolves when the compacted history has been removed from disk. */
   compacted(revision: number): Promise<void>;
 }
@@ -103,6 +101,7 @@ export class Executor {
       table: memory.leases,
       refuses: (id) => memory.registry.routing.refusesLease(id),
       batch: () => memory.batch,
+      awaitSweeps: (id) => this.#awaitSweeps(id),
       deleteKeysOf: (ids, revision) => this.#commits.deleteKeysOf(ids, revision, this.#index),
     };
   }
@@ -252,14 +251,14 @@ export class Executor {
     if (request.lease !== 0n || request.ignoreValue || request.ignoreLease) {
       const txn = new WriteTxn(memory, stamped);
       const put = txn.put(request);
-      this.#commit(txn);
+      this.#commits.commit(txn);
       return { kind: 'put', put };
     }
     const revision = stamped > 0 ? stamped : memory.revision + 1;
     const old = memory.current(name, true);
     const prev = old?.kv;
     const change = { type: 'put' as const, name, sub: 0, kv: nextVersion(prev, revision, request), old, prev };
-    this.#commit({ revision, changes: [change] });
+    this.#commits.commit({ revision, changes: [change] });
     return { kind: 'put', put: { header: undefined, prevKv: request.prevKv ? prev : undefined } };
   }
 
@@ -338,7 +337,7 @@ export class Executor {
       }
       step = evaluation.next();
     }
-    this.#commit(txn);
+    this.#commits.commit(txn);
     return step.value;
   }
 
@@ -350,10 +349,8 @@ export class Executor {
   ): Promise<void> {
     try {
       const response = await finish(evaluation, step, this.#host.read);
-      // Otherwise the commit would wait for this flush, and the command would be evaluated again.
-      if (this.#needsFlush(txn)) await this.#host.flush();
       this.#evaluated = () => {
-        this.#commit(txn);
+        this.#commits.commit(txn);
         return response;
       };
     } catch (error) {
@@ -364,16 +361,15 @@ export class Executor {
   }
 
   /**
-   * A compaction removes all revisions of a flush with overwritten versions in one step, so a mass deletion must not be
-   * among them.
+   * Makes the command wait for the sweeps of mass deletions that still have to detach keys from the lease. Its outcome
+   * must not depend on their progress, which differs between replicas.
    */
-  #needsFlush({ deferred, changes }: Changes): boolean {
-    return (deferred?.length ?? 0) > 0 && changes.length > 0 && this.#memory.versions.unwrittenRecords > 0;
-  }
-
-  #commit(txn: Changes): void {
-    if (this.#needsFlush(txn)) throw new DiskReadNeeded(this.#host.flush);
-    this.#commits.commit(txn);
+  #awaitSweeps(id: bigint): void {
+    const { deletions, leases } = this.#memory;
+    const last = deletions.all.findLast(({ isRange, leaseKeys, record }) =>
+      isRange ? leases.hasKeyIn(id, record) : leaseKeys.has(id),
+    );
+    if (last !== undefined) throw new DiskReadNeeded(() => last.swept);
   }
 
   /**
@@ -440,12 +436,12 @@ export class Executor {
     for (const change of changes) {
       const revision = last - change.earlier;
       if (txn?.revision !== revision) {
-        if (txn !== undefined) this.#commit(txn);
+        if (txn !== undefined) this.#commits.commit(txn);
         txn = new WriteTxn(this.#memory, revision);
       }
       txn.apply(change);
     }
-    if (txn !== undefined) this.#commit(txn);
+    if (txn !== undefined) this.#commits.commit(txn);
   }
 
   // ---- commands other than key changes ----
@@ -463,7 +459,7 @@ export class Executor {
     if (command.kind === CommandKind.standbyBegin && sequenced && !memory.registry.routing.numbersItself)
       throw errors.standbyRejected('its keys must be in one partition; start it with --partitions auto or 1');
     runStandbyCommand(
-      { memory, sequenced, commit: (txn) => this.#commit(txn), compact: (at) => this.#compact(at) },
+      { memory, sequenced, commit: (txn) => this.#commits.commit(txn), compact: (at) => this.#compact(at) },
       command,
     );
     return NONE;
@@ -475,6 +471,7 @@ export class Executor {
     if (leases.get(ID) !== undefined) throw errors.leaseExists();
     if (this.#leaseState.refuses(ID)) throw errors.misrouted();
     if (leases.size >= limits.leasesMax) throw errors.tooManyRequests();
+    this.#awaitSweeps(ID);
     // F6: the grant's log index is the lease incarnation, which distinguishes it from other grants of the same ID.
     leases.grant(batch, ID, TTL, this.#index, owner);
     return { kind: 'leaseGrant', id: ID, ttlSeconds: TTL };

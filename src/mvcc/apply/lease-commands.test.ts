@@ -16,6 +16,7 @@ function stateWith(partitions: readonly number[]): { state: LeaseState; table: L
   for (const partition of partitions) table.register(batch, partition, { id: ID, incarnation: PRESENT });
   const state = {
     table,
+    awaitSweeps: () => {},
     refuses: () => false,
     batch: () => batch,
     deleteKeysOf: (ids: readonly bigint[]) => void deleted.push(...ids),

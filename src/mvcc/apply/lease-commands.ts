@@ -21,6 +21,8 @@ export interface LeaseState {
   batch(): StateBatch;
   /** Whether the ID belongs to another partition, or is reserved for one (F10). */
   refuses(id: bigint): boolean;
+  /** Must be called, before anything is changed, by a command that examines the lease's keys or reuses its ID. */
+  awaitSweeps(id: bigint): void;
   /** Deletes all keys of this group that are attached to these leases, in one revision (0: the next one). */
   deleteKeysOf(ids: readonly bigint[], revision: number): void;
 }
@@ -77,14 +79,14 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       state.deleteKeysOf(endingIn(state, payload), revision);
       return NONE;
     case CommandKind.leaseDrop:
-      for (const life of decodeLeaseIncarnations(payload)) {
+      for (const life of sweptIn(state, payload)) {
         if (state.table.isEnding(life) && state.table.keyCount(life.id) === 0) {
           state.table.revoke(state.batch(), life.id);
         }
       }
       return NONE;
     case CommandKind.leaseStub:
-      for (const life of decodeLeaseIncarnations(payload)) state.table.addStub(state.batch(), life);
+      for (const life of sweptIn(state, payload)) state.table.addStub(state.batch(), life);
       return NONE;
     default:
       // leaseCut deletes the stubs of leases that are stored in another partition, and their keys here. There may be no
@@ -95,6 +97,12 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
 }
 
 const idsOf = (lives: readonly LeaseLife[]): bigint[] => lives.map(({ id }) => id);
+
+function sweptIn(state: LeaseState, payload: Uint8Array): LeaseLife[] {
+  const lives = decodeLeaseIncarnations(payload);
+  for (const { id } of lives) state.awaitSweeps(id);
+  return lives;
+}
 
 const endingIn = ({ table }: LeaseState, payload: Uint8Array): bigint[] =>
   idsOf(decodeLeaseIncarnations(payload).filter((life) => table.isEnding(life)));
@@ -113,8 +121,10 @@ function revoke(state: LeaseState, id: bigint, revision: number): Response {
   return { kind: 'leaseRevoke', revoking: lease };
 }
 
-function checkKeys({ table }: LeaseState, { id, permitted }: Check): void {
-  if (table.keyOutside(id, permitted) !== undefined) throw errors.permissionDenied();
+function checkKeys({ table, awaitSweeps }: LeaseState, { id, permitted }: Check): void {
+  if (table.keyOutside(id, permitted) === undefined) return;
+  awaitSweeps(id);
+  throw errors.permissionDenied();
 }
 
 /**

@@ -22,6 +22,10 @@ const fetchMax = (r: RangeRequest): number => (fetchesAll(r) ? Number.POSITIVE_I
 /** How many versions must be read in full. The rest of the range is only counted. */
 export const versionsRead = (r: RangeRequest): number => (r.countOnly ? 0 : fetchMax(r));
 
+/** How many values must be read. */
+export const valuesRead = (r: RangeRequest): number =>
+  r.keysOnly && r.sortTarget !== SortTarget.VALUE ? 0 : versionsRead(r);
+
 /**
  * `kvs` holds at least the first `fetchMax` versions of the range, in key order. `count` is the number of keys in the
  * whole range.

@@ -233,7 +233,13 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   }
 
   #defer({ key, rangeEnd }: Bounds, count: number): void {
-    const deletion = { revision: this.revision, sub: this.#nextSub, ...boundsOf(key, rangeEnd), leases: [] };
+    const deletion = {
+      revision: this.revision,
+      id: this.#nextSub,
+      sub: this.#nextSub,
+      ...boundsOf(key, rangeEnd),
+      leases: [],
+    };
     this.deferred = [...this.deferred, deletion];
     this.#nextSub += count;
   }

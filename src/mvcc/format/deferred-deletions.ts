@@ -1,5 +1,5 @@
 // The record of mass deletions that have taken effect, but whose keys are not all removed from disk yet. It exists only
-// while such a command is being applied, or after a crash at that time (state/deletion-sweep.ts).
+// until their sweep ends (state/deletion-sweep.ts).
 
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { metaKey } from './state-records.js';
@@ -7,6 +7,8 @@ import { metaKey } from './state-records.js';
 /** Deletes keys in byte order, with consecutive sub-revisions. Keys are in the string form of `toName`. */
 export interface DeferredDeletion {
   readonly revision: number;
+  /** Distinguishes the deletions of one revision: the sub-revision of its first key. Release 0.1.0 stored none. */
+  readonly id: number;
   /** The sub-revision of the next key. */
   readonly sub: number;
   /** The keys in [start, end) remain to be deleted. `end` may be NO_END. */
@@ -27,5 +29,5 @@ export function getDeferredDeletions(state: Pick<GroupState, 'getSync'>): Deferr
   const record = state.getSync(DELETIONS);
   if (record === undefined) return [];
   const all = JSON.parse(Buffer.from(record).toString()) as (Omit<DeferredDeletion, 'leases'> & { leases: string[] })[];
-  return all.map((one) => ({ ...one, leases: one.leases.map(BigInt) }));
+  return all.map((one) => ({ ...one, id: one.id ?? one.sub, leases: one.leases.map(BigInt) }));
 }

@@ -1,8 +1,12 @@
-// The state machine's records within its group's key space.
+// The state machine's records within its group's key space. The versions of keys are in one of two layouts (../history):
+//    C key                       the current version of a key, without its value if that is large
+//    V key', revision            an anchor; key' is escaped; see segments/anchors.ts
+//    S, G id, I id, D id         the list of segments; see segments/segment.ts
+// or
 //    k key                       the current version of a key
-//    r revision u64, sub u32     one change: the watch event, and the value of that version
-//    b revision u64, sub u32     changes that were overwritten before a flush; see version-blocks.ts
-//    h key', revision, sub       an old version or a tombstone; key' is escaped; see key-history.ts
+//    r, b revision, sub          changes; see records/version-blocks.ts
+//    h key', revision, sub       an old version or a tombstone; see records/history-records.ts
+// The other records are the same in both:
 //    l lease u64                 a lease and its TTL
 //    s lease u64                 a lease stub and its incarnation
 //    a lease u64, key            a key attached to a lease
@@ -20,10 +24,26 @@ import type { Scratch } from '../../storage/scratch.js';
 import type { GroupState, StateBatch, StateSnapshot } from '../../storage/storage-types.js';
 import { type LeaseRecord, ownerOf } from '../state-machine-types.js';
 
-const K = 0x6b;
-const R = 0x72;
-const B = 0x62;
-const H = 0x68;
+const tagOf = (letter: string): number => letter.charCodeAt(0);
+
+/** The first byte of each record of the two layouts. */
+export const Tag = {
+  current: tagOf('C'),
+  removed: tagOf('D'),
+  segment: tagOf('G'),
+  blockIndex: tagOf('I'),
+  segmentList: tagOf('S'),
+  anchor: tagOf('V'),
+  versionBlock: tagOf('b'),
+  history: tagOf('h'),
+  wholeCurrent: tagOf('k'),
+  change: tagOf('r'),
+  /** Only in a snapshot for a follower: blocks of a segment. */
+  blocks: 0xfe,
+} as const;
+export const SEGMENT_LAYOUT_TAGS = [Tag.current, Tag.removed, Tag.segment, Tag.blockIndex, Tag.anchor];
+export const RECORD_LAYOUT_TAGS = [Tag.versionBlock, Tag.history, Tag.wholeCurrent, Tag.change];
+
 const L = 0x6c;
 const S = 0x73;
 const A = 0x61;
@@ -39,32 +59,51 @@ export interface Current {
    * For a version that moved in from another partition: the revision of the move. `sub` then refers to that revision.
    */
   readonly came?: number | undefined;
+  /** Defined if the value is only in a segment and has not been read: its length. `kv.value` is then empty. */
+  readonly separateBytes?: number | undefined;
 }
+
+export const valueBytesOf = ({ kv, separateBytes }: Current): number => separateBytes ?? kv.value.length;
+
+/** The position and the `changeBytes` of the change that created a version. */
+export const refOfCurrent = (current: Current): { revision: number; sub: number; bytes: number } => ({
+  revision: sinceOf(current),
+  sub: current.sub,
+  bytes:
+    CHANGE_HEAD_BYTES +
+    current.kv.key.length +
+    valueBytesOf(current) +
+    (current.came === undefined ? 0 : MOVED_IN_HEAD_BYTES),
+});
 
 /** The revision since which a version has been in this partition. */
 export const sinceOf = ({ kv, came }: Pick<Current, 'kv' | 'came'>): number => came ?? kv.modRevision;
 
-function tagged(tag: number, key: Uint8Array): Buffer {
+export function currentKey(tag: number, key: Uint8Array): Buffer {
   const out = Buffer.allocUnsafe(1 + key.length);
   out[0] = tag;
   out.set(key, 1);
   return out;
 }
 
-export const currentKey = (key: Uint8Array): Buffer => tagged(K, key);
 /** Like `currentKey`, from the key's name and in reused memory. */
-export function currentKeyIn(scratch: Scratch, name: string): Buffer {
+export function currentKeyIn(scratch: Scratch, tag: number, name: string): Buffer {
   const out = scratch.take(1 + name.length);
-  out[0] = K;
+  out[0] = tag;
   for (let at = 0; at < name.length; at++) out[1 + at] = name.charCodeAt(at);
   return out;
 }
 export const keyOfCurrent = (record: Uint8Array): Buffer => asBuffer(record).subarray(1);
 /** Record bounds for the current versions in [key, end). An undefined `end` means unbounded. */
-export const currentRange = (key: Uint8Array, end: Uint8Array | undefined): { gte: Buffer; lt: Buffer } => ({
-  gte: tagged(K, key),
-  lt: end === undefined ? Buffer.from([K + 1]) : tagged(K, end),
+export const currentRange = (tag: number, key: Uint8Array, end: Uint8Array | undefined): RecordRange => ({
+  gte: currentKey(tag, key),
+  lt: end === undefined ? Buffer.of(tag + 1) : currentKey(tag, end),
 });
+
+export interface RecordRange {
+  readonly gte: Buffer;
+  readonly lt: Buffer;
+}
 
 export function writeRevision(out: Buffer, at: number, revision: number, sub: number): void {
   out.writeUInt32BE(Math.floor(revision / 2 ** 32), at);
@@ -76,29 +115,6 @@ export const readRevision = (bytes: Buffer, at: number): number =>
   bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
 
 export const POSITION_BYTES = 12;
-export const CHANGE_KEY_BYTES = 1 + POSITION_BYTES;
-
-/** Writes the same bytes as `changeKey` into `out` at offset `at`. */
-export function writeChangeKey(out: Buffer, at: number, revision: number, sub: number): void {
-  out[at] = R;
-  writeRevision(out, at + 1, revision, sub);
-}
-
-export function changeKey(revision: number, sub: number): Buffer {
-  const out = Buffer.allocUnsafe(CHANGE_KEY_BYTES);
-  writeChangeKey(out, 0, revision, sub);
-  return out;
-}
-
-/** The record key of the block that starts with the change at (revision, sub). */
-export function blockKey(revision: number, sub: number): Buffer {
-  const out = changeKey(revision, sub);
-  out[0] = B;
-  return out;
-}
-
-export const revisionOfChange = (key: Uint8Array): number => readRevision(asBuffer(key), 1);
-export const subOfChange = (key: Uint8Array): number => asBuffer(key).readUInt32BE(9);
 
 /**
  * Escapes 0x00 as 0x00 0xff, so that 0x00 0x01 can terminate the key and byte order is preserved. Reserves `tail` more
@@ -117,8 +133,8 @@ function escaped(tag: number, key: Uint8Array, tail: number, scratch?: Scratch):
   return out;
 }
 
-export function historyKey(key: Uint8Array, revision: number, sub: number, scratch?: Scratch): Buffer {
-  const out = escaped(H, key, 14, scratch);
+export function historyKey(tag: number, key: Uint8Array, revision: number, sub: number, scratch?: Scratch): Buffer {
+  const out = escaped(tag, key, 14, scratch);
   const at = out.length - 14;
   out[at] = 0;
   out[at + 1] = 1;
@@ -126,10 +142,22 @@ export function historyKey(key: Uint8Array, revision: number, sub: number, scrat
   return out;
 }
 
+export function parseHistoryKey(record: Uint8Array): { key: Buffer; revision: number; sub: number } {
+  const bytes = asBuffer(record);
+  const end = bytes.length - 14;
+  const key = Buffer.allocUnsafe(end - 1);
+  let size = 0;
+  for (let at = 1; at < end; at++) {
+    key[size++] = bytes[at] as number;
+    if (bytes[at] === 0) at++;
+  }
+  return { key: key.subarray(0, size), revision: readRevision(bytes, end + 2), sub: bytes.readUInt32BE(end + 10) };
+}
+
 /** Bounds of the history of all keys in [key, end). */
-export const historyRange = (key: Uint8Array, end: Uint8Array | undefined): { gte: Buffer; lt: Buffer } => ({
-  gte: escaped(H, key, 0),
-  lt: end === undefined ? Buffer.from([H + 1]) : escaped(H, end, 0),
+export const historyRange = (tag: number, key: Uint8Array, end: Uint8Array | undefined): RecordRange => ({
+  gte: escaped(tag, key, 0),
+  lt: end === undefined ? Buffer.of(tag + 1) : escaped(tag, end, 0),
 });
 
 function ofLease(tag: number, id: bigint): Buffer {
@@ -153,7 +181,7 @@ export function attachmentKey(id: bigint, key: Uint8Array): Buffer {
 export const leaseOfKey = (record: Uint8Array): bigint => asBuffer(record).readBigInt64BE(1);
 export const keyOfAttachment = (record: Uint8Array): Buffer => asBuffer(record).subarray(9);
 export const metaKey = (name: string): Buffer => Buffer.from(`${String.fromCharCode(M)}${name}`);
-const only = (tag: number): { gte: Buffer; lt: Buffer } => ({ gte: Buffer.from([tag]), lt: Buffer.from([tag + 1]) });
+export const only = (tag: number): RecordRange => ({ gte: Buffer.from([tag]), lt: Buffer.from([tag + 1]) });
 export const txnKey = (name: string): Buffer => Buffer.from(`${String.fromCharCode(T)}${name}`);
 export const nameOfTxnKey = (record: Uint8Array): string => asBuffer(record).toString('latin1', 1);
 export const idempotencyRecordKey = (name: string): Buffer => Buffer.from(`${String.fromCharCode(W)}${name}`, 'latin1');
@@ -163,22 +191,12 @@ export const leaseRange = only(L);
 export const stubRange = only(S);
 export const attachmentRange = only(A);
 export const txnRange = only(T);
-/**
- * Ranges that cover all records except blocks, history and changes, in order. Those three fill the gaps between the
- * ranges.
- */
-export const plainRanges = [
-  { lt: Buffer.from([B]) },
-  { gte: Buffer.from([B + 1]), lt: Buffer.from([H]) },
-  { gte: Buffer.from([H + 1]), lt: Buffer.from([R]) },
-  { gte: Buffer.from([R + 1]), lt: Buffer.from([0xff]) },
-] as const;
-export const ALL_HISTORY = only(H);
-export const ALL_BLOCKS = only(B);
-export const changeRange = (from: number, to: number): { gte: Buffer; lt: Buffer } => ({
-  gte: changeKey(from, 0),
-  lt: changeKey(to + 1, 0),
-});
+
+/** Ranges that cover all records, except those with these tags. */
+export function rangesWithout(tags: readonly number[]): RecordRange[] {
+  const gaps = [-1, ...tags.toSorted((a, b) => a - b), Tag.blocks];
+  return gaps.slice(1).map((tag, i) => ({ gte: Buffer.of((gaps[i] as number) + 1), lt: Buffer.of(tag) }));
+}
 
 /** Most keys have no lease, and converting a bigint allocates several others. */
 function writeLease(out: Buffer, at: number, lease: bigint): void {
@@ -193,8 +211,10 @@ const CURRENT_HEAD_BYTES = 36;
 const MOVE_REVISION_BYTES = 8;
 
 /** Encoded size of a current version. */
-export const currentBytes = ({ kv, came }: Current): number =>
-  CURRENT_HEAD_BYTES + kv.value.length + (came === undefined ? 0 : MOVE_REVISION_BYTES);
+export const currentBytes = ({ kv, came, separateBytes }: Current): number =>
+  CURRENT_HEAD_BYTES +
+  (separateBytes === undefined ? kv.value.length : 4) +
+  (came === undefined ? 0 : MOVE_REVISION_BYTES);
 
 export function encodeCurrent(current: Current): Buffer {
   const out = Buffer.allocUnsafe(currentBytes(current));
@@ -204,16 +224,18 @@ export function encodeCurrent(current: Current): Buffer {
 
 /**
  * A version that moved in from another partition is marked by a negated create revision, and the revision of the move
- * follows its value.
+ * follows its value. A separate value is marked by a negated modification revision, and its length stands in for it.
  */
-export function writeCurrent(out: Buffer, at: number, { kv, sub, came }: Current): void {
-  if (came !== undefined) out.writeDoubleLE(came, at + CURRENT_HEAD_BYTES + kv.value.length);
+export function writeCurrent(out: Buffer, at: number, current: Current): void {
+  const { kv, sub, came, separateBytes } = current;
+  if (came !== undefined) out.writeDoubleLE(came, at + currentBytes(current) - MOVE_REVISION_BYTES);
   out.writeDoubleLE(came === undefined ? kv.createRevision : -kv.createRevision, at);
-  out.writeDoubleLE(kv.modRevision, at + 8);
+  out.writeDoubleLE(separateBytes === undefined ? kv.modRevision : -kv.modRevision, at + 8);
   out.writeUInt32LE(sub, at + 16);
   out.writeDoubleLE(kv.version, at + 20);
   writeLease(out, at + 28, kv.lease);
-  out.set(kv.value, at + CURRENT_HEAD_BYTES);
+  if (separateBytes === undefined) out.set(kv.value, at + CURRENT_HEAD_BYTES);
+  else out.writeUInt32LE(separateBytes, at + CURRENT_HEAD_BYTES);
 }
 
 /** Decodes bytes [at, end) of `record`. `key` is the key without its tag. The value shares memory with `record`. */
@@ -222,16 +244,19 @@ export function decodeCurrent(key: Uint8Array, record: Uint8Array, at = 0, end =
   const created = bytes.readDoubleLE(at);
   const isMovedIn = created < 0;
   const valueEnd = isMovedIn ? end - MOVE_REVISION_BYTES : end;
+  const modified = bytes.readDoubleLE(at + 8);
+  const separateBytes = modified < 0 ? bytes.readUInt32LE(at + CURRENT_HEAD_BYTES) : undefined;
+  const hasValue = separateBytes === undefined && valueEnd > at + CURRENT_HEAD_BYTES;
   const kv: KeyValue = {
     key,
     createRevision: isMovedIn ? -created : created,
-    modRevision: bytes.readDoubleLE(at + 8),
+    modRevision: Math.abs(modified),
     version: bytes.readDoubleLE(at + 20),
-    value: valueEnd > at + CURRENT_HEAD_BYTES ? bytes.subarray(at + CURRENT_HEAD_BYTES, valueEnd) : EMPTY,
+    value: hasValue ? bytes.subarray(at + CURRENT_HEAD_BYTES, valueEnd) : EMPTY,
     lease: readLease(bytes, at + 28),
   };
-  const sub = bytes.readUInt32LE(at + 16);
-  return isMovedIn ? { kv, sub, came: bytes.readDoubleLE(valueEnd) } : { kv, sub };
+  const came = isMovedIn ? bytes.readDoubleLE(valueEnd) : undefined;
+  return { kv, sub: bytes.readUInt32LE(at + 16), came, separateBytes };
 }
 
 export interface Change {
@@ -278,23 +303,23 @@ export function writeChange(out: Buffer, start: number, { type, kv, moved = fals
 /**
  * `revision` comes from the record's key. A version that moved in from another partition keeps its original revision.
  */
-export function decodeChange(revision: number, record: Uint8Array): Change {
+export function decodeChange(revision: number, record: Uint8Array, at = 0, end = record.length): Change {
   const bytes = asBuffer(record);
-  if (bytes[0] === MOVED_IN) {
-    const { kv } = decodeChange(bytes.readDoubleLE(1), bytes.subarray(MOVED_IN_HEAD_BYTES));
+  if (bytes[at] === MOVED_IN) {
+    const { kv } = decodeChange(bytes.readDoubleLE(at + 1), bytes, at + MOVED_IN_HEAD_BYTES, end);
     return { type: 'put', kv, moved: true };
   }
-  const keyEnd = CHANGE_HEAD_BYTES + bytes.readUInt32LE(25);
+  const keyEnd = at + CHANGE_HEAD_BYTES + bytes.readUInt32LE(at + 25);
   const kv: KeyValue = {
-    key: bytes.subarray(CHANGE_HEAD_BYTES, keyEnd),
-    createRevision: bytes.readDoubleLE(1),
+    key: bytes.subarray(at + CHANGE_HEAD_BYTES, keyEnd),
+    createRevision: bytes.readDoubleLE(at + 1),
     modRevision: revision,
-    version: bytes.readDoubleLE(9),
-    value: bytes.length > keyEnd ? bytes.subarray(keyEnd) : EMPTY,
-    lease: readLease(bytes, 17),
+    version: bytes.readDoubleLE(at + 9),
+    value: end > keyEnd ? bytes.subarray(keyEnd, end) : EMPTY,
+    lease: readLease(bytes, at + 17),
   };
-  if (bytes[0] === MOVED_OUT) return { type: 'delete', kv, moved: true };
-  return { type: bytes[0] === PUT ? 'put' : 'delete', kv };
+  if (bytes[at] === MOVED_OUT) return { type: 'delete', kv, moved: true };
+  return { type: bytes[at] === PUT ? 'put' : 'delete', kv };
 }
 
 // ---- leases ----

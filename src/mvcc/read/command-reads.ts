@@ -3,13 +3,12 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
-import type { StateSnapshot } from '../../storage/storage-types.js';
 import type { Scan, Visit } from '../eval/scan.js';
 import { isSingle } from '../format/key-range.js';
-import { scanAt } from '../format/scan.js';
 import type { Current } from '../format/state-records.js';
+import type { StateView } from '../state/state-view.js';
 import type { Versions } from '../state/versions.js';
-import { scanPast } from './past-range.js';
+import { scanAt, scanPast } from './scan.js';
 
 /** Serves a scan synchronously from the key index, if it can. Otherwise returns false without any effect. */
 export function readKnown(versions: Versions, scan: Scan): boolean {
@@ -32,12 +31,18 @@ export async function readNewest(versions: Versions, scan: Scan): Promise<void> 
   if (readKnown(versions, scan)) return;
   const { key, end } = scan;
   if (scan.kind === 'count') scan.counted(await versions.counted(key, end));
-  else if (scan.kind === 'delete') await versions.each(key, end, scan.consume);
-  else await visitAll(versions.scan(key, end, undefined, scan.wanted), scan.visit);
+  else if (scan.kind === 'visit')
+    await visitAll(keyValuesOf(versions.scan(key, end, { wanted: scan.wanted })), scan.visit);
+  else
+    for await (const batch of versions.scan(key, end)) for (const one of batch) scan.consume(toName(one.kv.key), one);
+}
+
+export async function* keyValuesOf(scan: AsyncIterable<readonly Current[]>): AsyncGenerator<KeyValue[]> {
+  for await (const batch of scan) yield batch.map(({ kv }) => kv);
 }
 
 /** `view` must contain the changes of all earlier commands. */
-export async function readPast(versions: Versions, view: StateSnapshot, scan: Scan): Promise<void> {
+export async function readPast(versions: Versions, view: StateView, scan: Scan): Promise<void> {
   const { key, end, revision } = scan;
   const count = isSingle(end) ? undefined : versions.countAt(revision, key, end);
   if (scan.kind === 'count') {

@@ -8,9 +8,9 @@ import { RandomCommands } from '../../../test/fakes/random-commands.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, takesRevision } from '../format/command.js';
-import { scanAt } from '../format/scan.js';
 import { keyLogLimits } from '../state/key-log.js';
 import { CommandKind } from '../state-machine-types.js';
+import { scanAt } from './scan.js';
 
 async function rangeAt(...range: Parameters<typeof scanAt>): Promise<KeyValue[]> {
   const kvs: KeyValue[] = [];
@@ -145,7 +145,7 @@ it.each([false, true])('agrees with a full scan after random commands (several p
       const revision = Math.max(1, store.compactRevision, store.revision - random.below(30));
       if (revision >= store.revision) continue;
       const limit = random.below(6);
-      const expected = await rangeAt(replica.state.snapshot(), ALL.key, ALL.rangeEnd, revision);
+      const expected = await rangeAt(await store.frozen(), ALL.key, ALL.rangeEnd, revision);
       const { kvs, count } = await store.range({ ...ALL, revision, limit });
       expect([kvs, count], `seed ${seed}`).toEqual([expected.slice(0, limit || undefined), expected.length]);
     }

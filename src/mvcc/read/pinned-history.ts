@@ -1,22 +1,21 @@
 // Reads ranges at old revisions from a frozen view.
 
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
-import type { StateSnapshot } from '../../storage/storage-types.js';
 import { versionsRead } from '../eval/range-response.js';
 import { isSingle } from '../format/key-range.js';
-import { scanAt } from '../format/scan.js';
 import type { Memory } from '../state/memory.js';
+import type { StateView } from '../state/state-view.js';
 import type { WriteBehind } from '../state/write-behind.js';
 import type { TakeKeys } from '../state-machine-types.js';
 import { PageCounts } from './page-counts.js';
-import { scanPast } from './past-range.js';
 import type { RangeSource } from './range-streams.js';
+import { scanAt, scanPast } from './scan.js';
 
 export interface PastState {
   readonly memory: Memory;
   /** The counters that `memory` had before `view` was requested. They are replaced together with the state. */
   readonly counters: object;
-  readonly view: StateSnapshot;
+  readonly view: StateView;
   readonly pages: PageCounts;
 }
 
@@ -63,8 +62,7 @@ export class HistoryPin {
 
   /**
    * Runs `read` on the history that is applied now, and releases the pin. Resolves to false, without running it, if the
-   * state has been replaced. This does not wait for the sweep of a mass deletion, so `read` must not ask for keys at a
-   * revision at which one has deleted them.
+   * state has been replaced.
    */
   async read(read: (history: RangeSource) => Promise<void>): Promise<boolean> {
     if (!this.isValid) return false;

@@ -9,13 +9,13 @@ import { errors } from '../../errors.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { Logger, Timers } from '../../runtime/ports.js';
 import type { GroupState } from '../../storage/storage-types.js';
-import { hasFilters, shapeRange, shapeScan, versionsRead, withRevision } from '../eval/range-response.js';
+import { hasFilters, shapeRange, valuesRead, versionsRead, withRevision } from '../eval/range-response.js';
 import type { Scan } from '../eval/scan.js';
 import type { Interval } from '../format/key-range.js';
-import { isEmptyRange, isSingle, isToLast, NO_END } from '../format/key-range.js';
+import { isEmptyRange, isSingle, mergeIntervals, rangeOf } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
+import type { HistoryReader } from '../history/history-types.js';
 import { Memory } from '../state/memory.js';
-import type { PendingDeletions } from '../state/pending-deletions.js';
 import { type Frozen, WriteBehind } from '../state/write-behind.js';
 import type {
   HashResult,
@@ -35,7 +35,7 @@ import type { KeyOwnershipOf, RoutingRecordView } from '../tables/routing-record
 import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
-import { readNewest, readPast } from './command-reads.js';
+import { keyValuesOf, readNewest, readPast } from './command-reads.js';
 import { hashState, readHistory } from './history.js';
 import { PageCounts } from './page-counts.js';
 import { HistoryPin, rangeIn } from './pinned-history.js';
@@ -59,10 +59,9 @@ export interface MvccOptions {
    * they can open the state without a conversion. Default true.
    */
   readonly mayDeferDeletions?: (() => boolean) | undefined;
+  /** Whether an empty state may start to use segments, which earlier releases cannot read. Default false. */
+  readonly mayUseSegments?: (() => boolean) | undefined;
 }
-
-/** How long changes are collected before a flush. The fixed cost of a flush exceeds that of most of its records. */
-const WRITE_AFTER_MS = 10;
 
 export class MvccReads {
   protected readonly state: GroupState;
@@ -79,7 +78,7 @@ export class MvccReads {
     this.sequenced = sequenced;
     this.quotaBytes = quotaBytes;
     this.memory = new Memory(state, keyOwnershipOf);
-    this.writes = new WriteBehind(this.memory, state, timers, WRITE_AFTER_MS);
+    this.writes = new WriteBehind(this.memory, timers);
   }
 
   get appliedIndex(): number {
@@ -200,10 +199,9 @@ export class MvccReads {
 
   /** This group's keys that are attached to the lease. */
   leaseKeys(id: bigint): Uint8Array[] {
-    const { leases, deletions } = this.memory;
-    return deletions === undefined
-      ? leases.keys(id)
-      : leases.keys(id).filter((key) => !deletions.isInRange(toName(key)));
+    const { memory } = this;
+    const keys = memory.leases.keys(id);
+    return memory.deletions.isEmpty ? keys : keys.filter((key) => memory.hasLeaseKey(id, toName(key)));
   }
 
   /** May include keys of a mass deletion that are still being removed. */
@@ -213,7 +211,13 @@ export class MvccReads {
 
   /** See LeaseTable.keyOutside. */
   leaseKeyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
-    return this.memory.leases.keyOutside(id, this.memory.deletions?.withRanges(permitted) ?? permitted);
+    const { leases, deletions, versions } = this.memory;
+    // Keys that a mass deletion has deleted stay attached for a while. A range in which none has been created again is skipped.
+    const empty = deletions.ranges.filter(({ start, end }) => {
+      const { key, rangeEnd } = rangeOf({ key: start, end });
+      return versions.count(key, rangeEnd) === 0;
+    });
+    return leases.keyOutside(id, empty.length === 0 ? permitted : mergeIntervals([...permitted, ...empty]));
   }
 
   /**
@@ -221,8 +225,7 @@ export class MvccReads {
    * same ID.
    */
   hasLeaseKey(id: bigint, key: Uint8Array): boolean {
-    const name = toName(key);
-    return this.memory.leases.hasKey(id, name) && this.memory.deletions?.isInRange(name) !== true;
+    return this.memory.hasLeaseKey(id, toName(key));
   }
 
   /**
@@ -260,42 +263,32 @@ export class MvccReads {
    * sizes lag behind, and `onEvents` announces keys that reads no longer show.
    */
   get massDeletion(): Promise<void> | undefined {
-    return this.memory.deletions?.swept;
-  }
-
-  /** The mass deletions that may hide keys of [key, end). The key index still lists those keys. */
-  #deletionsIn(key: Uint8Array, end: Uint8Array): PendingDeletions | undefined {
-    const { deletions } = this.memory;
-    return deletions?.overlaps(toName(key), isToLast(end) ? NO_END : toName(end)) ? deletions : undefined;
+    return this.memory.deletions.swept;
   }
 
   /** A frozen view with no unfinished deletion in it. */
   protected async wholeView(): Promise<Frozen> {
     for (;;) {
-      if (this.memory.deletions !== undefined) await this.memory.deletions.swept;
+      if (!this.memory.deletions.isEmpty) await this.memory.deletions.swept;
       const frozen = await this.writes.frozen();
-      // A sweep ends several flushes after any view that was waiting for one, so it cannot have been missed.
-      if (this.memory.deletions === undefined) return frozen;
+      if (frozen.view.deletions.isEmpty) return frozen;
       await frozen.view.close();
     }
   }
 
   /** The newest version of a key, by its name (bytes.ts); null when there is none. */
   current(name: string): Current | null {
-    const { versions, deletions } = this.memory;
-    const current = versions.current(name);
-    return current !== null && deletions?.hides(current.kv) ? null : current;
+    return this.memory.versions.current(name);
   }
 
   /** Scans the newest versions in [key, end), in order, as of this call. `batchKeys` is the approximate batch size. */
   keys(key: Uint8Array, end: Uint8Array, batchKeys?: number): AsyncIterable<readonly KeyValue[]> {
-    const scan = this.memory.versions.scan(key, end, batchKeys);
-    return this.#deletionsIn(key, end)?.filter(scan) ?? scan;
+    return keyValuesOf(this.memory.versions.scan(key, end, { batchKeys }));
   }
 
   /** The only key in [key, end). Undefined if there is not exactly one, or if finding out would need a scan. */
   only(key: Uint8Array, end: Uint8Array): KeyValue | undefined {
-    return this.#deletionsIn(key, end) === undefined ? this.memory.versions.only(key, end) : undefined;
+    return this.memory.versions.only(key, end);
   }
 
   /**
@@ -305,7 +298,6 @@ export class MvccReads {
   rangeFast(r: RangeRequest): RangeResponse | undefined {
     if (r.revision > 0 && r.revision !== this.revision) return undefined;
     if (!isSingle(r.rangeEnd)) {
-      if (this.#deletionsIn(r.key, r.rangeEnd) !== undefined) return undefined;
       const { versions } = this.memory;
       const count = versions.count(r.key, r.rangeEnd);
       const known = count === undefined ? undefined : versions.known(r.key, r.rangeEnd, versionsRead(r));
@@ -332,14 +324,11 @@ export class MvccReads {
     if (isEmptyRange(r.key, r.rangeEnd)) return withRevision(shapeRange(r, [], 0), revision);
     if (r.revision > 0 || isSingle(r.rangeEnd)) return this.#rangePast(r, take);
     const { versions } = this.memory;
-    if (this.#deletionsIn(r.key, r.rangeEnd) !== undefined) {
-      return withRevision(await shapeScan(this.keys(r.key, r.rangeEnd), r, take), revision);
-    }
     if (r.countOnly) {
       return withRevision(shapeRange(r, [], await versions.counted(r.key, r.rangeEnd)), revision);
     }
     const count = versions.count(r.key, r.rangeEnd);
-    const scan = versions.scan(r.key, r.rangeEnd, undefined, versionsRead(r));
+    const scan = keyValuesOf(versions.scan(r.key, r.rangeEnd, { wanted: versionsRead(r), values: valuesRead(r) }));
     return withRevision(await this.#pages.shape(scan, r, revision, take, count), revision);
   }
 
@@ -364,13 +353,12 @@ export class MvccReads {
   async #rangePast(r: RangeRequest, take: TakeKeys | undefined): Promise<RangeResponse> {
     const { memory } = this;
     const state = { memory, counters: memory.counters, pages: this.#pages };
-    const { view, revision, compactRevision } = await this.wholeView();
+    const { revision } = this;
+    const at = r.revision || revision;
+    const { view, compactRevision } = await this.writes.frozen(at);
     try {
       if (r.revision > 0 && r.revision < compactRevision) throw errors.compacted();
-      return withRevision(
-        await rangeIn({ ...state, view }, { ...r, revision: r.revision || revision }, take),
-        revision,
-      );
+      return withRevision(await rangeIn({ ...state, view }, { ...r, revision: at }, take), revision);
     } finally {
       await view.close();
     }
@@ -390,8 +378,7 @@ export class MvccReads {
   protected async scan(scan: Scan): Promise<void> {
     if (scan.revision === 0) return readNewest(this.memory.versions, scan);
     // Historical reads use only the disk, so the changes of earlier commands must be flushed first.
-    await this.writes.settle();
-    const view = this.state.snapshot();
+    const { view } = await this.writes.frozen(scan.revision, true);
     try {
       await readPast(this.memory.versions, view, scan);
     } finally {
@@ -419,31 +406,39 @@ export class MvccReads {
     omitsLarge = false,
     pin?: HistoryPin,
   ): Promise<RevisionEvents[]> {
-    const { memory, writes } = this;
-    const { counters } = memory;
-    const { view, revision, compactRevision: compacted } = await this.wholeView();
-    const compactRevision = pin?.isValid ? pin.compactRevision : compacted;
-    try {
-      if (from < compactRevision) throw errors.compacted();
-      const prevFrom = prevKv ? compactRevision : undefined;
-      const hasSameHistory = (): boolean =>
-        !writes.isStopped && memory.counters === counters && counters.compactRevision === compactRevision;
-      const live = { disk: memory.disk, hasSameHistory };
-      return await readHistory(view, live, from, Math.min(to, revision), eventsMax, prevFrom, omitsLarge);
-    } finally {
-      await view.close();
-    }
+    const last = Math.min(to, this.revision);
+    return this.#readHistory(from, last, pin, (history, compactRevision) =>
+      readHistory(history, from, last, eventsMax, prevKv ? compactRevision : undefined, omitsLarge),
+    );
   }
 
   /** Returns the next events of one revision, starting at sub-revision `fromSub`. Throws `compacted`, like `history`. */
-  async revisionPage(revision: number, fromSub: number, prevKv: boolean, pin?: HistoryPin): Promise<RevisionPage> {
-    const { view, compactRevision: compacted } = await this.wholeView();
-    const compactRevision = pin?.isValid ? pin.compactRevision : compacted;
+  revisionPage(revision: number, fromSub: number, prevKv: boolean, pin?: HistoryPin): Promise<RevisionPage> {
+    return this.#readHistory(revision, revision, pin, (history, compactRevision) =>
+      readRevisionPage(history, revision, fromSub, prevKv && revision > compactRevision),
+    );
+  }
+
+  /** Runs `read` on a history that has all changes of [from, to]. */
+  async #readHistory<T>(
+    from: number,
+    to: number,
+    pin: HistoryPin | undefined,
+    read: (history: HistoryReader, compactRevision: number) => Promise<T>,
+  ): Promise<T> {
+    const { memory } = this;
+    // This may be called in the middle of a command, which has to end first.
+    do await memory.deletions.sweptIn(from, to);
+    while (memory.deletions.sweptIn(from, to) !== undefined);
+    const frozen = memory.history.isAlwaysReadable ? undefined : await this.writes.frozen();
+    const history = frozen?.view.history ?? memory.history.open();
+    const { compactRevision } = pin?.isValid ? pin : (frozen ?? this);
     try {
-      if (revision < compactRevision) throw errors.compacted();
-      return await readRevisionPage(view, revision, fromSub, prevKv && revision > compactRevision);
+      if (from < compactRevision) throw errors.compacted();
+      return await read(history, compactRevision);
     } finally {
-      await view.close();
+      history.close();
+      await frozen?.view.close();
     }
   }
 

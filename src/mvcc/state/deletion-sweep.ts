@@ -1,32 +1,25 @@
 // Removes the keys of a mass deletion in slices, after the deletion has taken effect as a whole.
 //
-// The command's flush stores a record of the deletion instead of its changes. Each slice then writes the same records as
-// an ordinary deletion, in one flush with the counters and the deletion's new position.
+// The command stores one record of the deletion instead of its changes. The sweep then *unlinks* each key from the current
+// state, and adds the changes to the history in key order. A later command that writes such a key unlinks it first. The
+// record has the sweep's position, and is flushed with the counters.
 //
-// Invariant: the visible state is the stored state without the keys that the pending deletions cover. While any is
-// pending, reads hide those keys, no frozen view is handed out, and no other command is applied. After a crash the sweep
-// is finished before the store opens.
+// Invariants: the visible state is the stored state without the versions that pending deletions hide. No command's outcome
+// depends on how far a sweep has come, and the stored result is that of a deletion in one step. After a crash the sweep is
+// finished before the store opens.
 
 import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import type { GroupState } from '../../storage/storage-types.js';
-import { type DeferredDeletion, putDeferredDeletions } from '../format/deferred-deletions.js';
-import { firstBatch, unpinnedBatches } from '../format/feed.js';
-import { NO_END } from '../format/key-range.js';
-import {
-  attachmentKey,
-  type Current,
-  currentKey,
-  currentRange,
-  decodeCurrent,
-  keyOfCurrent,
-} from '../format/state-records.js';
+import { unpinnedBatches } from '../format/feed.js';
+import { rangeOf } from '../format/key-range.js';
+import { attachmentKey, type Current, changeBytes, valueBytesOf } from '../format/state-records.js';
+import type { ChangeRef } from '../history/history-types.js';
 import type { MvccEvent, RevisionEvents } from '../state-machine-types.js';
 import type { LeaseKeys } from '../tables/lease-keys.js';
 import { KeySet } from './key-set.js';
 import type { Memory } from './memory.js';
-import type { PendingDeletions } from './pending-deletions.js';
+import type { PendingDeletion } from './pending-deletions.js';
 import type { WriteBehind } from './write-behind.js';
 
 /** Approximate bytes of values that one slice of a lease's keys reads. */
@@ -34,50 +27,86 @@ const SLICE_BYTES = 2 * 1024 * 1024;
 /** Keys of several leases that are sorted in one event-loop tick. */
 const MERGE_KEYS = 5_000;
 
-type Slice = readonly (readonly [name: string, current: Current])[];
-
 export interface SweepHost {
   readonly memory: Memory;
-  readonly state: GroupState;
   readonly writes: WriteBehind;
   announce(part: RevisionEvents): void;
 }
 
-/** Resolves when the deletions are on disk. Nothing may be applied meanwhile. */
-export async function sweepDeletions(host: SweepHost, pending: PendingDeletions): Promise<void> {
-  const { memory, state, writes } = host;
-  const flush = async (): Promise<void> => {
-    // The first call may only join a flush that started earlier.
-    await writes.flush();
-    await writes.flush();
-    await writes.pause();
-  };
-  // Slices are read from disk, so it must have the changes of earlier commands.
-  await flush();
-  for (const [at, deletion] of pending.all.entries()) {
-    const { revision, leases } = deletion;
-    const later = pending.all.slice(at + 1);
-    let { sub } = deletion;
-    const slices = leases.length === 0 ? slicesOfRange(state, deletion) : slicesOfLeases(host, pending, deletion);
-    for await (const slice of slices) {
-      const events = slice.map(([name, old]) => deleteKey(memory, name, old, revision, sub++));
-      const last = slice.at(-1);
-      if (last === undefined) continue;
-      putDeferredDeletions(memory.batch, [{ ...deletion, sub, start: `${last[0]}\0` }, ...later]);
-      host.announce({ revision, events, isPart: true });
-      await flush();
-    }
-    // Earlier releases left attachments of keys that no longer have the lease.
-    for (const id of leases) {
-      const range = { gte: attachmentKey(id, EMPTY), lt: afterAttachments(id) };
-      for await (const entries of unpinnedBatches(state, range)) {
-        for (const [key] of entries) memory.batch.del(key);
-        await flush();
+const tombstoneOf = (key: Uint8Array, modRevision: number): MvccEvent['kv'] => ({
+  key,
+  createRevision: 0,
+  modRevision,
+  version: 0,
+  value: EMPTY,
+  lease: 0n,
+});
+
+/** Takes a hidden version out of the current state, and returns its event. */
+export function unlink(memory: Memory, deletion: PendingDeletion, name: string, old: Current): MvccEvent {
+  const { record, isIndexed } = deletion;
+  memory.versions.unlink(name, old, isIndexed, memory.counters, memory.leases);
+  deletion.addUnlinked(name, memory.history.unlink(old, record, memory.batch));
+  const kv = tombstoneOf(old.kv.key, record.revision);
+  return { type: 'delete', sub: record.sub, kv, prev: old.kv, prevBytes: valueBytesOf(old) };
+}
+
+/** Sweeps the oldest pending deletion. */
+export async function sweep(host: SweepHost, deletion: PendingDeletion): Promise<void> {
+  const { memory, writes } = host;
+  const { record } = deletion;
+  const { revision } = record;
+
+  /** Adds the changes of the unlinked keys below `end`. */
+  const addChanges = async (end: string | undefined): Promise<void> => {
+    for (let isLast = false; !isLast; ) {
+      const names = deletion.unlinkedNames.names('', end, limits.massDeletionSliceKeys + 1);
+      let { sub } = deletion.next;
+      for (const name of names) {
+        const change = { type: 'delete' as const, kv: tombstoneOf(fromName(name), revision), revision, sub: sub++ };
+        memory.history.addDeferred(change, deletion.unlinked.get(name) as ChangeRef, record, memory.batch);
+        memory.counters.sizeBytes += changeBytes(change);
+        deletion.unlinked.delete(name);
       }
+      if (names.length > 0) {
+        deletion.next = { start: `${names.at(-1)}\0`, sub };
+        deletion.unlinkedNames.deleteRange('', deletion.next.start);
+        memory.deletionsChanged();
+      }
+      isLast = names.length <= limits.massDeletionSliceKeys;
+      await writes.pace();
+    }
+  };
+
+  const { key, rangeEnd } = rangeOf({ key: record.start || '\0', end: record.end });
+  const slices = deletion.isRange
+    ? memory.versions.scanStored(key, rangeEnd, limits.massDeletionSliceKeys)
+    : slicesOfLeases(host, deletion);
+  for await (const slice of slices) {
+    const events: MvccEvent[] = [];
+    for (const old of slice) {
+      const name = toName(old.kv.key);
+      // A command may have unlinked the key since it was read, and a later deletion may hide a newer version.
+      if (!deletion.unlinked.has(name) && memory.deletions.of(name, old) === deletion)
+        events.push(unlink(memory, deletion, name, old));
+    }
+    if (events.length > 0) host.announce({ revision, events, isPart: true });
+    const last = slice.at(-1);
+    if (last !== undefined) await addChanges(`${toName(last.kv.key)}\0`);
+  }
+  await addChanges(undefined);
+  // Earlier releases left attachments of keys that no longer have the lease.
+  for (const id of record.leases) {
+    await writes.flushed();
+    for await (const entries of unpinnedBatches(memory.disk, {
+      gte: attachmentKey(id, EMPTY),
+      lt: afterAttachments(id),
+    })) {
+      for (const [attachment] of entries) memory.batch.del(attachment);
+      await writes.pace();
     }
   }
-  putDeferredDeletions(memory.batch, []);
-  await flush();
+  memory.endDeletion();
 }
 
 /** The first record key after the attachments of a lease. */
@@ -89,50 +118,25 @@ function afterAttachments(id: bigint): Buffer {
   return key.subarray(0, at + 1);
 }
 
-function deleteKey(memory: Memory, name: string, old: Current, revision: number, sub: number): MvccEvent {
-  const kv = { key: old.kv.key, createRevision: 0, modRevision: revision, version: 0, value: EMPTY, lease: 0n };
-  const change = { type: 'delete' as const, name, sub, kv, old, prev: old.kv };
-  memory.versions.record(change, memory.batch, memory.counters, memory.leases);
-  return change;
-}
-
-async function* slicesOfRange(state: GroupState, { start, end }: DeferredDeletion): AsyncGenerator<Slice> {
-  for (let from = start; from < end; ) {
-    const range = currentRange(fromName(from), end === NO_END ? undefined : fromName(end));
-    const slice = (await firstBatch(state, range, limits.massDeletionSliceKeys)).map(([place, record]) => {
-      const key = keyOfCurrent(place);
-      return [toName(key), decodeCurrent(key, record)] as const;
-    });
-    const last = slice.at(-1);
-    if (last === undefined) return;
-    from = `${last[0]}\0`;
-    yield slice;
-  }
-}
-
-async function* slicesOfLeases(
-  { state, writes }: SweepHost,
-  pending: PendingDeletions,
-  { start, leases }: DeferredDeletion,
-): AsyncGenerator<Slice> {
-  const sets = leases.map((id) => pending.leaseKeys.get(id) as LeaseKeys);
+async function* slicesOfLeases({ memory, writes }: SweepHost, deletion: PendingDeletion): AsyncGenerator<Current[]> {
+  const sets = [...deletion.leaseKeys.values()];
   const all = sets.length === 1 ? (sets[0] as LeaseKeys) : await union(sets, writes);
-  for (let from = start; ; ) {
+  for (let from = deletion.record.start; ; ) {
     const names = all.names(from, undefined, limits.massDeletionSliceKeys);
     if (names.length === 0) return;
-    const slice: [string, Current][] = [];
+    const slice: Current[] = [];
     let bytes = 0;
     // Point reads, because other keys may lie between those of a lease.
     for (const name of names) {
       from = `${name}\0`;
-      const key = fromName(name);
-      const record = state.getSync(currentKey(key));
-      if (record === undefined) continue;
-      slice.push([name, decodeCurrent(key, record)]);
-      bytes += record.length;
+      const stored = memory.versions.stored(name);
+      if (stored === null) continue;
+      slice.push(stored);
+      bytes += stored.kv.value.length;
       if (bytes >= SLICE_BYTES) break;
     }
-    yield slice;
+    if (slice.length > 0) yield slice;
+    else await writes.pause();
   }
 }
 

@@ -1,5 +1,5 @@
 // Keeps history on disk for writes in flight, whose deferred reads must succeed even if a compaction follows them in the
-// log, and for watches. A pin does not delay the compaction itself, only the removal of its records.
+// log, for watches, and for the readers of files. A pin does not delay the compaction itself, only the removal of its records.
 
 interface Pin {
   /** The pin keeps what a compaction at this revision keeps. */
@@ -12,6 +12,17 @@ export class HistoryPins {
 
   add(pin: Pin): void {
     this.#pins.set(pin, undefined);
+  }
+
+  /** Adds a pin that keeps everything, and returns the function that releases it. */
+  take(): () => void {
+    const pin = { compactRevision: Number.NEGATIVE_INFINITY };
+    this.add(pin);
+    return () => this.release(pin);
+  }
+
+  get isEmpty(): boolean {
+    return this.#pins.size === 0;
   }
 
   has(pin: Pin): boolean {
@@ -30,7 +41,7 @@ export class HistoryPins {
   }
 
   /** Resolves when no pin needs the history that a compaction at `revision` removes. Other pins may stay for ever. */
-  async released(revision: number): Promise<void> {
+  async released(revision = Number.POSITIVE_INFINITY): Promise<void> {
     const releaseOf = ([pin, waiting = []]: [Pin, (() => void)[] | undefined]): Promise<void> =>
       new Promise((resolve) => this.#pins.set(pin, [...waiting, resolve]));
     await Promise.all([...this.#pins].filter(([pin]) => pin.compactRevision < revision).map(releaseOf));

@@ -61,6 +61,12 @@ export class KeyIndex {
     if (exists) this.#dropIfTooLarge();
   }
 
+  /** Records that the keys in [from, end) were deleted. Returns false without any effect unless the index is complete. */
+  deleted(from: string, end: string | undefined): boolean {
+    if (this.#isWhole) this.#keys.deleteRange(from, end);
+    return this.#isWhole;
+  }
+
   #dropIfTooLarge(): void {
     const changes = this.#changed?.size ?? 0;
     if (this.#keys.bytes + changes * CHANGE_BYTES > limits.keyIndexBytesMax) this.clear();

@@ -292,6 +292,23 @@ export class KeySet {
     else if (this.#blocks.length > 1) this.#removeBlock(at);
   }
 
+  /** Deletes the keys in [from, end), which is unbounded if `end` is undefined. Only the two outer blocks are read. */
+  deleteRange(from: string, end: string | undefined): void {
+    if (this.count(from, end) === 0) return;
+    const first = this.#find(from);
+    const last = end === undefined ? this.#blocks.length - 1 : this.#find(end);
+    const gone = this.#blocks.splice(first, last - first + 1);
+    const before = (gone[0] as Block).names(0, Number.POSITIVE_INFINITY, from);
+    const after =
+      end === undefined ? [] : (gone.at(-1) as Block).names(0, Number.POSITIVE_INFINITY).filter((name) => name >= end);
+    for (const { count, capacity } of gone) {
+      this.#size -= count;
+      this.#bytes -= BLOCK_OVERHEAD_BYTES + capacity;
+    }
+    for (const names of [after, before]) if (names.length > 0) this.#insertBlock(first, blockOf(names));
+    this.#size += before.length + after.length;
+  }
+
   #insertBlock(at: number, block: Block): void {
     this.#blocks.splice(at, 0, block);
     this.#bytes += BLOCK_OVERHEAD_BYTES + block.capacity;

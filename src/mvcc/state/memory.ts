@@ -1,8 +1,8 @@
 import { toName } from '../../bytes.js';
 import type { KeyRange } from '../../runtime/ports.js';
-import type { GroupState, StateBatch } from '../../storage/storage-types.js';
+import type { GroupState, StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import type { BaseState } from '../eval/write-txn.js';
-import { getDeferredDeletions } from '../format/deferred-deletions.js';
+import { getDeferredDeletions, putDeferredDeletions } from '../format/deferred-deletions.js';
 import { batches, type View } from '../format/feed.js';
 import {
   attachmentRange,
@@ -19,6 +19,8 @@ import {
   stubRange,
   txnRange,
 } from '../format/state-records.js';
+import type { History } from '../history/history-types.js';
+import { hasLeftovers, layoutOf, newHistory, openHistory, useHistory } from '../history/open-history.js';
 import type { Command } from '../state-machine-types.js';
 import { IdempotencyTable } from '../tables/idempotency-table.js';
 import { LeaseKeys } from '../tables/lease-keys.js';
@@ -27,7 +29,7 @@ import { Registry } from '../tables/registry.js';
 import type { KeyOwnershipOf } from '../tables/routing-record.js';
 import { TxnTable } from '../tables/txn-table.js';
 import { HistoryPins } from './history-pins.js';
-import { PendingDeletions } from './pending-deletions.js';
+import { PendingDeletion, PendingDeletions } from './pending-deletions.js';
 import { Versions } from './versions.js';
 
 export class Memory implements BaseState {
@@ -46,8 +48,11 @@ export class Memory implements BaseState {
    * ticks.
    */
   midway = false;
-  /** Mass deletions that are visible, but whose keys are still stored (deletion-sweep.ts). */
-  deletions: PendingDeletions | undefined;
+  /** The records that have been flushed. Unlike a frozen view, they follow later flushes. */
+  disk: StateGeneration;
+  /** Whether the disk may have parts of the layout that is not in use. */
+  hasLeftovers = false;
+  #areDeletionsChanged = false;
   /** Records for the next flush, except those that the tables buffer themselves. */
   batch: StateBatch;
   /** Bytes that `changeRegistry` has added to `batch`. */
@@ -55,14 +60,40 @@ export class Memory implements BaseState {
 
   constructor(state: GroupState, keyOwnershipOf: KeyOwnershipOf | undefined) {
     this.#state = state;
-    this.versions = new Versions(state, true);
+    this.disk = state.hold();
+    this.versions = new Versions(this.disk, newHistory('records', this.disk));
     this.registry = new Registry(keyOwnershipOf);
     this.batch = state.batch();
   }
 
-  /** The records that have been flushed. Unlike a frozen view, they follow later flushes and replacements. */
-  get disk(): Pick<GroupState, 'getSync' | 'iterate'> {
-    return this.#state;
+  get history(): History {
+    return this.versions.history;
+  }
+
+  get deletions(): PendingDeletions {
+    return this.versions.deletions;
+  }
+
+  /** Switches to another layout of the same versions. The current versions on disk must be the same in both. */
+  useHistory(history: History): void {
+    this.versions.history = history;
+    useHistory(history, this.batch);
+  }
+
+  /** Includes the pending deletions and their positions in the next flush. */
+  deletionsChanged(): void {
+    this.#areDeletionsChanged = true;
+  }
+
+  /** Called when the oldest mass deletion has been swept. */
+  endDeletion(): void {
+    this.versions.deletions = new PendingDeletions(this.deletions.all.slice(1));
+    this.deletionsChanged();
+  }
+
+  /** Whether a key is attached to the lease, and not deleted by an unfinished deletion. */
+  hasLeaseKey(id: bigint, name: string): boolean {
+    return this.leases.hasKey(id, name) && !(this.deletions.covers(name) && this.current(name) === null);
   }
 
   get revision(): number {
@@ -81,18 +112,19 @@ export class Memory implements BaseState {
   acceptsLease(id: bigint, name: string): boolean {
     // While a revocation has closed the lease to new keys here, keys that are already attached may still be written:
     // the revocation's permission check has covered them (U7).
-    return this.leases.accepts(id) || (this.leases.isClosed(id) && this.leases.hasKey(id, name));
+    return this.leases.accepts(id) || (this.leases.isClosed(id) && this.hasLeaseKey(id, name));
   }
 
   /** Switches atomically to the state on disk, from which the given tables were loaded. */
-  switchToLoaded({ leases, txns, answers, deletions }: Tables): void {
+  switchToLoaded({ disk, history, hasLeftovers, leases, txns, answers, deletions }: Tables): void {
     const state = this.#state;
-    this.versions.clear();
-    this.versions.readFrom(state);
+    this.release();
+    this.disk = disk;
+    this.hasLeftovers = hasLeftovers;
+    this.versions.reset(disk, history, deletions);
     this.counters = getCounters(state);
     this.batch = state.batch();
     this.#registryBytes = 0;
-    this.deletions = deletions;
     this.leases.become(leases);
     this.txns.become(txns);
     this.answers.become(answers);
@@ -102,9 +134,14 @@ export class Memory implements BaseState {
     this.registry.load(state);
   }
 
+  /** Lets the state's generation be removed, if it has been replaced, once the last reader is done. */
+  release(): void {
+    void this.history.close().then(this.disk.release);
+  }
+
   /** Whether any applied entries or history deletions are not yet on disk. */
   get isUnwritten(): boolean {
-    return this.appliedIndex > this.#state.appliedIndex || this.batch.length > 0;
+    return this.unwrittenEntries > 0 || this.batch.length > 0 || this.history.isUnwritten || this.#areDeletionsChanged;
   }
 
   /** Approximate number of records in the next flush. */
@@ -136,43 +173,59 @@ export class Memory implements BaseState {
   }
 
   /** Flushes all changes so far, with the applied index. Commands applied during the flush go into the next one. */
-  async write(): Promise<void> {
+  async write(pause: () => Promise<void>): Promise<void> {
     const { batch } = this;
+    const applied = { index: this.appliedIndex, term: this.appliedTerm };
     this.batch = this.#state.batch();
     this.#registryBytes = 0;
-    this.versions.writeUnwritten(batch);
     this.leases.writeAttachments(batch);
     this.answers.write(batch);
     this.txns.write(batch);
     putCounters(batch, this.counters);
     this.registry.writeConf(batch);
-    await this.#state.commit(batch, { index: this.appliedIndex, term: this.appliedTerm });
+    if (this.#areDeletionsChanged) {
+      const records = this.deletions.all.map(({ record, next }) => ({ ...record, start: next.start, sub: next.sub }));
+      putDeferredDeletions(batch, records);
+      this.#areDeletionsChanged = false;
+    }
+    await this.versions.write(batch, true, pause);
+    await this.#state.commit(batch, applied);
     this.versions.written();
   }
 }
 
 export interface Tables {
+  readonly disk: StateGeneration;
+  readonly history: History;
+  readonly hasLeftovers: boolean;
   readonly leases: LeaseTable;
   readonly txns: TxnTable;
   readonly answers: IdempotencyTable;
-  readonly deletions: PendingDeletions | undefined;
+  readonly deletions: PendingDeletions;
 }
 
 /** Loads the tables into new objects, so that the live tables keep serving until loading is complete. */
-export async function loadTables(view: Memory['disk']): Promise<Tables> {
+export async function loadTables(state: GroupState): Promise<Tables> {
+  const disk = state.hold();
+  const history = await openHistory(disk);
   const [leases, txns, answers] = [new LeaseTable(), new TxnTable(), new IdempotencyTable()];
-  await each(view, leaseRange, (key, value) => leases.loaded(key, value));
-  await each(view, stubRange, (key, value) => leases.loadedStub(key, value));
-  const deletions = new PendingDeletions();
-  for (const deletion of getDeferredDeletions(view)) deletions.add(deletion, () => new LeaseKeys());
-  await each(view, attachmentRange, (key) => {
-    const deleted = deletions.leaseKeys.get(leaseOfKey(key));
+  await each(disk, leaseRange, (key, value) => leases.loaded(key, value));
+  await each(disk, stubRange, (key, value) => leases.loadedStub(key, value));
+  const pending = getDeferredDeletions(disk).map((record) => new PendingDeletion(record, () => new LeaseKeys()));
+  for (const deletion of pending) {
+    for await (const keys of history.unlinked(deletion.record))
+      for (const [name, previous] of keys) deletion.addUnlinked(name, previous);
+  }
+  const deletedKeys = new Map(pending.flatMap(({ leaseKeys }) => [...leaseKeys]));
+  await each(disk, attachmentRange, (key) => {
+    const deleted = deletedKeys.get(leaseOfKey(key));
     if (deleted === undefined) leases.loadedKey(leaseOfKey(key), keyOfAttachment(key));
     else deleted.add(toName(keyOfAttachment(key)));
   });
-  await each(view, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
-  await each(view, idempotencyRecordRange, (key, value) => answers.loaded(nameOfIdempotencyRecordKey(key), value));
-  return { leases, txns, answers, deletions: deletions.all.length > 0 ? deletions : undefined };
+  await each(disk, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
+  await each(disk, idempotencyRecordRange, (key, value) => answers.loaded(nameOfIdempotencyRecordKey(key), value));
+  const deletions = new PendingDeletions(pending);
+  return { disk, history, hasLeftovers: await hasLeftovers(disk, layoutOf(history)), leases, txns, answers, deletions };
 }
 
 async function each(view: View, range: KeyRange, visit: (key: Uint8Array, value: Uint8Array) => void): Promise<void> {

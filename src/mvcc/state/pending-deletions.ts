@@ -1,25 +1,36 @@
-// Decides which stored keys a mass deletion has already deleted for readers (deletion-sweep.ts).
+// Decides which stored keys a mass deletion has already deleted for readers and commands (deletion-sweep.ts).
 
-import type { KeyValue } from '../../../proto/gen/kv.js';
 import { toName } from '../../bytes.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
-import { type Interval, mergeIntervals, NO_END } from '../format/key-range.js';
+import { type Interval, NO_END } from '../format/key-range.js';
+import { type Current, sinceOf } from '../format/state-records.js';
+import type { ChangeRef } from '../history/history-types.js';
 import type { LeaseKeys } from '../tables/lease-keys.js';
+import { KeySet } from './key-set.js';
 
-/** Up to this many leases are searched for a key or a range. With more, each search would be too slow for a read. */
-const SEARCHED_LEASES_MAX = 8;
+/** Up to this many ranges and leases are searched for each key. With more, commands wait for the sweep. */
+const SEARCHED_MAX = 8;
+/** Commands also wait while they have written this many keys that the sweep has not reached. */
+const UNLINKED_MAX = 200_000;
 
-/** The deletions of one command. It does not change as the sweep advances, so a scan may keep using it. */
-export class PendingDeletions {
-  readonly all: DeferredDeletion[] = [];
-  /** The keys that were attached to each lease in `all`. */
-  readonly leaseKeys = new Map<bigint, LeaseKeys>();
+export class PendingDeletion {
+  readonly record: DeferredDeletion;
+  /** The keys that were attached to each of its leases. Empty for a range. */
+  readonly leaseKeys: ReadonlyMap<bigint, LeaseKeys>;
+  /** The key and the sub-revision with which the sweep continues. */
+  next: { readonly start: string; readonly sub: number };
+  /** Keys that are no longer stored as current, and whose change is not in the history yet. */
+  readonly unlinkedNames = new KeySet();
+  readonly unlinked = new Map<string, ChangeRef>();
+  /** Whether the key index may still list its keys. */
+  isIndexed = true;
   /** Resolves when the keys have been removed, and rejects if that has failed. */
   readonly swept: Promise<void>;
   #settle: ((sweep: Promise<void>) => void) | undefined;
-  readonly #ranges: DeferredDeletion[] = [];
 
-  constructor() {
+  constructor(record: DeferredDeletion, keysOf: (lease: bigint) => LeaseKeys) {
+    this.record = this.next = record;
+    this.leaseKeys = new Map(record.leases.map((id) => [id, keysOf(id)]));
     this.swept = new Promise((resolve) => {
       this.#settle = resolve;
     });
@@ -27,47 +38,97 @@ export class PendingDeletions {
     this.swept.catch(() => {});
   }
 
-  /** Settles `swept` like `sweep`. */
-  follow(sweep: Promise<void>): void {
-    this.#settle?.(sweep);
+  /** Starts the sweep, unless it has been started. */
+  start(sweep: () => Promise<void>): void {
+    const settle = this.#settle;
+    this.#settle = undefined;
+    settle?.(sweep());
   }
 
-  add(deletion: DeferredDeletion, keysOf: (lease: bigint) => LeaseKeys): void {
-    this.all.push(deletion);
-    if (deletion.leases.length === 0) this.#ranges.push(deletion);
-    for (const id of deletion.leases) this.leaseKeys.set(id, keysOf(id));
-  }
-
-  hides({ key, lease }: KeyValue): boolean {
-    const name = toName(key);
-    if (this.leaseKeys.size <= SEARCHED_LEASES_MAX) return this.deletes(name);
-    return this.isInRange(name) || this.leaseKeys.get(lease)?.has(name) === true;
+  get isRange(): boolean {
+    return this.leaseKeys.size === 0;
   }
 
   /** Searches all leases, because an attachment that an earlier release left may not match the key's lease. */
-  deletes(name: string): boolean {
+  covers(name: string): boolean {
+    if (this.isRange) return this.record.start <= name && name < this.record.end;
     for (const keys of this.leaseKeys.values()) if (keys.has(name)) return true;
-    return this.isInRange(name);
+    return false;
   }
 
-  isInRange(name: string): boolean {
-    return this.#ranges.some(({ start, end }) => start <= name && name < end);
+  overlaps({ start, end }: Interval): boolean {
+    if (this.isRange) return this.record.start < end && start < this.record.end;
+    for (const keys of this.leaseKeys.values())
+      if (keys.names(start, end === NO_END ? undefined : end, 1).length > 0) return true;
+    return false;
   }
 
-  /** The union of `intervals` and the deleted ranges, sorted and disjoint. */
-  withRanges(intervals: readonly Interval[]): Interval[] {
-    return mergeIntervals([...intervals, ...this.#ranges]);
-  }
-
-  /** Whether a key in [start, end) may be hidden. */
-  overlaps(start: string, end: string): boolean {
-    if (this.leaseKeys.size > SEARCHED_LEASES_MAX) return true;
-    const bound = end === NO_END ? undefined : end;
-    for (const keys of this.leaseKeys.values()) if (keys.names(start, bound, 1).length > 0) return true;
-    return this.#ranges.some((range) => range.start < end && start < range.end);
-  }
-
-  async *filter(scan: AsyncIterable<readonly KeyValue[]>): AsyncGenerator<KeyValue[]> {
-    for await (const kvs of scan) yield kvs.filter((kv) => !this.hides(kv));
+  addUnlinked(name: string, previous: ChangeRef): void {
+    this.unlinked.set(name, previous);
+    this.unlinkedNames.add(name);
   }
 }
+
+/** The unfinished deletions at one moment, oldest first. It is replaced instead of changed, so a scan may keep using it. */
+export class PendingDeletions {
+  readonly all: readonly PendingDeletion[];
+  readonly isEmpty: boolean;
+  /** The number of ranges and leases. */
+  readonly #parts: number;
+
+  constructor(all: readonly PendingDeletion[] = [], parts = all.reduce((sum, one) => sum + partsOf(one), 0)) {
+    this.all = all;
+    this.isEmpty = all.length === 0;
+    this.#parts = parts;
+  }
+
+  with(deletion: PendingDeletion): PendingDeletions {
+    return new PendingDeletions([...this.all, deletion], this.#parts + partsOf(deletion));
+  }
+
+  /** Resolves when all of them have been swept. */
+  get swept(): Promise<void> | undefined {
+    return this.all.at(-1)?.swept;
+  }
+
+  /** Like `swept`, for those with a revision in [from, to]. */
+  sweptIn(from: number, to: number): Promise<void> | undefined {
+    return this.all.findLast(({ record }) => from <= record.revision && record.revision <= to)?.swept;
+  }
+
+  get delaysCommands(): boolean {
+    return this.#parts > SEARCHED_MAX || this.all.some(({ unlinked }) => unlinked.size > UNLINKED_MAX);
+  }
+
+  /** The deletion that has deleted this version of a key at or before `revision`. */
+  of(name: string, current: Current, revision = Number.POSITIVE_INFINITY): PendingDeletion | undefined {
+    const since = sinceOf(current);
+    return this.all.find((one) => since < one.record.revision && one.record.revision <= revision && one.covers(name));
+  }
+
+  /** Like `of`, but quick however many leases there are. Only reads are served while there are many. */
+  hides(current: Current, revision?: number): boolean {
+    if (this.isEmpty) return false;
+    const { key, lease } = current.kv;
+    if (this.#parts <= SEARCHED_MAX) return this.of(toName(key), current, revision) !== undefined;
+    const likely = this.all.filter((one) => one.isRange || (lease !== 0n && one.leaseKeys.has(lease)));
+    return new PendingDeletions(likely, 0).of(toName(key), current, revision) !== undefined;
+  }
+
+  covers(name: string): boolean {
+    return this.all.some((one) => one.covers(name));
+  }
+
+  get ranges(): Interval[] {
+    return this.all.filter(({ isRange }) => isRange).map(({ record }) => record);
+  }
+
+  /** Whether a key in the interval may be hidden. With `isIndexed`, only by a deletion that the key index lacks. */
+  overlaps(interval: Interval, isIndexed = false): boolean {
+    return (
+      this.#parts > SEARCHED_MAX || this.all.some((one) => (one.isIndexed || !isIndexed) && one.overlaps(interval))
+    );
+  }
+}
+
+const partsOf = ({ leaseKeys }: PendingDeletion): number => Math.max(1, leaseKeys.size);

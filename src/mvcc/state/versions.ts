@@ -5,27 +5,32 @@ import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
+import type { StoreIterator } from '../../runtime/ports.js';
 import { Scratch } from '../../storage/scratch.js';
-import type { GroupState, StateBatch } from '../../storage/storage-types.js';
+import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import type { KeyChange } from '../eval/write-txn.js';
 import { batches } from '../format/feed.js';
-import { isToLast, upperBound } from '../format/key-range.js';
-import { scanCurrent, scanNames } from '../format/scan.js';
+import { isToLast, NO_END, upperBound } from '../format/key-range.js';
 import {
   type Counters,
   type Current,
   changeBytes,
+  currentBytes,
   currentKeyIn,
   currentRange,
   decodeCurrent,
   keyOfCurrent,
   newCounters,
   sinceOf,
+  valueBytesOf,
+  writeCurrent,
 } from '../format/state-records.js';
-import { own } from '../state-machine-types.js';
+import type { History, HistoryReader } from '../history/history-types.js';
+import { resolve, searchOf } from '../history/resolve.js';
 import { CurrentCache, cachedBytes } from './cache.js';
 import { DirtyKeys } from './dirty-keys.js';
 import { KeyIndex, type PastNames } from './key-index.js';
+import { type PendingDeletion, PendingDeletions } from './pending-deletions.js';
 
 /** Notified when keys are attached to a lease or detached from it. */
 export interface Attachments {
@@ -36,128 +41,123 @@ export interface Attachments {
 /** Limits on synchronous disk reads for a range whose keys are in the index. These reads block the event loop. */
 const READ_AT_ONCE_MAX = { keys: 64, bytes: 256 * 1024 };
 
+const CACHED_VALUE_BYTES_MAX = 4 * 1024;
+/** Keys that a flush encodes in one event-loop tick. */
+const WRITE_SLICE_KEYS = 250;
+
 const TO_LAST = Buffer.of(0);
 const KEYS = new Scratch();
+const VALUES = new Scratch();
 
 /** The end of a range as a name; undefined if the range is unbounded. */
 const endOf = (end: Uint8Array): string | undefined => (isToLast(end) ? undefined : toName(end));
 
-type Disk = Pick<GroupState, 'getSync' | 'iterate'>;
-
 type Change = readonly [name: string, current: Current | null];
 
-const byName = (a: Change, b: Change): number => (a[0] < b[0] ? -1 : 1);
-
 /** Merges the sorted changes in `over` into a scan of the disk. */
-async function* merge(disk: AsyncGenerator<KeyValue[]>, over: readonly Change[]): AsyncGenerator<KeyValue[]> {
+async function* merge(disk: StoreIterator, over: readonly Change[], batchKeys?: number, wanted?: number) {
   let at = 0;
-  for await (const batch of disk) {
-    const out: KeyValue[] = [];
-    for (const kv of batch) {
-      const name = toName(kv.key);
-      for (; at < over.length && (over[at] as Change)[0] < name; at++) add(out, over[at] as Change);
-      if (over[at]?.[0] === name) add(out, over[at++] as Change);
-      else out.push(kv);
+  let out: Current[] = [];
+  const add = (): void => {
+    const [, current] = over[at++] as Change;
+    if (current !== null) out.push(current);
+  };
+  for await (const entries of batches(disk, batchKeys, wanted)) {
+    for (const [place, record] of entries) {
+      const key = keyOfCurrent(place);
+      const name = at < over.length ? toName(key) : '';
+      while (at < over.length && (over[at] as Change)[0] < name) add();
+      if (over[at]?.[0] === name) add();
+      else out.push(decodeCurrent(key, record));
     }
     yield out;
+    out = [];
   }
-  const rest: KeyValue[] = [];
-  for (; at < over.length; at++) add(rest, over[at] as Change);
-  if (rest.length > 0) yield rest;
+  while (at < over.length) add();
+  if (out.length > 0) yield out;
 }
 
-function add(out: KeyValue[], [, current]: Change): void {
-  if (current !== null) out.push(current.kv);
+async function* namesOf(disk: StoreIterator): AsyncGenerator<string[]> {
+  for await (const entries of batches(disk)) yield entries.map(([place]) => toName(keyOfCurrent(place)));
+}
+
+export interface ScanOptions {
+  /** The approximate size of a batch. */
+  readonly batchKeys?: number | undefined;
+  /** The number of versions after which the caller expects to stop. */
+  readonly wanted?: number;
+  /** Versions after this many may lack their values. Default: `wanted`. */
+  readonly values?: number;
 }
 
 export class Versions {
   /** Invariant: every change missing from the disk is in `#unwritten` or `#beingWritten`. */
-  #disk: Disk;
+  #disk: StateGeneration;
+  history: History;
+  /** Mass deletions that are visible, but whose keys are still stored (deletion-sweep.ts). */
+  deletions = new PendingDeletions();
   readonly #cache: CurrentCache;
   /** The state's counters, once `learnKeys` has passed them. */
   #counters: Readonly<Counters> = newCounters();
   readonly #index = new KeyIndex();
-  readonly #hasWindows: boolean;
-  #unwritten: DirtyKeys;
+  #unwritten = new DirtyKeys();
   /** The changes in the flush that is in flight. They are older than `#unwritten`. */
   #beingWritten: DirtyKeys | undefined;
 
-  /** `hasWindows` is true if no revision is ever split across flushes. */
-  constructor(disk: Disk & Pick<GroupState, 'spareCache'>, hasWindows: boolean) {
+  constructor(disk: StateGeneration, history: History) {
     this.#disk = disk;
+    this.history = history;
     this.#cache = new CurrentCache(limits.mvccCacheBytesMax, disk.spareCache, () => cachedBytes(this.#counters));
-    this.#hasWindows = hasWindows;
-    this.#unwritten = new DirtyKeys(hasWindows);
   }
 
   get unwrittenRecords(): number {
-    return this.#unwritten.length;
+    return this.#unwritten.keys.size;
   }
 
   get unwrittenBytes(): number {
     return this.#unwritten.bytes;
   }
 
-  get areUnwrittenHot(): boolean {
-    return this.#unwritten.isHot;
+  /** Forgets everything, and continues with another state. */
+  reset(disk: StateGeneration, history: History, deletions: PendingDeletions): void {
+    [this.#disk, this.history, this.deletions] = [disk, history, deletions];
+    this.#unwritten = new DirtyKeys();
+    this.#beingWritten = undefined;
+    this.#cache.clear();
+    this.#index.clear();
   }
 
-  /** Switches reads to `disk`, which must contain the same records. */
-  readFrom(disk: Disk): void {
-    this.#disk = disk;
-  }
+  // ---- single keys ----
 
   /**
    * The newest version of a key, or null if it does not exist. `isLast` hints that the version is about to be replaced.
+   * Without `isCached`, a version from the disk is not cached: it would never be read again, and would evict others.
    */
-  current(name: string, isLast = false): Current | null {
+  current(name: string, isLast = false, isCached = true): Current | null {
     const found = this.#inMemory(name, isLast);
-    if (found !== undefined) return found;
+    if (found !== undefined) return found !== null && this.deletions.hides(found) ? null : found;
     if (this.#index.lacks(name)) return null;
-    const current = this.#onDisk(name);
-    this.#cache.set(name, current);
+    const stored = this.#onDisk(name);
+    if (stored !== null && this.deletions.hides(stored)) return null;
+    const current = stored && this.history.withValue(stored);
+    if (isCached) this.#cache.set(name, current);
     return current;
   }
 
-  /**
-   * Like `current`, for a key that is being put or deleted. The version is not cached: it would never be read again, and
-   * would evict versions that will.
-   */
+  /** Like `current`, for a key that is being put or deleted. */
   replaced(name: string): Current | null {
+    return this.current(name, true, false);
+  }
+
+  /** The newest stored version, even if a mass deletion hides it. It may lack its value. */
+  stored(name: string): Current | null {
     const found = this.#inMemory(name, true);
-    if (found !== undefined) return found;
-    return this.#index.lacks(name) ? null : this.#onDisk(name);
+    return found === undefined ? this.#onDisk(name) : found;
   }
 
   #onDisk(name: string): Current | null {
-    const record = this.#disk.getSync(currentKeyIn(KEYS, name));
+    const record = this.#disk.getSync(currentKeyIn(KEYS, this.history.keys.currentTag, name));
     return record === undefined ? null : decodeCurrent(fromName(name), record);
-  }
-
-  /** Whether `current` would have to read the key from disk. */
-  isUnread(name: string): boolean {
-    const isInMemory = this.#unwritten.has(name) || this.#beingWritten?.has(name) === true || this.#cache.has(name);
-    return !isInMemory && !this.#index.lacks(name);
-  }
-
-  /**
-   * Prefetches the newest versions of these keys into the cache, with one bounded scan. The state must not change
-   * meanwhile.
-   */
-  async read(names: readonly string[]): Promise<void> {
-    const wanted = new Set(names);
-    const sorted = [...names].sort();
-    const range = currentRange(fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`));
-    // Limit the scan: looking past the end of the range would skip over all deleted records there.
-    const limit = names.length === 1 ? 1 : limits.movePageScanKeys;
-    for await (const entries of batches(this.#disk.iterate({ ...range, limit }), limit)) {
-      for (const [k, record] of entries) {
-        const name = toName(keyOfCurrent(k));
-        if (wanted.delete(name)) this.#cache.set(name, decodeCurrent(fromName(name), record));
-      }
-    }
-    // Cache a miss only for a single key. With several keys, the limit may have ended the scan early.
-    if (names.length === 1) for (const name of wanted) this.#cache.set(name, null);
   }
 
   #inMemory(name: string, isLast = false): Current | null | undefined {
@@ -167,67 +167,120 @@ export class Versions {
     return beingWritten === undefined ? this.#cache.get(name, isLast) : beingWritten;
   }
 
+  /** Whether `current` would have to read the key from disk. */
+  isUnread(name: string): boolean {
+    const isDirty = this.#unwritten.keys.has(name) || this.#beingWritten?.keys.has(name) === true;
+    return !isDirty && !this.#cache.has(name) && !this.#index.lacks(name);
+  }
+
   /**
-   * Scans the newest versions in [key, end), in order, as of this call, by merging unflushed changes over the disk. A
-   * flush in flight is harmless, because all of its changes are merged too. `wanted` is the number of versions after
-   * which the caller expects to stop.
+   * Prefetches the newest versions of these keys into the cache, with one bounded scan. No command may be applied
+   * meanwhile.
    */
-  scan(key: Uint8Array, end: Uint8Array, batchKeys?: number, wanted?: number): AsyncGenerator<KeyValue[]> {
-    const over = this.#changesIn(key, end);
+  async read(names: readonly string[]): Promise<void> {
+    const { deletions } = this;
+    const wanted = new Set(names);
+    const sorted = [...names].sort();
+    // Limit the scan: looking past the end of the range would skip over all deleted records there.
+    const limit = names.length === 1 ? 1 : limits.movePageScanKeys;
+    const disk = this.#iterate(fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`), { limit });
+    const isWanted = (stored: Current): boolean => wanted.delete(toName(stored.kv.key)) && !deletions.hides(stored);
+    for await (const currents of this.#withValues(merge(disk, [], limit), this.history.open(), isWanted))
+      for (const current of currents) this.#cache.set(toName(current.kv.key), current);
+    // Cache a miss only for a single key. With several keys, the limit may have ended the scan early.
+    if (names.length === 1) for (const name of wanted) this.#cache.set(name, null);
+  }
+
+  // ---- ranges ----
+
+  #iterate(key: Uint8Array, end: Uint8Array, options?: { limit?: number; keysOnly?: boolean }): StoreIterator {
+    return this.#disk.iterate({ ...currentRange(this.history.keys.currentTag, key, upperBound(end)), ...options });
+  }
+
+  /**
+   * Scans what `stored` returns for the keys in [key, end), in order, as of this call. A flush in flight is harmless,
+   * because all of its changes are merged over the disk too.
+   */
+  scanStored(key: Uint8Array, end: Uint8Array, batchKeys?: number, wanted?: number): AsyncGenerator<Current[]> {
+    const over = this.#changesIn(key, end).sort((a, b) => (a[0] < b[0] ? -1 : 1));
     // The iterator takes its snapshot here, in the same tick as `over` was collected.
-    const disk = scanCurrent(this.#disk, key, end, batchKeys, wanted);
-    return over.length === 0 ? disk : merge(disk, over.sort(byName));
+    return merge(this.#iterate(key, end), over, batchKeys, wanted);
   }
 
-  /** Collects the results of `scan` in one array. */
-  async all(key: Uint8Array, end: Uint8Array): Promise<KeyValue[]> {
-    const kvs: KeyValue[] = [];
-    for await (const batch of this.scan(key, end)) for (const kv of batch) kvs.push(kv);
-    return kvs;
+  /** Scans the newest versions in [key, end), in order, as of this call. */
+  scan(key: Uint8Array, end: Uint8Array, options: ScanOptions = {}): AsyncGenerator<Current[]> {
+    const { deletions } = this;
+    const { batchKeys, wanted, values = wanted } = options;
+    const stored = this.scanStored(key, end, batchKeys, wanted);
+    return this.#withValues(stored, this.history.open(), (current) => !deletions.hides(current), values);
   }
 
-  /**
-   * Passes the versions that `scan` would find to `consume`, in order. They are cheap to retain, and no key shares a
-   * buffer with a large value.
-   */
-  async each(key: Uint8Array, end: Uint8Array, consume: (name: string, current: Current) => void): Promise<void> {
-    const over = this.#changesIn(key, end).sort(byName);
-    const pass = (name: string, current: Current | null): void => {
-      if (current !== null) consume(name, current);
-    };
-    let at = 0;
-    for await (const entries of batches(this.#disk.iterate(currentRange(key, upperBound(end))))) {
-      for (const [k, record] of entries) {
-        const name = toName(keyOfCurrent(k));
-        for (; at < over.length && (over[at] as Change)[0] <= name; at++) pass(...(over[at] as Change));
-        // Copy the record: copies share Node's buffer pool, while each buffer from the disk has its own ArrayBuffer.
-        if (over[at - 1]?.[0] !== name) consume(name, decodeCurrent(fromName(name), own(record)));
+  /** Adds the values of the first `count` versions that pass the filter, and closes the reader. */
+  async *#withValues(
+    scan: AsyncGenerator<Current[]>,
+    reader: HistoryReader,
+    passes: (stored: Current) => boolean,
+    count = Number.POSITIVE_INFINITY,
+  ): AsyncGenerator<Current[]> {
+    const left = { count };
+    try {
+      for await (const batch of scan) {
+        const stored = batch.filter(passes);
+        if (left.count <= 0 || stored.every(({ separateBytes }) => separateBytes === undefined)) {
+          left.count -= stored.length;
+          yield stored;
+          continue;
+        }
+        const searches = stored.map((one) => Object.assign(searchOf(this.#cached(one)), { one }));
+        for await (const ended of resolve(reader, searches, left))
+          yield ended.map(({ kv, one }) => ({ kv: kv as KeyValue, sub: one.sub, came: one.came }));
       }
+    } finally {
+      reader.close();
     }
-    for (const change of over.slice(at)) pass(...change);
   }
 
-  /** Counts the keys in [key, end) from the index; undefined if the index is not complete. */
+  /** The same version with its value, if the cache has that. A large value is read instead, to bound a batch's memory. */
+  #cached(stored: Current): Current {
+    if (stored.separateBytes === undefined || stored.separateBytes > CACHED_VALUE_BYTES_MAX) return stored;
+    const cached = this.#cache.get(toName(stored.kv.key), true);
+    return cached && sinceOf(cached) === sinceOf(stored) && cached.sub === stored.sub ? cached : stored;
+  }
+
+  /** Whether the key index lists only keys of [key, end) that exist. */
+  #isIndexExact(key: Uint8Array | string, end: Uint8Array): boolean {
+    if (this.deletions.isEmpty) return true;
+    return !this.deletions.overlaps(
+      { start: typeof key === 'string' ? key : toName(key), end: endOf(end) ?? NO_END },
+      true,
+    );
+  }
+
+  /** Counts the keys in [key, end) from the index; undefined if the index does not know. */
   count(key: Uint8Array, end: Uint8Array): number | undefined {
-    return this.#index.count(toName(key), endOf(end));
+    return this.#isIndexExact(key, end) ? this.#index.count(toName(key), endOf(end)) : undefined;
   }
 
   /** Like `count`, at an old revision. Also undefined if too many keys were created or deleted since. */
   countAt(revision: number, key: Uint8Array, end: Uint8Array): number | undefined {
-    return this.#index.countAt(revision, toName(key), endOf(end));
+    return this.#isIndexExact(key, end) ? this.#index.countAt(revision, toName(key), endOf(end)) : undefined;
   }
 
   /** The first names in [from, end) at an old revision. Undefined in the same cases as `countAt`. */
   namesAt(revision: number, from: string, end: Uint8Array): PastNames | undefined {
-    return this.#index.namesAt(revision, from, endOf(end));
+    return this.#isIndexExact(from, end) ? this.#index.namesAt(revision, from, endOf(end)) : undefined;
   }
 
-  /** Counts the keys in [key, end) with a keys-only scan. */
+  /** Counts the keys in [key, end) with a scan. */
   async counted(key: Uint8Array, end: Uint8Array): Promise<number> {
-    const unwritten = this.#namesUnwritten(key, end);
     let count = 0;
+    if (!this.deletions.isEmpty) {
+      for await (const { length } of this.scan(key, end, { values: 0 })) count += length;
+      return count;
+    }
+    const unwritten = this.#namesUnwritten(key, end);
     for (const exists of unwritten.values()) if (exists) count++;
-    for await (const names of scanNames(this.#disk, key, end)) {
+    for await (const names of namesOf(this.#iterate(key, end, { keysOnly: true }))) {
       for (const name of names) if (!unwritten.has(name)) count++;
     }
     return count;
@@ -239,13 +292,15 @@ export class Versions {
   }
 
   #changesIn(key: Uint8Array, end: Uint8Array): Change[] {
-    const [from, to] = [toName(key), endOf(end)];
+    const [from, to] = [toName(key), endOf(end) ?? NO_END];
     const changes: Change[] = [];
-    const isIn = (name: string): boolean => name >= from && (to === undefined || name < to);
-    for (const change of this.#unwritten) if (isIn(change[0])) changes.push(change);
-    for (const change of this.#beingWritten ?? []) {
-      if (isIn(change[0]) && !this.#unwritten.has(change[0])) changes.push(change);
-    }
+    const newest = this.#unwritten.keys;
+    newest.forEach(({ current }, name) => {
+      if (name >= from && name < to) changes.push([name, current]);
+    });
+    this.#beingWritten?.keys.forEach(({ current }, name) => {
+      if (name >= from && name < to && !newest.has(name)) changes.push([name, current]);
+    });
     return changes;
   }
 
@@ -279,10 +334,12 @@ export class Versions {
 
   /** The only key in [key, end); undefined unless the index shows exactly one. */
   only(key: Uint8Array, end: Uint8Array): KeyValue | undefined {
-    if (!this.#index.isWhole) return undefined;
+    if (!this.#index.isWhole || !this.#isIndexExact(key, end)) return undefined;
     const [name, another] = this.#index.names(toName(key), endOf(end), 2);
     return name === undefined || another !== undefined ? undefined : this.current(name)?.kv;
   }
+
+  // ---- the key index ----
 
   /**
    * Builds the key index in the background; commands may be applied meanwhile. Resolves to an error message if the
@@ -291,9 +348,9 @@ export class Versions {
   async learnKeys(counters: Readonly<Counters>): Promise<string | undefined> {
     this.#counters = counters;
     this.#index.log.reset(counters.revision);
-    const scan = scanNames(this.#disk, EMPTY, TO_LAST);
+    const scan = namesOf(this.#iterate(EMPTY, TO_LAST, { keysOnly: true }));
     const isWhole = await this.#index.fill(scan, this.#namesUnwritten(EMPTY, TO_LAST));
-    if (!isWhole || this.#index.size === counters.keyCount) return undefined;
+    if (!isWhole || !this.deletions.isEmpty || this.#index.size === counters.keyCount) return undefined;
     const { size } = this.#index;
     this.#index.clear();
     return `the disk holds ${size} keys, but the key counter is ${counters.keyCount}`;
@@ -305,61 +362,88 @@ export class Versions {
 
   /** For tests: a key that is in the index and not in the state, or the other way round. */
   async misplacedKey(): Promise<string | undefined> {
-    if (!this.#index.isWhole) return undefined;
+    if (this.count(EMPTY, TO_LAST) === undefined) return undefined;
     const names = this.#index.names('', undefined, Number.POSITIVE_INFINITY);
-    const found = (await this.all(EMPTY, TO_LAST)).map(({ key }) => toName(key));
+    const found: string[] = [];
+    for await (const batch of this.scan(EMPTY, TO_LAST, { values: 0 }))
+      for (const { kv } of batch) found.push(toName(kv.key));
     return found.find((name, i) => name !== names[i]) ?? names[found.length];
   }
 
-  /**
-   * Makes a change visible. Part of its history goes into `batch`. `writeUnwritten` later adds the rest, and writes the
-   * current version once, however often the key has changed.
-   */
+  // ---- changes ----
+
+  /** Makes a change visible, and adds it to the history. `write` later stores the key's current version. */
   record(change: KeyChange, batch: StateBatch, counters: Counters, leases: Attachments): void {
-    const { type, name, sub, kv, old, came } = change;
+    const { type, name, sub, kv, old, came, moved } = change;
+    const [revision, isPut] = [sinceOf(change), type === 'put'];
     counters.sizeBytes += changeBytes(change);
-    if (old !== null) {
-      counters.liveBytes -= kv.key.length + old.kv.value.length;
-      counters.keyCount--;
-      if (old.kv.lease !== 0n && (type === 'delete' || old.kv.lease !== kv.lease)) {
-        leases.detach(old.kv.lease, name);
-      }
+    this.history.add({ type, name, kv, moved, revision, sub }, old, batch);
+    if (old !== null) this.#subtract(name, old, counters, isPut && old.kv.lease === kv.lease ? undefined : leases);
+    if (isPut === (old === null)) {
+      this.#index.log.add(name, revision, isPut);
+      this.#index.changed(name, isPut);
     }
-    if ((type === 'put') === (old === null)) this.#index.log.add(name, sinceOf(change), type === 'put');
-    if (type === 'put') {
-      counters.liveBytes += kv.key.length + kv.value.length;
-      counters.keyCount++;
-      if (kv.lease !== 0n && old?.kv.lease !== kv.lease && !change.isLoose) leases.attach(kv.lease, name);
-      if (old === null) this.#index.changed(name, true);
-      this.#unwritten.put(name, kv, sub, came, old, batch);
-    } else {
-      this.#index.changed(name, false);
-      this.#unwritten.delete(name, change, old, batch);
-    }
+    this.#unwritten.set(name, isPut ? { kv, sub, came } : null, old === null);
+    if (!isPut) return;
+    counters.liveBytes += kv.key.length + kv.value.length;
+    counters.keyCount++;
+    if (kv.lease !== 0n && old?.kv.lease !== kv.lease && !change.isLoose) leases.attach(kv.lease, name);
   }
 
-  /** Adds the unflushed changes to `batch`. Later changes go into the next batch. */
-  writeUnwritten(batch: StateBatch): void {
-    this.#unwritten.write(batch);
+  #subtract(name: string, old: Current, counters: Counters, leases: Attachments | undefined): void {
+    counters.liveBytes -= name.length + valueBytesOf(old);
+    counters.keyCount--;
+    if (old.kv.lease !== 0n) leases?.detach(old.kv.lease, name);
+  }
+
+  /** Makes a mass deletion visible. */
+  defer(deletion: PendingDeletion): void {
+    const { revision, start, end } = deletion.record;
+    this.deletions = this.deletions.with(deletion);
+    if (deletion.isRange && this.#index.deleted(start, end === NO_END ? undefined : end)) deletion.isIndexed = false;
+    this.#index.log.reset(revision);
+  }
+
+  /** Removes a version that a mass deletion hides. */
+  unlink(name: string, old: Current, isIndexed: boolean, counters: Counters, leases: Attachments): void {
+    this.#subtract(name, old, counters, leases);
+    if (isIndexed) this.#index.changed(name, false);
+    this.#unwritten.set(name, null, false);
+  }
+
+  /**
+   * Adds the changes so far to `batch`, and resolves when it may be written. Changes that are made meanwhile go into the
+   * next batch. With `isCached`, the versions are also stored in the cache.
+   */
+  async write(batch: StateBatch, isCached: boolean, pause?: () => Promise<void>): Promise<void> {
+    const { history } = this;
+    const { keys } = this.#unwritten;
     this.#beingWritten = this.#unwritten;
-    this.#unwritten = new DirtyKeys(this.#hasWindows);
-  }
-
-  /** Called when the batch from `writeUnwritten` is on disk. */
-  written(): void {
-    for (const [name, current] of this.#beingWritten ?? []) {
+    this.#unwritten = new DirtyKeys();
+    const written = history.write(batch);
+    // The error is thrown below.
+    written.catch(() => {});
+    let count = 0;
+    for (const [name, { current, isNew }] of keys) {
+      const key = currentKeyIn(KEYS, history.keys.currentTag, name);
+      if (current !== null) {
+        const stored = history.stored(current);
+        const record = VALUES.take(currentBytes(stored));
+        writeCurrent(record, 0, stored);
+        batch.put(key, record);
+      } else if (!isNew) batch.del(key);
       // Do not cache moved keys: no client has requested them, and a whole partition would evict the working set.
       // Deleted keys need no entry if the index is complete.
-      if (current === null ? this.#index.isWhole : current.came !== undefined) this.#cache.delete(name);
+      if (!isCached || (current === null ? this.#index.isWhole : current.came !== undefined)) this.#cache.delete(name);
       else this.#cache.set(name, current);
+      if (++count % WRITE_SLICE_KEYS === 0) await pause?.();
     }
-    this.#beingWritten = undefined;
+    await written;
   }
 
-  clear(): void {
-    this.#unwritten = new DirtyKeys(this.#hasWindows);
+  /** Called when the batch from `write` is on disk. */
+  written(): void {
     this.#beingWritten = undefined;
-    this.#cache.clear();
-    this.#index.clear();
+    this.history.written();
   }
 }

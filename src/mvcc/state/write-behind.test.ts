@@ -4,7 +4,6 @@ import { PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { EntryType } from '../../raft/raft-types.js';
 import type { Timers } from '../../runtime/ports.js';
-import type { GroupState } from '../../storage/storage-types.js';
 import { encodeCommand } from '../format/command.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
@@ -30,7 +29,7 @@ it.each([
     versions: {},
     registry: {},
   };
-  const writes = new WriteBehind(memory as unknown as Memory, {} as GroupState, timers as Timers, 100);
+  const writes = new WriteBehind(memory as unknown as Memory, timers as Timers);
   const waits: number[][] = [];
   for (const changed of [{ unwrittenRecords: 1 }, { unwrittenRecords: 50 }, more, { unwrittenRecords: 1_000 }]) {
     Object.assign(memory, changed);

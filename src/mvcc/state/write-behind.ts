@@ -3,83 +3,28 @@
 // compactions and snapshots do not affect them.
 
 import { errors, invariant } from '../../errors.js';
-import type { StoreIterator, Timer, Timers } from '../../runtime/ports.js';
-import type { GroupState, StateSnapshot } from '../../storage/storage-types.js';
+import type { Timer, Timers } from '../../runtime/ports.js';
+import type { History } from '../history/history-types.js';
 import type { Memory } from './memory.js';
+import type { PendingDeletions } from './pending-deletions.js';
+import { openView, type StateView } from './state-view.js';
 
 export interface Frozen {
   /** Contains everything that was visible when the view was requested. Must be closed. */
-  readonly view: StateSnapshot;
+  readonly view: StateView;
   readonly revision: number;
   /** Invariant: the view has all history at or above this revision. */
   readonly compactRevision: number;
 }
 
 /**
- * A reference-counted view. Readers may join while the owner holds it. It closes when all readers and their iterators
- * are done.
- */
-export class SharedView implements StateSnapshot {
-  readonly #view: StateSnapshot;
-  /** Reference count. The owner holds the first reference. */
-  #references = 1;
-
-  constructor(view: StateSnapshot) {
-    this.#view = view;
-  }
-
-  get appliedIndex(): number {
-    return this.#view.appliedIndex;
-  }
-
-  get appliedTerm(): number {
-    return this.#view.appliedTerm;
-  }
-
-  get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    return this.#view.get(key);
-  }
-
-  getLatest(key: Uint8Array): Uint8Array | undefined {
-    return this.#view.getLatest(key);
-  }
-
-  iterate(range: Parameters<StateSnapshot['iterate']>[0]): StoreIterator {
-    const iterator = this.#view.iterate(range);
-    this.#references++;
-    return {
-      nextMany: (count) => iterator.nextMany(count),
-      close: async () => {
-        await iterator.close();
-        await this.close();
-      },
-    };
-  }
-
-  /** Adds a reference; the caller must close it. */
-  share(): StateSnapshot {
-    this.#references++;
-    return this;
-  }
-
-  async close(): Promise<void> {
-    if (--this.#references === 0) await this.#view.close();
-  }
-}
-
-/**
- * A flush starts at FLUSH_RECORDS changed records, or `afterMs` after the changes reach MANY_RECORDS or MANY_BYTES. It is
- * built in one event-loop tick, on all members at about the same moment, so it should be small. At MANY_RECORDS its fixed
- * cost is already a small part.
+ * A flush syncs a segment, so it should be rare, but the Raft log's syncs wait behind a large one. It starts at one of
+ * these sizes, or after a delay. The longer delay is for few changes, because a node has many groups.
  */
 const FLUSH_RECORDS = 2_000;
-const MANY_RECORDS = 64;
+const FLUSH_BYTES = 2 * 1024 * 1024;
 const MANY_BYTES = 256 * 1024;
-/**
- * The flush delay is multiplied by this while changes are few or keep overwriting the same keys. A node has many
- * groups, and each flushes separately.
- */
-const FEW_WAIT_TIMES = 500;
+export const FLUSH_AFTER_MS = { many: 250, few: 5_000, busy: 10 };
 /** Limits on the changes that may accumulate during a flush, which LevelDB can stall for a long time. */
 const BACKLOG_RECORDS = 10_000;
 const BACKLOG_BYTES = 32 * 1024 * 1024;
@@ -89,7 +34,13 @@ const BACKLOG_BYTES = 32 * 1024 * 1024;
  */
 const BACKLOG_ENTRIES = 50_000;
 
-type Moment = Pick<Frozen, 'revision' | 'compactRevision'>;
+/** What was visible when a flush started. */
+interface Moment extends Pick<Frozen, 'revision' | 'compactRevision'> {
+  readonly history: History;
+  readonly deletions: PendingDeletions;
+}
+
+type Waiter = (moment: Moment) => void;
 
 /**
  * Invariants: a flush starts between two commands and contains everything that was visible then. Only one flush runs at
@@ -97,42 +48,43 @@ type Moment = Pick<Frozen, 'revision' | 'compactRevision'>;
  */
 export class WriteBehind {
   readonly #memory: Memory;
-  readonly #state: GroupState;
   readonly #timers: Timers | undefined;
-  readonly #afterMs: number;
-  /** True while commands are being applied. Only the apply loop may start a flush then. */
+  /** True while commands are being applied. Only the apply loop and a sweep may start a flush then. */
   #applying = false;
   #writing: Promise<void> | undefined;
+  /** The flush in flight, or else the last one, and those who wait for it. */
+  #last: { readonly moment: Moment; readonly waiting: Waiter[] } | undefined;
   /** The error of a failed flush or command. The disk can no longer catch up with memory, so the node stops. */
   #failure: unknown;
   #timer: Timer | undefined;
   /** True if the timer was set with the long delay for few changes. */
   #waitsForMore = false;
-  /** Readers waiting for a view, which they get when the next flush to start has finished. */
-  #waiting: ((moment: Moment) => void)[] = [];
-  /**
-   * While the state is being replaced: the last view of the old state. All reads use it until the new state is loaded,
-   * and nothing is flushed.
-   */
-  #suspendedView: (Frozen & { readonly view: SharedView }) | undefined;
+  /** Those who wait for the end of the next flush to start. */
+  #waiting: Waiter[] = [];
+  /** While the state is being replaced, nothing is flushed, and reads use the old generation. */
+  isSuspended = false;
   #closed = false;
 
   /** Without timers, changes are flushed as soon as they are applied. */
-  constructor(memory: Memory, state: GroupState, timers: Timers | undefined, afterMs: number) {
+  constructor(memory: Memory, timers: Timers | undefined) {
     this.#memory = memory;
-    this.#state = state;
     this.#timers = timers;
-    this.#afterMs = afterMs;
   }
 
-  /** True while the store is closed or suspended. Background work must not add records then. */
+  /** True while the store is closed, suspended or has failed. Background work must not add records then. */
   get isStopped(): boolean {
-    return this.#closed || this.#suspendedView !== undefined;
+    return this.#closed || this.isSuspended || this.#failure !== undefined;
   }
 
   /** Lets background work wait for the next event-loop tick. Without timers it does not wait. */
-  pause(): Promise<void> {
-    return new Promise((resolve) => (this.#timers === undefined ? resolve() : this.#timers.defer(resolve)));
+  readonly pause = (): Promise<void> =>
+    new Promise((resolve) => (this.#timers === undefined ? resolve() : this.#timers.defer(resolve)));
+
+  /** Like `pause`, for a sweep, for which commands may be waiting. It also flushes once enough has accumulated. */
+  async pace(): Promise<void> {
+    while (this.#isDue && this.#failure === undefined) await this.flush();
+    if (this.#failure !== undefined) throw this.#failure;
+    await this.pause();
   }
 
   // ---- around applying ----
@@ -143,7 +95,7 @@ export class WriteBehind {
    */
   begin(): Promise<void> | undefined {
     invariant(!this.#applying, 'apply was called before the previous call finished');
-    invariant(this.#suspendedView === undefined, 'commands are applied while the state is replaced');
+    invariant(!this.isSuspended, 'commands are applied while the state is replaced');
     this.#applying = true;
     if (this.#failure !== undefined) throw this.#failure;
     return this.#isFull ? this.#writing : undefined;
@@ -156,15 +108,18 @@ export class WriteBehind {
     );
   }
 
+  get #isDue(): boolean {
+    return this.#memory.unwrittenRecords >= FLUSH_RECORDS || this.#memory.unwrittenBytes >= FLUSH_BYTES;
+  }
+
   /**
    * Ends an apply batch. Starts a flush if a reader is waiting or enough has accumulated. A changed Raft configuration
    * is on disk when this resolves.
    */
   async end(): Promise<void> {
-    const { unwrittenRecords, unwrittenBytes, registry, versions } = this.#memory;
-    const areFew = (unwrittenRecords < MANY_RECORDS || versions.areUnwrittenHot) && unwrittenBytes < MANY_BYTES;
-    if (this.#timers === undefined || registry.confChanged) await this.settle();
-    else if (unwrittenRecords < FLUSH_RECORDS) this.#flushLater(this.#timers, areFew);
+    const { unwrittenBytes, registry } = this.#memory;
+    if (this.#timers === undefined || registry.confChanged) await this.flushed();
+    else this.#flushLater(this.#timers, unwrittenBytes < MANY_BYTES);
     this.#applying = false;
     this.#flushIfDue();
   }
@@ -179,7 +134,7 @@ export class WriteBehind {
     if (this.#timer !== undefined && (areFew || !this.#waitsForMore)) return;
     this.#timer?.cancel();
     this.#waitsForMore = areFew;
-    this.#timer = timers.after(this.#afterMs * (areFew ? FEW_WAIT_TIMES : 1), () => this.#flushIdle());
+    this.#timer = timers.after(FLUSH_AFTER_MS[areFew ? 'few' : 'many'], () => this.#flushIdle());
   }
 
   #flushIdle(): void {
@@ -188,22 +143,27 @@ export class WriteBehind {
     // Try again later if an apply batch or a flush is running. Errors are ignored here because a failed flush stops the
     // node anyway.
     if (!this.#applying && this.#writing === undefined) this.flush().catch(() => {});
-    else this.#timer = this.#timers?.after(this.#afterMs, () => this.#flushIdle());
+    else this.#timer = this.#timers?.after(FLUSH_AFTER_MS.busy, () => this.#flushIdle());
   }
 
   // ---- writing ----
+
+  get #now(): Moment {
+    const { counters, history, deletions } = this.#memory;
+    return { revision: counters.revision, compactRevision: counters.compactRevision, history, deletions };
+  }
 
   /**
    * Starts flushing everything that is visible, unless a flush is already in flight. Resolves when whichever flush is
    * running has finished.
    */
   flush(): Promise<void> {
-    if (this.#suspendedView !== undefined) return Promise.resolve();
+    if (this.isSuspended) return Promise.resolve();
     if (this.#writing !== undefined) return this.#writing;
     this.#timer?.cancel();
     this.#timer = undefined;
-    const { revision, compactRevision } = this.#memory.counters;
-    const waiting = this.#waiting;
+    const [moment, waiting] = [this.#now, this.#waiting];
+    this.#last = { moment, waiting };
     this.#waiting = [];
     const failed = (error: unknown): never => {
       this.#failure ??= error;
@@ -214,36 +174,33 @@ export class WriteBehind {
       .finally(() => {
         this.#writing = undefined;
         // Take the readers' views now, before the next flush starts.
-        for (const start of waiting) start({ revision, compactRevision });
+        for (const start of waiting.splice(0)) start(moment);
         if (this.#isOnDisk || this.#failure !== undefined) this.#wakeReaders();
         this.#flushIfDue();
       });
     return this.#writing;
   }
 
-  /** Resolves when the disk holds everything visible. Nothing may be applied meanwhile. */
-  async settle(): Promise<void> {
-    while (this.#suspendedView === undefined && (this.#writing !== undefined || this.#memory.isUnwritten))
-      await this.flush();
+  /** Resolves when the disk holds everything that is visible now. It does not wait for the end of an apply batch. */
+  async flushed(): Promise<void> {
+    if (this.#writing !== undefined) await this.#writing;
+    if (this.#writing !== undefined || this.#memory.isUnwritten) await this.flush();
   }
 
   /** Starts a flush if a reader is waiting for one, or enough changes have accumulated. */
   #flushIfDue(): void {
-    if (this.#applying || this.#failure !== undefined) return;
-    const isDue = this.#waiting.length > 0 || this.#memory.unwrittenRecords >= FLUSH_RECORDS || this.#isFull;
-    if (isDue && this.#writing === undefined) this.flush().catch(() => {});
+    if (this.#applying || this.#failure !== undefined || this.#writing !== undefined) return;
+    if (this.#waiting.length > 0 || this.#isDue || this.#isFull) this.flush().catch(() => {});
   }
 
   async #write(): Promise<void> {
     // The changes of a failed flush are lost, so a later flush would leave a gap that no log replay fills.
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#memory.isUnwritten) await this.#memory.write();
+    if (this.#memory.isUnwritten) await this.#memory.write(this.pause);
   }
 
   #wakeReaders(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const start of waiting) start(this.#memory.counters);
+    for (const start of this.#waiting.splice(0)) start(this.#now);
   }
 
   // ---- views ----
@@ -253,56 +210,59 @@ export class WriteBehind {
     return this.#writing === undefined && !this.#memory.midway && !this.#memory.isUnwritten;
   }
 
-  /** Returns a view once the disk holds everything that is visible now. */
-  async frozen(): Promise<Frozen> {
-    if (this.#isOnDisk || this.#suspendedView !== undefined || this.#failure !== undefined) {
-      return this.#freeze(this.#memory.counters);
-    }
-    return new Promise((resolve, reject) => {
-      this.#waiting.push((moment) => void (async () => this.#freeze(moment))().then(resolve, reject));
-      // If no flush can start now, one starts when the apply batch or the flush in flight ends.
-      this.#flushIfDue();
-    });
+  /**
+   * Returns a view once the disk holds everything that is visible now, or only everything up to `revision`. With `isNow`,
+   * it does not wait for the end of an apply batch.
+   */
+  frozen(revision = Number.POSITIVE_INFINITY, isNow = false): Promise<Frozen> {
+    const frozen = this.#whenFlushed(revision, ({ history, deletions, ...counters }) => ({
+      ...counters,
+      view: openView(this.#memory.disk, history, deletions),
+    }));
+    if (isNow && this.#waiting.length > 0) this.flushed().catch(() => {});
+    return frozen;
   }
 
-  #freeze({ revision, compactRevision }: Moment): Frozen {
-    if (this.#failure !== undefined) throw errors.stopped();
-    const last = this.#suspendedView;
-    if (last !== undefined) return { ...last, view: last.view.share() };
-    return { view: this.#state.snapshot(), revision, compactRevision };
+  #whenFlushed<T>(revision: number, take: (moment: Moment) => T): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const start: Waiter = (moment) => {
+        try {
+          if (this.#failure !== undefined) throw errors.stopped();
+          resolve(take(moment));
+        } catch (error) {
+          reject(error);
+        }
+      };
+      const last = this.#last;
+      if (this.#isOnDisk || this.isSuspended || this.#failure !== undefined) start(this.#now);
+      else if (last === undefined || last.moment.revision < revision) {
+        this.#waiting.push(start);
+        // If no flush can start now, one starts when the apply batch or the flush in flight ends.
+        this.#flushIfDue();
+      } else if (this.#writing === undefined) start(last.moment);
+      else last.waiting.push(start);
+    });
   }
 
   // ---- replacing the state ----
 
-  /** Flushes, then serves all reads from a last view of the old state until `resume`. */
+  /** Flushes, then stops flushing until `resume`. */
   async suspend(): Promise<void> {
     invariant(!this.#applying, 'the state is replaced while commands are applied');
-    await this.settle();
-    const { revision, compactRevision } = this.#memory.counters;
-    const view = new SharedView(this.#state.snapshot());
-    this.#suspendedView = { view, revision, compactRevision };
-    // Nothing is flushed while suspended, so the latest current versions are those of the view.
-    this.#memory.versions.readFrom({ getSync: (key) => view.getLatest(key), iterate: (range) => view.iterate(range) });
+    while (!this.isSuspended && (this.#writing !== undefined || this.#memory.isUnwritten)) await this.flush();
+    this.isSuspended = true;
   }
 
-  get isSuspended(): boolean {
-    return this.#suspendedView !== undefined;
-  }
-
-  /**
-   * Must be called in the same tick in which memory switches to the new state. The old view closes when its last reader
-   * is done.
-   */
-  async resume(): Promise<void> {
-    const last = this.#suspendedView;
-    this.#suspendedView = undefined;
-    await last?.view.close();
+  /** Must be called in the same tick in which memory switches to the new state. */
+  resume(): void {
+    this.isSuspended = false;
+    this.#last = undefined;
   }
 
   async close(): Promise<void> {
     this.#closed = true;
     this.#timer?.cancel();
     // Ignore errors: an earlier failed flush has already stopped the node.
-    await (this.#applying ? this.#writing : this.settle())?.catch(() => {});
+    await (this.#applying ? this.#writing : this.flushed())?.catch(() => {});
   }
 }

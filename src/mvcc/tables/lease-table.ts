@@ -152,6 +152,10 @@ export class LeaseTable {
     return this.#holder(id)?.keys.has(name) === true;
   }
 
+  hasKeyIn(id: bigint, { start, end }: Interval): boolean {
+    return this.#holder(id)?.keys.names(start, end === NO_END ? undefined : end, 1).length === 1;
+  }
+
   #holder(id: bigint): Holder | undefined {
     return this.#leases.get(id) ?? this.#stubs.get(id);
   }

@@ -3,28 +3,26 @@
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { batches, Feed } from '../../mvcc/format/feed.js';
-import { decodeHistory, type HistoryEntry } from '../../mvcc/format/key-history.js';
+import { Feed } from '../../mvcc/format/feed.js';
 import { type Interval, isKeyWithin, NO_END } from '../../mvcc/format/key-range.js';
-import { readChange } from '../../mvcc/format/scan.js';
 import {
   type Current,
   changeBytes,
-  currentRange,
-  decodeChange,
-  decodeCurrent,
-  historyRange,
-  keyOfCurrent,
+  readCounters,
+  refOfCurrent,
+  valueBytesOf,
 } from '../../mvcc/format/state-records.js';
-import { scanChanges } from '../../mvcc/format/version-blocks.js';
-import type { StateSnapshot } from '../../storage/storage-types.js';
+import type { ChangeRef, HistoryEntry, StoredChange } from '../../mvcc/history/history-types.js';
+import { VERSIONS_PER_ANCHOR } from '../../mvcc/history/segments/anchors.js';
+import { scanEntries, scanStored } from '../../mvcc/read/scan.js';
+import type { StateView } from '../../mvcc/state/state-view.js';
 import type { PrefixTree } from './prefix-tree.js';
 
 /** What a stored version takes in addition to its key and value. */
 export const VERSION_OVERHEAD_BYTES = changeBytes({ type: 'put', kv: KeyValue.empty() });
 
 export interface Counting {
-  readonly view: StateSnapshot;
+  readonly view: StateView;
   /** At least the view's revision. */
   readonly revision: number;
   /** The size of all versions in the view, and of the current ones. Both may be approximate. */
@@ -43,42 +41,64 @@ const boundsOf = ({ start, end }: Interval): [Uint8Array, Uint8Array | undefined
 ];
 
 async function* currentVersions({ view, intervals }: Counting): AsyncGenerator<Current[]> {
-  for (const interval of intervals)
-    for await (const entries of batches(view.iterate(currentRange(...boundsOf(interval)))))
-      yield entries.map(([record, value]) => decodeCurrent(keyOfCurrent(record), value));
+  for (const interval of intervals) yield* scanStored(view, ...boundsOf(interval));
 }
 
-async function* oldVersions({ view, intervals }: Counting): AsyncGenerator<HistoryEntry[]> {
-  for (const interval of intervals)
-    for await (const entries of batches(view.iterate(historyRange(...boundsOf(interval)))))
-      yield entries.flatMap(decodeHistory);
+async function* historyEntries({ view, intervals }: Counting): AsyncGenerator<HistoryEntry[]> {
+  for (const interval of intervals) yield* scanEntries(view, ...boundsOf(interval));
 }
+
+const sizeOf = (current: Current): number => current.kv.key.length + valueBytesOf(current);
 
 /**
- * Versions are stored in revision order, and only an index lists them by key. Looking up one costs as much as scanning
- * many, so the index is used only if the keys have few old versions compared with the size of the store.
+ * Versions are stored in revision order. Looking up one costs as much as scanning many, so they are looked up only if the
+ * keys have few old versions compared with the size of the store.
  */
 export async function countVersions(counting: Counting): Promise<void> {
+  const { view, pace } = counting;
+  const { removedRevision } = await readCounters(view);
+  const { isLinked } = view.history.keys;
   let lookupsLeft = limits.usageLookupsMin + counting.sizeBytes / limits.usageLookupBytes;
-  for await (const { length } of oldVersions(counting)) {
-    lookupsLeft -= length;
-    if (lookupsLeft < 0) break;
-    await counting.pace(0);
+  for await (const { length } of historyEntries(counting)) {
+    lookupsLeft -= isLinked ? length * VERSIONS_PER_ANCHOR : length;
+    if (lookupsLeft < 0) return countByRevision(counting);
+    await pace(0);
   }
-  return lookupsLeft < 0 ? countByRevision(counting) : countByKey(counting);
+  for await (const versions of isLinked ? currentVersions(counting) : []) {
+    for (const { kv } of versions)
+      if (kv.modRevision > removedRevision) lookupsLeft -= (kv.version - 1) % VERSIONS_PER_ANCHOR;
+    if (lookupsLeft < 0) return countByRevision(counting);
+    await pace(0);
+  }
+  return countByKey(counting, removedRevision);
 }
 
 /** Reads only the versions of the wanted keys. */
-async function countByKey(counting: Counting): Promise<void> {
+async function countByKey(counting: Counting, removedRevision: number): Promise<void> {
   const { view, tree, currentBytes, pace } = counting;
-  const old = new Feed(oldVersions(counting));
+  const { history } = view;
+  const old = new Feed(historyEntries(counting));
   let bytesRead = 0;
+  const read = async (ref: ChangeRef): Promise<StoredChange> => (await history.read([ref]))[0] as StoredChange;
+  /** Counts the versions that are linked from a change of `revision`, which a compaction up to it would have removed. */
+  const addLinked = async (key: Uint8Array, revision: number, previous: ChangeRef | undefined): Promise<void> => {
+    for (let [after, ref] = [revision, previous]; ref !== undefined && ref.bytes > 0 && after > removedRevision; ) {
+      tree.addInKeyOrder(key, ref.bytes);
+      after = ref.revision;
+      ref = after > removedRevision ? (await read(ref)).previous : undefined;
+      await pace(bytesRead / currentBytes);
+    }
+  };
   const isOldNext = (key: Uint8Array | undefined): boolean =>
     old.next !== undefined && (key === undefined || old.next.key.compare(key) <= 0);
   const addOldUpTo = async (key: Uint8Array | undefined): Promise<void> => {
     while (isOldNext(key)) {
-      const { key: oldKey, revision, sub } = old.next as HistoryEntry;
-      tree.addInKeyOrder(oldKey, changeBytes(await readChange(view, revision, sub)));
+      const { key: oldKey, revision, sub, tombstone, previous } = old.next as HistoryEntry;
+      if (!history.keys.isLinked) tree.addInKeyOrder(oldKey, changeBytes(await read({ revision, sub, bytes: 0 })));
+      else if (tombstone) {
+        tree.addInKeyOrder(oldKey, VERSION_OVERHEAD_BYTES + oldKey.length);
+        await addLinked(oldKey, revision, previous);
+      }
       old.skip();
       await old.more();
       await pace(bytesRead / currentBytes);
@@ -87,11 +107,13 @@ async function countByKey(counting: Counting): Promise<void> {
   try {
     await old.more();
     for await (const versions of currentVersions(counting)) {
-      for (const { kv, came } of versions) {
-        if (isOldNext(kv.key)) await addOldUpTo(kv.key);
-        const bytes = changeBytes({ type: 'put', kv, moved: came !== undefined });
-        tree.addInKeyOrder(kv.key, bytes, kv.key.length + kv.value.length);
-        bytesRead += bytes;
+      for (const current of versions) {
+        const [{ key, version }, ref] = [current.kv, refOfCurrent(current)];
+        if (isOldNext(key)) await addOldUpTo(key);
+        if (history.keys.isLinked && version > 1 && ref.revision > removedRevision)
+          await addLinked(key, ref.revision, (await read(ref)).previous);
+        tree.addInKeyOrder(key, ref.bytes, sizeOf(current));
+        bytesRead += ref.bytes;
       }
       await pace(bytesRead / currentBytes);
     }
@@ -107,18 +129,18 @@ async function countByRevision(counting: Counting): Promise<void> {
   const isUnfiltered = intervals[0]?.start === '' && intervals[0].end === NO_END;
   const bytesToRead = counting.sizeBytes + counting.currentBytes;
   let bytesRead = 0;
-  for await (const entries of scanChanges(view, 0, revision)) {
-    for (const [, record] of entries) {
-      const { key } = decodeChange(0, record).kv;
-      if (isUnfiltered || isKeyWithin(intervals, toName(key))) tree.addVersion(key, record.length);
-      bytesRead += record.length;
+  for await (const changes of view.history.scan({ revision: 0, sub: 0 }, revision)) {
+    for (const change of changes) {
+      const [{ key }, bytes] = [change.kv, changeBytes(change)];
+      if (isUnfiltered || isKeyWithin(intervals, toName(key))) tree.addVersion(key, bytes);
+      bytesRead += bytes;
     }
     await pace(bytesRead / bytesToRead);
   }
   for await (const versions of currentVersions(counting)) {
-    for (const { kv } of versions) {
-      tree.addKey(kv.key, kv.key.length + kv.value.length, VERSION_OVERHEAD_BYTES);
-      bytesRead += kv.key.length + kv.value.length;
+    for (const current of versions) {
+      tree.addKey(current.kv.key, sizeOf(current), VERSION_OVERHEAD_BYTES);
+      bytesRead += sizeOf(current);
     }
     await pace(bytesRead / bytesToRead);
   }

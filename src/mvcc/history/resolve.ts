@@ -1,0 +1,93 @@
+// Reads the versions that keys had at given revisions, following the links to previous changes where necessary.
+
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { BATCH_BYTES } from '../format/feed.js';
+import { type Current, refOfCurrent, sinceOf } from '../format/state-records.js';
+import type { ChangeRef, HistoryEntry, HistoryReader, KeyRecords } from './history-types.js';
+
+/** Searches that are continued together. */
+const SEARCHES = 256;
+
+/** The search for a key's version at `revision`. It has ended when `next` is undefined. */
+export interface Search {
+  readonly revision: number;
+  /** The change to read next. */
+  next: ChangeRef | undefined;
+  /** At the end, the version; undefined if the key did not exist. Until then, what stands in for it if it is not wanted. */
+  kv: KeyValue | undefined;
+}
+
+/** The search for the value of a current version. */
+export const searchOf = (current: Current): Search => ({
+  revision: Number.POSITIVE_INFINITY,
+  next: current.separateBytes === undefined ? undefined : refOfCurrent(current),
+  kv: current.kv,
+});
+
+/** `entry` is the result of `findEntry`. Returns undefined if it is already clear that the key did not exist. */
+export function searchAt(
+  { isLinked }: KeyRecords,
+  revision: number,
+  key: Uint8Array,
+  current: Current | undefined,
+  entry: HistoryEntry | undefined,
+): Search | undefined {
+  if (current !== undefined && sinceOf(current) <= revision) return searchOf(current);
+  let next: ChangeRef | undefined;
+  if (!isLinked) next = entry?.tombstone === false ? { revision: entry.revision, sub: entry.sub, bytes: 0 } : undefined;
+  else if (entry !== undefined) next = entry.previous;
+  else if (current !== undefined && current.kv.createRevision <= revision) next = refOfCurrent(current);
+  const kv = { key, createRevision: 0, modRevision: 0, version: 0, value: key.subarray(0, 0), lease: 0n };
+  return next && { revision, next, kv };
+}
+
+/**
+ * Ends the searches, and yields them in order, in batches of bounded size. Only the first `wanted.count` versions that
+ * exist are certain to be read in full, and that number is counted down. Of the others only the key is reliable.
+ */
+export async function* resolve<S extends Search>(
+  history: HistoryReader,
+  searches: readonly S[],
+  wanted = { count: Number.POSITIVE_INFINITY },
+): AsyncGenerator<S[]> {
+  for (let at = 0; at < searches.length; ) {
+    const start = at;
+    let bytes = 0;
+    for (; at < searches.length && bytes < BATCH_BYTES; at++) {
+      const search = searches[at] as S;
+      const isCounted = (): boolean => wanted.count <= 0 && (search.next as ChangeRef).revision <= search.revision;
+      while (search.next !== undefined && !isCounted()) await step(history, searches, at, wanted.count);
+      if (search.kv !== undefined) wanted.count--;
+      bytes += search.kv?.value.length ?? 0;
+    }
+    yield searches.slice(start, at);
+    // The batch is the caller's now.
+    for (let i = start; i < at; i++) (searches[i] as S).kv = undefined;
+  }
+}
+
+/** Reads the next change of the search at `from`, and of some later ones. */
+async function step(history: HistoryReader, searches: readonly Search[], from: number, wanted: number): Promise<void> {
+  const open = searches
+    .slice(from, from + SEARCHES)
+    .filter(({ next, revision }, i) => next !== undefined && (i < wanted || next.revision > revision));
+  const changes = await history.read(open.map(({ next }) => next as ChangeRef));
+  for (const [i, { revision, kv, previous }] of changes.entries()) {
+    const search = open[i] as Search;
+    search.next = revision > search.revision ? previous : undefined;
+    if (search.next === undefined) search.kv = revision > search.revision ? undefined : kv;
+  }
+}
+
+/** Like `resolve`, for the versions that exist. */
+export async function* versionsOf(
+  history: HistoryReader,
+  searches: readonly Search[],
+  wanted?: { count: number },
+): AsyncGenerator<KeyValue[]> {
+  for await (const ended of resolve(history, searches, wanted)) {
+    const kvs: KeyValue[] = [];
+    for (const { kv } of ended) if (kv !== undefined) kvs.push(kv);
+    if (kvs.length > 0) yield kvs;
+  }
+}

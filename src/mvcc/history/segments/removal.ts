@@ -1,0 +1,79 @@
+// Removes compacted changes from the segments, by marking them. It reads only the changes since the last compaction.
+//
+// Each change up to the compaction revision removes the version of an earlier revision that it replaced. A change below
+// that revision also removes what is only needed to watch its own revision: itself if it is a deletion, a version that it
+// replaced within the revision, and its anchor. `progress` has one position for each of the two rules. It is flushed with
+// the marks and the size counter, so no change is removed twice.
+//
+// Invariant: the unmarked changes of a key are its newest ones, without gaps.
+
+import { getOrAdd } from '../../../collections.js';
+import { type ChangeRef, isBefore, type Maintenance, type Position, type StoredChange } from '../history-types.js';
+import { deleteAnchor, isAnchor } from './anchors.js';
+import { refOf } from './block.js';
+import { indexOfSegment, type Segment } from './segment.js';
+import type { SegmentList } from './segment-list.js';
+import { scanSegment } from './segment-reader.js';
+
+/** A step writes one record for each segment that it touches, so it should be long. */
+const STEP_CHANGES = 20_000;
+/** Records that may accumulate for one flush. */
+const STEP_RECORDS = 2_000;
+
+/** Drops the rest of a change, which would keep its block in memory. */
+const positionOf = ({ revision, sub }: Position): Position => ({ revision, sub });
+
+export async function removeFromSegments(list: SegmentList, to: number, work: Maintenance): Promise<void> {
+  const { counters } = work;
+  let { replaced, own } = list.progress;
+  const marks = new Map<Segment, ChangeRef[]>();
+  let marked = 0;
+
+  const mark = (ref: ChangeRef): void => {
+    getOrAdd(marks, list.all[indexOfSegment(list.all, ref)] as Segment, () => []).push(ref);
+    marked++;
+  };
+
+  const pass = (change: StoredChange): void => {
+    const { revision, previous } = change;
+    if (isBefore(replaced, change)) {
+      if (previous !== undefined && previous.revision < revision) mark(previous);
+      replaced = change;
+    }
+    if (revision === to || !isBefore(own, change)) return;
+    // A link to a deletion has no size. The deletion removes itself.
+    if (previous?.revision === revision && previous.bytes > 0) mark(previous);
+    if (change.type === 'delete') mark(refOf(change));
+    if (isAnchor(change)) deleteAnchor(work.batch, change);
+    own = change;
+  };
+
+  const endStep = (removedRevision: number): Promise<unknown> => {
+    for (const [segment, refs] of marks) {
+      counters.sizeBytes -= segment.liveBytes;
+      segment.remove(refs, work.batch);
+      counters.sizeBytes += segment.liveBytes;
+      list.changed(segment);
+    }
+    list.drop([...marks.keys()].filter(({ liveBytes, isOpen }) => liveBytes === 0 && !isOpen));
+    list.progress = { replaced: positionOf(replaced), own: positionOf(own) };
+    list.changed();
+    counters.removedRevision = Math.max(counters.removedRevision, removedRevision);
+    marks.clear();
+    marked = 0;
+    return work.flushed();
+  };
+
+  // No file is removed meanwhile, because garbage collection does not run at the same time.
+  for (const segment of list.all.slice(indexOfSegment(list.all, own))) {
+    if (segment.first.revision > to) break;
+    for await (const changes of scanSegment(segment, list.disk, own)) {
+      if (work.isCancelled()) return;
+      for (const change of changes) if (change.revision <= to) pass(change);
+      if ((changes.at(-1) as StoredChange).revision > to) break;
+      if (marked >= STEP_CHANGES) await endStep(replaced.revision - 1);
+      else if (work.batch.length >= STEP_RECORDS) await work.flushed();
+    }
+  }
+  if (!work.isCancelled()) await endStep(to);
+}

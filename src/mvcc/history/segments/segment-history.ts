@@ -1,0 +1,146 @@
+// The layout in which each change is appended once to a segment. LevelDB has one record for each key, with its value only
+// if that is small.
+
+import { EMPTY } from '../../../../proto/wire.js';
+import { fromName, toName } from '../../../bytes.js';
+import { limits } from '../../../limits.js';
+import type { StateBatch, StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
+import type { DeferredDeletion } from '../../format/deferred-deletions.js';
+import { batches } from '../../format/feed.js';
+import { NO_END } from '../../format/key-range.js';
+import { type Change, type Current, historyRange, refOfCurrent, Tag } from '../../format/state-records.js';
+import type { ChangeRef, History, HistoryReader, Maintenance, Position } from '../history-types.js';
+import { anchorRecords, deletionIdOf, isAnchor, putAnchor } from './anchors.js';
+import { collect } from './collector.js';
+import { removeFromSegments } from './removal.js';
+import type { Segment } from './segment.js';
+import { SegmentList } from './segment-list.js';
+import { readChangeSync, SegmentReader } from './segment-reader.js';
+
+/** Small flushes make small blocks, and the index of a segment should stay small too. */
+const SEGMENT_BLOCKS_MAX = 2_048;
+
+export class SegmentHistory implements History {
+  readonly keys = anchorRecords;
+  readonly isAlwaysReadable = true;
+  readonly list: SegmentList;
+  /** The segments that receive new changes, and those of the mass deletion `#filled`. */
+  #tail: Segment | undefined;
+  #filler: Segment | undefined;
+  #filled: DeferredDeletion | undefined;
+  /** The sub-revisions of the deletions in the newest revision, by key. A transaction may put such a key again. */
+  readonly #deleted = new Map<string, number>();
+  #revision = 0;
+
+  constructor(disk: StateGeneration) {
+    this.list = new SegmentList(disk);
+  }
+
+  add(change: Change & Position & { readonly name: string }, old: Current | null, batch: StateBatch): void {
+    const { type, name, kv, revision, sub } = change;
+    if (revision !== this.#revision && this.#deleted.size > 0) this.#deleted.clear();
+    this.#revision = revision;
+    let previous = old === null ? undefined : refOfCurrent(old);
+    if (old === null && this.#deleted.has(name))
+      previous = { revision, sub: this.#deleted.get(name) as number, bytes: 0 };
+    if (type === 'delete') this.#deleted.set(name, sub);
+    if (isAnchor(change)) putAnchor(batch, kv.key, revision, type === 'delete', previous);
+    this.#tail = this.#addTo(this.#tail, change, previous);
+  }
+
+  #addTo(open: Segment | undefined, change: Change & Position, previous: ChangeRef | undefined): Segment {
+    const segment = open?.isOpen ? open : this.list.create();
+    segment.add(change, previous);
+    if (segment === open) this.list.changed(segment);
+    else this.list.insert(segment);
+    return segment;
+  }
+
+  reserve(): void {
+    this.#tail?.close();
+  }
+
+  unlink(old: Current, { revision, id }: DeferredDeletion, batch: StateBatch): ChangeRef {
+    const previous = refOfCurrent(old);
+    putAnchor(batch, old.kv.key, revision, true, previous, id);
+    return previous;
+  }
+
+  addDeferred(change: Change & Position, previous: ChangeRef, deletion: DeferredDeletion): void {
+    if (deletion !== this.#filled) this.#filler?.close();
+    this.#filled = deletion;
+    this.#filler = this.#addTo(this.#filler, change, previous);
+  }
+
+  async *unlinked({ revision, id, start, end }: DeferredDeletion): AsyncGenerator<[string, ChangeRef][]> {
+    const range = historyRange(Tag.anchor, fromName(start), end === NO_END ? undefined : fromName(end));
+    for await (const records of batches(this.list.disk.iterate(range))) {
+      const anchors = records.filter((record) => deletionIdOf(record) === id).flatMap(anchorRecords.decodeEntries);
+      yield anchors.flatMap((one) => (one.revision === revision ? [[toName(one.key), one.previous as ChangeRef]] : []));
+    }
+  }
+
+  stored(current: Current): Current {
+    const { kv, sub, came } = current;
+    const { key, createRevision, modRevision, version, value, lease } = kv;
+    if (value.length <= limits.inlineValueBytesMax) return current;
+    const withoutValue = { key, createRevision, modRevision, version, value: EMPTY, lease };
+    return { kv: withoutValue, sub, came, separateBytes: value.length };
+  }
+
+  withValue(stored: Current): Current {
+    if (stored.separateBytes === undefined) return stored;
+    const { kv } = readChangeSync(this.list.all, refOfCurrent(stored), this.list.disk);
+    return { kv, sub: stored.sub, came: stored.came };
+  }
+
+  get isUnwritten(): boolean {
+    return this.list.isUnwritten;
+  }
+
+  write(batch: StateBatch): Promise<void> {
+    // Segments end only here, so that a flush usually syncs a single file.
+    for (const segment of [this.#tail, this.#filler]) {
+      if (segment?.isOpen && (segment.bytes >= limits.segmentBytes || segment.blocks >= SEGMENT_BLOCKS_MAX))
+        segment.close();
+    }
+    return this.list.write(batch);
+  }
+
+  written(): void {
+    this.list.written();
+  }
+
+  open(view?: StateSnapshot): HistoryReader {
+    const { all, flushed, disk, readers } = this.list;
+    return new SegmentReader(view === undefined ? all : flushed, disk, view, readers.take());
+  }
+
+  remove(to: number, work: Maintenance): Promise<void> {
+    if (work.unfinishedRevision === Number.POSITIVE_INFINITY) this.#filler?.close();
+    return removeFromSegments(this.list, to, work);
+  }
+
+  async reclaim(work: Maintenance, isThorough: boolean, mustYield: () => boolean): Promise<void> {
+    const { list } = this;
+    list.purge();
+    if (!isThorough) return collect(list, work, mustYield);
+    for (const segment of [this.#tail, this.#filler]) segment?.close();
+    await work.flushed();
+    if (work.isCancelled()) return;
+    // A defragmentation also completes the rotation of an encryption key.
+    const candidates = new Set(list.flushed);
+    const isDue = (segment: Segment): boolean => {
+      const isWanted = candidates.has(segment) && (segment.removedBytes > 0 || list.hasOldKey(segment));
+      if (!isWanted) candidates.delete(segment);
+      return isWanted;
+    };
+    await collect(list, work, mustYield, isDue);
+    await list.purged;
+  }
+
+  close(): Promise<void> {
+    this.list.isClosed = true;
+    return this.list.readers.released();
+  }
+}

@@ -1,0 +1,156 @@
+// The segments of one group, in revision order.
+//
+// Invariants: a segment's blocks are durable before any record refers to them. Its file is removed only after the record
+// that drops it is durable, and after every reader that could see it has closed. A file is never changed after the process
+// that created it has ended, so whatever a crash leaves after its last recorded block is never read.
+
+import { asBuffer } from '../../../bytes.js';
+import type { StateBatch, StateGeneration } from '../../../storage/storage-types.js';
+import { batches } from '../../format/feed.js';
+import { only, Tag } from '../../format/state-records.js';
+import { HistoryPins } from '../../state/history-pins.js';
+import { isBefore, type Position } from '../history-types.js';
+import { damaged, indexOfSegment, Segment } from './segment.js';
+
+/** A state has this record if and only if it uses segments. */
+export const SEGMENTS_KEY = Buffer.of(Tag.segmentList);
+const START: Position = { revision: 0, sub: 0 };
+
+export class SegmentList {
+  readonly disk: StateGeneration;
+  readonly readers = new HistoryPins();
+  /** Replaced instead of changed, so that readers can keep it. */
+  all: readonly Segment[] = [];
+  /** `all` as of the last completed flush. */
+  flushed: readonly Segment[] = [];
+  #beingFlushed: readonly Segment[] = [];
+  /** How far the removal has come (removal.ts). */
+  progress = { replaced: START, own: START };
+  /** Dropped segments whose files have not been handed to `purge`. */
+  dropped: Segment[] = [];
+  /** Files of flushes that a crash interrupted. */
+  #orphans: string[] = [];
+  readonly #changed = new Set<Segment>();
+  #isChanged = false;
+  /** False while a conversion fills the segments. */
+  #isInUse = false;
+  #nextId = 1;
+  isClosed = false;
+  /** Resolves when the purges have ended that did not have to wait for a reader. */
+  purged: Promise<void> = Promise.resolve();
+
+  constructor(disk: StateGeneration) {
+    this.disk = disk;
+  }
+
+  /** Reads the descriptions of the segments, but none of their blocks. */
+  async load(record: Uint8Array): Promise<void> {
+    const { disk } = this;
+    const field = (number: number): number => asBuffer(record).readDoubleLE(8 * number);
+    this.#nextId = field(0);
+    this.progress = { replaced: { revision: field(1), sub: field(2) }, own: { revision: field(3), sub: field(4) } };
+    this.#isInUse = true;
+    const files = new Set(await disk.files.list());
+    const all: Segment[] = [];
+    for await (const records of batches(disk.iterate(only(Tag.segment)))) {
+      for (const segment of records.map((one) => Segment.decode(one, disk))) {
+        const exists = files.delete(segment.file);
+        (segment.isDropped ? this.dropped : all).push(segment);
+        if (segment.isDropped) continue;
+        if (!exists) throw damaged(`the file of segment ${segment.id} is missing from its folder "segments"`);
+        disk.files.declare(segment.file, segment.durable);
+      }
+    }
+    this.#orphans = [...files];
+    for (const file of files) this.#nextId = Math.max(this.#nextId, Number(file) + 1 || 0);
+    this.all = this.flushed = all.sort((a, b) => (isBefore(a.first, b.first) ? -1 : 1));
+  }
+
+  /** Makes the segments the state's layout with the next flush. */
+  use(): void {
+    this.#isInUse = this.#isChanged = true;
+  }
+
+  /** The segment is not part of the list until it is inserted. */
+  create(): Segment {
+    return Segment.create(this.#nextId++, this.disk);
+  }
+
+  /** `segment` must have its first change. */
+  insert(segment: Segment): void {
+    const at = indexOfSegment(this.all, segment.first);
+    const other = this.all[at];
+    this.all = this.all.toSpliced(
+      other !== undefined && isBefore(other.first, segment.first) ? at + 1 : at,
+      0,
+      segment,
+    );
+    this.changed(segment);
+  }
+
+  drop(segments: readonly Segment[]): void {
+    for (const segment of segments) {
+      segment.isDropped = true;
+      this.dropped.push(segment);
+      this.changed(segment);
+    }
+    if (segments.length > 0) this.all = this.all.filter(({ isDropped }) => !isDropped);
+  }
+
+  /** Includes a segment, or else only the list's own record, in the next flush. */
+  changed(segment?: Segment): void {
+    if (segment !== undefined) this.#changed.add(segment);
+    this.#isChanged = true;
+  }
+
+  get isUnwritten(): boolean {
+    return this.#isChanged;
+  }
+
+  async write(batch: StateBatch): Promise<void> {
+    this.#beingFlushed = this.all;
+    if (!this.#isChanged) return;
+    const { replaced, own } = this.progress;
+    const fields = [this.#nextId, replaced.revision, replaced.sub, own.revision, own.sub];
+    const record = Buffer.allocUnsafe(8 * fields.length);
+    for (const [i, value] of fields.entries()) record.writeDoubleLE(value, 8 * i);
+    if (this.#isInUse) batch.put(SEGMENTS_KEY, record);
+    const writes = [...this.#changed].map((segment) => segment.write(batch));
+    this.#changed.clear();
+    this.#isChanged = false;
+    // Wait for all of them even if one fails, so that none is still running when the store closes.
+    await Promise.allSettled(writes);
+    await Promise.all(writes);
+  }
+
+  written(): void {
+    this.flushed = this.#beingFlushed;
+  }
+
+  hasOldKey(segment: Segment): boolean {
+    return this.disk.files.hasOldKey(segment.run(0));
+  }
+
+  /**
+   * Starts to remove the files and records of dropped segments, whose drop must have been flushed. That waits for the
+   * present readers. A failure is reported by the store, and the next start continues.
+   */
+  purge(): void {
+    const isUnread = this.readers.isEmpty;
+    const purged = this.#purge().catch(() => {});
+    if (isUnread) this.purged = this.purged.then(() => purged);
+  }
+
+  async #purge(): Promise<void> {
+    const { disk } = this;
+    const [segments, orphans] = [this.dropped.splice(0), this.#orphans.splice(0)];
+    if (segments.length + orphans.length === 0) return;
+    await Promise.all([this.readers.released(), disk.sync()]);
+    if (this.isClosed) return;
+    await disk.files.remove([...orphans, ...segments.map(({ file }) => file)]);
+    if (this.isClosed) return;
+    const batch = disk.batch();
+    for (const segment of segments) segment.deleteRecords(batch);
+    await disk.write(batch);
+  }
+}

@@ -1,0 +1,51 @@
+// Copies a state with segments to another member: its LevelDB records as they are, and its blocks, which stay compressed,
+// as records of their own.
+//
+//    0xfe, number u32, offset f64, file     [bytes u32][block]...
+
+import { asBuffer } from '../../../bytes.js';
+import type { StateGeneration, StateReplacement, StateSnapshot } from '../../../storage/storage-types.js';
+import { batches, type Entry } from '../../format/feed.js';
+import { only, RECORD_LAYOUT_TAGS, rangesWithout, Tag } from '../../format/state-records.js';
+import { Segment } from './segment.js';
+
+const HEAD_BYTES = 13;
+/** The receiver syncs each piece. */
+const PIECE_BYTES = 1024 * 1024;
+const PIECE_BLOCKS_MAX = 512;
+
+export function lengthOf(bytes: Uint8Array): Buffer {
+  const out = Buffer.allocUnsafe(4);
+  out.writeUInt32LE(bytes.length);
+  return out;
+}
+
+export async function* exportSegments(view: StateSnapshot, disk: StateGeneration): AsyncGenerator<readonly Entry[]> {
+  for (const range of rangesWithout(RECORD_LAYOUT_TAGS)) yield* batches(view.iterate(range));
+  for await (const records of batches(view.iterate(only(Tag.segment)))) {
+    for (const segment of records.map((record) => Segment.decode(record, disk))) {
+      for (let number = 0; !segment.isDropped && number < segment.durable.number; ) {
+        const run = segment.run(number, PIECE_BLOCKS_MAX, PIECE_BYTES);
+        const [blocks = []] = await disk.files.read([run]);
+        const key = Buffer.concat([Buffer.alloc(HEAD_BYTES, Tag.blocks), Buffer.from(run.file)]);
+        key.writeUInt32LE(number, 1);
+        key.writeDoubleLE(run.offset, 5);
+        yield [[key, Buffer.concat(blocks.flatMap((block) => [lengthOf(block), block]))]];
+        number += blocks.length;
+      }
+    }
+  }
+}
+
+/** Stores exported records of either layout. */
+export async function importRecords(replacement: StateReplacement, records: readonly Entry[]): Promise<void> {
+  await replacement.put(records.filter(([key]) => key[0] !== Tag.blocks));
+  for (const [place, record] of records) {
+    if (place[0] !== Tag.blocks) continue;
+    const [key, bytes, blocks] = [asBuffer(place), asBuffer(record), [] as Buffer[]];
+    for (let at = 0; at < bytes.length; at += 4 + bytes.readUInt32LE(at))
+      blocks.push(bytes.subarray(at + 4, at + 4 + bytes.readUInt32LE(at)));
+    const at = { number: key.readUInt32LE(1), offset: key.readDoubleLE(5) };
+    await replacement.append(key.toString('latin1', HEAD_BYTES), at, blocks);
+  }
+}

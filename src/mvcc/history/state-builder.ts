@@ -1,0 +1,54 @@
+// Writes changes as the records that applying their commands would have produced, for a restore or a conversion.
+
+import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
+import type { KeyChange } from '../eval/write-txn.js';
+import { type Current, newCounters } from '../format/state-records.js';
+import { type Attachments, Versions } from '../state/versions.js';
+import type { History } from './history-types.js';
+
+/** Maximum records and bytes per write. */
+const BATCH_RECORDS = 2_000;
+const BATCH_BYTES = 4 * 1024 * 1024;
+
+export class StateBuilder {
+  readonly counters = newCounters();
+  readonly history: History;
+  batch: StateBatch;
+  readonly #disk: StateGeneration;
+  readonly #versions: Versions;
+  readonly #attachments: Attachments;
+
+  /** `history` must be empty. */
+  constructor(disk: StateGeneration, history: History, attachments: Attachments = { attach() {}, detach() {} }) {
+    this.history = history;
+    this.batch = disk.batch();
+    this.#disk = disk;
+    this.#versions = new Versions(disk, history);
+    this.#attachments = attachments;
+  }
+
+  /** The newest version of a key so far, possibly without its value. */
+  newest(name: string): Current | null {
+    return this.#versions.stored(name);
+  }
+
+  /** Changes must be added in order. */
+  add(change: KeyChange): void {
+    this.#versions.record(change, this.batch, this.counters, this.#attachments);
+  }
+
+  /** Returns a promise if enough has accumulated. Await it before adding more. */
+  writeIfFull(pause?: () => Promise<void>): Promise<void> | undefined {
+    const { unwrittenRecords, unwrittenBytes } = this.#versions;
+    const isFull = unwrittenRecords + this.batch.length >= BATCH_RECORDS || unwrittenBytes >= BATCH_BYTES;
+    return isFull ? this.write(undefined, pause) : undefined;
+  }
+
+  async write(store = (batch: StateBatch) => this.#disk.write(batch), pause?: () => Promise<void>): Promise<void> {
+    const { batch } = this;
+    this.batch = this.#disk.batch();
+    await this.#versions.write(batch, false, pause);
+    await store(batch);
+    this.#versions.written();
+  }
+}

@@ -1,0 +1,112 @@
+// The background work on a group's history: removal after a compaction, garbage collection, and conversion. One task runs
+// at a time, because each relies on the others not to remove anything.
+
+import { SerialQueue } from '../../runtime/serial.js';
+import { type ConversionHost, convert } from '../history/conversion.js';
+import type { Maintenance } from '../history/history-types.js';
+import { type Layout, layoutOf, removeLeftovers } from '../history/open-history.js';
+import type { Memory } from './memory.js';
+import type { WriteBehind } from './write-behind.js';
+
+export class BackgroundWork {
+  readonly #memory: Memory;
+  readonly #writes: WriteBehind;
+  readonly #failed: (what: string, error: unknown) => void;
+  readonly #queue = new SerialQueue();
+  /** Tasks that are running or queued. */
+  #tasks = 0;
+
+  constructor(memory: Memory, writes: WriteBehind, failed: (what: string, error: unknown) => void) {
+    this.#memory = memory;
+    this.#writes = writes;
+    this.#failed = failed;
+  }
+
+  /** Resolves when no task is running. */
+  idle(): Promise<void> {
+    return this.#queue.idle();
+  }
+
+  #run<T>(what: string, task: (work: Maintenance) => Promise<T>): Promise<T | undefined> {
+    this.#tasks++;
+    const done = this.#queue.run(async () => {
+      const work = this.#maintenance();
+      try {
+        return work.isCancelled() ? undefined : await task(work);
+      } finally {
+        this.#tasks--;
+      }
+    });
+    done.catch((error) => this.#failed(what, error));
+    return done;
+  }
+
+  #maintenance(): Maintenance {
+    const [memory, writes] = [this.#memory, this.#writes];
+    const { counters, history } = memory;
+    return {
+      counters,
+      get batch() {
+        return memory.batch;
+      },
+      get unfinishedRevision() {
+        return memory.deletions.all[0]?.record.revision ?? Number.POSITIVE_INFINITY;
+      },
+      // A state that replaces this one starts its own tasks.
+      isCancelled: () => writes.isStopped || history !== memory.history,
+      flushed: () => writes.flushed(),
+      pause: () => writes.pause(),
+    };
+  }
+
+  /** Resolves when the history below the present compaction revision is removed. Its disk space is freed afterwards. */
+  removeHistory(): Promise<void> {
+    const memory = this.#memory;
+    const removed = this.#run('removing compacted history', async (work) => {
+      const { removedRevision, compactRevision, revision } = work.counters;
+      // With a sequencer, writes at or below the compaction revision may still arrive. The next removal handles them.
+      const to = Math.min(revision, compactRevision);
+      if (removedRevision >= to) return;
+      await memory.deletions.sweptIn(0, to);
+      await Promise.all([work.flushed(), memory.pins.released(to)]);
+      if (!work.isCancelled()) await memory.history.remove(to, work);
+    });
+    this.#run('garbage collection', (work) => memory.history.reclaim(work, false, () => this.#tasks > 1));
+    return removed;
+  }
+
+  defragment(): Promise<void> {
+    return this.#run('defragmentation', async (work) => {
+      await this.#memory.deletions.swept;
+      if (!work.isCancelled()) await this.#memory.history.reclaim(work, true, () => false);
+    });
+  }
+
+  /** Removes what an interrupted conversion has left. */
+  removeLeftovers(): Promise<void> {
+    return this.#run('removing the remains of a conversion', () => this.#removeLeftovers());
+  }
+
+  async #removeLeftovers(): Promise<void> {
+    const { disk, history } = this.#memory;
+    await removeLeftovers(disk, layoutOf(history));
+    if (disk === this.#memory.disk) this.#memory.hasLeftovers = false;
+  }
+
+  /** Resolves when the state has this layout, or the conversion was cancelled. */
+  convert(host: ConversionHost, layout: Layout): Promise<void> {
+    const memory = this.#memory;
+    return this.#run('converting the stored history', async (work) => {
+      const { history: old, disk } = memory;
+      if (layoutOf(old) === layout) return;
+      if (memory.hasLeftovers) await this.#removeLeftovers();
+      if (work.isCancelled()) return;
+      memory.hasLeftovers = true;
+      if (!(await convert(host, layout, work))) return;
+      await this.#writes.flushed();
+      // Not awaited: a reader may keep the old layout for long, and compactions should go on.
+      void old.close().then(() => void (disk === memory.disk && this.removeLeftovers()));
+      await work.pause();
+    });
+  }
+}
