@@ -2,7 +2,7 @@
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ClusterService, KVService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../harness/cluster.js';
+import { Cluster, type ClusterOptions } from '../harness/cluster.js';
 import type { Kind, Member } from '../harness/member.js';
 import { until } from '../harness/wait.js';
 import { Aliases } from './normalize.js';
@@ -50,9 +50,9 @@ export class Session {
  * Starts a cluster, retrying until its revisions begin without a gap. Scripts hard-code the revisions of the first
  * writes, which would differ if the leader that assigns revisions had changed before them.
  */
-async function startAtFirstRevision(kind: Kind, flags: readonly string[]): Promise<Cluster> {
+async function startAtFirstRevision(options: ClusterOptions): Promise<Cluster> {
   for (;;) {
-    const cluster = await Cluster.start({ kind, flags });
+    const cluster = await Cluster.start(options);
     const all = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
     const { header } = await cluster.caller(cluster.members[0] as Member).unary(KVService.range, all);
     if (header?.revision === 1) return cluster;
@@ -60,8 +60,13 @@ async function startAtFirstRevision(kind: Kind, flags: readonly string[]): Promi
   }
 }
 
-async function open(kind: Kind, flags: readonly string[]): Promise<Session> {
-  const cluster = await startAtFirstRevision(kind, flags);
+interface Versions {
+  readonly etcdserver: string;
+  readonly etcdcluster?: string;
+}
+
+async function open(options: ClusterOptions): Promise<Session> {
+  const cluster = await startAtFirstRevision(options);
   // Members publish their attributes after they start serving, and etcd agrees on a cluster version after that.
   const members = await until('all members to be published', async () => {
     const answers = await Promise.all(
@@ -77,8 +82,9 @@ async function open(kind: Kind, flags: readonly string[]): Promise<Session> {
   });
   for (const member of cluster.members)
     await until('a cluster version', async () => {
-      const version = (await (await fetch(`http://${member.endpoint}/version`)).json()) as { etcdcluster?: string };
-      return version.etcdcluster === '3.4.0' || (kind === 'hexkeep' && version.etcdcluster !== undefined);
+      const version = (await (await fetch(`http://${member.endpoint}/version`)).json()) as Versions;
+      if (cluster.kind === 'hexkeep') return version.etcdcluster !== undefined;
+      return version.etcdcluster === version.etcdserver.replace(/^(\d+\.\d+).*/, '$1.0');
     });
   const aliases = new Aliases();
   aliases.add(cluster.folder, 'folder');
@@ -111,8 +117,8 @@ function withRanks(outcomes: readonly Outcome[]): Outcome[] {
   return outcomes.map((outcome, i) => ('answer' in outcome ? { answer: answers[i] as string } : outcome));
 }
 
-async function play(kind: Kind, steps: readonly Step[], flags: readonly string[]): Promise<Outcome[]> {
-  const session = await open(kind, flags);
+async function play(steps: readonly Step[], options: ClusterOptions): Promise<Outcome[]> {
+  const session = await open(options);
   try {
     const outcomes: Outcome[] = [];
     for (const step of steps)
@@ -133,17 +139,23 @@ export interface CompareOptions {
    * order of revisions is compared.
    */
   readonly partitions?: number;
+  /** Number of members of each cluster. Default 3. */
+  readonly size?: number;
 }
 
 /** Declares one test per step. With HEXKEEP_COMPAT_SELF=1 etcd is compared with itself, which tests the script. */
-export function compareSessions(title: string, steps: readonly Step[], { partitions = 1 }: CompareOptions = {}): void {
+export function compareSessions(title: string, steps: readonly Step[], options: CompareOptions = {}): void {
+  const { partitions = 1, size = 3 } = options;
   const ours: Kind = process.env['HEXKEEP_COMPAT_SELF'] === '1' ? 'etcd' : 'hexkeep';
   describe(title, () => {
     let expected: Outcome[] = [];
     let actual: Outcome[] = [];
     beforeAll(async () => {
       const flags = ours === 'hexkeep' && partitions > 1 ? [`--partitions=${partitions}`] : [];
-      [expected, actual] = await Promise.all([play('etcd', steps, []), play(ours, steps, flags)]);
+      [expected, actual] = await Promise.all([
+        play(steps, { kind: 'etcd', size }),
+        play(steps, { kind: ours, size, flags }),
+      ]);
       if (partitions > 1) [expected, actual] = [withRanks(expected), withRanks(actual)];
     }, 180_000);
 
