@@ -207,7 +207,7 @@ describe('usage errors', () => {
 });
 
 describe('help', () => {
-  const commands = ['sim', 'run', 'replay', 'mutants', 'report'];
+  const commands = ['sim', 'run', 'soak', 'replay', 'mutants', 'report'];
   let results: ReturnType<typeof callAll> = [];
   beforeAll(() => {
     results = callAll(commands.map((name) => [name, '--help']));

@@ -8,6 +8,7 @@ import { addReport } from './report.js';
 import { addRestores } from './restores.js';
 import { addRun } from './run.js';
 import { addSim } from './sim.js';
+import { addSoak } from './soak.js';
 
 const ABOUT =
   'Tries to break Hexkeep: injects faults into clusters under client load, records every request and response, and checks the history for consistency violations.';
@@ -29,7 +30,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .version(VERSION)
     .exitOverride()
     .showHelpAfterError('(use --help to list the commands)');
-  for (const add of [addSim, addRun, addPower, addRestores, addReplay, addMutants, addReport]) add(program);
+  for (const add of [addSim, addRun, addSoak, addPower, addRestores, addReplay, addMutants, addReport]) add(program);
   for (const command of program.commands) command.exitOverride().showHelpAfterError('(use --help for usage)');
   try {
     await program.parseAsync([...argv]);

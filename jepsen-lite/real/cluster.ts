@@ -58,7 +58,7 @@ export class RealCluster {
 
   #make(name: string, clusterState: 'new' | 'existing'): void {
     const { disk: diskOf, flags: more = [], onEnded } = this.#options;
-    const dataDir = join(this.folder, 'data', name);
+    const dataDir = this.dataDir(name);
     const disk = diskOf?.(dataDir, join(this.folder, `disk-${name}`));
     if (disk !== undefined) this.#disks.set(name, disk);
     const command = [
@@ -166,6 +166,15 @@ export class RealCluster {
     return [...this.#nodes.values()].flatMap((n) => (n.pid === undefined ? [] : [n.pid]));
   }
 
+  /** Undefined while the node is not running. */
+  pid(name: string): number | undefined {
+    return this.#node(name).pid;
+  }
+
+  dataDir(name: string): string {
+    return join(this.folder, 'data', name);
+  }
+
   lastLines(name: string): string {
     return this.#node(name).lastLines();
   }
@@ -198,7 +207,7 @@ export class RealCluster {
   emptyDisk(name: string): Promise<void> {
     return this.#enqueue(name, async (node) => {
       await node.kill();
-      renameSync(join(this.folder, 'data', name), join(this.folder, `lost-${name}`));
+      renameSync(this.dataDir(name), join(this.folder, `lost-${name}`));
     });
   }
 

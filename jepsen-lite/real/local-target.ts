@@ -17,6 +17,12 @@ interface LocalOptions {
   /** Default: namespaces if available, else proxies. */
   readonly network?: NetworkKind;
   readonly secure?: boolean;
+  /** Further flags for every node. */
+  readonly flags?: readonly string[];
+}
+
+export interface LocalTarget extends Target {
+  readonly cluster: RealCluster;
 }
 
 /**
@@ -28,7 +34,7 @@ const FLAGS = ['--strict-reconfig-check=false', '--replace-after=5s'];
 type Ended = (name: string, how: string, lastLines: string) => void;
 
 /** Creates the cluster without starting it. */
-export async function localTarget(options: LocalOptions): Promise<Target> {
+export async function localTarget(options: LocalOptions): Promise<LocalTarget> {
   const limits: string[] = [];
   const shim = await diskShim();
   if (!shim.ok) limits.push(`no disk faults: ${shim.why}`);
@@ -40,7 +46,7 @@ export async function localTarget(options: LocalOptions): Promise<Target> {
     size: options.nodes,
     network,
     secure: options.secure === true,
-    flags: [...partitionFlags(options), ...FLAGS],
+    flags: [...partitionFlags(options), ...FLAGS, ...(options.flags ?? [])],
     ...(shim.ok && { disk: (dataDir: string, file: string) => new ShimDisk(shim.library, dataDir, file) }),
     onEnded: (name, how, lastLines) => endedListener(name, how, lastLines),
   });
@@ -48,6 +54,7 @@ export async function localTarget(options: LocalOptions): Promise<Target> {
   const { doors } = cluster.network;
   const { security } = cluster;
   return {
+    cluster,
     description: describe(options, network),
     get names() {
       return cluster.names;

@@ -36,6 +36,8 @@ interface NemesisOptions {
   readonly observer: Observer;
   /** Undefined if the target does not support membership changes. */
   readonly membership: Membership | undefined;
+  /** A node that no fault ends or defragments. It may still be paused or cut off. */
+  readonly spared?: string | undefined;
   /** Ms since the workloads began. */
   readonly nowMs: () => number;
   /** Names of the client machines. */
@@ -142,7 +144,7 @@ export class Nemesis {
     const { names } = this.#target;
     switch (kind) {
       case 'kill':
-        return this.#kill(this.#pick(random));
+        return this.#kill(this.#pick(random, this.#unspared));
       case 'killLeader':
         return this.#kill(this.#leaderOr(random));
       case 'killAll':
@@ -181,9 +183,12 @@ export class Nemesis {
     }
   }
 
+  get #unspared(): string[] {
+    return this.#target.names.filter((n) => n !== this.#options.spared);
+  }
+
   /** Picks one running, unpaused node with a healthy disk. Returns an empty list if there is none. */
-  #pick(random: SimRandom): string[] {
-    const { names } = this.#target;
+  #pick(random: SimRandom, names = this.#target.names): string[] {
     const fit = names.filter(
       (n) => this.#target.isRunning(n) && !this.#target.isPaused(n) && !this.#failingDisks.has(n),
     );
@@ -197,7 +202,7 @@ export class Nemesis {
 
   async #kill(names: readonly string[]): Promise<Begun | undefined> {
     const { processes } = this.#target;
-    const victims = names.filter((n) => this.#target.isRunning(n));
+    const victims = names.filter((n) => n !== this.#options.spared && this.#target.isRunning(n));
     if (processes === undefined || victims.length === 0) return undefined;
     await Promise.all(victims.map((n) => processes.kill(n)));
     return { what: victims.join(', '), end: () => this.#startAll(victims) };
@@ -272,7 +277,7 @@ export class Nemesis {
   }
 
   #diskOf(random: SimRandom): readonly [string, NodeDisk] | undefined {
-    const [name] = this.#pick(random);
+    const [name] = this.#pick(random, this.#unspared);
     const disk = name === undefined ? undefined : this.#target.disks?.disk(name);
     return name === undefined || disk === undefined ? undefined : [name, disk];
   }
@@ -327,7 +332,8 @@ export class Nemesis {
 
   /** Cuts the power of one machine, or of all. */
   async #powerLoss(random: SimRandom): Promise<Begun | undefined> {
-    const { disks, names } = this.#target;
+    const { disks } = this.#target;
+    const names = this.#unspared;
     if (disks === undefined) return undefined;
     const victims = random.float() < 0.6 ? names : shuffled(names, random).slice(0, 1);
     const lost = await Promise.all(victims.map((n) => disks.powerLoss(n, () => random.float())));
@@ -353,7 +359,7 @@ export class Nemesis {
    * shows only when the stores are reopened.
    */
   async #maintain(random: SimRandom): Promise<Begun | undefined> {
-    const [name] = this.#pick(random);
+    const [name] = this.#pick(random, this.#unspared);
     if (name === undefined) return undefined;
     const { security } = this.#target;
     const client = new Client({ endpoints: [this.#target.address(name)], ...security?.operator });

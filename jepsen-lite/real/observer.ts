@@ -30,12 +30,14 @@ export class Observer {
   readonly changes: NodeChange[] = [];
   readonly #cluster: Observed;
   readonly #nowMs: () => number;
+  readonly #pollEveryMs: number;
   readonly #clients = new Map<string, Client>();
   readonly #views = new Map<string, View>();
   readonly #loops: Promise<void>[] = [];
   #closed = false;
 
-  constructor(cluster: Observed, nowMs: () => number) {
+  constructor(cluster: Observed, nowMs: () => number, pollEveryMs = POLL_EVERY_MS) {
+    this.#pollEveryMs = pollEveryMs;
     this.#cluster = cluster;
     this.#nowMs = nowMs;
   }
@@ -80,7 +82,7 @@ export class Observer {
   async #watch(name: string): Promise<void> {
     while (!this.#closed && this.#cluster.names.includes(name)) {
       this.#note(name, await this.#poll(name));
-      await sleep(POLL_EVERY_MS);
+      await sleep(this.#pollEveryMs);
     }
     if (!this.#closed) this.#note(name, { role: 'down', term: this.#views.get(name)?.term ?? 0, id: 0n });
   }

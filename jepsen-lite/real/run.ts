@@ -40,7 +40,16 @@ interface RealProgress {
   readonly failures: number;
 }
 
-export interface RealRunOptions {
+/** Mean pauses, which determine the load of a run. */
+interface Pace {
+  /** Between two operations of a worker. */
+  readonly operationMs: number;
+  readonly faultMs: number;
+  /** Between two requests for a node's status. */
+  readonly statusMs: number;
+}
+
+interface RoundOptions {
   /** Length of the fault phase. */
   readonly seconds: number;
   readonly workloads: readonly Workload[];
@@ -48,6 +57,15 @@ export interface RealRunOptions {
   readonly seed: number;
   /** `compose` means an already running cluster at `endpoints`. */
   readonly clusterKind: 'processes' | 'compose';
+  /** Time limit for all nodes to become ready. Default 30 s. */
+  readonly startMs?: number;
+  readonly pace?: Pace;
+  /** A node that no fault ends or defragments. */
+  readonly spared?: string | undefined;
+  readonly onProgress?: (progress: RealProgress) => void;
+}
+
+export interface RealRunOptions extends RoundOptions {
   /** Number of processes. Default 3. */
   readonly nodes?: number;
   /** Number of partitions; for a running cluster, the number that it has. Default 1. */
@@ -68,9 +86,6 @@ export interface RealRunOptions {
    */
   readonly services?: readonly string[];
   readonly compose?: ComposeOptions;
-  /** Time limit for all nodes to become ready. Default 30 s. */
-  readonly startMs?: number;
-  readonly onProgress?: (progress: RealProgress) => void;
   /** Called before the run with the reasons why some faults are unavailable, if there are any. */
   readonly onLimits?: (limits: readonly string[]) => void;
 }
@@ -88,8 +103,12 @@ export async function runReal(options: RealRunOptions): Promise<RunResult> {
     throw new Error(`these faults are not possible: ${impossible.join(', ')} (${target.limits.join('; ')})`);
   }
   if (target.limits.length > 0) options.onLimits?.(target.limits);
-  return new RealRun(options, target, options.faults ?? possible).run();
+  return new RealRun(options, target, options.faults ?? possible).run(() => target.close());
 }
+
+/** Runs one of several rounds on the same cluster. It starts the cluster if necessary, and leaves it running. */
+export const runRound = (options: RoundOptions, target: Target, faults: readonly RealFaultKind[]): Promise<RunResult> =>
+  new RealRun(options, target, faults).run(async () => {});
 
 function makeTarget(options: RealRunOptions): Promise<Target> {
   const {
@@ -109,7 +128,7 @@ function makeTarget(options: RealRunOptions): Promise<Target> {
 }
 
 class RealRun {
-  readonly #options: RealRunOptions;
+  readonly #options: RoundOptions;
   readonly #target: Target;
   readonly #kinds: readonly RealFaultKind[];
   readonly #failures: string[] = [];
@@ -126,18 +145,19 @@ class RealRun {
   /** Workloads whose `finish` has not been called yet. */
   #unfinished: readonly Driver[] = [];
 
-  constructor(options: RealRunOptions, target: Target, kinds: readonly RealFaultKind[]) {
+  constructor(options: RoundOptions, target: Target, kinds: readonly RealFaultKind[]) {
     this.#options = options;
     this.#target = target;
     this.#kinds = kinds;
     this.#clients = new Clients(target);
-    this.#observer = new Observer(target, () => Math.max(0, this.#nowMs()));
+    this.#observer = new Observer(target, () => Math.max(0, this.#nowMs()), options.pace?.statusMs);
     this.#founders = target.names;
     this.#membership = target.machines && new Membership(target, this.#observer, target.machines);
     this.#nemesis = new Nemesis({
       target,
       membership: this.#membership,
       observer: this.#observer,
+      spared: options.spared,
       nowMs: () => this.#nowMs(),
       machines: () => this.#clients.machines,
       onFailure: (why) => this.#fail(why),
@@ -152,7 +172,7 @@ class RealRun {
     if (!this.#failures.includes(why)) this.#failures.push(why);
   }
 
-  async run(): Promise<RunResult> {
+  async run(closeTarget: () => Promise<void>): Promise<RunResult> {
     const progress = setInterval(() => this.#reportProgress(), PROGRESS_EVERY_MS);
     let workloads: WorkloadResult[] = [];
     let runMs = 0;
@@ -168,6 +188,7 @@ class RealRun {
     } finally {
       clearInterval(progress);
       await this.#close();
+      await closeTarget().catch((error: Error) => this.#fail(error.message));
     }
     return this.#result(workloads, runMs);
   }
@@ -190,7 +211,7 @@ class RealRun {
       seed: this.#options.seed,
       lengthMs,
       kinds: this.#kinds,
-      pauseMs: FAULT_PAUSE_MS,
+      pauseMs: this.#options.pace?.faultMs ?? FAULT_PAUSE_MS,
     });
     for (const driver of running) driver.start();
     const injected = this.#nemesis.run(faults);
@@ -223,7 +244,7 @@ class RealRun {
         nowMs: () => this.#nowMs(),
         onEvent,
       });
-      return new Driver(workload, world);
+      return new Driver(workload, world, this.#options.pace?.operationMs);
     });
     this.#unfinished = running;
     await within('preparing', START_MS, Promise.all(running.map(({ run }) => run.prepare())));
@@ -335,7 +356,6 @@ class RealRun {
     for (const driver of this.#unfinished) void driver.stop().then(() => driver.run.finish().catch(() => {}));
     this.#membership?.close();
     await this.#observer.close();
-    await this.#target.close().catch((error: Error) => this.#fail(error.message));
   }
 
   #reportProgress(): void {

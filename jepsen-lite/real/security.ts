@@ -24,6 +24,7 @@ export class Security {
   readonly #ca: Issued;
   /** Newest first. Older keys stay listed for members that are down during a rotation. */
   readonly #dataKeys: string[] = [];
+  #hasUsers = false;
 
   constructor(folder: string) {
     this.#folder = join(folder, 'certificates');
@@ -36,7 +37,11 @@ export class Security {
   /** Puts a new encryption key into the file that all members watch. */
   rotateKey(): void {
     this.#dataKeys.unshift(randomBytes(32).toString('hex'));
-    renameSync(this.#write('data.key.new', this.#dataKeys.join('\n')), join(this.#folder, 'data.key'));
+    renameSync(this.#write('data.key.new', this.#dataKeys.join('\n')), this.dataKeyFile);
+  }
+
+  get dataKeyFile(): string {
+    return join(this.#folder, 'data.key');
   }
 
   #request(request: Pick<CertificateRequest, 'commonName' | 'usages' | 'hosts'>): CertificateRequest {
@@ -65,7 +70,7 @@ export class Security {
       '--peer-client-cert-auth',
       // Peer connections may pass through fault-injecting proxies, which change the source address.
       '--peer-skip-client-san-verification',
-      `--encryption-key-file=${join(this.#folder, 'data.key')}`,
+      `--encryption-key-file=${this.dataKeyFile}`,
     ];
   }
 
@@ -82,8 +87,9 @@ export class Security {
     return this.#as(OPERATOR);
   }
 
-  /** Creates the users and enables authentication. */
+  /** Creates the users and enables authentication, unless it has done so before. */
   async enableUsers({ users, roles }: Client): Promise<void> {
+    if (this.#hasUsers) return;
     const options = { timeoutMs: CALL_MS };
     await users.add(OPERATOR, OPERATOR, options);
     await users.add(WORKER, WORKER, options);
@@ -93,5 +99,6 @@ export class Security {
     await roles.add(OPERATOR, options);
     await users.grantRole(OPERATOR, OPERATOR, options);
     await users.enable(options);
+    this.#hasUsers = true;
   }
 }

@@ -1,9 +1,6 @@
 // The restore workload on three kvd processes, which `kvctl backup restore` restores. The applications run in this process.
 
-import { execFile } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Repository } from '../../src/backup/repository/repository.js';
 import { Client } from '../../src/client/index.js';
 import { DirectoryStore } from '../../src/disk/directory-store.js';
@@ -11,7 +8,7 @@ import type { Verdict } from '../checkers/types.js';
 import { Recorder } from '../history/recorder.js';
 import { RealCluster } from '../real/cluster.js';
 import { TemporaryFolder } from '../real/leftovers.js';
-import { projectFolder } from '../real/project.js';
+import { restoreMembers } from '../real/restore-members.js';
 import { becomes, sleep } from '../real/wait.js';
 import { SimRandom } from '../runtime/random.js';
 import type { RestorePoint, Stage } from './stage.js';
@@ -60,22 +57,8 @@ class RealStage implements Stage {
   }
 
   async restore({ history, snapshot, revision }: RestorePoint): Promise<number> {
-    const { names, network, folder } = this.#cluster;
-    await Promise.all(names.map((name) => this.#cluster.kill(name)));
-    const peerUrl = (name: string): string => `http://${network.peerAddress(name)}`;
-    let continuesAt = 0;
-    for (const name of names) {
-      const dataDir = join(folder, 'data', name);
-      rmSync(dataDir, { recursive: true });
-      const { stdout } = await promisify(execFile)(process.execPath, [
-        join(projectFolder(), 'dist', 'cli', 'kvctl.js'),
-        ...['backup', 'restore', this.#backup, '--write-out=json'],
-        ...[`--history=${history}`, `--from-snapshot=${snapshot}`, `--to-revision=${revision}`],
-        ...[`--name=${name}`, `--data-dir=${dataDir}`, `--initial-advertise-peer-urls=${peerUrl(name)}`],
-        `--initial-cluster=${names.map((one) => `${one}=${peerUrl(one)}`).join()}`,
-      ]);
-      ({ continuesAt } = JSON.parse(stdout) as { continuesAt: number });
-    }
+    const flags = [`--history=${history}`, `--from-snapshot=${snapshot}`, `--to-revision=${revision}`];
+    const continuesAt = await restoreMembers(this.#cluster, this.#backup, flags);
     await this.startAll();
     return continuesAt;
   }
