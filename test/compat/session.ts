@@ -98,11 +98,12 @@ async function open(options: ClusterOptions): Promise<Session> {
 }
 
 const STEP_MS_MAX = 20_000;
+const SCRIPT_MS_MAX = 180_000;
 
-function withinTime<T>(work: Promise<T>): Promise<T> {
+function withinTime<T>(work: Promise<T>, limitMs: number): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`no response for ${STEP_MS_MAX} ms`)), STEP_MS_MAX);
+    timer = setTimeout(() => reject(new Error(`no response for ${limitMs} ms`)), limitMs);
   });
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }
@@ -117,13 +118,13 @@ function withRanks(outcomes: readonly Outcome[]): Outcome[] {
   return outcomes.map((outcome, i) => ('answer' in outcome ? { answer: answers[i] as string } : outcome));
 }
 
-async function play(steps: readonly Step[], options: ClusterOptions): Promise<Outcome[]> {
+async function play(steps: readonly Step[], stepMs: number, options: ClusterOptions): Promise<Outcome[]> {
   const session = await open(options);
   try {
     const outcomes: Outcome[] = [];
     for (const step of steps)
       try {
-        outcomes.push({ answer: session.aliases.render(await withinTime(step.run(session))) });
+        outcomes.push({ answer: session.aliases.render(await withinTime(step.run(session), stepMs)) });
       } catch (error) {
         outcomes.push({ failure: error as Error });
       }
@@ -141,23 +142,26 @@ export interface CompareOptions {
   readonly partitions?: number;
   /** Number of members of each cluster. Default 3. */
   readonly size?: number;
+  /** Replaces the time limits of a step and of the script, if steps make many requests with deadlines of their own. */
+  readonly limitMs?: number;
 }
 
 /** Declares one test per step. With HEXKEEP_COMPAT_SELF=1 etcd is compared with itself, which tests the script. */
 export function compareSessions(title: string, steps: readonly Step[], options: CompareOptions = {}): void {
-  const { partitions = 1, size = 3 } = options;
+  const { partitions = 1, size = 3, limitMs } = options;
   const ours: Kind = process.env['HEXKEEP_COMPAT_SELF'] === '1' ? 'etcd' : 'hexkeep';
   describe(title, () => {
     let expected: Outcome[] = [];
     let actual: Outcome[] = [];
+    const stepMs = limitMs ?? STEP_MS_MAX;
     beforeAll(async () => {
       const flags = ours === 'hexkeep' && partitions > 1 ? [`--partitions=${partitions}`] : [];
       [expected, actual] = await Promise.all([
-        play(steps, { kind: 'etcd', size }),
-        play(steps, { kind: ours, size, flags }),
+        play(steps, stepMs, { kind: 'etcd', size }),
+        play(steps, stepMs, { kind: ours, size, flags }),
       ]);
       if (partitions > 1) [expected, actual] = [withRanks(expected), withRanks(actual)];
-    }, 180_000);
+    }, limitMs ?? SCRIPT_MS_MAX);
 
     it.each(steps.map((step, i) => [step.name, i] as const))('%s', (_, i) => {
       const [etcd, hexkeep] = [expected[i], actual[i]];

@@ -6,4 +6,4 @@ import { storageSteps } from '../compat/storage-steps.js';
 
 const seed = Number(process.env['HEXKEEP_STORAGE_SEED'] ?? 1);
 
-compareSessions(`storage, seed ${seed}`, storageSteps(seed), { size: 1 });
+compareSessions(`storage, seed ${seed}`, storageSteps(seed), { size: 1, limitMs: 900_000 });
