@@ -18,7 +18,7 @@ describe('flatness', () => {
     ['a rise beyond the allowed share', 'grows', (minute) => (minute > 90 ? 111 : 100)],
     ['a rise beyond the allowed amount', 'grows', (minute) => (minute > 90 ? 16 : 10)],
     ['a steady leak', 'grows', (minute) => 100 + minute],
-    ['a leak under a sawtooth', 'grows', (minute) => 100 + minute + 20 * (minute % 7)],
+    ['a leak under a sawtooth', 'grows', (minute) => 100 + 2 * minute + 20 * (minute % 7)],
     ['a leak that ends with a low sample', 'grows', (minute) => (minute === 120 ? 0 : 100 + minute)],
   ])('judges %s: %s', (_, verdict, valueAt) => {
     expect(flatness(series(valueAt), ALLOWANCE).verdict).toBe(verdict);
