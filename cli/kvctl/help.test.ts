@@ -4,6 +4,7 @@ import { findGroup } from './command-spec.js';
 import { COMMANDS, GROUPS } from './commands.js';
 import { GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, rootHelp } from './help.js';
+import { HELP_SECTIONS, standsFor } from './help-sections.js';
 
 const CHECK_FLAGS = 'auto-compact auto-defrag load prefix';
 
@@ -79,8 +80,23 @@ test.each(Object.entries(ETCDCTL))('%s takes and documents the flags of etcdctl 
   for (const name of names) expect(commandHelp(spec, group)).toMatch(new RegExp(`--${name}[=[]`));
 });
 
-test('--help lists every command', () => {
-  for (const { path } of COMMANDS) expect(rootHelp()).toContain(`\t${path}\t`);
+/** The commands that --help lists in `text`. */
+const listed = (text: string): string[] => [...text.matchAll(/^\t([a-z][a-z -]*)\t/gm)].map(([, path = '']) => path);
+
+test('--help lists every command in exactly one section', () => {
+  const paths = [...COMMANDS.map(({ path }) => path), 'help'];
+  expect(listed(rootHelp()).sort()).toEqual(paths.sort());
+  const names = HELP_SECTIONS.flatMap((section) => section.names);
+  expect(names.filter((name) => !paths.some((path) => standsFor(name, path)))).toEqual([]);
+});
+
+test('--help starts with the commands of etcdctl', () => {
+  const sections = rootHelp().split('\n\n');
+  const ofEtcdctl = listed(sections.filter((text) => text.includes('(as in etcdctl):')).join('\n'));
+  // etcdctl had these two until 3.5.
+  const expected = [...Object.keys(ETCDCTL), 'snapshot restore', 'snapshot status'];
+  expect(listed(rootHelp()).slice(0, ofEtcdctl.length)).toEqual(ofEtcdctl);
+  expect(ofEtcdctl.sort()).toEqual(expected.filter((path) => !/^(version|completion)/.test(path)).sort());
 });
 
 test('every example uses its command, and only flags that exist', () => {

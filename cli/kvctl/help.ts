@@ -4,14 +4,15 @@ import { HELP } from './cobra.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { COMMANDS } from './commands.js';
 import { Flag, GLOBAL_FLAGS } from './flag.js';
+import { HELP_SECTIONS, standsFor } from './help-sections.js';
 import { fromUtf8 } from './text.js';
 import { API_VERSION, VERSION } from './version.js';
 
 const TAB = 8;
 
-/** Aligns two columns with tabs. The first is as wide as its longest entry. */
-function columns(rows: readonly (readonly [string, string])[]): string {
-  const width = Math.ceil((Math.max(...rows.map(([left]) => left.length)) + 1) / TAB) * TAB;
+/** Aligns two columns with tabs. The first is as wide as its longest entry, or as `leastWidth`. */
+function columns(rows: readonly (readonly [string, string])[], leastWidth = 0): string {
+  const width = Math.ceil((Math.max(leastWidth, ...rows.map(([left]) => left.length)) + 1) / TAB) * TAB;
   return rows
     .map(([left, right]) => `${left}${'\t'.repeat(Math.ceil((width - left.length) / TAB))}${right}\n`)
     .join('');
@@ -51,7 +52,7 @@ export function commandHelp(spec: CommandSpec, group: GroupSpec | undefined): st
 
 export function groupHelp(group: GroupSpec): string {
   const inside = COMMANDS.filter((spec) => spec.path.startsWith(`${group.path} `));
-  const rows = inside.map((spec) => [`\t${lastWord(spec.path)}`, spec.summary] as const);
+  const rows = inside.map((spec) => [lastWord(spec.path), spec.summary] as const);
   const parts = [
     section('NAME', `\t${group.path} - ${group.summary}\n`),
     section('USAGE', `\tkvctl ${group.path} <subcommand> [flags]\n`),
@@ -63,21 +64,25 @@ export function groupHelp(group: GroupSpec): string {
   return fromUtf8(parts.join(''));
 }
 
-/** Aligns the command list. The leading tab of each name is not counted in the column width. */
-const commandColumns = (rows: readonly (readonly [string, string])[]): string =>
-  columns(rows.map(([left, right]) => [left.slice(1), right] as const)).replace(/^(?=.)/gm, '\t');
+const commandColumns = (rows: readonly (readonly [string, string])[], leastWidth = 0): string =>
+  columns(rows, leastWidth).replace(/^(?=.)/gm, '\t');
 
 export function rootHelp(): string {
   const rows = [
-    ...COMMANDS.map((spec) => [`\t${spec.path}`, spec.summary] as const),
-    ['\thelp', 'Explains a command, as in "kvctl help lease grant"'] as const,
-  ].sort(([a], [b]) => (a < b ? -1 : 1));
+    ...COMMANDS.map((spec) => [spec.path, spec.summary] as const),
+    ['help', 'Explains a command, as in "kvctl help lease grant"'] as const,
+  ];
+  const width = Math.max(...rows.map(([path]) => path.length));
+  const commands = HELP_SECTIONS.map(({ title, names }) => {
+    const inside = names.flatMap((name) => rows.filter(([path]) => standsFor(name, path)));
+    return section(title, commandColumns(inside, width));
+  });
   const parts = [
     section('NAME', '\tkvctl - Reads and writes keys, and operates Hexkeep and etcd clusters\n'),
     section('USAGE', '\tkvctl <command> [flags]\n'),
     section('VERSION', `\t${VERSION}\n`),
     section('API VERSION', `\t${API_VERSION}\n\n`),
-    section('COMMANDS', commandColumns(rows)),
+    ...commands,
     section('OPTIONS', flagLines(GLOBAL_FLAGS)),
   ];
   return fromUtf8(parts.join(''));
