@@ -21,6 +21,7 @@ import type {
   RangeResponse,
   ResponseHeader,
   ResponseOp,
+  StatusResponse,
   TxnResponse,
 } from '../../../proto/gen/rpc.js';
 import { formatDuration } from '../go-format.js';
@@ -57,6 +58,7 @@ const base64 = (bytes: Uint8Array): Json => `"${Buffer.from(bytes).toString('bas
 const number = (value: number | bigint): Json | undefined => (value === 0 || value === 0n ? undefined : String(value));
 const flag = (value: boolean): Json | undefined => (value ? 'true' : undefined);
 const bytes = (value: Uint8Array): Json | undefined => (value.length === 0 ? undefined : base64(value));
+const nonEmpty = (value: string): Json | undefined => (value === '' ? undefined : string(value));
 const list = (items: readonly Json[]): Json | undefined => (items.length === 0 ? undefined : array(items));
 
 const headerMembers = (h: ResponseHeader | undefined, id: (value: bigint) => Json | undefined = number): Member[] => [
@@ -79,7 +81,7 @@ function reportMember([name, value]: ReportRecord[number]): Member {
     const shown = toBytes(value.show());
     return isUtf8(shown) ? reportMember([name, shown.toString()]) : [`${name}_base64`, base64(shown)];
   }
-  if (typeof value === 'string') return [name, value === '' ? undefined : string(value)];
+  if (typeof value === 'string') return [name, nonEmpty(value)];
   if (typeof value === 'boolean') return [name, flag(value)];
   return [name, typeof value === 'object' ? list(value.map(String)) : number(value)];
 }
@@ -89,7 +91,7 @@ const hexId = (id: bigint): Json => `"${id.toString(16)}"`;
 const memberOf = (member: ClusterMember, id: (value: bigint) => Json | undefined = number): Json =>
   object(
     ['ID', id(member.ID)],
-    ['name', member.name === '' ? undefined : string(member.name)],
+    ['name', nonEmpty(member.name)],
     ['peerURLs', list(member.peerURLs.map(string))],
     ['clientURLs', list(member.clientURLs.map(string))],
     ['isLearner', flag(member.isLearner)],
@@ -128,6 +130,36 @@ function opJson(op: ResponseOp): Json {
   if (responseAdd !== undefined) return of('ResponseAdd', addJson(responseAdd));
   return responseTxn === undefined ? object(['Response', 'null']) : of('ResponseTxn', txnJson(responseTxn));
 }
+
+/** `details` is Hexkeep's extension. etcd sends none, so the output for it is still etcdctl's. */
+const statusJson = ({ downgradeInfo: downgrade, details, ...status }: StatusResponse): Json =>
+  object(
+    header(status.header),
+    ['version', nonEmpty(status.version)],
+    ['dbSize', number(status.dbSize)],
+    ['leader', number(status.leader)],
+    ['raftIndex', number(status.raftIndex)],
+    ['raftTerm', number(status.raftTerm)],
+    ['raftAppliedIndex', number(status.raftAppliedIndex)],
+    ['errors', list(status.errors.map(string))],
+    ['dbSizeInUse', number(status.dbSizeInUse)],
+    ['isLearner', flag(status.isLearner)],
+    ['storageVersion', nonEmpty(status.storageVersion)],
+    ['dbSizeQuota', number(status.dbSizeQuota)],
+    [
+      'downgradeInfo',
+      downgrade && object(['enabled', flag(downgrade.enabled)], ['targetVersion', nonEmpty(downgrade.targetVersion)]),
+    ],
+    [
+      'details',
+      details &&
+        object(
+          ['release', nonEmpty(details.release)],
+          ['clusterVersion', number(details.clusterVersion)],
+          ['newestClusterVersion', number(details.newestClusterVersion)],
+        ),
+    ],
+  );
 
 const print = (json: Json): void => write(`${fromUtf8(json)}\n`);
 
@@ -275,24 +307,7 @@ export class JsonPrinter implements Printer {
 
   endpointStatus(all: readonly EndpointStatus[]): void {
     const items = all.map(({ endpoint, status }) =>
-      object(
-        ['Endpoint', ofByteString(endpoint)],
-        [
-          'Status',
-          object(
-            header(status.header),
-            ['version', status.version === '' ? undefined : string(status.version)],
-            ['dbSize', number(status.dbSize)],
-            ['leader', number(status.leader)],
-            ['raftIndex', number(status.raftIndex)],
-            ['raftTerm', number(status.raftTerm)],
-            ['raftAppliedIndex', number(status.raftAppliedIndex)],
-            ['errors', list(status.errors.map(string))],
-            ['dbSizeInUse', number(status.dbSizeInUse)],
-            ['isLearner', flag(status.isLearner)],
-          ),
-        ],
-      ),
+      object(['Endpoint', ofByteString(endpoint)], ['Status', statusJson(status)]),
     );
     print(array(items));
   }
