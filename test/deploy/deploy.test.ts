@@ -96,6 +96,12 @@ describe('Dockerfile', () => {
     for (const { name } of image) expect(name).toMatch(known);
   });
 
+  it('uses the release of Node.js on which CI also runs the demo', () => {
+    const [, version] = /HEXKEEP_ALSO_NODE=(\d+)/.exec(read('.ci/run')) ?? [];
+    const bases = stagesOf(read('Dockerfile')).map(({ base }) => base);
+    expect(new Set(bases.filter((base) => base.includes(':')))).toEqual(new Set([`node:${version}-slim`]));
+  });
+
   it('copies only paths that exist and that .dockerignore allows', () => {
     const allowed = read('.dockerignore')
       .split('\n')
