@@ -1,0 +1,42 @@
+// `npm ci && npm start` builds once. The hooks of package.json run in a checkout whose build only counts its runs.
+
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { ROOT } from '../harness/paths.js';
+
+const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
+  scripts: Record<'postprepare' | 'prestart', string>;
+};
+
+it('builds before `npm start` only if the build is missing, has failed, or is older than a source', {
+  timeout: 60_000,
+}, () => {
+  const folder = temporaryFolder('first-run');
+  const at = (path: string): string => join(folder, path);
+  for (const path of ['node_modules/typescript', 'src']) mkdirSync(at(path), { recursive: true });
+  cpSync(join(ROOT, 'scripts', 'prepare.mjs'), at('scripts/prepare.mjs'));
+  const build = 'mkdir -p dist && touch built && test ! -e broken';
+  writeFileSync(at('package.json'), JSON.stringify({ scripts: { build } }));
+  writeFileSync(at('src/a.ts'), 'one');
+  const run = (hook: keyof typeof scripts): string => {
+    rmSync(at('built'), { force: true });
+    const { status } = spawnSync(scripts[hook], { cwd: folder, shell: true });
+    return status !== 0 ? 'failed' : existsSync(at('built')) ? 'built' : 'kept';
+  };
+
+  expect([run('postprepare'), run('prestart')]).toEqual(['built', 'kept']);
+  writeFileSync(at('src/a.ts'), 'two');
+  expect([run('prestart'), run('prestart')]).toEqual(['built', 'kept']);
+  rmSync(at('src/a.ts'));
+  expect(run('prestart')).toBe('built');
+  rmSync(at('dist'), { recursive: true });
+  expect(run('prestart')).toBe('built');
+  writeFileSync(at('broken'), '');
+  expect(run('postprepare')).toBe('failed');
+  rmSync(at('broken'));
+  expect(run('prestart')).toBe('built');
+  removeFolder(folder);
+});
