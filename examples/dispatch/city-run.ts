@@ -1,5 +1,6 @@
 // One city during a run: its cells, drivers and dispatchers, the requests for its rides, and its verification.
 
+import { StallTimer } from '../../cli/kvctl/cluster/stall-timer.js';
 import { type Client, Code, type Keys, op, type RpcError, when } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
 import { type Area, cityCells } from './city.js';
@@ -11,11 +12,12 @@ import type { CityLines } from './lines.js';
 import { Observer } from './observer.js';
 import type { Options } from './options.js';
 import type { Cause } from './page/city.js';
-import { prove } from './proof.js';
+import { prove, SCAN_TIMEOUT_MS } from './proof.js';
 import { report } from './report.js';
 import { type Ride, rideStream } from './rides.js';
 import { RideRouter } from './routing.js';
 
+/** The run fails if a wait makes no progress for this long. */
 export const SETTLE_MS = 30_000;
 export const POLL_MS = 100;
 const REVOKE_MS = 500;
@@ -23,12 +25,11 @@ const POSITIONS_EVERY_MS = 500;
 /** Drivers for each ride per second of the mean rate. A ride takes four seconds, and rush hours double the rate. */
 const DRIVERS_PER_RATE = 16;
 
-async function waitFor(what: string, holds: () => boolean): Promise<void> {
-  const deadline = performance.now() + SETTLE_MS;
-  while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`timed out after ${SETTLE_MS / 1_000} s waiting until ${what}`);
-    await pause(POLL_MS);
-  }
+/** Waits until no steps are left, for as long as their number keeps falling. */
+async function waitFor(what: string, stepsLeft: () => number): Promise<void> {
+  for (const stall = new StallTimer(); stepsLeft() > 0; await pause(POLL_MS))
+    if (stall.poll(-stepsLeft()) > SETTLE_MS)
+      throw new Error(`no progress for ${SETTLE_MS / 1_000} s while waiting until ${what}`);
 }
 
 export class CityRun {
@@ -81,10 +82,10 @@ export class CityRun {
     await fleet.start();
     this.#positionTimer = setInterval(() => fleet.tell(drivers.positions(performance.now())), POSITIONS_EVERY_MS);
     say(`${cells.length} cells of ${this.area.name}, ${fleet.names.length} dispatchers, ${drivers.count} drivers`);
-    await waitFor('every cell has a leader', () => observer.ledCells === cells.length);
+    await waitFor('every cell has a leader', () => cells.length - observer.ledCells);
     const sharing = Math.min(cells.length, fleet.names.length);
     const leading = (): string[] => fleet.names.filter((name) => observer.cellsOf(name).length > 0);
-    await waitFor('the dispatchers share the cells', () => leading().length === sharing);
+    await waitFor('the dispatchers share the cells', () => sharing - leading().length);
   }
 
   /** Revokes the lease of a dispatcher that has exited, to speed up failover. If that fails, the lease expires anyway. */
@@ -105,7 +106,7 @@ export class CityRun {
   async requestRide(): Promise<void> {
     const ride = this.#rides.next().value;
     const key = rideKey(ride.cell, ride.id);
-    const deadline = performance.now() + SETTLE_MS;
+    const stall = new StallTimer();
     for (;;) {
       try {
         await (this.#keys as Keys).kv
@@ -118,17 +119,21 @@ export class CityRun {
         this.#router?.send(ride).catch(() => {});
         return;
       } catch (error) {
-        if (performance.now() > deadline) throw error;
+        // An overloaded cluster may store other requests first.
+        if (stall.poll(this.#stored.size) > SETTLE_MS)
+          throw new Error(`the cluster has stored no ride for ${SETTLE_MS / 1_000} s: ${(error as Error).message}`);
         await pause(POLL_MS);
       }
     }
   }
 
   async settle(): Promise<void> {
-    await waitFor('every ride is over', () => this.observer.finished >= this.#stored.size);
-    // At a high rate the sagas may have a long backlog, so only a lack of progress is a timeout.
-    for (let { billed } = this.observer; billed < this.#stored.size; billed = this.observer.billed)
-      await waitFor('the next ride is billed', () => this.observer.billed > billed);
+    const { observer } = this;
+    const lacking = (done: number): number => Math.max(0, this.#stored.size - done);
+    await waitFor(
+      'every ride is assigned, completed and billed',
+      () => lacking(observer.assigned) + lacking(observer.finished) + lacking(observer.billed),
+    );
   }
 
   /** Stops the dispatchers, and verifies the history from revision `from`. */
@@ -138,7 +143,7 @@ export class CityRun {
     const led = fleet.names.map((name) => observer.cellsOf(name).length);
     await this.stop();
     const rides = await prove(keys, from, this.#stored);
-    const billing = audit((await keys.kv.prefix('', { keysOnly: true })).kvs);
+    const billing = audit((await keys.kv.prefix('', { keysOnly: true, timeoutMs: SCAN_TIMEOUT_MS })).kvs);
     const proof = { ...rides, violations: [...rides.violations, ...billing.violations] };
     const text = report(observer, fleet, led, proof, this.#options.seed, billing);
     return { isProven: proof.violations.length === 0, text };

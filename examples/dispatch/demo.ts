@@ -81,8 +81,11 @@ export class Demo {
     const endpoints = await this.#endpoints();
     const client = new Client({ endpoints });
     this.#client = client;
-    const { header, count } = await client.kv.prefix('', { countOnly: true });
-    if (count > 0) throw new ConfigError('the demo needs an empty cluster, because it verifies the whole history');
+    const { header, count } = await client.kv.prefix('', { countOnly: true, timeoutMs: SETTLE_MS });
+    if (count > 0)
+      throw new ConfigError(
+        'the demo needs an empty cluster, because it verifies the whole history: leave out --endpoints, and it starts one',
+      );
     const from = (header?.revision ?? 0) + 1;
     await this.#regions?.place(client, this.#lines, this.#say);
     for (const city of this.#cities) {
@@ -298,21 +301,26 @@ export class Demo {
     return this.#cities.flatMap(({ fleet }) => fleet.troubles);
   }
 
-  /** Stops all processes and removes all files, at any stage of the run. It is idempotent. */
-  cleanUp(): Promise<void> {
-    this.#cleaning ??= this.#clean();
+  /** The folder with the logs and data of the nodes. Undefined if the demo has started none. */
+  get folder(): string | undefined {
+    return this.#folder;
+  }
+
+  /** Stops all processes at any stage of the run, and removes `folder` unless `keepsFiles`. Only the first call counts. */
+  cleanUp(keepsFiles = false): Promise<void> {
+    this.#cleaning ??= this.#clean(keepsFiles);
     return this.#cleaning;
   }
 
-  async #clean(): Promise<void> {
+  async #clean(keepsFiles: boolean): Promise<void> {
     this.#screen.clear();
     clearInterval(this.#trafficTimer);
     clearInterval(this.#ringPoll);
     await Promise.all(this.#cities.map((city) => city.stop()));
     this.#client?.close();
     await this.#map.close();
-    await this.#cluster?.down(true);
+    await this.#cluster?.down(false);
     await this.#lines.close();
-    if (this.#folder !== undefined) rmSync(this.#folder, { recursive: true, force: true });
+    if (this.#folder !== undefined && !keepsFiles) rmSync(this.#folder, { recursive: true, force: true });
   }
 }

@@ -6,6 +6,9 @@ import { isInCell } from './city.js';
 import { type Assignment, type Place, parse, placeOf, type Signature } from './keys.js';
 import type { Ride } from './rides.js';
 
+/** The timeout of a read of all keys, whose duration depends on the machine and the length of the run. */
+export const SCAN_TIMEOUT_MS = 300_000;
+
 export interface Proof {
   readonly rides: number;
   readonly assigned: number;
@@ -171,7 +174,7 @@ export class Replay {
  * keys and with the acknowledged requests in `stored`.
  */
 export async function prove(client: Keys, from: number, stored: Iterable<string>): Promise<Proof> {
-  const { kvs } = await client.kv.prefix('', { keysOnly: true });
+  const { kvs } = await client.kv.prefix('', { keysOnly: true, timeoutMs: SCAN_TIMEOUT_MS });
   const assigned = kvs.filter((kv) => placeOf(kv.key)?.kind === 'assigned').length;
   // Replays up to the last modified key, because the revision in a header may have no event.
   const last = kvs.reduce((newest, { modRevision }) => Math.max(newest, modRevision), 0);

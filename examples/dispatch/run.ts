@@ -2,15 +2,25 @@
 // its rides. Faults are injected throughout, and the history is verified at the end.
 
 import { Demo } from './demo.js';
+import { keptText } from './kept-files.js';
 import type { Options } from './options.js';
 
 /** The terminal and npm both deliver one Ctrl-C. Only a signal that comes this much later forces an immediate exit. */
 const FORCE_EXIT_AFTER_MS = 700;
 
-/** Exits with 0 if the history is correct, 1 if it is not, 2 if the run failed, and 130 if it was interrupted. */
+/**
+ * Exits with 0 if the history is correct, 1 if it is not, 2 if the run failed, and 130 if it was interrupted. With 1 and 2,
+ * the files of the nodes are kept.
+ */
 export async function runDemo(options: Options): Promise<never> {
   const demo = new Demo(options);
   let interruptedMs: number | undefined;
+  const end = async (code: number): Promise<never> => {
+    const keepsFiles = code !== 0 && interruptedMs === undefined;
+    if (keepsFiles && demo.folder !== undefined) process.stderr.write(`dispatch: ${keptText(demo.folder)}\n`);
+    await demo.cleanUp(keepsFiles);
+    process.exit(interruptedMs === undefined ? code : 130);
+  };
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => {
       const now = performance.now();
@@ -22,7 +32,7 @@ export async function runDemo(options: Options): Promise<never> {
   // Child processes must be stopped even after an uncaught exception.
   process.once('uncaughtException', (error) => {
     process.stderr.write(`\ndispatch: ${error.stack}\n`);
-    void demo.cleanUp().finally(() => process.exit(2));
+    void end(2).finally(() => process.exit(2));
   });
   let code = 2;
   try {
@@ -34,6 +44,5 @@ export async function runDemo(options: Options): Promise<never> {
       process.stderr.write(`\ndispatch: ${text}\n${demo.troubles.map((line) => `  ${line}\n`).join('')}`);
     }
   }
-  await demo.cleanUp();
-  process.exit(interruptedMs === undefined ? code : 130);
+  return end(code);
 }

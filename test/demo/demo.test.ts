@@ -16,10 +16,12 @@ interface Run {
   readonly code: Promise<number | null>;
 }
 
-function start(...args: string[]): Run {
+const start = (...args: string[]): Run => startWith({}, args);
+
+function startWith(variables: NodeJS.ProcessEnv, args: readonly string[]): Run {
   const folder = temporaryFolder('demo-test');
   mkdirSync(join(folder, 'tmp'));
-  const env = { ...process.env, TMPDIR: join(folder, 'tmp') };
+  const env = { ...process.env, ...variables, TMPDIR: join(folder, 'tmp') };
   const program = join(ROOT, 'dist', 'examples', 'dispatch', 'main.js');
   const child = spawn(process.execPath, [program, ...args], { stdio: ['ignore', 'pipe', 'pipe'], env });
   track(child);
@@ -100,6 +102,16 @@ it.concurrent.each(['SIGINT', 'SIGTERM'] as const)(
     expectNothingLeft(late);
   },
 );
+
+it('keeps the logs of a failed run, and says where they are', { timeout: 60_000 }, async () => {
+  const run = startWith({ ETCD_LOG_LEVEL: 'loud' }, ['--nodes=1']);
+  expect(await run.code).toBe(2);
+  expect(run.output()).toContain('dispatch: node1 exited: ');
+  const [, kept = ''] = /are kept in (\S+);/.exec(run.output()) ?? [];
+  expect(readFileSync(join(kept, 'node1.log'), 'utf8')).toContain('unknown level "loud"');
+  removeFolder(kept);
+  expectNothingLeft(run);
+});
 
 it('rejects an invalid command line', async () => {
   const run = start('--dispatchers=1');

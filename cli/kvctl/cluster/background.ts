@@ -1,7 +1,7 @@
 // Node.js processes that outlive the command that starts them.
 
 import { spawn } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { pause } from '../../../src/timer.js';
 import { isAlive } from '../family.js';
 
@@ -40,4 +40,19 @@ export function lastLine(file: string): string {
   if (!existsSync(file)) return 'it has no log';
   const lines = readFileSync(file, 'utf8').trim().split('\n');
   return lines.at(-1) ?? 'its log is empty';
+}
+
+const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+
+/** Returns a function that counts the distinct messages that a JSON log has gained since this call. */
+export function newMessagesOf(file: string): () => number {
+  const start = sizeOf(file);
+  return () => {
+    const added = Buffer.alloc(Math.max(0, sizeOf(file) - start));
+    if (added.length === 0) return 0;
+    const log = openSync(file, 'r');
+    readSync(log, added, 0, added.length, start);
+    closeSync(log);
+    return new Set(added.toString().match(/"msg":"[^"]*"/g)).size;
+  };
 }

@@ -8,7 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { ConfigError, REMOVED } from '../../../src/errors.js';
 import { freePorts, isFree } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
-import { isRunning, lastLine, POLL_MS, startInBackground, untilExited } from './background.js';
+import { isRunning, lastLine, newMessagesOf, POLL_MS, startInBackground, untilExited } from './background.js';
+import { StallTimer } from './stall-timer.js';
 
 export interface LocalMember {
   readonly name: string;
@@ -55,7 +56,10 @@ export interface UpOptions {
 
 const NODES_MAX = 9;
 const PORT_MAX = 65_535;
+/** How long members that listen may stay unhealthy without logging anything new. */
 const READY_TIMEOUT_MS = 20_000;
+/** The same before they listen. A process that is still loading logs nothing, and waits only for the machine. */
+export const LOADING_TIMEOUT_MS = 300_000;
 
 /** Path of the kvd executable in the build output. */
 const kvdPath = (): string => join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'kvd.cjs');
@@ -219,18 +223,27 @@ export class LocalCluster {
   }
 
   /**
-   * Waits until `members` are healthy. Rejects with ConfigError if one exits (quoting its last log line) or times out.
+   * Waits until `members` are healthy. Rejects with ConfigError if one exits (quoting its last log line), or if none
+   * makes progress for `timeoutMs`. A member makes progress when it starts to listen, logs a new message, or becomes
+   * healthy.
    */
   async waitUntilHealthy(timeoutMs = READY_TIMEOUT_MS, members = this.members): Promise<void> {
-    const deadline = Date.now() + timeoutMs;
-    for (const member of members) {
-      if (member.pid === 0) continue;
-      while (!(await isHealthy(member.clientUrl))) {
-        if (!runs(member)) throw new ConfigError(`${member.name} exited: ${lastLine(member.logFile)}`);
-        if (Date.now() > deadline)
-          throw new ConfigError(`${member.name} is not healthy after ${timeoutMs / 1000} s: see ${member.logFile}`);
-        await pause(POLL_MS);
-      }
+    const logs = members.map(({ logFile }) => newMessagesOf(logFile));
+    const stall = new StallTimer();
+    for (let waiting = members.filter(({ pid }) => pid !== 0); ; await pause(POLL_MS)) {
+      const states = await Promise.all(waiting.map(({ clientUrl }) => healthOf(clientUrl)));
+      const loading = waiting.filter((_, i) => states[i] === 'not listening');
+      waiting = waiting.filter((_, i) => states[i] !== 'healthy');
+      const slowest = loading[0] ?? waiting[0];
+      if (slowest === undefined) return;
+      const exited = waiting.find((member) => !runs(member));
+      if (exited !== undefined) throw new ConfigError(`${exited.name} exited: ${lastLine(exited.logFile)}`);
+      const progress = logs.reduce((sum, count) => sum + count(), 0) - loading.length - waiting.length;
+      const limitMs = loading.length > 0 ? Math.max(timeoutMs, LOADING_TIMEOUT_MS) : timeoutMs;
+      if (stall.poll(progress) <= limitMs) continue;
+      throw new ConfigError(
+        `${slowest.name} is not healthy, and has made no progress for ${Math.round(limitMs / 1_000)} s: see ${slowest.logFile}`,
+      );
     }
   }
 
@@ -268,13 +281,17 @@ export class LocalCluster {
   }
 }
 
-export function isHealthy(clientUrl: string): Promise<boolean> {
+function healthOf(clientUrl: string): Promise<'healthy' | 'unhealthy' | 'not listening'> {
   return new Promise((resolve) => {
     const request = get(`${clientUrl}/health`, { timeout: 2_000 }, (response) => {
       response.resume();
-      resolve(response.statusCode === 200);
+      resolve(response.statusCode === 200 ? 'healthy' : 'unhealthy');
     });
     request.on('timeout', () => request.destroy());
-    request.on('error', () => resolve(false));
+    request.on('error', ({ code }: NodeJS.ErrnoException) =>
+      resolve(code === 'ECONNREFUSED' ? 'not listening' : 'unhealthy'),
+    );
   });
 }
+
+export const isHealthy = async (clientUrl: string): Promise<boolean> => (await healthOf(clientUrl)) === 'healthy';

@@ -11,7 +11,7 @@ import { ConfigError } from '../../../src/errors.js';
 import { freePorts } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
 import { isRunning, lastLine, POLL_MS, startInBackground, untilExited } from './background.js';
-import { LocalCluster, type UpOptions } from './local-cluster.js';
+import { LOADING_TIMEOUT_MS, LocalCluster, type UpOptions } from './local-cluster.js';
 
 interface RegionsRecord {
   readonly format: 1;
@@ -41,7 +41,6 @@ const NAME = /^(?!(?:config|drivers|regions|cluster)$)[a-z][a-z\d-]{0,30}$/;
 /** The distance between the regions' base ports, which leaves space for nine members. */
 const PORTS_PER_REGION = 100;
 const NETWORK = 'network';
-const READY_TIMEOUT_MS = 20_000;
 
 const recordFile = (folder: string): string => join(folder, 'regions.json');
 const scriptPath = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
@@ -151,7 +150,7 @@ export class LocalRegions {
     const starting = [...this.clusters.values()].map((cluster) => cluster.start());
     this.#ensureRunning(NETWORK, [scriptPath('./network.js'), this.folder], process.env);
     await Promise.all(starting);
-    const deadline = Date.now() + READY_TIMEOUT_MS;
+    const deadline = Date.now() + LOADING_TIMEOUT_MS;
     while ((await this.link()) === 'stopped') {
       if (!this.#runs(NETWORK) || Date.now() > deadline)
         throw new ConfigError(`the network between the regions did not start: ${lastLine(this.#logFile(NETWORK))}`);

@@ -21,7 +21,8 @@ const [FIRST_FARE, LATER_FARE] = [10, 12];
 export class RegionsDemo {
   readonly #cutMs: number;
   readonly #say: (line: string) => void;
-  readonly #folder = mkdtempSync(join(tmpdir(), 'hexkeep-regions-'));
+  /** Holds the logs and data of all members. */
+  readonly folder = mkdtempSync(join(tmpdir(), 'hexkeep-regions-'));
   readonly #runs: RegionRun[] = [];
   readonly #regions: Promise<LocalRegions>;
 
@@ -29,7 +30,7 @@ export class RegionsDemo {
     this.#cutMs = cutMs;
     this.#say = say;
     const options = { regions: REGIONS, roundTripMs: ROUND_TRIP_MS, nodes: 3, basePort: 0 };
-    this.#regions = LocalRegions.create(this.#folder, options);
+    this.#regions = LocalRegions.create(this.folder, options);
   }
 
   async run(): Promise<RegionReport[]> {
@@ -92,11 +93,11 @@ export class RegionsDemo {
     this.#say(state === 'cut' ? `the link is cut for ${this.#cutMs / 1_000} s` : 'the link is restored');
   }
 
-  /** Stops all processes and deletes their data. */
-  async close(): Promise<void> {
+  /** Stops all processes and removes `folder` unless `keepsFiles`. */
+  async close(keepsFiles = false): Promise<void> {
     await Promise.all(this.#runs.map((run) => run.close()));
     await (await this.#regions.catch(() => undefined))?.down(false);
-    rmSync(this.#folder, { recursive: true, force: true });
+    if (!keepsFiles) rmSync(this.folder, { recursive: true, force: true });
   }
 }
 

@@ -3,6 +3,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { SHARED_COUNTER } from '../../../cli/kvctl/cluster/local-regions.js';
+import { StallTimer } from '../../../cli/kvctl/cluster/stall-timer.js';
 import { jsonOf, type MergeableCounter, type OwnershipGroup, type RegionalClient } from '../../../src/client/index.js';
 import { pause, startTimer } from '../../../src/timer.js';
 import { connect } from './access.js';
@@ -16,9 +17,9 @@ const TRIP_MS = 1_000;
 const SETTLE_MS = 30_000;
 const POLL_MS = 20;
 
-/** Resolves to whether `holds` became true in time. */
-export async function settles(holds: () => boolean | Promise<boolean>): Promise<boolean> {
-  for (const endMs = performance.now() + SETTLE_MS; performance.now() < endMs; await pause(POLL_MS))
+/** Resolves to true when `holds` does, or to false once `progress` has not risen for `SETTLE_MS`. */
+export async function settles(holds: () => boolean | Promise<boolean>, progress = (): number => 0): Promise<boolean> {
+  for (const stall = new StallTimer(); stall.poll(progress()) <= SETTLE_MS; await pause(POLL_MS))
     if (await holds()) return true;
   return false;
 }
@@ -62,11 +63,13 @@ export class RegionRun {
     const env = { ...process.env, DISPATCH_PASSWORD: this.#password };
     for (const name of DISPATCHERS)
       this.#dispatchers.push(fork(new URL('./dispatcher.js', import.meta.url), [name, this.#layoutFile], { env }));
+    let owners: (string | undefined)[] = [];
+    const owned = (): number => owners.filter((owner) => owner !== undefined).length;
     const isShared = async (): Promise<boolean> => {
-      const owners = await this.#owners();
+      owners = await this.#owners();
       return !owners.includes(undefined) && new Set(owners).size === DISPATCHERS.length;
     };
-    if (!(await settles(isShared))) throw new Error(`the dispatchers of ${this.name} did not share its cells`);
+    if (!(await settles(isShared, owned))) throw new Error(`the dispatchers of ${this.name} did not share its cells`);
     this.#observe().catch(this.#note);
     this.#requesting = this.#requestRides().catch(this.#note);
   }
@@ -123,7 +126,8 @@ export class RegionRun {
   async finish(): Promise<void> {
     this.#isRequesting = false;
     await this.#requesting;
-    if (!(await settles(() => this.assignedAtMs.size === this.rides && this.#trips === 0)))
+    const assigned = (): number => this.assignedAtMs.size;
+    if (!(await settles(() => assigned() === this.rides && this.#trips === 0, assigned)))
       this.problems.push(`${this.rides - this.assignedAtMs.size} rides were not assigned`);
   }
 
