@@ -24,6 +24,8 @@ const REVOKE_MS = 500;
 const POSITIONS_EVERY_MS = 500;
 /** Drivers for each ride per second of the mean rate. A ride takes four seconds, and rush hours double the rate. */
 const DRIVERS_PER_RATE = 16;
+/** A city is overloaded if the rides of this many seconds, at the mean rate, wait for a driver. A failover causes less. */
+const BACKLOG_SECONDS_MAX = 4;
 
 /** Waits until no steps are left, for as long as their number keeps falling. */
 async function waitFor(what: string, stepsLeft: () => number): Promise<void> {
@@ -44,6 +46,7 @@ export class CityRun {
   readonly #rides: Generator<Ride, never>;
   /** The ride requests whose writes the cluster has acknowledged. */
   readonly #stored = new Set<string>();
+  #requested = 0;
   #client: Client | undefined;
   #keys: Keys | undefined;
   #router: RideRouter | undefined;
@@ -102,9 +105,21 @@ export class CityRun {
     }
   }
 
+  /** More requests would now only make all of them time out. */
+  get isOverloaded(): boolean {
+    return this.#requested - this.observer.assigned >= this.#options.rate * BACKLOG_SECONDS_MAX;
+  }
+
+  /** The number of steps that all rides have taken so far. */
+  get progress(): number {
+    const { assigned, finished, billed } = this.observer;
+    return this.#stored.size + assigned + finished + billed;
+  }
+
   /** Retries the next ride request until it is stored, and sends it to its cell's leader. The comparison makes retries idempotent. */
   async requestRide(): Promise<void> {
     const ride = this.#rides.next().value;
+    this.#requested++;
     const key = rideKey(ride.cell, ride.id);
     const stall = new StallTimer();
     for (;;) {
@@ -119,8 +134,8 @@ export class CityRun {
         this.#router?.send(ride).catch(() => {});
         return;
       } catch (error) {
-        // An overloaded cluster may store other requests first.
-        if (stall.poll(this.#stored.size) > SETTLE_MS)
+        // An overloaded cluster may be busy with other rides.
+        if (stall.poll(this.progress) > SETTLE_MS)
           throw new Error(`the cluster has stored no ride for ${SETTLE_MS / 1_000} s: ${(error as Error).message}`);
         await pause(POLL_MS);
       }

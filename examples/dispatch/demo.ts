@@ -56,6 +56,8 @@ export class Demo {
   #client: Client | undefined;
   /** Set if there are two cities. */
   #regions: Regions | undefined;
+  /** The rides that were not requested because their city was overloaded. */
+  #skipped = 0;
   #trafficTimer: NodeJS.Timeout | undefined;
   #cleaning: Promise<void> | undefined;
 
@@ -104,6 +106,7 @@ export class Demo {
     this.#ringPoll = setInterval(() => void this.#ring(client), RING_EVERY_MS);
     this.#trafficTimer = setInterval(() => this.#map.traffic(() => this.#view()), TRAFFIC_EVERY_MS);
     await this.#traffic(client);
+    if (this.#skipped > 0) this.#say(`${this.#skipped} rides were not requested; the times below omit them`);
     for (const city of this.#cities) await city.settle();
     await this.#showRing(client, 'placement of the cells after the rides:');
     this.#screen.clear();
@@ -151,6 +154,8 @@ export class Demo {
       ...this.#lines.environment(name),
       ETCD_REGION: this.#regions?.regionOf(name),
     });
+    // A node fails its health checks while the cluster works off a backlog.
+    cluster.otherProgress = () => this.#sum(({ progress }) => progress);
     this.#cluster = cluster;
     await cluster.start();
     for (const { name } of cluster.members) this.#nodes.add(name);
@@ -222,7 +227,7 @@ export class Demo {
     });
     for (let dueMs = began; performance.now() < end; ) {
       if (failure !== undefined) throw failure;
-      const ride = Promise.all(this.#cities.map((city) => city.requestRide()));
+      const ride = Promise.all(this.#cities.map((city) => (city.isOverloaded ? this.#skipRide() : city.requestRide())));
       requests.push(ride);
       ride.catch((error) => {
         failure ??= error;
@@ -236,6 +241,10 @@ export class Demo {
     await faults;
     await Promise.all(requests);
     await growth;
+  }
+
+  #skipRide(): void {
+    if (this.#skipped++ === 0) this.#say('the dispatchers are not keeping up; requesting fewer rides until they do');
   }
 
   /** Grows the cluster. It never rejects, because the verification does not depend on the growth completing. */
@@ -253,7 +262,7 @@ export class Demo {
     });
     await growth
       .run(join, end - LAST_SPLIT_MS)
-      .catch((error: Error) => say(`growing the cluster failed: ${error.message}`));
+      .catch((error: Error) => say(`growing the cluster failed, which does not affect the proof: ${error.message}`));
   }
 
   async #faults(until: number): Promise<void> {

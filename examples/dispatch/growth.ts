@@ -9,6 +9,8 @@ import type { CityLines } from './lines.js';
 import { type Ring, ringOf } from './ring.js';
 
 const RETRY_MS = 200;
+/** How long a new node may make no progress before it is healthy. It may have to wait for a node that is down. */
+const JOIN_STALL_MS = 60_000;
 
 export interface GrowthOptions {
   readonly cluster: LocalCluster;
@@ -46,8 +48,7 @@ export class Growth {
   }
 
   async #join(): Promise<void> {
-    const { cluster, client, lines, deadlineMs, say, joined } = this.#options;
-    const beganMs = performance.now();
+    const { cluster, client, lines, say, joined } = this.#options;
     const node = await cluster.join(async ({ name, clientUrl, peerUrl }) => {
       await lines.listens(name, clientUrl);
       await lines.listens(name, peerUrl);
@@ -57,7 +58,7 @@ export class Growth {
         const members = await client.cluster.members();
         if (!members.some(({ peerURLs }) => peerURLs.includes(peerUrl))) await client.cluster.add([peerUrl]);
       });
-    }, deadlineMs - beganMs);
+    }, JOIN_STALL_MS);
     joined(node);
     say(`${node.name} joined the cluster`);
   }

@@ -45,6 +45,13 @@ test('outlasts its timeout while a member loads, and while it logs new messages'
   await expect(healthy).resolves.toBeUndefined();
 });
 
+test('outlasts its timeout while its caller sees progress', async () => {
+  await serve(8, () => 'request took too long');
+  let done = 0;
+  cluster.otherProgress = () => done++;
+  await expect(cluster.waitUntilHealthy(TIMEOUT_MS)).resolves.toBeUndefined();
+});
+
 test('fails, and names the log, if a member only repeats a message', async () => {
   await serve(Number.POSITIVE_INFINITY, () => 'waiting for a leader');
   await expect(cluster.waitUntilHealthy(TIMEOUT_MS)).rejects.toThrow(

@@ -94,6 +94,8 @@ export class LocalCluster {
   readonly #record: Record;
   /** Returns extra environment variables for a member. Applies to members started from now on. */
   environmentOf: (member: LocalMember) => NodeJS.ProcessEnv = () => ({});
+  /** Returns a count of work that the cluster has done. A wait for healthy members goes on while it rises. */
+  otherProgress: () => number = () => 0;
   #closing = false;
 
   private constructor(folder: string, record: Record) {
@@ -238,7 +240,8 @@ export class LocalCluster {
       if (slowest === undefined) return;
       const exited = waiting.find((member) => !runs(member));
       if (exited !== undefined) throw new ConfigError(`${exited.name} exited: ${lastLine(exited.logFile)}`);
-      const progress = logs.reduce((sum, count) => sum + count(), 0) - loading.length - waiting.length;
+      const progress =
+        logs.reduce((sum, count) => sum + count(), this.otherProgress()) - loading.length - waiting.length;
       const limitMs = loading.length > 0 ? Math.max(timeoutMs, LOADING_TIMEOUT_MS) : timeoutMs;
       if (stall.poll(progress) <= limitMs) continue;
       throw new ConfigError(
