@@ -64,7 +64,7 @@ export interface TlsNames {
 /** Node's messages for failed TLS handshakes, each with an explanation in which "it" is the server. */
 const TLS_EXPLANATIONS: readonly (readonly [RegExp, (names: TlsNames, detail: string) => string])[] = [
   [/certificate has expired/, () => 'its certificate has expired: it needs a new one'],
-  [/certificate is not yet valid/, () => 'its certificate is not valid yet: is a clock wrong?'],
+  [/certificate is not yet valid/, () => 'its certificate is not valid yet: check the clocks of both machines'],
   [
     /self.signed certificate in|unable to (?:get|verify)/,
     ({ ca }) =>

@@ -83,7 +83,9 @@ class RemoteSource implements ChangeSource {
         for await (const bytes of this.#messages(ChangesService.follow, request, signal, SILENCE_MS_MAX)) {
           const batch = ChangeBatch.decode(bytes);
           if (batch.after !== after) {
-            throw clientErrors.malformedResponse(new Error(`a batch follows revision ${batch.after}, not ${after}`));
+            throw clientErrors.malformedResponse(
+              new Error(`the change stream continues after revision ${batch.after} instead of ${after}`),
+            );
           }
           after = batch.revision;
           failures = 0;

@@ -9,7 +9,7 @@ export const DOCTOR_COMMANDS: readonly CommandSpec[] = [
     usage: 'doctor [flags]',
     summary: 'Checks every member, and says what is wrong and what to do',
     description: [
-      'It changes nothing and needs no quorum. One endpoint is enough; with several, one that is down does no harm.',
+      'It changes nothing and needs no quorum. One reachable endpoint is enough.',
       'With authentication enabled it needs the root role.',
       'Exit codes: 0 healthy, 6 warnings, 7 critical problems, 2 no endpoint is reachable, 1 any other failure.',
     ].join('\n'),

@@ -40,7 +40,7 @@ function read(flag: string, file: string): Buffer {
 export async function credentials(options: GlobalOptions): Promise<Credentials | undefined> {
   const [user, password] = [toUtf8(options.user), toUtf8(options.password)];
   if (user === '') {
-    if (password !== '') refuse('--password: give --user, too');
+    if (password !== '') refuse('--password needs --user');
     return undefined;
   }
   if (password !== '') return { username: user, password };

@@ -77,7 +77,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
       'lost members had are gone, and so is the history of these partitions. Other partitions keep serving.',
       '',
       'A partition without a surviving replica is restored from --from-backup, except for keys that have a lease.',
-      'Without that flag it starts empty and all its keys are given up; the plan then begins with "give-up-".',
+      'Without that flag it starts empty and all its keys are lost; the plan then begins with "give-up-".',
       '',
       'Switch the lost members off first. All other members must be running, and the system group needs a quorum.',
       'If the command is interrupted, the recovery continues; run it again to wait for the result.',

@@ -35,7 +35,7 @@ export const isRefusal = (error: unknown): boolean =>
 
 /** Hints for an Unimplemented error, by the service that its message names. */
 const MISSING: readonly (readonly [RegExp, string])[] = [
-  [/hexkeep\.upgrade/, 'this member runs a release before 0.2.0, or is etcd; ask a member that you have upgraded'],
+  [/hexkeep\.upgrade/, 'this member runs a release before 0.2.0, or is etcd; give an upgraded member in --endpoints'],
   [/hexkeep\.(\w+\.)?v1/, 'this command needs Hexkeep, and the server is etcd or an older release'],
   [/etcdserverpb/, 'this may be the peer port; use the client port'],
 ];

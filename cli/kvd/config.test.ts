@@ -262,7 +262,10 @@ describe('fatalLine', () => {
     [new Error('apply failed', { cause: system('ENOSPC') }), 'kvd: apply failed: no space is left on the disk'],
     [new Error('IO error: log/000005.log: No space left on device'), 'no space is left on the disk of --data-dir'],
     [system('EACCES'), 'kvd: write failed: permission denied; run as the owner'],
-    [new Error('a\n  b'), 'kvd: stopped by an internal error: a b; start it again with --log-level=debug for more\n'],
+    [
+      new Error('a\n  b'),
+      'kvd: stopped by an internal error: a b; start it again with --log-level=debug for the stack trace\n',
+    ],
     ['text', 'kvd: stopped by an internal error: text;'],
   ])('describes %s in one line', (error, expected) => {
     const line = fatalLine(error, false);

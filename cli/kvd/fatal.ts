@@ -5,8 +5,8 @@ import { systemCodeOf } from '../../src/runtime/io-errors.js';
 import { escapeControlCharacters } from '../../src/terminal-text.js';
 
 const REMEDIES: Readonly<Record<string, string>> = {
-  ENOSPC: 'no space is left on the disk of --data-dir; free some and start again, nothing acknowledged is lost',
-  EDQUOT: 'the disk quota of --data-dir is used up; raise it and start again, nothing acknowledged is lost',
+  ENOSPC: 'no space is left on the disk of --data-dir; free some and start again. No acknowledged write is lost',
+  EDQUOT: 'the disk quota of --data-dir is used up; raise it and start again. No acknowledged write is lost',
   EROFS: 'the file system of --data-dir is read-only; mount it for writing or choose another --data-dir',
   EACCES: 'permission denied; run as the owner of --data-dir or correct its permissions',
   EPERM: 'permission denied; run as the owner of --data-dir or correct its permissions',
@@ -31,5 +31,5 @@ export function fatalLine(error: unknown, debug: boolean, hints: readonly string
   const code = systemCodeOf(error);
   const remedy = code === undefined ? undefined : REMEDIES[code];
   if (remedy !== undefined) return `kvd: ${message}: ${remedy}\n${stack}`;
-  return `kvd: stopped by an internal error: ${message}; start it again with --log-level=debug for more\n${stack}`;
+  return `kvd: stopped by an internal error: ${message}; start it again with --log-level=debug for the stack trace\n${stack}`;
 }

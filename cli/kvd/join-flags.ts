@@ -17,7 +17,7 @@ export const JOIN_FLAGS = [
     'bootstrap-expect',
     'int',
     '0',
-    'With --join, found a new cluster once this many empty members have found each other and no cluster. 0 never founds one. With --cluster-size-file, the default is that size.',
+    'With --join, bootstrap a new cluster once this many empty members have discovered each other and no existing cluster. 0 never bootstraps one. With --cluster-size-file, the default is that size.',
   ],
   [
     'cluster-size-file',

@@ -112,7 +112,11 @@ function watchedFile<T>(
       problem = '';
     } catch (error) {
       const { message } = error as Error;
-      if (message !== problem) logger.warn({ error: message }, 'the file is unusable; keeping its previous contents');
+      if (message !== problem)
+        logger.warn(
+          { error: message },
+          'cannot reload --join-token-file or --cluster-size-file; keeping the previous contents',
+        );
       problem = message;
     }
     return value;

@@ -110,7 +110,8 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
   });
   const { logger } = runtime;
   for (const warning of [...warnings.splice(0), ...securityWarnings(settings, config)]) logger.warn({}, warning);
-  if (config.unsafeNoFsync) logger.warn({}, '--unsafe-no-fsync: acknowledged writes are lost when the machine stops');
+  if (config.unsafeNoFsync)
+    logger.warn({}, '--unsafe-no-fsync: acknowledged writes are lost if the machine crashes or loses power');
   const waitingBytesMax = limits.auditWaitingBytesMax;
   const auditFile = audit && (await RotatingFile.open({ ...audit, waitingBytesMax, logger }));
   const tracer = tracing && (await openTracer(tracing, runtime));

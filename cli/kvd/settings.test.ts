@@ -133,7 +133,7 @@ peer-transport-security:
   it.each([
     ['- a', 'configuration file k.yml: it must be a mapping'],
     ['a: [', 'configuration file k.yml: '],
-    ['name: {a: 1}', 'configuration file: name is not a plain value'],
+    ['name: {a: 1}', 'configuration file: name must be a string, a number, a boolean or a flat list'],
     ['pre-vote: maybe', 'configuration file k.yml: pre-vote: "maybe" is not a boolean'],
     [
       'discovery-config:\n  endpoints: [a]',

@@ -174,7 +174,7 @@ function scalar(key: string, value: unknown, isItem = false): string {
   if (value === null || value === undefined) return '';
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return String(value);
   if (Array.isArray(value) && !isItem) return value.map((item) => scalar(key, item, true)).join(',');
-  throw new ConfigError(`configuration file: ${key} is not a plain value`);
+  throw new ConfigError(`configuration file: ${key} must be a string, a number, a boolean or a flat list`);
 }
 
 /** The entries of a mapping. */

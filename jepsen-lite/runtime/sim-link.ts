@@ -153,7 +153,7 @@ export class SimLink implements Link {
     const { other } = this;
     const rest = this.#hasDialled ? [] : this.#queue;
     this.#queue = [];
-    this.#finish('closed here');
+    this.#finish('closed by this member');
     if (other === undefined) return;
     this.#network.world.after(this.#network.delay(this.machine.name, other.machine.name), () => {
       if (this.#isCut) return;

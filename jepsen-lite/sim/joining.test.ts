@@ -80,16 +80,16 @@ describe('founding', () => {
     set.hidden.add('n3');
     start('n1', 'n2');
     await cluster.world.advance(WAIT_MS);
-    expect(reasons.get('n1')).toBe('found 2 of the 3 empty members that found a cluster');
+    expect(reasons.get('n1')).toBe('found 2 of the 3 empty members that are needed to bootstrap a cluster');
     // No seed names it, so the others learn of it from its requests.
     start('n3');
     await settle();
-    expect(messages.filter((message) => message === 'founding a new cluster')).toHaveLength(3);
+    expect(messages.filter((message) => message === 'bootstrapping a new cluster')).toHaveLength(3);
     expect(await cluster.machine('n1').disk.exists(joinRecordIn('/n1'))).toBe(false);
   });
 
   it.each([
-    ['this node founds none', { bootstrapExpect: 0 }],
+    ['found no cluster to join', { bootstrapExpect: 0 }],
     ['n9:2380 does not respond', { seeds: async () => ({ addresses: ['n9:2380'] }) }],
     ['no address in DNS', { seeds: async () => ({ addresses: [], problem: 'no address in DNS' }) }],
   ])('does not happen: %s', async (reason, settings) => {
@@ -150,7 +150,7 @@ describe('founding', () => {
     start('n1', 'n2');
     await cluster.world.advance(2_000);
     for (const name of ['n3', 'n2', 'n1']) {
-      expect(messages.filter((message) => message === 'founding a new cluster')).toHaveLength(3);
+      expect(messages.filter((message) => message === 'bootstrapping a new cluster')).toHaveLength(3);
       set.wipe(name);
       start(name);
       await cluster.world.advance(WAIT_MS);
@@ -330,7 +330,7 @@ describe('scaling', () => {
   it('removes a founder that never ran, once the cluster has too many members', async () => {
     create(3);
     start(...cluster.names);
-    await cluster.world.until('n1 founds the cluster', WAIT_MS, () => logged('founding a new cluster'));
+    await cluster.world.until('n1 founds the cluster', WAIT_MS, () => logged('bootstrapping a new cluster'));
     cluster.crash('n3');
     await cluster.world.advance(70_000);
     expect(memberCount()).toBe(3);

@@ -141,7 +141,10 @@ it('is stuck rather than skip a step that is no longer defined', () =>
   inScene(async ({ client, session }) => {
     await client.saga.define('b', [logged([], 'old')]).start('s', null);
     const status = await finish(client.saga.define('b', [logged([], 'new')], { attemptsMax: 1 }), session);
-    expect(status).toMatchObject({ state: 'stuck', error: 'this process has no definition of the step "old"' });
+    expect(status).toMatchObject({
+      state: 'stuck',
+      error: 'this process has no definition of the step "old": define the saga with the same steps in every process',
+    });
   }));
 
 it('gives the sagas of different namespaces different idempotency keys, and needs no input', () =>

@@ -97,7 +97,7 @@ export class JwtTokens implements Tokens {
     // RFC 8725, 3.1: the configuration chooses the algorithm and the key, never the token.
     if (header['alg'] !== algorithm || !verify(text, bytesOf(signature))) throw errors.invalidAuthToken();
     // RFC 7515, 4.1.11: we support no header extensions, so a token with critical ones is rejected.
-    if (header['crit'] !== undefined) this.#refuse('it has a crit header');
+    if (header['crit'] !== undefined) this.#refuse('it has a crit header, which is not supported');
     const claims = decode(body);
     const { username, revision, exp, nbf = 0, iat = 0 } = claims;
     if (typeof username !== 'string' || !isNumber(revision) || !isNumber(exp))

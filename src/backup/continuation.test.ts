@@ -63,6 +63,9 @@ it('reports a chosen revision that an earlier restore has used', async () => {
   await restore('noon', 'a');
   const [joining, again] = [await read('noon', 'b'), await read('noon', 'a')];
   expect([joining.overlapAt(2e9), joining.repeated]).toEqual([undefined, undefined]);
-  expect([again.overlapAt(2e9), again.repeated]).toEqual(['an earlier restore has continued at 2000000000', 2e9]);
+  expect([again.overlapAt(2e9), again.repeated]).toEqual([
+    'an earlier restore has continued at revision 2000000000',
+    2e9,
+  ]);
   expect(again.overlapAt(again.revision)).toBeUndefined();
 });

@@ -87,8 +87,8 @@ export class Continuation {
 
   /** Says why a cluster that continues at `revision` would issue revisions again. Undefined if it would not. */
   overlapAt(revision: number): string | undefined {
-    if (revision < this.#backedUp) return `the backup has reached ${this.#backedUp}`;
-    return revision <= this.#restored ? `an earlier restore has continued at ${this.#restored}` : undefined;
+    if (revision < this.#backedUp) return `the backup has reached revision ${this.#backedUp}`;
+    return revision <= this.#restored ? `an earlier restore has continued at revision ${this.#restored}` : undefined;
   }
 
   /** Call after the member has been restored, so that a failed attempt can be repeated. Rejects with StoreError. */

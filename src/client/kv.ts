@@ -160,7 +160,8 @@ export class Kv {
     const { ttlSeconds } = options;
     const conflict =
       ttlSeconds === undefined ? undefined : CONFLICTS_WITH_TTL.find((name) => options[name] !== undefined);
-    if (conflict !== undefined) throw new TypeError(`options.ttlSeconds and options.${conflict} exclude each other`);
+    if (conflict !== undefined)
+      throw new TypeError(`options.ttlSeconds and options.${conflict} are mutually exclusive`);
     const response = await (ttlSeconds === undefined
       ? this.#connection.unary(KVService.put, request, 'once', options)
       : putExpiring(this.#connection, request, ttlSeconds, options));

@@ -123,7 +123,7 @@ export class StmAttempt {
     const bytes = toBytes(key);
     checkOptions(options, { lease: id, keepLease: flag });
     if (options.lease !== undefined && options.keepLease === true)
-      throw new TypeError('options.lease and options.keepLease exclude each other');
+      throw new TypeError('options.lease and options.keepLease are mutually exclusive');
     const name = nameOf(bytes);
     const lease = options.lease ?? (options.keepLease === false ? 0n : this.#writes.get(name)?.lease);
     this.#writes.set(name, { key: bytes, value: toBytes(value, 'value'), lease });

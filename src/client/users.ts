@@ -20,7 +20,7 @@ function rangeOf(keys: KeysOfPermission): { key: Uint8Array; rangeEnd?: Uint8Arr
   checkOptions(keys as object, { key: anything, rangeEnd: anything, prefix: anything }, 'keys');
   const { key: single, rangeEnd, prefix } = keys as Partial<Record<'key' | 'rangeEnd' | 'prefix', Bytes>>;
   if (prefix !== undefined && (single ?? rangeEnd) !== undefined)
-    throw new TypeError('keys.prefix excludes keys.key and keys.rangeEnd');
+    throw new TypeError('keys.prefix cannot be combined with keys.key or keys.rangeEnd');
   if ('prefix' in keys) return prefixRange(keys.prefix);
   const key = toBytes(keys.key, 'keys.key');
   return keys.rangeEnd === undefined ? { key } : { key, rangeEnd: toBytes(keys.rangeEnd, 'keys.rangeEnd') };

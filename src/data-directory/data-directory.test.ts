@@ -159,7 +159,7 @@ describe('a start refuses', () => {
   it.each([{}, ENCRYPTED])('data without an identity', async (settings) => {
     await create(settings);
     remove('data/member/identity.json');
-    await expect(open(settings)).rejects.toThrow('no member identity file');
+    await expect(open(settings)).rejects.toThrow('member identity file is missing');
   });
 
   it.each(['wal', 'snap'])('an etcd data directory with member/%s, and leaves it untouched', async (name) => {

@@ -141,7 +141,7 @@ async function refuseOwnerlessData(directory: LockedDirectory): Promise<void> {
       `--wal-dir ${walDir} holds a log, but ${dataDir} holds no member: if the disk of the data directory is not mounted, mount it; to start this member without its data, empty the WAL directory too`,
     );
   }
-  const what = `the data directory has stores but no member identity file (${found.place})`;
+  const what = `the data directory has data, but its member identity file is missing (${found.place})`;
   throw new CorruptionError(identityFileIn(dataDir), -1, what, DAMAGE_REMEDY);
 }
 

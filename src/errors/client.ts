@@ -36,7 +36,7 @@ export const clientErrors = {
   closed: fixed(Code.canceled, 'the client is closed'),
   canceled: fixed(Code.canceled, 'the call was cancelled'),
   noConnection: (endpoints: string): RpcError => new RpcError(Code.unavailable, `no connection to ${endpoints}`, true),
-  endpointSilent: (address: string): RpcError => new RpcError(Code.unavailable, `${address} does not answer`, true),
+  endpointSilent: (address: string): RpcError => new RpcError(Code.unavailable, `${address} does not respond`, true),
   malformedResponse: (cause: unknown): RpcError =>
     new RpcError(Code.internal, 'the server sent a malformed message', false, { cause }),
   streamEnded: fixed(Code.unavailable, 'the server ended the stream'),
@@ -97,7 +97,7 @@ export const clientErrors = {
     ),
   released: fixed(Code.canceled, 'the lock or leadership was released'),
   notAcquired: (timeoutMs: number | undefined): RpcError =>
-    new RpcError(Code.deadlineExceeded, `not acquired within ${timeoutMs} ms`),
+    new RpcError(Code.deadlineExceeded, `the lock or leadership was not acquired within ${timeoutMs} ms`),
 
   // Transactions
   guardFailed: fixed(Code.failedPrecondition, 'the guard of the transaction does not hold; nothing was written'),

@@ -1,22 +1,43 @@
 // Errors of the protocol between members.
 
-import { Code, define, RpcError } from './rpc-error.js';
+import { Code, define, type ErrorKind, RpcError } from './rpc-error.js';
+
+/** A message from another member cannot be decoded. `flaw` completes the sentence. */
+const malformed = (flaw: string): ErrorKind =>
+  define(
+    Code.internal,
+    `peer: a message between members ${flaw}; compare their releases with "kvctl upgrade status", and report a bug if this persists`,
+  );
 
 export const peerErrors = {
-  unknownGroup: (group: number): RpcError => new RpcError(Code.notFound, `peer: no group ${group} here`),
-  unknownPeerMethod: (method: number): RpcError => new RpcError(Code.unimplemented, `peer: unknown method ${method}`),
-  replicaBeingRemoved: define(Code.aborted, 'peer: this replica is being removed'),
+  unknownGroup: (group: number): RpcError =>
+    new RpcError(Code.notFound, `peer: the member has no Raft group ${group}; it may not have created it yet`),
+  unknownPeerMethod: (method: number): RpcError =>
+    new RpcError(Code.unimplemented, `peer: unknown method ${method}; the member may run an earlier release`),
+  replicaBeingRemoved: define(Code.aborted, 'peer: the member is removing its replica of the partition'),
   /** The leader did not append a forwarded proposal. The forwarding member interprets `reason`. */
   proposalRejected: (isLeaderFull: boolean, reason: string): RpcError =>
     new RpcError(isLeaderFull ? Code.resourceExhausted : Code.aborted, reason),
-  truncatedPeerBody: define(Code.internal, 'peer call: truncated body'),
-  malformedPeerNumbers: define(Code.internal, 'peer call: malformed numbers'),
-  malformedPeerNode: define(Code.internal, 'peer call: malformed node'),
-  malformedPeerNotice: define(Code.internal, 'peer call: malformed notice'),
-  malformedLeaseBody: define(Code.internal, 'lease call: malformed body'),
-  outcomesMissing: define(Code.internal, 'peer call: outcomes are missing'),
-  snapshotChunkWithoutMetadata: define(Code.invalidArgument, 'peer: snapshot chunk without metadata'),
-  snapshotChunkDamaged: define(Code.dataLoss, 'peer: snapshot chunk is damaged'),
-  snapshotChunkOutOfOrder: define(Code.aborted, 'peer: snapshot chunk out of order'),
-  snapshotNotAccepted: define(Code.aborted, 'peer: snapshot not accepted'),
+  truncatedPeerBody: malformed('is truncated'),
+  malformedPeerNumbers: malformed('has a list of numbers of the wrong length'),
+  malformedPeerNode: malformed('has a member ID of the wrong length'),
+  malformedPeerNotice: malformed('has a malformed list of closed revisions'),
+  malformedLeaseBody: malformed('has malformed lease data'),
+  outcomesMissing: malformed('lacks the results of some forwarded writes'),
+  snapshotChunkWithoutMetadata: define(
+    Code.invalidArgument,
+    'peer: a snapshot chunk has no metadata; the leader sends the snapshot again',
+  ),
+  snapshotChunkDamaged: define(
+    Code.dataLoss,
+    'peer: a snapshot chunk is damaged (checksum does not match); the leader sends the snapshot again',
+  ),
+  snapshotChunkOutOfOrder: define(
+    Code.aborted,
+    'peer: a snapshot chunk is out of order; the leader sends the snapshot again',
+  ),
+  snapshotNotAccepted: define(
+    Code.aborted,
+    'peer: the member did not install the snapshot; the leader sends another if it is still needed',
+  ),
 } as const;

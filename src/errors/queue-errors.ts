@@ -7,7 +7,7 @@ export class ClaimLostError extends RpcError {}
 
 export const queueErrors = {
   waitTimedOut: (timeoutMs: number): RpcError =>
-    new RpcError(Code.deadlineExceeded, `still waiting after ${timeoutMs} ms`),
+    new RpcError(Code.deadlineExceeded, `timed out: still waiting after ${timeoutMs} ms`),
   claimLost: (id: string): RpcError =>
     new ClaimLostError(Code.failedPrecondition, `the claim of job ${id} has ended; nothing was written`),
   consumerReplaced: (name: string): RpcError =>
@@ -21,5 +21,8 @@ export const queueErrors = {
     }),
   sagaNotFound: (id: string): RpcError => new RpcError(Code.notFound, `there is no saga ${JSON.stringify(id)}`),
   unknownStep: (step: string): RpcError =>
-    new RpcError(Code.failedPrecondition, `this process has no definition of the step ${JSON.stringify(step)}`),
+    new RpcError(
+      Code.failedPrecondition,
+      `this process has no definition of the step ${JSON.stringify(step)}: define the saga with the same steps in every process`,
+    ),
 } as const;

@@ -18,7 +18,7 @@ export const regionErrors = {
   placementRemoved: define(Code.aborted, 'hexkeep: the placement rule was removed before it took effect'),
   placementUnfinished: define(
     Code.deadlineExceeded,
-    'hexkeep: timed out while waiting for the placement rule; the change continues',
+    'hexkeep: timed out while waiting for the placement rule; the change continues, and "kvctl placement list" shows its progress',
   ),
   badLeaseHome: define(Code.invalidArgument, 'hexkeep: hexkeep-lease-home must be a percent-encoded key'),
 } as const;

@@ -345,7 +345,8 @@ export class Writes {
       .propose(CommandKind.alarm, AlarmRequest.encode(request))
       .then(
         () => runtime.logger.warn({}, 'space quota exceeded: raised the NOSPACE alarm'),
-        (error: unknown) => runtime.logger.warn({ error: String(error) }, 'cannot raise the NOSPACE alarm'),
+        (error: unknown) =>
+          runtime.logger.warn({ error: String(error) }, 'space quota exceeded, but raising the NOSPACE alarm failed'),
       )
       .finally(() => {
         this.#raising = undefined;

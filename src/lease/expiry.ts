@@ -56,7 +56,7 @@ export class Expiry {
     this.#timer = runtime.timers.after(delayMs, () => {
       this.#disarm();
       this.#checkDeadlines().catch((error: unknown) => {
-        runtime.logger.error({ err: error, group: group.id }, 'lease: expiry failed');
+        runtime.logger.error({ err: error, group: group.id }, 'lease: checking for expired leases failed');
         this.#confirming = false;
         this.#arm(this.#nowMs() + RETRY_MS);
       });

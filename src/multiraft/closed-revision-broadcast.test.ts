@@ -279,6 +279,6 @@ describe('closed-revision broadcast', () => {
 
   it('rejects a malformed notice', () => {
     const serve = (body: Uint8Array) => world.node(1n).notices.serve(2n, body, () => {});
-    expect(() => serve(Buffer.from([0x12, 0x01, 0x07]))).toThrow('malformed notice');
+    expect(() => serve(Buffer.from([0x12, 0x01, 0x07]))).toThrow('malformed list of closed revisions');
   });
 });

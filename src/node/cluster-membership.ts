@@ -95,7 +95,7 @@ function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatch
     if (config.forceNewCluster !== true || identity.joined || identity.origin !== '') return;
     if ((await ask()).some(({ lineage }) => lineage?.blank !== true)) return;
     throw new ConfigError(
-      `--force-new-cluster: ${dataDir} has no data to recover: check --data-dir and that its volume is mounted, or give the flag to a member that has data. To found an empty cluster, remove the flag`,
+      `--force-new-cluster: ${dataDir} has no data to recover: check --data-dir and that its volume is mounted, or give the flag to a member that has data. To bootstrap an empty cluster, remove the flag`,
     );
   };
   const admission: Admission = new Admission({

@@ -133,7 +133,7 @@ class ManagedMember {
     const entry = await this.#findCluster(undefined);
     const { joined, clusterId, memberId } = entry;
     const fields = { 'cluster-id': clusterId.toString(16), member: memberId.toString(16) };
-    this.#runtime.logger.info(fields, joined ? 'joining the cluster as a learner' : 'founding a new cluster');
+    this.#runtime.logger.info(fields, joined ? 'joining the cluster as a learner' : 'bootstrapping a new cluster');
     return { ...entry, changed: joined, foundsRules: !joined && this.#config.routingRules !== undefined, origin: '' };
   }
 

@@ -180,7 +180,7 @@ describe('without a cluster', { timeout: 30_000 }, () => {
     writeFileSync(join(dir, 'cluster.json'), '{');
     await refused('cluster.json cannot be read', 'status', '--dir', dir);
     writeFileSync(join(dir, 'cluster.json'), '{"format":2}');
-    await refused('is not the record of a local cluster of this version', 'status', '--dir', dir);
+    await refused('is damaged, or another release of kvctl wrote it', 'status', '--dir', dir);
     removeFolder(dir);
   });
 

@@ -71,7 +71,7 @@ test.each([
   ['downgrade cancel', 1, 'no inflight downgrade job'],
   ['check perf --prefix=k', 3, '"k" already has keys'],
   ['check datascale --load=huge', 4, 'unknown load "huge"'],
-  ['make-mirror {endpoint} --dest-prefix=a --no-dest-prefix', 128, 'use either'],
+  ['make-mirror {endpoint} --dest-prefix=a --no-dest-prefix', 128, 'mutually exclusive'],
   ['member promote n1', 1, 'can only promote a learner member'],
   ...['member remove', 'member promote', 'member update', 'move-leader', 'partition move 1 --to=n1 --from'].map(
     (command) => [`${command} nobody`, 128, 'no member has the name or ID "nobody"; members: "n1"'] as const,

@@ -42,7 +42,7 @@ describe('invalid connection flags are rejected with a one-line error', () => {
   test.each([
     ['--cacert=x get a', "Error: --cacert: ENOENT: no such file or directory, open 'x'\n"],
     ['--user=root get a', 'Error: --user: give its password with --password\n'],
-    ['--password=x get a', 'Error: --password: give --user, too\n'],
+    ['--password=x get a', 'Error: --password needs --user\n'],
   ])('%s', async (line, message) => {
     expect(await kvctl(line)).toEqual({ code: 128, stdout: '', stderr: message });
   });
@@ -109,7 +109,7 @@ describe('get --max-staleness', () => {
   test.each([
     ['500ms', { code: 0, stdout: 'stale\n1\n', stderr: '' }],
     ['0s', { code: 0, stdout: 'stale\n1\n', stderr: '' }],
-    ['-1s', { code: 128, stdout: '', stderr: 'Error: --max-staleness is negative\n' }],
+    ['-1s', { code: 128, stdout: '', stderr: 'Error: --max-staleness must not be negative\n' }],
   ])('%s', async (age, outcome) => {
     await kvctl('put stale 1');
     expect(await kvctl(`get stale --max-staleness=${age}`)).toEqual(outcome);

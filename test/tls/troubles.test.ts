@@ -35,7 +35,7 @@ describe('problems with the server are explained', () => {
     [
       'that is not valid yet',
       () => authority.issue('server', { notBefore: day(1), notAfter: day(2) }),
-      /its certificate is not valid yet: is a clock wrong\?/,
+      /its certificate is not valid yet: check the clocks of both machines/,
     ],
     [
       'for another host',
@@ -88,7 +88,7 @@ describe('problems with client settings are reported before anything is sent', (
         const own = authority.issue('a');
         return { cert: own.cert, key: encrypted(own) };
       },
-      'tls.key: it is encrypted: write it without a password',
+      'tls.key: it is encrypted: remove its password',
     ],
     ['no key', () => ({ cert: authority.issue('a').cert }), 'tls.cert needs its key'],
     ['no certificate', () => ({ key: authority.issue('a').key }), 'tls.key needs its certificate'],

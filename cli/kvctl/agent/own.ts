@@ -58,7 +58,8 @@ export const own: Run = async (context, args) => {
         if (!lost.aborted) throw error;
       });
       // The library would keep a resource whose handler has returned, although nothing serves it.
-      if (!signal.aborted && !lost.aborted) throw new Error(`the program gave up ${JSON.stringify(id)}`);
+      if (!signal.aborted && !lost.aborted)
+        throw new Error(`the program sent "done" for ${JSON.stringify(id)} before it got "stop"`);
     };
     return async () => {
       worker = await group.join({ ...traits, session: agent.openSession, onError: agent.report }, serve);

@@ -85,7 +85,7 @@ function readRecord(file: string): Record {
     throw new ConfigError(`${file} cannot be read: ${(error as Error).message}`);
   }
   if (record.format === 1 && Array.isArray(record.members)) return { flags: [], ...record } as Record;
-  throw new ConfigError(`${file} is not the record of a local cluster of this version`);
+  throw new ConfigError(`${file} is damaged, or another release of kvctl wrote it: choose another --dir`);
 }
 
 /** Controls a local cluster. Its methods report failures as ConfigError, with a message for the user. */

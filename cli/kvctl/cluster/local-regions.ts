@@ -64,7 +64,7 @@ export function readRegionsRecord(folder: string): RegionsRecord {
     throw new ConfigError(`${file} cannot be read: ${(error as Error).message}`);
   }
   if (record?.format === 1 && Array.isArray(record.names)) return record as RegionsRecord;
-  throw new ConfigError(`${file} is not the record of local regions of this version`);
+  throw new ConfigError(`${file} is damaged, or another release of kvctl wrote it: choose another --dir`);
 }
 
 function checkOptions(folder: string, { regions, roundTripMs }: RegionsUpOptions): void {
@@ -75,7 +75,7 @@ function checkOptions(folder: string, { regions, roundTripMs }: RegionsUpOptions
   const bad = regions.find((name) => !NAME.test(name));
   if (bad !== undefined)
     throw new ConfigError(`--regions: "${bad}" is reserved, or is not a word of lower-case letters, digits and dashes`);
-  if (roundTripMs < 0) throw new ConfigError('--round-trip is negative');
+  if (roundTripMs < 0) throw new ConfigError('--round-trip must not be negative');
 }
 
 /** Controls local regions. Its methods report failures as ConfigError, with a message for the user. */

@@ -14,7 +14,7 @@ export const dashboard: Run = async (context) => {
     try {
       const { status } = await httpGetter(address, tls)('/ui');
       if (status === 200) return write(`${tls === undefined ? 'http' : 'https'}://${address}/ui\n`);
-      reason = `${endpoint} does not serve one; it needs Hexkeep 0.1 or later`;
+      reason = `${endpoint} does not serve one; it may be etcd, or a port that serves only gRPC`;
     } catch (error) {
       reason ||= `${endpoint} does not respond: ${(error as Error).message}`;
     }

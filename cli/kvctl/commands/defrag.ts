@@ -6,7 +6,7 @@ import { endpointsOf } from './endpoints.js';
 
 export const defrag: Run = async (context) => {
   if (context.options<{ dataDir: string }>().dataDir !== '')
-    refuse('--data-dir: a data directory is compacted by its server only; start it and give its endpoint');
+    refuse('--data-dir: only a running member can be defragmented: start it, and name it with --endpoints');
   let failed = false;
   for (const endpoint of await endpointsOf(context)) {
     const connection = await context.connection([endpoint]);

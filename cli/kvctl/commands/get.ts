@@ -10,12 +10,12 @@ export const get: Run = async (context, args) => {
   let request = getRequest(args, options, warn);
   // An empty --at, as from an unset shell variable, must not read the present.
   if ([...context.commandLine.given.keys()].some(({ title }) => title === 'at')) {
-    if (options.rev !== 0) refuse('give either --at or --rev');
+    if (options.rev !== 0) refuse('--at and --rev are mutually exclusive: give one');
     const point = (await import('../point-in-time.js')).pointFlag('--at', options.at);
     const { revisionAt } = await import('../revision-at.js');
     request = { ...request, revision: 'revision' in point ? point.revision : await revisionAt(context, point.timeMs) };
   }
-  if (options.maxStaleness < 0) refuse('--max-staleness is negative');
+  if (options.maxStaleness < 0) refuse('--max-staleness must not be negative');
   const metadata = stalenessMetadata({ maxStalenessMs: Math.floor(options.maxStaleness) });
   const response = await context.ask(KVService.range, request, 'read', { metadata });
   const printer = await context.printer();

@@ -35,7 +35,8 @@ async function* changesOf(context: Context, key: Buffer, since: number, until: n
       revision = changed - 1;
     } while (revision >= since);
   } catch (error) {
-    if (isUnimplemented(error)) warn('this server cannot list deletions, or the versions before one');
+    if (isUnimplemented(error))
+      warn('this server is etcd or an earlier release, and cannot list deletions or the versions before a deletion');
     else if (errors.compacted.is(rpcCause(error))) warn(`the history at revision ${revision} and before is compacted`);
     else throw error;
   }
@@ -86,7 +87,7 @@ export const history: Run = async (context, args) => {
   let printed = 0;
   for await (const change of changesOf(context, key, first, last)) {
     if (printed === options.limit && printed > 0)
-      return warn(`there are older changes: see --until=${change.revision}`);
+      return warn(`there are older changes: list them with --until=${change.revision}`);
     const time = await timeOf(context, change.revision);
     write(`${isJson ? jsonLine(change, time) : textLine(change, time, context.global.hex)}\n`);
     if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');

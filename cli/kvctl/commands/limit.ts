@@ -124,7 +124,10 @@ export const set: Run = async (context, args) => {
 /** Fails if the server is of an earlier release, which silently ignores the `history=` argument of `limit set`. */
 async function checkHistoryKept(context: Context, { name }: Limit): Promise<void> {
   const { usage } = await context.ask(LimitsService.get, { name }, 'read');
-  if (usage === undefined) refuse('limit set: this server does not support history=, and has set the limit without it');
+  if (usage === undefined)
+    refuse(
+      'limit set: this server does not support history=, and has set the limit without it: upgrade the cluster, and set the limit again',
+    );
 }
 
 /** Warns if the prefix is already at its key quota. Otherwise nobody would notice until a write fails. */

@@ -24,7 +24,7 @@ export const lock: Run = async (context, args) => {
   if (options.permits < 1) refuse('--permits must be 1 or more');
   if (options.shared && options.permits > 1)
     refuse('--shared and --permits are mutually exclusive: a shared lock has no limit on its holders');
-  if (options.killAfter < 0) refuse('--kill-after is negative');
+  if (options.killAfter < 0) refuse('--kill-after must not be negative');
   await underSession(context, options.ttl, async (client, session, interrupted) => {
     const held = await acquire(client, toBytes(name), session, options, interrupted);
     if (held === undefined) throw new ExitError(Exit.error, `${name} is taken`);

@@ -113,7 +113,8 @@ const AT_DESTINATION = { text: (reason: string): string => `destination: ${reaso
 export const makeMirror: Run = async (context, args) => {
   const endpoint = onlyArgument(args, 'make-mirror needs one argument: an endpoint of the destination cluster');
   const options = context.options<MirrorOptions>();
-  if (options.noDestPrefix && options.destPrefix !== '') refuse('use either --dest-prefix or --no-dest-prefix');
+  if (options.noDestPrefix && options.destPrefix !== '')
+    refuse('--dest-prefix and --no-dest-prefix are mutually exclusive: give one');
   if (options.maxTxnOps < 1) refuse('--max-txn-ops must be 1 or more');
   if (options.destUser === '' && options.destPassword !== '') refuse('--dest-password needs --dest-user');
   // None of the source's credentials may reach the destination.

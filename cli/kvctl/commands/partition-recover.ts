@@ -31,8 +31,12 @@ export const recover: Run = async (context, args) => {
   if (lost.includes('')) refuse('--lost needs the names or IDs of the lost members, as "member list" shows them');
   const { confirm, fromBackup } = options;
   const restores = fromBackup !== '';
-  if (confirm.startsWith('restore-') && !restores) refuse('this plan needs --from-backup, as in its preview');
-  if (confirm.startsWith('give-up-') && restores) refuse('this plan gives keys up: preview again with --from-backup');
+  if (confirm.startsWith('restore-') && !restores)
+    refuse('this plan restores keys from a backup: give the same --from-backup as in its preview');
+  if (confirm.startsWith('give-up-') && restores)
+    refuse(
+      'this plan was previewed without --from-backup, and discards the lost keys: to restore them, run the command with --from-backup and without --confirm',
+    );
   const request = (fields: PartitionRecoverRequestInit = {}): Promise<PartitionRecoverResponse> =>
     context.ask(PartitionsService.recover, { lost, confirm, restores, ...fields }, 'write');
   // The backup is read before the recovery begins, so that an unusable one changes nothing.
@@ -43,7 +47,8 @@ export const recover: Run = async (context, args) => {
     for (const { partition, awaitsKeys } of response.partitions) {
       const contents = backups.get(partition);
       if (!awaitsKeys) continue;
-      if (contents === undefined) refuse('the recovery has changed: run this command again');
+      if (contents === undefined)
+        refuse('the recovery now needs the backup of another partition: run this command again');
       await sendKeys(partition, contents, (keys) => request({ keys }));
     }
   }
@@ -128,7 +133,7 @@ async function print(context: Context, response: PartitionRecoverResponse, backu
 export function describeCreation(one: RecoveredPartition, founder: RecoveryMember, backups: Backups): string[] {
   const backup = backups.get(one.partition);
   const lines = [`  no replica survives: it is created again on ${label(founder)}`];
-  if (!one.restores) lines.push('  ALL ITS KEYS ARE GIVEN UP. To restore them instead, preview with --from-backup');
+  if (!one.restores) lines.push('  ALL ITS KEYS WILL BE LOST. To restore them instead, preview with --from-backup');
   else if (backup !== undefined) {
     lines.push(
       `  restore ${countText(backup.keys, 'key')} from the backup, which ends at ${formatTime(backup.head.timeMs)}`,

@@ -45,7 +45,8 @@ export const undo: Run = async (context, args) => {
   const { fromBackup, fromSnapshot, maxTxnOps, to } = context.options<UndoOptions>();
   if (![...context.commandLine.given.keys()].some(({ title }) => title === 'prefix'))
     refuse('undo needs --prefix; --prefix="" selects all keys');
-  if (fromBackup !== '' && fromSnapshot !== '') refuse('give either --from-backup or --from-snapshot');
+  if (fromBackup !== '' && fromSnapshot !== '')
+    refuse('--from-backup and --from-snapshot are mutually exclusive: give one');
   if (to === '' && fromSnapshot === '') refuse('undo needs --to, with a time or a revision');
   if (maxTxnOps < 2) refuse('--max-txn-ops must be at least 2');
   const point = to === '' ? undefined : pointFlag('--to', to);

@@ -114,5 +114,6 @@ export async function changeEach({ context, name, rest }: Target, change: Change
     records,
     picture: `${count} ${change.done}\n`,
   });
-  if (missed.length > 0) fail(`not ${change.expected} of ${JSON.stringify(name)}: ${missed.join(', ')}`);
+  if (missed.length > 0)
+    fail(`skipped the IDs that do not name ${change.expected} of ${JSON.stringify(name)}: ${missed.join(', ')}`);
 }

@@ -57,7 +57,8 @@ export const owners = onRecipe('more', async (target) => {
   const { resources } = await read(target);
   const { unowned } = context.options<{ unowned: boolean }>();
   const missing = rest.filter((given) => !resources.some(({ id }) => id === given));
-  if (missing.length > 0) fail(`not a resource of ${JSON.stringify(name)}: ${missing.join(', ')}`);
+  if (missing.length > 0)
+    fail(`the group ${JSON.stringify(name)} does not have these resources: ${missing.join(', ')}`);
   const selected = resources.filter(
     (one) => (rest.length === 0 || rest.includes(one.id)) && (!unowned || isUnowned(one)),
   );

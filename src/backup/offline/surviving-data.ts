@@ -79,7 +79,10 @@ export class SurvivingData {
   /** Applies the replicas' logs to their states, which changes them. The caller must close the result. */
   static async open(identity: Identity, replicas: Replicas, runtime: Runtime): Promise<SurvivingData> {
     const system = replicas.get(systemGroupOf(identity));
-    if (system === undefined) throw new ConfigError('there is no data: the member never received a log entry');
+    if (system === undefined)
+      throw new ConfigError(
+        'there is no data: the member never received a log entry; use the data directory of another member',
+      );
     const data = new SurvivingData(identity, replicas, runtime);
     try {
       for (const [group, replica] of replicas) data.stores.set(group, await replay(replica, runtime));

@@ -176,7 +176,10 @@ class CatchUp {
 
   /** Resolves to the source's revision once it refuses writes. */
   async #fenceSource(source: ChangeSource, control: SourceControl | undefined, signal: AbortSignal): Promise<number> {
-    if (control === undefined) throw errors.standbyRejected('this source cannot be fenced');
+    if (control === undefined)
+      throw errors.standbyRejected(
+        'this source cannot be fenced: stop its clients, and promote without --fence-source',
+      );
     // Do not stop the source for a standby that cannot continue to copy it.
     for await (const batch of this.#follower.changes(source, signal)) {
       await this.#follower.copy(batch);

@@ -11,7 +11,7 @@ import type { TlsOptions } from './environment.js';
 
 /** The name of a file in the place of what it holds is a common mistake. */
 const hintFor = (given: string | Uint8Array | undefined): string =>
-  typeof given === 'string' && /^[^\n]+\.\w+$/.test(given) ? ': give what is in the file, not its name' : '';
+  typeof given === 'string' && /^[^\n]+\.\w+$/.test(given) ? ': pass the contents of the file, not its name' : '';
 
 function ownPair({ cert, key }: TlsOptions): { readonly cert?: string; readonly key?: string } {
   if (cert === undefined) {
@@ -24,7 +24,7 @@ function ownPair({ cert, key }: TlsOptions): { readonly cert?: string; readonly 
   const found = privateKeyIn(key);
   if (found === 'missing') throw new TypeError(`tls.key: it holds no private key in PEM${hintFor(key)}`);
   if (found === 'encrypted')
-    throw new TypeError('tls.key: it is encrypted: write it without a password (openssl pkey -in KEY -out NEW)');
+    throw new TypeError('tls.key: it is encrypted: remove its password (openssl pkey -in KEY -out NEW)');
   return { cert: chain, key: found.pem };
 }
 
@@ -49,7 +49,7 @@ function contextOf(tls: TlsOptions, trust: TrustStore | undefined): SecureContex
     throw new TypeError(
       /key values mismatch|key type mismatch/.test(message)
         ? 'tls.key: it does not belong to the certificate in tls.cert'
-        : `tls: the certificates or the key can not be used: ${message}`,
+        : `tls: the certificates or the key cannot be used: ${message}`,
     );
   }
 }

@@ -223,7 +223,7 @@ export class Admission {
     const own = this.#lineage;
     if (peer === undefined) {
       if (own.incarnation === 0n && !areDifferentHistories(own, EARLIER_RELEASE)) return undefined;
-      return `member ${hex(self)} does not belong to a cluster of an earlier release: upgrade its peer`;
+      return `member ${hex(self)} refuses a peer whose release is too old to know the incarnation ID of the cluster: upgrade that peer`;
     }
     const { memberId } = peer;
     const theirs = lineageOf(peer);

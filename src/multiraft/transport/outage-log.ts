@@ -76,7 +76,8 @@ export class OutageLog {
         logger.warn({ ...fields, address, reason }, 'cannot connect to a peer');
       }
     } else {
-      const reason = "that peer opens the connection: check that it runs, its log, and this member's peer URLs";
+      const reason =
+        "that peer must open the connection: check that it is running, read its log, and check this member's peer URLs";
       logger.warn({ ...fields, address: addresses.join(), reason }, 'a peer has not connected');
     }
     outage.isLogged = true;

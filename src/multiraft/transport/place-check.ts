@@ -111,7 +111,7 @@ export class PlaceCheck {
     if (lost !== undefined) this.#stopAsOutdated(lost);
     else if (!this.#lacksVoter(peer)) return undefined;
     else void this.compareVoters(peer);
-    return `the data of member ${hex(this.#options.self)} is behind what member ${hex(peer.memberId)} knows of it`;
+    return `the data of member ${hex(this.#options.self)} may be out of date: member ${hex(peer.memberId)} knows a later state of it`;
   }
 
   /** Stops this member if it is the only voter in its own view, although the peer has seen another become one. */

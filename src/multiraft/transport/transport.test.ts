@@ -133,7 +133,7 @@ describe('a member started with flags that do not match its cluster', () => {
     [
       '--partitions auto',
       { grows: true },
-      /^protocol version 4 is not 3: .* --partitions auto, .* restart it without --partitions/,
+      /^peer protocol mismatch: member \w+ uses version 4, member \w+ version 3: .* --partitions auto, .* restart it without --partitions/,
     ],
   ])('is told how to join: %s', async (_, options, reason) => {
     const pair = new Pair();

@@ -359,7 +359,11 @@ export class Transport {
 
   /** Checks the first frame of a stream. Returns the peer that sent it, or undefined if it was refused. */
   #admit(link: Link, { hello, lineage }: Frame, expected: NodeId | undefined): Peer | undefined {
-    if (hello === undefined) return this.#refuse(link, 'the first frame has no Hello');
+    if (hello === undefined)
+      return this.#refuse(
+        link,
+        'the connection did not start with a handshake: check that only members use the peer port',
+      );
     const mismatch = this.#checkCluster(hello, expected);
     if (mismatch !== undefined) return this.#refuse(link, mismatch);
     // Check first that the peer's data comes from the same bootstrap of the cluster. Otherwise its membership is
@@ -448,7 +452,7 @@ export class Transport {
       const why = isOther
         ? `: only one of members ${them} and ${us} is set up for --partitions auto, which is fixed at the first start: delete the data directory of the new member and restart it without --partitions`
         : '';
-      return `protocol version ${hello.protocolVersion} is not ${this.#protocolVersion}${why}`;
+      return `peer protocol mismatch: member ${them} uses version ${hello.protocolVersion}, member ${us} version ${this.#protocolVersion}${why}`;
     }
     // With different partition counts, the same group ID would cover different keys.
     if (hello.partitions !== 0 && hello.partitions !== this.#partitions) {
@@ -457,8 +461,10 @@ export class Transport {
     if (hello.logVersion < this.#clusterVersion) {
       return `the release of member ${them} is too old: it supports cluster versions up to ${hello.logVersion}, and the cluster is at version ${this.#clusterVersion}; upgrade the member`;
     }
-    if (hello.toMemberId !== this.#self) return `this is member ${us}`;
-    if (expected !== undefined && hello.memberId !== expected) return `expected member ${expected.toString(16)}`;
+    if (hello.toMemberId !== this.#self)
+      return `this is member ${us}, not member ${hello.toMemberId.toString(16)}: check the peer URLs in "kvctl member list"`;
+    if (expected !== undefined && hello.memberId !== expected)
+      return `expected member ${expected.toString(16)} at this address, but found ${them}: check the peer URLs in "kvctl member list"`;
     return undefined;
   }
 
@@ -466,7 +472,8 @@ export class Transport {
     const them = hello.memberId.toString(16);
     if (this.#removed.has(hello.memberId)) return REMOVED;
     const peer = this.peers.get(hello.memberId);
-    if (peer === undefined) return `member ${them} is not part of the cluster`;
+    if (peer === undefined)
+      return `member ${them} is not part of the cluster: if it was just added, it is accepted once its peer has caught up`;
     if (peer.up && hello.startedMs !== 0 && peer.startedMs !== 0 && hello.startedMs !== peer.startedMs) {
       this.#probe(peer);
       return `member ${them} is already connected from another process: if this persists, one process is running on a copy of the other's data directory; stop that process`;

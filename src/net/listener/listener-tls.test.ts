@@ -103,7 +103,7 @@ describe('a TLS port', () => {
     [
       'not yet valid',
       () => authority.issue('x', { notBefore: day(1), notAfter: day(2) }),
-      'the certificate "x" is valid from DATE on: is a clock wrong?',
+      'the certificate "x" is valid from DATE on: check the clocks of both machines',
     ],
     [
       'self-signed',

@@ -119,7 +119,7 @@ export abstract class PeerLink implements Link, FrameHandler {
   }
 
   close(): void {
-    this.finish('closed here');
+    this.finish('closed by this member');
   }
 
   send(bytes: Uint8Array): boolean {

@@ -17,7 +17,7 @@ function reasonOf({ kind, certificate, message }: Rejection, leaf: Certificate):
     case 'expired':
       return `${message}: get a new one`;
     case 'notYetValid':
-      return `${message}: is a clock wrong?`;
+      return `${message}: check the clocks of both machines`;
     case 'purpose':
       return `${leaf.title} is not for clients: get one whose extended key usage has clientAuth`;
     case 'selfSigned':

@@ -109,7 +109,7 @@ function pairIn(certFile: string, keyFile: string, warnings: string[]): Pair {
   }
   if (Date.parse(certificate.validFrom) > Date.now()) {
     warnings.push(
-      `certificate ${certFile} is valid from ${certificate.validFrom} on: until then clients and peers reject it`,
+      `certificate ${certFile} is not valid before ${certificate.validFrom}: until then clients and peers reject it`,
     );
   }
   return pair;

@@ -88,7 +88,8 @@ const SIGNED_AS = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
 
 function signatureOf(value: TBSCertificate | TBSCertList, key: string): ArrayBuffer {
   const signer = createPrivateKey(key);
-  if (signer.asymmetricKeyType !== 'ec') throw new Error('the key of the CA is not an elliptic-curve key');
+  if (signer.asymmetricKeyType !== 'ec')
+    throw new Error('the key of the CA is not an elliptic-curve key: use a CA from "kvctl certs ca"');
   return bytesOf(sign('sha256', toDer(value), signer));
 }
 

@@ -23,7 +23,7 @@ const FAILURES: Readonly<Record<string, string>> = {
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "it does not trust this server's certificate: it needs the issuing CA",
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN: "it does not accept this server's certificate",
   ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE:
-    "it does not accept this server's certificate: does it cover the host name that was dialled?",
+    "it does not accept this server's certificate: check that it covers the host name that was dialled",
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: "this server's certificate has expired, or a clock is wrong",
 };
 /** The client disconnected during the handshake, as a port check does. This is not logged. */

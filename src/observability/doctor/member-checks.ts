@@ -249,7 +249,7 @@ export const clockSkew: Check = ({ reports, collector, startMs, endMs }) =>
     return {
       severity: Severity.WARNING,
       summary: `The clocks of ${report.name} and ${collector} differ.`,
-      cause: `That of ${report.name} is ${durationText(skewMs)} ${report.timeMs > endMs ? 'ahead' : 'behind'}.`,
+      cause: `The clock of ${report.name} is ${durationText(skewMs)} ${report.timeMs > endMs ? 'ahead' : 'behind'}.`,
       action:
         'Synchronize them with NTP. Consistency does not depend on it, but tokens, certificates and restores to a time do.',
       members: [report],

@@ -105,7 +105,7 @@ export class PartitionRecovery {
   async recover(request: PartitionRecoverRequestInit, caller?: Caller): Promise<PartitionRecoverResponse> {
     const { system, groups } = this.#options;
     if ((request.lost ?? []).length === 0)
-      throw errors.placementRejected(Code.invalidArgument, 'no lost member is named');
+      throw errors.placementRejected(Code.invalidArgument, 'no lost member is named: list them with --lost');
     await system.readIndex(limits.recoveryCallTimeoutMs).catch(() => {
       throw errors.placementRejected(Code.unavailable, NO_SYSTEM_QUORUM);
     });

@@ -94,7 +94,10 @@ function withPrefixes(
     placed.push({ prefix, partition });
   }
   if (placed.length > limits.placementRulesMax)
-    refuse(Code.resourceExhausted, `a cluster may have ${limits.placementRulesMax} placement rules: remove one`);
+    refuse(
+      Code.resourceExhausted,
+      `a cluster may have at most ${limits.placementRulesMax} placement rules: remove one`,
+    );
   return placed.sort((a, b) => Buffer.compare(a.prefix, b.prefix));
 }
 

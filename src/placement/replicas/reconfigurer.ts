@@ -71,7 +71,7 @@ export class Reconfigurer {
       if (ok)
         this.#log(
           { changes: step.changes.map(({ type, node }) => `${type} ${node.toString(16)}`) },
-          'changing the configuration',
+          'changing the voters or learners of a Raft group',
         );
     } else if (step.kind === 'transfer') this.#transfer(step.to);
   }

@@ -59,7 +59,8 @@ export class Admitter {
   async #admit({ memberId, name, peerUrls, removed, replaces }: JoinCandidate, term: number): Promise<string> {
     const context = this.#context;
     const { router, channel, clusterId, config, runtime } = context;
-    if (memberId === 0n || addressesOf(peerUrls).length < peerUrls.length) return 'the join request is invalid';
+    if (memberId === 0n || addressesOf(peerUrls).length < peerUrls.length)
+      return 'the join request has no member ID or an invalid peer URL: check --initial-advertise-peer-urls';
     await router.system.readIndex();
     if (router.system.store.placement.recovery?.lost.some((lost) => lost.memberId === removed))
       return HOLDS_LOST_WRITES;

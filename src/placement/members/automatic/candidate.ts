@@ -76,7 +76,7 @@ const KNOWS_CLUSTER =
   'a cluster exists, but none of its members responds: start them, and check --join. If its data is lost for good, restart all members with empty data directories';
 
 const NOTHING_TO_RECOVER =
-  'this node has no data to recover, so it founds no cluster: give --force-new-cluster to a member that has data (recoverFrom in the Helm chart), or remove the flag to found an empty cluster';
+  'this node has no data to recover, so it bootstraps no cluster: give --force-new-cluster to a member that has data (recoverFrom in the Helm chart), or remove the flag to bootstrap an empty cluster';
 
 type Round = ReadonlyMap<string, JoinResponse | JoinFailure>;
 
@@ -165,7 +165,7 @@ export class Candidate {
       this.#mayPromise = false;
       this.#proposal = undefined;
       this.#wanted = 0n;
-      return `the cluster size is ${size}, which leaves no place for ${config.name}`;
+      return `the cluster size is ${size}, which leaves no place for ${config.name}: raise it in --cluster-size-file, or stop this node`;
     }
     // Before the lookup, which may take longer than an address is remembered.
     this.#forgetAddresses();
@@ -233,7 +233,7 @@ export class Candidate {
     if (former !== undefined && !isSameCluster(former, first))
       return `the data directory belongs to another cluster than the one at --join: empty it to join cluster ${hex(clusterId)}`;
     if (promise !== undefined && promise.clusterId !== clusterId)
-      return `this node agreed to found another cluster with ${promise.members[0]?.peerUrls[0]}, which does not respond: start that node, or empty this data directory`;
+      return `this node agreed to bootstrap another cluster with ${promise.members[0]?.peerUrls[0]}, which does not respond: start that node, or empty this data directory`;
     if (config.partitions !== 0 && (grows || config.partitions !== partitions)) {
       throw new ConfigError(
         `the cluster has ${grows ? 'automatic partitioning' : `${partitions} partitions`}, which cannot be changed: start this node without --partitions ${config.partitions}`,
@@ -266,7 +266,8 @@ export class Candidate {
   #found(round: Round, seeds: readonly string[], proposal: FoundingProposal | undefined): Entry | string {
     const { config, settings, layout } = this.#options;
     const self = this.#self();
-    if (self.expected === 0) return 'found no cluster, and this node founds none: see --bootstrap-expect';
+    if (self.expected === 0)
+      return 'found no cluster to join: check --join, or set --bootstrap-expect to bootstrap a new one';
     if (this.#targets(seeds).some((address) => !round.has(address))) return 'contacting more nodes';
     const responses = responsesOf(round);
     const candidates = new Map([...responses.flatMap((r) => r.candidate ?? []), self].map((c) => [c.memberId, c]));
@@ -274,7 +275,7 @@ export class Candidate {
     if (typeof founders === 'string') return founders;
     if (this.#now() - this.#startedMs < QUIET_TIMEOUTS * config.electionMs) return 'listening for an existing cluster';
     this.#mayPromise = true;
-    if (founders[0] !== self || this.#record.promise !== undefined) return 'waiting for the other founders';
+    if (founders[0] !== self || this.#record.promise !== undefined) return 'waiting for the other initial members';
     const members: PeerMember[] = founders.map(({ memberId, peerUrls }) => ({ memberId, peerUrls }));
     const isCurrent = proposal !== undefined && idsOf(proposal.members) === idsOf(members);
     const clusterId = isCurrent ? proposal.clusterId : this.#randomId();
@@ -282,7 +283,7 @@ export class Candidate {
     const hasPromised = ({ memberId }: PeerMember): boolean =>
       responses.some((r) => r.candidate?.memberId === memberId && r.proposal?.clusterId === clusterId);
     // Rule M16: every founder must have promised, not only a majority.
-    if (!members.slice(1).every(hasPromised)) return 'waiting for the other founders';
+    if (!members.slice(1).every(hasPromised)) return 'waiting for the other initial members';
     return { clusterId, memberId: self.memberId, ...layout, members, joined: false };
   }
 

@@ -19,6 +19,6 @@ export function chooseFounders(candidates: readonly JoinCandidate[], byOrdinal: 
   const shared = keys.find((key, i) => keys.indexOf(key) !== i);
   if (shared !== undefined) return `two nodes have ${shared}: check --name and --initial-advertise-peer-urls`;
   if (founders.length < expected)
-    return `found ${founders.length} of the ${expected} empty members that found a cluster`;
+    return `found ${founders.length} of the ${expected} empty members that are needed to bootstrap a cluster`;
   return founders.sort((a, b) => (a.peerUrls.join() < b.peerUrls.join() ? -1 : 1));
 }

@@ -177,7 +177,7 @@ export class MembershipManager {
     this.#hasWarned = true;
     this.#options.runtime.logger.warn(
       { members: size, bootstrapExpect },
-      'the cluster has more members than --bootstrap-expect: that many members could found a second cluster if they lose their data and reach no other; raise or remove the flag',
+      'the cluster has more members than --bootstrap-expect: that many members could bootstrap a second cluster if they lose their data and reach no other; raise or remove the flag',
     );
   }
 
@@ -199,7 +199,10 @@ export class MembershipManager {
         connected.set(self, { size, stopPhase: this.#stopPhase, isStalled: isStalled(self) }),
       );
       if (next === undefined && this.#surplusTicks >= REPEAT_TIMEOUTS)
-        this.#warn(NOT_REMOVED, 'a member reads a larger size or none, or too few of the wanted members are up');
+        this.#warn(
+          NOT_REMOVED,
+          'the --cluster-size-file of another member has a larger size or is unreadable, or too few of the remaining members are running',
+        );
     }
     if (next === undefined || this.#closed || this.#table.leaving.size > 0) return;
     await commitChange(this.#options, term, MemberAction.leave, { ID: next.ID });

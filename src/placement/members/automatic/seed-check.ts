@@ -25,7 +25,7 @@ export async function checkSeeds(
       const reason = `member ${self.toString(16)} is running at ${address} too, so one of the two data directories is a copy. ${savingFirst(config.dataDir)}. Stop one of the two processes`;
       // Peers refuse a second process, but a sole voter needs none.
       if (isStarting && place.isSoleVoter) return place.stop(reason, false);
-      return runtime.logger.error({ reason }, 'a seed has the ID of this member');
+      return runtime.logger.error({ reason }, 'a seed in --join has the ID of this member');
     }
     runtime.logger.error(
       { address, 'cluster-id': clusterId.toString(16), 'other-cluster-id': member.clusterId.toString(16) },
