@@ -205,6 +205,7 @@ describe('the format of a data directory', () => {
       [0n, 0, 4],
       [9n, 5, 5],
       [9n, 6, 6],
+      [9n, 7, 7],
     ] as const) {
       await writeIdentity(founded, runtime, { ...identity, lineage: { ...lineage, incarnation, clusterVersion } });
       await writeFormat('/a', runtime);

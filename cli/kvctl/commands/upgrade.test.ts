@@ -7,13 +7,13 @@ import { finish, status } from './upgrade.js';
 
 afterEach(() => vi.restoreAllMocks());
 
-const N1 = { memberId: 0xa1n, name: 'n1', connected: true, release: '0.2.0', newestClusterVersion: 6 };
-const N1_TEXT = 'Member n1: release 0.2.0, supports cluster versions up to 6';
+const N1 = { memberId: 0xa1n, name: 'n1', connected: true, release: '0.2.0', newestClusterVersion: 7 };
+const N1_TEXT = 'Member n1: release 0.2.0, supports cluster versions up to 7';
 const REVERSIBLE = 'State: upgrade in progress; members can be rolled back';
 const MANUAL = 'The upgrade finishes only when you run "kvctl upgrade finish"';
 const UNFINISHED: UpgradeStatus = {
   clusterVersion: 5,
-  newestClusterVersion: 6,
+  newestClusterVersion: 7,
   hasLeader: true,
   members: [N1],
   obstacle: '',
@@ -35,7 +35,7 @@ function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple', 
 
 describe('kvctl upgrade status', () => {
   it.each<[string, Partial<UpgradeStatus>, string[]]>([
-    ['a finished upgrade', { clusterVersion: 6 }, ['Cluster version: 6', 'State: no upgrade in progress', N1_TEXT]],
+    ['a finished upgrade', { clusterVersion: 7 }, ['Cluster version: 7', 'State: no upgrade in progress', N1_TEXT]],
     ['an upgrade that waits for the command', {}, ['Cluster version: 5', REVERSIBLE, N1_TEXT, MANUAL]],
     [
       'an upgrade that finishes by itself',
@@ -59,7 +59,7 @@ describe('kvctl upgrade status', () => {
       [
         'Cluster version: 5',
         REVERSIBLE,
-        'Member n1: not connected; last seen with release 0.2.0, supports cluster versions up to 6',
+        'Member n1: not connected; last seen with release 0.2.0, supports cluster versions up to 7',
         'Member n2: not connected',
         'The upgrade cannot be finished yet: some members are down',
       ],
@@ -86,26 +86,26 @@ describe('kvctl upgrade status', () => {
   ])('prints JSON, where finishesAutomatically %s gives the time %s', async (finishesAutomatically, ms) => {
     expect(JSON.parse(await start(status, { finishesAutomatically }, 'json').output)).toEqual({
       cluster_version: 5,
-      newest_cluster_version: 6,
+      newest_cluster_version: 7,
       finished: false,
       has_leader: true,
       obstacle: '',
       finishes_in_ms: ms,
-      members: [{ id: 'a1', name: 'n1', connected: true, release: '0.2.0', newest_cluster_version: 6 }],
+      members: [{ id: 'a1', name: 'n1', connected: true, release: '0.2.0', newest_cluster_version: 7 }],
     });
   });
 });
 
 describe('kvctl upgrade finish', () => {
   it('prints the new cluster version', async () => {
-    const { ask, output } = start(finish, { clusterVersion: 6 });
-    expect(await output).toBe('The upgrade is finished: the cluster is at version 6\n');
+    const { ask, output } = start(finish, { clusterVersion: 7 });
+    expect(await output).toBe('The upgrade is finished: the cluster is at version 7\n');
     expect(ask.mock.calls).toEqual([[UpgradeService.finish, {}, 'read']]);
   });
 
   it('prints JSON', async () => {
-    const { output } = start(finish, { clusterVersion: 6 }, 'json');
-    expect(JSON.parse(await output)).toMatchObject({ cluster_version: 6, finished: true, finishes_in_ms: null });
+    const { output } = start(finish, { clusterVersion: 7 }, 'json');
+    expect(JSON.parse(await output)).toMatchObject({ cluster_version: 7, finished: true, finishes_in_ms: null });
   });
 
   it.each([
