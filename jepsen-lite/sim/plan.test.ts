@@ -46,10 +46,16 @@ describe('tight limits', () => {
     for (const tight of plans) {
       for (const [name, value] of Object.entries(tight)) {
         expect(value, name).toBeLessThan(limits[name as keyof typeof limits]);
-        // A threshold of 0 sweeps every deletion. Any other limit of 0 would stop the server.
-        expect(value, name).toBeGreaterThanOrEqual(name === 'massDeletionKeys' ? 0 : 1);
+        // These are thresholds. Any other limit of 0 would stop the server.
+        const mayBeZero = name === 'massDeletionKeys' || name === 'inlineValueBytesMax';
+        expect(value, name).toBeGreaterThanOrEqual(mayBeZero ? 0 : 1);
       }
     }
+  });
+
+  it('give about half of the runs small segments and separate values', () => {
+    const small = plans.filter((tight) => 'segmentBytes' in tight && 'inlineValueBytesMax' in tight);
+    expect(Math.abs(small.length / plans.length - 0.5)).toBeLessThan(0.1);
   });
 
   it('apply during a run and are restored afterwards, even if it fails', async () => {

@@ -19,6 +19,7 @@ import { withRecipes } from './recipes-plan.js';
 import {
   checkLimits,
   smallPages,
+  smallSegments,
   smallTables,
   tightCheckpoints,
   tightDeletions,
@@ -34,6 +35,7 @@ const WORKLOADS_AT_ONCE = 2;
 const LIMITS_SEED = 0x6c696d74;
 const CHECKPOINTS_SEED = 0x63686b70;
 const DELETIONS_SEED = 0x64656c73;
+const SEGMENTS_SEED = 0x7365676d;
 /** Share of the eligible plans that have membership changes, and the mean time between changes. */
 const MEMBER_SHARE = 0.25;
 const MEMBER_EVERY_MS = 1_500;
@@ -130,6 +132,7 @@ function generalPlan(seed: number, given: PlanOptions): Plan {
       ...(grows ? { partitionsGrownMax: partitions } : {}),
       ...tightLimits(new SimRandom(seed ^ LIMITS_SEED)),
       ...tightDeletions(new SimRandom(seed ^ DELETIONS_SEED)),
+      ...smallSegments(new SimRandom(seed ^ SEGMENTS_SEED)),
       ...(options.workloads?.includes('lease-checkpoints') && tightCheckpoints(new SimRandom(seed ^ CHECKPOINTS_SEED))),
       ...(moves ? tightPlacement(new SimRandom(memberSeed)) : {}),
       ...(moves ? tightParts(new SimRandom(memberSeed ^ PARTS_SEED)) : {}),

@@ -64,6 +64,8 @@ const DELETION_RANGES: typeof RANGES = {
   watchSliceEvents: [1, 2],
 };
 const DELETION_RUNS = 0.3;
+/** The workloads write a few bytes at a time, so only tiny limits fill segments and keep values out of LevelDB. */
+const SEGMENT_RANGES: typeof RANGES = { segmentBytes: [100, 4_000], inlineValueBytesMax: [0, 2] };
 /** For the `lease-checkpoints` workload. Its leases last seconds, so only tiny intervals give them checkpoints. */
 const CHECKPOINT_RANGES: typeof RANGES = {
   leaseCheckpointIntervalMs: [50, 400],
@@ -73,6 +75,7 @@ const CHECKPOINT_RANGES: typeof RANGES = {
 const ALL_RANGES = {
   ...CHECKPOINT_RANGES,
   ...DELETION_RANGES,
+  ...SEGMENT_RANGES,
   ...RANGES,
   ...PLACEMENT_RANGES,
   ...PARTS_RANGES,
@@ -90,6 +93,8 @@ export const smallTables = (random: SimRandom): TightLimits =>
   drawn(ENCRYPTION_RANGES, Object.keys(ENCRYPTION_RANGES), random);
 export const tightDeletions = (random: SimRandom): TightLimits =>
   random.float() < DELETION_RUNS ? drawn(DELETION_RANGES, Object.keys(DELETION_RANGES), random) : {};
+export const smallSegments = (random: SimRandom): TightLimits =>
+  random.float() < RUNS ? drawn(SEGMENT_RANGES, Object.keys(SEGMENT_RANGES), random) : {};
 export const tightCheckpoints = (random: SimRandom): TightLimits =>
   drawn(CHECKPOINT_RANGES, Object.keys(CHECKPOINT_RANGES), random);
 export const tightParts = (random: SimRandom): TightLimits => tightOf(PARTS_RANGES, random);
