@@ -53,6 +53,7 @@ export const features = {
   storedVersion: { since: 6, name: 'storing the cluster version' },
   writeFence: { since: 6, name: 'fencing the source of a standby' },
   segments: { since: 7, name: 'storing history in segments' },
+  rangeChanges: { since: 7, name: 'deleting a range in several partitions without listing its keys' },
 } as const satisfies Record<string, Feature>;
 
 /** The newest cluster version that this release supports. New clusters start at it. */

@@ -5,6 +5,7 @@ import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { EventQueue } from '../../src/backup/changes/event-queue.js';
 import { limits } from '../../src/limits.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import { setClusterVersion } from '../../test/fakes/cluster-version.js';
 import { WatchClient } from '../../test/fakes/watch-client.js';
 import { SimCluster } from './cluster.js';
 
@@ -66,8 +67,10 @@ const sizeOf = (stores: readonly { sizeBytes: number }[]): number =>
 const eventsOf = (lines: readonly string[], id: number): string =>
   lines.flatMap((line) => (line.startsWith(`${id}@`) ? line.split(' ').slice(1) : [])).join(' ');
 
-it('refuses a deletion over several partitions that cannot fit in a log entry, without reading its keys', async () => {
-  const { wait, client, stores } = await scene(3, 2);
+it('before version 7, refuses a deletion over several partitions that cannot fit in a log entry, without reading its keys', async () => {
+  const { cluster, wait, client, stores } = await scene(3, 2);
+  for (const name of ['n1', 'n2', 'n3'])
+    setClusterVersion((cluster.node(name) ?? expect.unreachable()).services.router.system.store, 6);
   Object.assign(limits, { txnChangesBytesMax: 500 });
   const reads = stores().map((store) => vi.spyOn(store, 'rangeAt'));
   const all = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };

@@ -70,6 +70,7 @@ export interface TxnChange {
   earlier: number;
   went: boolean;
   came: TxnCame | undefined;
+  rangeEnd: Uint8Array;
 }
 
 /** TxnChange as input to the encoder: omitted fields have their zero value. */
@@ -82,13 +83,14 @@ export interface TxnChangeInit {
   earlier?: number | undefined;
   went?: boolean | undefined;
   came?: TxnCameInit | undefined;
+  rangeEnd?: Uint8Array | undefined;
 }
 
 export const TxnChange: Codec<TxnChange, TxnChangeInit> = {
   name: 'hexkeep.txn.v1.TxnChange',
-  fields: { key: 'bytes', value: 'bytes', lease: 'bigint', deleted: 'bool', sub: 'number', earlier: 'number', went: 'bool', came: () => TxnCame },
+  fields: { key: 'bytes', value: 'bytes', lease: 'bigint', deleted: 'bool', sub: 'number', earlier: 'number', went: 'bool', came: () => TxnCame, rangeEnd: 'bytes' },
   empty(): TxnChange {
-    return { key: EMPTY, value: EMPTY, lease: 0n, deleted: false, sub: 0, earlier: 0, went: false, came: undefined };
+    return { key: EMPTY, value: EMPTY, lease: 0n, deleted: false, sub: 0, earlier: 0, went: false, came: undefined, rangeEnd: EMPTY };
   },
   encodeTo(m: TxnChangeInit, w: Writer): Writer {
     if (m.key !== undefined && m.key.length > 0) w.uint32(10).bytes(m.key);
@@ -99,6 +101,7 @@ export const TxnChange: Codec<TxnChange, TxnChangeInit> = {
     if (m.earlier !== undefined && m.earlier !== 0) w.uint32(48).uint32(m.earlier);
     if (m.went === true) w.uint32(56).bool(m.went);
     if (m.came !== undefined) TxnCame.encodeTo(m.came, w.uint32(66).fork()).ldelim();
+    if (m.rangeEnd !== undefined && m.rangeEnd.length > 0) w.uint32(74).bytes(m.rangeEnd);
     return w;
   },
   encode(m: TxnChangeInit): Uint8Array {
@@ -137,8 +140,11 @@ export const TxnChange: Codec<TxnChange, TxnChangeInit> = {
         case 66:
           m.came = TxnCame.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 74:
+          m.rangeEnd = r.bytes();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnChange');

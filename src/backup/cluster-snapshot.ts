@@ -3,7 +3,7 @@
 import type { SnapshotBlock, SnapshotChange, SnapshotHead, SnapshotLease } from '../../proto/gen/snapshot.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { byPlace } from '../mvcc/state-machine-types.js';
+import { byPlace, RANGE_BLOCKS, SUB_BY_KEY } from '../mvcc/state-machine-types.js';
 import type { ReadPart } from './partition-sources.js';
 
 export interface CutSource {
@@ -43,8 +43,9 @@ export async function* cut(source: CutSource): AsyncGenerator<SnapshotBlock, voi
     )) {
       yield { head: undefined, leases, events: [] };
     }
+    const renumber = renumbering();
     for await (const events of merged(parts, (part) => part.event, byRevision, bytesOf)) {
-      yield { head: undefined, leases: [], events };
+      yield { head: undefined, leases: [], events: events.map(renumber) };
     }
   } finally {
     await Promise.all(parts.map((part) => part.close()));
@@ -166,6 +167,17 @@ const placeOf = ({ sub, kv }: SnapshotChange) => ({ sub, kv: { key: kv?.key ?? N
 function byRevision(a: SnapshotChange, b: SnapshotChange): boolean {
   const order = revisionOf(a) - revisionOf(b);
   return order < 0 || (order === 0 && byPlace(placeOf(a), placeOf(b)) < 0);
+}
+
+/** Gives distinct sub-revisions to the merged keys of a range deletion, of which each partition has numbered its own. */
+function renumbering(): (change: SnapshotChange) => SnapshotChange {
+  let last: SnapshotChange | undefined;
+  return (change) => {
+    if (change.sub < RANGE_BLOCKS.start || change.sub >= SUB_BY_KEY) return change;
+    const next = last !== undefined && revisionOf(last) === revisionOf(change) ? last.sub + 1 : 0;
+    last = { ...change, sub: Math.max(change.sub, next) };
+    return last;
+  };
 }
 
 const bytesOf = ({ kv }: SnapshotChange): number => (kv?.key.length ?? 0) + (kv?.value.length ?? 0);

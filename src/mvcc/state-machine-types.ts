@@ -206,9 +206,25 @@ export interface Outcome {
  */
 export const SUB_BY_KEY = 2 ** 31;
 
+/**
+ * Partitions that delete a range together each number their own keys, from the start of a block of sub-revisions. Blocks
+ * lie between `start` and SUB_BY_KEY. A block's first `keys` sub-revisions are ordered by key bytes; the rest are for the
+ * transaction's next changes. (A partition that deletes more than `keys` keys continues in the next block, so its order
+ * relative to the other partitions is then only that of the blocks.)
+ */
+export const RANGE_BLOCKS = { start: 2 ** 30, size: 2 ** 23, keys: 2 ** 23 - 2 ** 19 } as const;
+
+/** Equal for the changes that are ordered by key among themselves. */
+function rankOfSub(sub: number): number {
+  if (sub < RANGE_BLOCKS.start) return sub;
+  if (sub >= SUB_BY_KEY) return SUB_BY_KEY;
+  const offset = sub % RANGE_BLOCKS.size;
+  return offset < RANGE_BLOCKS.keys ? sub - offset : sub;
+}
+
 /** Orders the changes of one revision, whichever partitions they are from. */
 export const byPlace = (a: Placed, b: Placed): number =>
-  a.sub >= SUB_BY_KEY && b.sub >= SUB_BY_KEY ? Buffer.compare(a.kv.key, b.kv.key) : a.sub - b.sub;
+  rankOfSub(a.sub) - rankOfSub(b.sub) || (a.sub < RANGE_BLOCKS.start ? 0 : Buffer.compare(a.kv.key, b.kv.key));
 
 interface Placed {
   readonly sub: number;

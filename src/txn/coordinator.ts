@@ -18,6 +18,7 @@ import {
   TxnState,
 } from '../../proto/gen/txn.js';
 import { errors, invariant } from '../errors.js';
+import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
@@ -300,7 +301,8 @@ class Coordinator {
     if (first <= frozen.revision) throw errors.timeout();
     // C2: every write in these partitions is below `first`, and later writes will get higher revisions. C4: every
     // revision that a client may validly request is below `first` too.
-    const evaluation = new Evaluation(frozen.partitions, frozen.states, first - 1);
+    const sendsRanges = isEnabled(this.#parts.system.store, features.rangeChanges);
+    const evaluation = new Evaluation(frozen.partitions, frozen.states, first - 1, sendsRanges);
     const { outcomes, rest, changes, revision } = await evaluateBatch(
       txns,
       evaluation,

@@ -1,16 +1,17 @@
 // Runs random transactions on several partitions and on a single store with all keys, and expects the same responses
 // and changes.
 
-import { describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { CompareResult, CompareTarget, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { RpcError } from '../errors.js';
+import { limits } from '../limits.js';
 import { checkTxn } from '../mvcc/eval/request-checks.js';
 import { encodeCommand, stamp } from '../mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
-import { type ApplyResult, CommandKind, type MvccEvent } from '../mvcc/state-machine-types.js';
+import { type ApplyResult, byPlace, CommandKind, type MvccEvent } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
 import { type Evaluated, Evaluation, type PartitionState, type Partitions } from './evaluation.js';
 
@@ -18,6 +19,8 @@ const SELF = 1n;
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const PARTITIONS = 3;
 const EMPTY = Buffer.alloc(0);
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
 
 class State implements PartitionState {
   readonly id: number;
@@ -138,67 +141,79 @@ const isValid = (request: TxnRequest): boolean => {
 };
 
 describe('a cross-partition transaction', () => {
-  it('has the same responses and changes as in one partition, for random transactions and batches', async () => {
-    let effects = 0;
-    let refusals = 0;
-    for (let seed = 1; seed <= 5; seed++) {
-      const random = new SimRandom(seed);
-      const generator = new Generator(random);
-      const whole = await State.open(0);
-      const states = await Promise.all([1, 2, 3].map((id) => State.open(id)));
-      const partitions = partitionsOf(states);
-      for (let number = 1; number <= 60; number++) {
-        const begin = whole.store.revision;
-        const evaluation = new Evaluation(partitions, states, begin);
-        const decided: Evaluated[] = [];
-        const first = begin + 1 + random.below(3);
-        const count = 1 + random.below(4);
-        for (let i = 0; i < count; i++) {
-          // A transaction that shares a batch never reads at an explicit revision.
-          const request = TxnRequest.decode(TxnRequest.encode(generator.txn(begin, 0, count === 1)));
-          if (!isValid(request)) continue;
-          const revision = first + decided.length;
-          const found = await evaluation.run(request, revision).catch((error: unknown) => {
-            if (error instanceof RpcError) return error.message;
-            throw error;
-          });
-          const before = whole.store.revision;
-          const place = `seed ${seed}, batch ${number}, transaction ${i}`;
-          const expected = await whole.apply(CommandKind.txn, TxnRequest.encode(request), revision);
-          if (typeof found === 'string') {
-            refusals++;
-            expect(expected.error?.message, place).toBe(found);
-            expect(before, place).toBeLessThanOrEqual(revision);
-            break;
+  it.each(['keys', 'ranges'])(
+    'has the same responses and changes as in one partition, if deletions are sent as %s',
+    async (form) => {
+      let ranges = 0;
+      let effects = 0;
+      let refusals = 0;
+      for (let seed = 1; seed <= 5; seed++) {
+        if (form === 'ranges') Object.assign(limits, { massDeletionKeys: seed === 1 ? 1 : 0 });
+        const random = new SimRandom(seed);
+        const generator = new Generator(random);
+        const whole = await State.open(0);
+        const states = await Promise.all([1, 2, 3].map((id) => State.open(id)));
+        const partitions = partitionsOf(states);
+        for (let number = 1; number <= 60; number++) {
+          const begin = whole.store.revision;
+          const evaluation = new Evaluation(partitions, states, begin, form === 'ranges');
+          const decided: Evaluated[] = [];
+          const first = begin + 1 + random.below(3);
+          const count = 1 + random.below(4);
+          for (let i = 0; i < count; i++) {
+            // A transaction that shares a batch never reads at an explicit revision.
+            const request = TxnRequest.decode(TxnRequest.encode(generator.txn(begin, 0, count === 1)));
+            if (!isValid(request)) continue;
+            const revision = first + decided.length;
+            const found = await evaluation.run(request, revision).catch((error: unknown) => {
+              if (error instanceof RpcError) return error.message;
+              throw error;
+            });
+            const hasRanges = typeof found !== 'string' && found.txn.deferred.length > 0;
+            if (hasRanges && decided.length > 0) break;
+            const before = whole.store.revision;
+            const place = `seed ${seed}, batch ${number}, transaction ${i}`;
+            const expected = await whole.apply(CommandKind.txn, TxnRequest.encode(request), revision);
+            if (typeof found === 'string') {
+              refusals++;
+              expect(expected.error?.message, place).toBe(found);
+              expect(before, place).toBeLessThanOrEqual(revision);
+              break;
+            }
+            expect(expected.response, place).toEqual({ kind: 'txn', txn: found.response });
+            if (found.changes.size === 0) break;
+            evaluation.add(found);
+            decided.push(found);
+            ranges += Number(hasRanges);
+            if (hasRanges) break;
           }
-          expect(expected.response, place).toEqual({ kind: 'txn', txn: found.response });
-          if (found.changes.size === 0) break;
-          evaluation.add(found);
-          decided.push(found);
+          effects += decided.length;
+          const name = { term: 1, number };
+          const last = first + decided.length - 1;
+          for (const state of states) {
+            const changes = decided.flatMap(({ changes: made }, i) =>
+              (made.get(state.id) ?? []).map((change) => ({ ...change, earlier: decided.length - 1 - i })),
+            );
+            if (decided.length === 0) continue;
+            await state.apply(CommandKind.txnPrepare, TxnName.encode(name));
+            const outcome = { name, state: TxnState.COMMITTED, revision: last, changes };
+            await state.apply(CommandKind.txnCommit, TxnOutcome.encode(outcome), last);
+          }
+          for (const key of KEYS) {
+            const here = partitions.forKey(Buffer.from(key)).store.current(key);
+            expect(here?.kv, `seed ${seed}, batch ${number}: ${key}`).toEqual(whole.store.current(key)?.kv);
+          }
         }
-        effects += decided.length;
-        const name = { term: 1, number };
-        const last = first + decided.length - 1;
-        for (const state of states) {
-          const changes = decided.flatMap(({ changes: made }, i) =>
-            (made.get(state.id) ?? []).map((change) => ({ ...change, earlier: decided.length - 1 - i })),
-          );
-          if (decided.length === 0) continue;
-          await state.apply(CommandKind.txnPrepare, TxnName.encode(name));
-          const outcome = { name, state: TxnState.COMMITTED, revision: last, changes };
-          await state.apply(CommandKind.txnCommit, TxnOutcome.encode(outcome), last);
-        }
-        for (const key of KEYS) {
-          const here = partitions.forKey(Buffer.from(key)).store.current(key);
-          expect(here?.kv, `seed ${seed}, batch ${number}: ${key}`).toEqual(whole.store.current(key)?.kv);
-        }
+        // The partitions' events, merged, equal those of the single store, in the same order.
+        const parts = await Promise.all(states.map(eventsOf));
+        const all = parts.flat().sort((a, b) => a.revision - b.revision || byPlace(a, b));
+        const shown = (events: typeof all) => (form === 'keys' ? events : events.map(({ sub: _, ...rest }) => rest));
+        expect(shown(all), `seed ${seed}`).toEqual(shown(await eventsOf(whole)));
       }
-      // The partitions' events, merged, equal those of the single store, in the same order.
-      const parts = await Promise.all(states.map(eventsOf));
-      const all = parts.flat().sort((a, b) => a.revision - b.revision || a.sub - b.sub);
-      expect(all, `seed ${seed}`).toEqual(await eventsOf(whole));
-    }
-    expect(effects).toBeGreaterThan(150);
-    expect(refusals).toBeGreaterThan(20);
-  }, 60_000);
+      expect(effects).toBeGreaterThan(150);
+      expect(ranges > 10).toBe(form === 'ranges');
+      expect(refusals).toBeGreaterThan(20);
+    },
+    60_000,
+  );
 });

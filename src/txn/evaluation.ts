@@ -12,7 +12,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import {
   type TxnAnswer,
-  TxnChange,
+  type TxnChange,
   TxnFrozen,
   type TxnFrozenInit,
   type TxnName,
@@ -25,7 +25,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { evaluateTxn, finish } from '../mvcc/eval/evaluate.js';
 import { CappedRanges } from '../mvcc/eval/range-collector.js';
-import { leasesOfPut, putsOf, spansOf } from '../mvcc/eval/request-checks.js';
+import { hasOverlappingWrites, leasesOfPut, putsOf, spansOf } from '../mvcc/eval/request-checks.js';
 import { ResponseReads } from '../mvcc/eval/response-reads.js';
 import { type Changed, Overlay, type Scan, type Visit } from '../mvcc/eval/scan.js';
 import { type BaseState, WriteTxn } from '../mvcc/eval/write-txn.js';
@@ -43,6 +43,7 @@ import { groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import type { WaitingTxn } from './batch-types.js';
 import { checkPlacedWrites } from './placed-values.js';
+import { bytesOfChanges, CHANGE_BYTES, changesOf, RangeBlocks, type TxnChanges } from './txn-changes.js';
 
 export interface PartitionState {
   readonly id: number;
@@ -61,13 +62,9 @@ export interface Partitions {
 
 export interface Evaluated {
   readonly response: TxnResponse;
-  /** The changes by partition, in execution order. */
-  readonly changes: ReadonlyMap<number, readonly TxnChange[]>;
+  readonly changes: TxnChanges;
   readonly txn: WriteTxn;
 }
-
-/** What a change counts toward `txnChangesBytesMax`, without its key and value. */
-const CHANGE_BYTES = 24;
 
 /** Keys that the coordinator reads from a partition's leader at a time. */
 const PAGE_KEYS = 10_000;
@@ -81,10 +78,12 @@ export class Evaluation {
   readonly #txns: WriteTxn[] = [];
   readonly #latest = new Map<string, Current | null>();
   readonly #base: BaseState;
+  readonly #sendsRanges: boolean;
   #revision: number;
 
-  /** `revision` is the revision that reads see before the first change. */
-  constructor(partitions: Partitions, participants: readonly PartitionState[], revision: number) {
+  /** `revision` is the revision that reads see before the first change. `sendsRanges`: all members can apply a range. */
+  constructor(partitions: Partitions, participants: readonly PartitionState[], revision: number, sendsRanges = false) {
+    this.#sendsRanges = sendsRanges;
     this.#partitions = partitions;
     this.#revision = revision;
     const evaluation = this;
@@ -111,23 +110,39 @@ export class Evaluation {
    * partition's state machine.
    */
   async run(request: TxnRequest, revision: number): Promise<Evaluated> {
-    const txn = new WriteTxn(this.#base, revision);
-    // The response is sent in one message and may be logged with the decision, so no read is deferred.
-    txn.reads = new ResponseReads(new CappedRanges(limits.txnResponseBytesMax, 4 * limits.txnResponseBytesMax));
-    const evaluation = evaluateTxn(txn, request);
-    const response = await finish(evaluation, evaluation.next(), (scan) => this.#scan(scan));
-    if (txn.reads.hasDeferred) throw errors.txnTooLarge();
-    return { response, changes: this.#changesOf(txn), txn };
+    if (!this.#sendsRanges) return this.#run(request, revision, Number.POSITIVE_INFINITY);
+    // Keys are listed while they are few, because a transaction with ranges needs a batch of its own.
+    return this.#run(request, revision, limits.massDeletionKeys).catch((error: unknown) => {
+      if (!errors.txnTooLarge.is(error)) throw error;
+      return this.#run(request, revision, Number.POSITIVE_INFINITY, !hasOverlappingWrites(request));
+    });
   }
 
-  /** Makes the transaction's changes visible to the transactions evaluated after it. */
+  /** Throws txnTooLarge if one deletion lists more than `listedKeysMax` keys. */
+  async #run(request: TxnRequest, revision: number, listedKeysMax: number, withRanges = false): Promise<Evaluated> {
+    const txn = new WriteTxn(this.#base, revision);
+    const blocks = new RangeBlocks();
+    if (withRanges) txn.shouldDefer = blocks.reserve;
+    // The response is sent in one message and may be logged with the decision. Only beside a range deletion may reads be
+    // left to the member that responds, and the response then needs space for the reads that are never deferred.
+    const readBytesMax = limits.txnResponseBytesMax / (withRanges ? 2 : 1);
+    txn.reads = new ResponseReads(new CappedRanges(readBytesMax, 4 * limits.txnResponseBytesMax));
+    const evaluation = evaluateTxn(txn, request);
+    const response = await finish(evaluation, evaluation.next(), (scan) => this.#scan(scan, listedKeysMax));
+    if (txn.reads.hasDeferred && txn.deferred.length === 0) throw errors.txnTooLarge();
+    const changes = changesOf(txn, blocks, this.#partitions);
+    if (bytesOfChanges(changes) > limits.txnChangesBytesMax) throw errors.txnTooLarge();
+    return { response, changes, txn };
+  }
+
+  /** Makes the transaction's changes visible to the transactions evaluated after it. None may follow one with ranges. */
   add({ txn }: Evaluated): void {
     this.#txns.push(txn);
     this.#revision = txn.revision;
     for (const { type, name, kv, sub } of txn.changes) this.#latest.set(name, type === 'put' ? { kv, sub } : null);
   }
 
-  async #scan(scan: Scan): Promise<void> {
+  async #scan(scan: Scan, listedKeysMax: number): Promise<void> {
     const { key, end, revision } = scan;
     const request = { ...RangeRequest.empty(), key, rangeEnd: end };
     const states = this.#partitions.forRange(key, end, revision);
@@ -139,12 +154,12 @@ export class Evaluation {
     }
     // Refuse a deletion that cannot fit in the log entry before its keys are read into memory.
     const keys = states.reduce((sum, { store }) => sum + (store.count?.(request) ?? 0), 0);
-    if (keys * (CHANGE_BYTES + 1) > limits.txnChangesBytesMax) throw errors.txnTooLarge();
-    let bytes = 0;
+    if (keys > listedKeysMax || keys * (CHANGE_BYTES + 1) > limits.txnChangesBytesMax) throw errors.txnTooLarge();
+    let [listed, bytes] = [0, 0];
     // Each change retains the version that it replaces. The decision needs only its key.
-    await this.#visit(states, { ...request, keysOnly: true }, 0, Number.POSITIVE_INFINITY, (kv) => {
+    await this.#visit(states, { ...request, keysOnly: true }, 0, listedKeysMax + 1, (kv) => {
       bytes += kv.key.length + CHANGE_BYTES;
-      if (bytes > limits.txnChangesBytesMax) throw errors.txnTooLarge();
+      if (++listed > listedKeysMax || bytes > limits.txnChangesBytesMax) throw errors.txnTooLarge();
       scan.consume(toName(kv.key), { kv, sub: 0 });
       return true;
     });
@@ -172,31 +187,12 @@ export class Evaluation {
     await visitAll(mergedScan(reads), overlay.visit);
     overlay.end();
   }
-
-  #changesOf(txn: WriteTxn): Map<number, TxnChange[]> {
-    const changes = new Map<number, TxnChange[]>();
-    for (const { type, kv, sub } of txn.changes) {
-      const { id } = this.#partitions.forKey(kv.key);
-      const change = {
-        ...TxnChange.empty(),
-        key: kv.key,
-        value: kv.value,
-        lease: kv.lease,
-        deleted: type === 'delete',
-        sub,
-      };
-      const list = changes.get(id);
-      if (list === undefined) changes.set(id, [change]);
-      else list.push(change);
-    }
-    return changes;
-  }
 }
 
 export interface BatchResult {
   /** The response or error of each evaluated transaction, to be sent once the batch's outcome is certain. */
   readonly outcomes: readonly { readonly txn: WaitingTxn; readonly outcome: TxnAnswer | RpcError }[];
-  /** Transactions left for the next batch, because this batch reached the size limit for changes or responses. */
+  /** Transactions left for the next batch, because this one reached a size limit or has a range deletion. */
   readonly rest: readonly WaitingTxn[];
   /** The changes by partition, in revision order. Empty if the batch changes nothing. */
   readonly changes: ReadonlyMap<number, readonly TxnChange[]>;
@@ -242,6 +238,12 @@ export async function evaluateBatch(
   const outcomes: { txn: WaitingTxn; outcome: TxnAnswer | RpcError }[] = [];
   const effects: Evaluated[] = [];
   const bytes = { changes: 0, answers: 0 };
+  const endAt = (at: number): BatchResult => ({
+    outcomes,
+    rest: txns.slice(at),
+    changes: merged(effects),
+    revision: evaluation.revision,
+  });
   for (const [at, txn] of txns.entries()) {
     try {
       if ((txn.fence ?? 0) < fence) throw errors.authRevisionOld();
@@ -261,18 +263,19 @@ export async function evaluateBatch(
       const evaluated = await evaluation.run(txn.request, first + effects.length);
       checkPlacedWrites(evaluated.changes, routes.view, groups.length);
       const response = encodeTxn(evaluated.response);
-      const size = bytesOf(evaluated.changes);
-      if (size > limits.txnChangesBytesMax || response.length > limits.txnResponseBytesMax) throw errors.txnTooLarge();
-      bytes.changes += size;
+      if (response.length > limits.txnResponseBytesMax) throw errors.txnTooLarge();
+      // A partition evaluates a range on its own state, which must not change earlier in the same log entry.
+      const hasRanges = evaluated.txn.deferred.length > 0;
+      if (hasRanges && effects.length > 0) return endAt(at);
+      bytes.changes += bytesOfChanges(evaluated.changes);
       bytes.answers += response.length;
-      if (bytes.changes > limits.txnChangesBytesMax || bytes.answers > limits.txnResponseBytesMax) {
-        return { outcomes, rest: txns.slice(at), changes: merged(effects), revision: evaluation.revision };
-      }
+      if (bytes.changes > limits.txnChangesBytesMax || bytes.answers > limits.txnResponseBytesMax) return endAt(at);
       if (evaluated.changes.size > 0) {
         evaluation.add(evaluated);
         effects.push(evaluated);
       }
       outcomes.push({ txn, outcome: { response, revision: evaluation.revision } });
+      if (hasRanges) return endAt(at + 1);
     } catch (error) {
       if (!(error instanceof RpcError) || errors.replicaGone.is(error)) throw error;
       // H9: a sender with a different routing table attached the lease to other partitions, so the lease may well
@@ -282,14 +285,7 @@ export async function evaluateBatch(
       outcomes.push({ txn, outcome: isStale ? errors.misrouted() : error });
     }
   }
-  return { outcomes, rest: [], changes: merged(effects), revision: evaluation.revision };
-}
-
-function bytesOf(changes: Evaluated['changes']): number {
-  let bytes = 0;
-  for (const list of changes.values())
-    for (const { key, value } of list) bytes += key.length + value.length + CHANGE_BYTES;
-  return bytes;
+  return endAt(txns.length);
 }
 
 function merged(effects: readonly Evaluated[]): Map<number, TxnChange[]> {

@@ -407,11 +407,18 @@ export class Executor {
     if (firstRevision <= this.#memory.revision) return this.#outOfOrder(command);
     this.#prefetchMovedOut(changes);
     if (leases.length > 0) endLeases(this.#leaseState, leases, command.revision);
-    else this.#applyChanges(changes, command.revision);
+    else if (changes.every(({ rangeEnd }) => isSingle(rangeEnd))) this.#applyChanges(changes, command.revision);
+    else this.#write(command.revision, (txn) => this.#applyWithRanges(txn, changes));
     this.#memory.answers.storeCopied(copied, this.#index);
     this.#memory.txns.end(this.#memory.batch, name);
     // Change the routing last: it notifies listeners, which read the rest of the state.
     if (route !== undefined) this.#memory.registry.routing.change(this.#memory.batch, route);
+    return NONE;
+  }
+
+  *#applyWithRanges(txn: WriteTxn, changes: readonly TxnChange[]): Evaluation<Response> {
+    txn.shouldDefer = this.#commits.shouldDefer;
+    yield* txn.applyAll(changes);
     return NONE;
   }
 

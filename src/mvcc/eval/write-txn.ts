@@ -296,6 +296,15 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     else this.#add('put', name, nextVersion(this.get(name), this.revision, change));
   }
 
+  /** Like `apply`, for changes among which are range deletions. */
+  *applyAll(changes: readonly TxnChange[]): Evaluation<void> {
+    for (const change of changes) {
+      this.#nextSub = Math.max(this.#nextSub, change.sub);
+      if (isSingle(change.rangeEnd)) this.apply(change);
+      else yield* this.delete({ key: change.key, rangeEnd: change.rangeEnd, prevKv: false });
+    }
+  }
+
   #moveIn(
     name: string,
     { key, value, lease }: TxnChange,
