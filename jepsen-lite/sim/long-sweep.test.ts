@@ -1,4 +1,4 @@
-// Clients that a mass deletion does not concern, while its sweep holds up the group's later entries.
+// Clients that a mass deletion does not concern, while its sweep is slow.
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { CompactionRequest, KVService, LeaseService, PutRequest } from '../../proto/gen/rpc.js';
@@ -37,9 +37,11 @@ async function scene() {
 }
 
 it('acknowledges keep-alives, except those of leases that the held-up entries change', async () => {
-  const { world, wait, client, grant, leader, follower, store } = await scene();
+  const { world, wait, client, grant, jobs, leader, follower, store } = await scene();
   const [kept, revoked] = [await grant(5), await grant(600)];
-  await wait(client.call(KVService.deleteRange, JOBS, 'once'));
+  await wait(client.call(LeaseService.leaseRevoke, { ID: jobs }, 'once'));
+  // A grant of the same ID waits for the sweep, and holds up the entries behind it.
+  await wait(follower.lessor.grant(jobs, 600));
   await wait(follower.lessor.revoke(revoked));
   const { id: granted } = await wait(follower.lessor.grant(0n, 600));
   expect([store.lease(revoked)?.id, store.lease(granted)]).toEqual([revoked, undefined]);

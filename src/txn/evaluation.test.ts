@@ -147,7 +147,7 @@ describe('a cross-partition transaction', () => {
       let ranges = 0;
       let effects = 0;
       let refusals = 0;
-      for (let seed = 1; seed <= 5; seed++) {
+      for (let seed = 1; seed <= (form === 'keys' ? 5 : 15); seed++) {
         if (form === 'ranges') Object.assign(limits, { massDeletionKeys: seed === 1 ? 1 : 0 });
         const random = new SimRandom(seed);
         const generator = new Generator(random);
@@ -211,7 +211,7 @@ describe('a cross-partition transaction', () => {
         expect(shown(all), `seed ${seed}`).toEqual(shown(await eventsOf(whole)));
       }
       expect(effects).toBeGreaterThan(150);
-      expect(ranges > 10).toBe(form === 'ranges');
+      expect(ranges > 20).toBe(form === 'ranges');
       expect(refusals).toBeGreaterThan(20);
     },
     60_000,
