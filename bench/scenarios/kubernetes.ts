@@ -1,8 +1,9 @@
-// Kubernetes-shaped load on six members with default settings. Lets Hexkeep divide the resource types by itself, and then
-// measures it beside etcd. `npm run bench:kubernetes`
+// Kubernetes-shaped load on members with a CPU limit. Lets Hexkeep divide the resource types by itself if it has enough
+// members, and then measures it beside etcd. `npm run bench:kubernetes`
 
 import { Command, Option } from 'commander';
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
+import { limits } from '../../src/limits.js';
 import { formatRules } from '../../src/placement/routing/routing-rules.js';
 import { Cluster } from '../../test/harness/cluster.js';
 import { sleep } from '../../test/harness/wait.js';
@@ -13,9 +14,8 @@ import { COMPACTION_SECONDS, RESOURCE_TYPES, ResourceLoad } from '../load/resour
 import { measureCpu } from '../measure/cpu.js';
 import { OTHER_CORES_MAX } from '../measure/measure.js';
 import { note } from '../note.js';
-import { positive } from '../options.js';
+import { positive, whole } from '../options.js';
 
-const MEMBERS = 6;
 const START_MS = 60_000;
 const CALL_MS = 20_000;
 const ROUND_SECONDS = 5;
@@ -31,7 +31,9 @@ const SERVERS = {
 } as const;
 
 const options = new Command('bench:kubernetes')
-  .description('Updates of pods and leases and new events on six members, each with the same share of one core.')
+  .description('Updates of pods and leases and new events on members that each have the same share of one core.')
+  .option('--members <n>', 'members of each cluster', whole, 6)
+  .option('--replication-factor <n>', 'replicas of a Hexkeep partition', whole, limits.replicationFactorDefault)
   .option('--share <percent>', 'share of one core for each member', positive, 25)
   .option('--callers <n>', 'requests in flight', positive, 60)
   .option('--pods <n>', 'number of pods', positive, 2_000)
@@ -39,8 +41,20 @@ const options = new Command('bench:kubernetes')
   .option('--grow <seconds>', 'longest time to wait for the resource types to separate', positive, 240)
   .addOption(new Option('--only <server>', 'measure one server').choices(Object.keys(SERVERS)))
   .parse()
-  .opts<{ share: number; callers: number; pods: number; periods: number; grow: number; only?: string }>();
+  .opts<{
+    members: number;
+    replicationFactor: number;
+    share: number;
+    callers: number;
+    pods: number;
+    periods: number;
+    grow: number;
+    only?: string;
+  }>();
 if ((options.only ?? 'etcd') === 'etcd') process.stdout.write(etcdCaption());
+
+/** The partitions that the automatic splits lead to. Each needs members of its own. */
+const partitions = Math.min(RESOURCE_TYPES.length, Math.floor(options.members / options.replicationFactor));
 
 const rows = [
   '| server | partitions of pods, leases, events | writes/s | p50 ms | p99 ms | watch lag, events | failed |',
@@ -66,7 +80,7 @@ async function routingOf(cluster: Cluster): Promise<Routing> {
   const { keyMove } = await caller.unary(PartitionsService.list, {}, CALL_MS);
   const [homes, isMoving] = [await homesOf(cluster), keyMove !== undefined];
   const text = `rules: ${formatRules(rules)}; partitions: ${homes.join(', ')}${isMoving ? '; keys are moving' : ''}`;
-  return { text, isMoving, isSeparated: !isMoving && new Set(homes).size === homes.length };
+  return { text, isMoving, isSeparated: !isMoving && new Set(homes).size >= partitions };
 }
 
 /** Runs `work`, and adds the requests that complete meanwhile to the table. */
@@ -103,7 +117,9 @@ async function grow(cluster: Cluster, load: ResourceLoad, isDone: (routing: Rout
 
 async function run(server: Server): Promise<void> {
   const shares = new CpuShares(options.share / 100);
-  const cluster = await Cluster.create({ ...clusterOptions(server), size: MEMBERS });
+  const factor = server === ETCD ? [] : [`--replication-factor=${options.replicationFactor}`];
+  const flags = [...server.flags, ...factor];
+  const cluster = await Cluster.create({ ...clusterOptions(server), flags, size: options.members });
   let load: ResourceLoad | undefined;
   try {
     for (const member of cluster.members) member.start();
@@ -115,13 +131,13 @@ async function run(server: Server): Promise<void> {
     for (const pid of cluster.pids) shares.limit(pid);
     // Whole periods, so that every measurement includes the same number of compactions.
     const steady = (): Promise<void> => sleep(options.periods * COMPACTION_SECONDS * 1_000);
-    if (server === SERVERS.default) {
+    if (server === SERVERS.default && partitions > 1) {
       await grow(cluster, started, ({ isMoving }) => isMoving);
       const separate = (): Promise<void> => grow(cluster, started, ({ isSeparated }) => isSeparated);
       await measure(`${server.name}, while keys move`, cluster, started, separate);
       await measure(`${server.name}, afterwards`, cluster, started, steady);
-      if (new Set(await homesOf(cluster)).size < RESOURCE_TYPES.length) {
-        note('some resource types still share a partition');
+      if (new Set(await homesOf(cluster)).size < partitions) {
+        note(`the resource types are still in fewer than ${partitions} partitions`);
         process.exitCode = 1;
       }
     } else {

@@ -9,7 +9,13 @@ import { type ClusterEvents, SimCluster } from './cluster.js';
 import { withLimits } from './tight-limits.js';
 
 const CALL_MS = 20_000;
-const LIMITS = { partitionsGrownMax: 3, partitionSplitWrites: 1, growthSampleMs: 1_000 };
+/** The partitions may share members, so that four are enough. */
+const LIMITS = {
+  partitionsGrownMax: 3,
+  partitionSplitReplicasPerMemberMax: 3,
+  partitionSplitWrites: 1,
+  growthSampleMs: 1_000,
+};
 
 /** Starts four members, and calls the function that `prepare` returns in a loop. */
 async function startLoad(prepare: (client: Client) => Promise<(i: number) => Promise<unknown>>) {

@@ -27,7 +27,7 @@ function loseReserve(cluster: SimCluster): void {
 
 it('splits under load and merges again, without affecting clients', { timeout: 120_000 }, async () => {
   await withLimits({ partitionsGrownMax: 3, partitionSplitWrites: 10, growthSamplesToMerge: 6 }, async () => {
-    const cluster = new SimCluster(1, 4, { partitions: 0, grows: true, replicationFactor: 3 });
+    const cluster = new SimCluster(1, 6, { partitions: 0, grows: true, replicationFactor: 3 });
     await cluster.startAll();
     const { world } = cluster;
     const { kv, lease, watch } = cluster.client('c', { callTimeoutMs: CALL_MS });
@@ -87,7 +87,7 @@ it('splits under load and merges again, without affecting clients', { timeout: 1
 
 it('does not split if that would not divide the load, and its revisions stay gapless', async () => {
   await withLimits({ partitionsGrownMax: 2, partitionSplitWrites: 1 }, async () => {
-    const cluster = new SimCluster(1, 4, { partitions: 0, grows: true, replicationFactor: 3 });
+    const cluster = new SimCluster(1, 6, { partitions: 0, grows: true, replicationFactor: 3 });
     await cluster.startAll();
     const { world } = cluster;
     const { kv } = cluster.client('c', { callTimeoutMs: CALL_MS });

@@ -88,6 +88,11 @@ export const placementLimits = {
   partitionSplitBusy: 0.6,
   partitionSplitWrites: 100,
   partitionSplitBytes: 1024 ** 3,
+  /**
+   * A split for load must leave the members with at most this many replicas each, on average. Partitions that share
+   * members serve fewer writes than one partition (docs/benchmarks.md#splits).
+   */
+  partitionSplitReplicasPerMemberMax: 1,
   /** Two partitions may be merged automatically if together they write at most this many log entries per second. */
   partitionMergeWrites: 5,
   /** The interval at which partition load is sampled, and the consecutive samples that must call for the same split or merge. */

@@ -34,23 +34,23 @@ describe('automatic splits and merges', () => {
       { ...cluster(4, { 1: 0.9 }, [first, asleep(2, 2n, 3n, 4n)]), replicationFactor: 5 },
       'nothing',
     ],
-    ['does not split under low load', cluster(4, { 1: 0.3 }, [first, asleep(2, 2n, 3n, 4n)]), 'nothing'],
+    ['does not split under low load', cluster(6, { 1: 0.3 }, [first, asleep(2, 2n, 3n, 4n)]), 'nothing'],
     [
       'splits when the leader is busy and another member is idle',
-      cluster(4, { 1: 0.9 }, [first, asleep(2, 2n, 3n, 4n)]),
+      cluster(6, { 1: 0.9 }, [first, asleep(2, 2n, 3n, 4n)]),
       'split 1 2',
     ],
     [
       'does not split when the leader is busy with other work',
-      cluster(4, { 1: 0.9 }, [partition(1, [1n, 2n, 3n], { writes: 20 }), asleep(2, 2n, 3n, 4n)]),
+      cluster(6, { 1: 0.9 }, [partition(1, [1n, 2n, 3n], { writes: 20 }), asleep(2, 2n, 3n, 4n)]),
       'nothing',
     ],
     [
       'does not split when all members are busy',
-      cluster(4, { 1: 0.9, 4: 0.8 }, [first, asleep(2, 2n, 3n, 4n)]),
+      cluster(6, { 1: 0.9, 4: 0.8, 5: 0.8, 6: 0.8 }, [first, asleep(2, 2n, 3n, 4n)]),
       'nothing',
     ],
-    ['does not split without an empty partition', cluster(4, { 1: 0.9 }, [first]), 'nothing'],
+    ['does not split without an empty partition', cluster(6, { 1: 0.9 }, [first]), 'nothing'],
     [
       'splits into the partition with the least busy voters',
       cluster(6, { 1: 0.9, 2: 0.2 }, [first, asleep(2, 1n, 2n, 3n), asleep(3, 4n, 5n, 6n)]),
@@ -58,12 +58,12 @@ describe('automatic splits and merges', () => {
     ],
     [
       'does not move keys to members that are down',
-      cluster(5, { 1: 0.9 }, [first, asleep(2, 4n, 5n, 6n), asleep(3, 1n, 2n, 4n)]),
+      cluster(6, { 1: 0.9 }, [first, asleep(2, 4n, 5n, 7n), asleep(3, 1n, 2n, 4n)]),
       'split 1 3',
     ],
     [
       'splits the partition with the most writes on a busy leader',
-      cluster(6, { 1: 0.9 }, [
+      cluster(9, { 1: 0.9 }, [
         partition(1, [1n, 2n, 3n], { writes: 10 }),
         partition(2, [1n, 2n, 3n]),
         asleep(3, 4n, 5n, 6n),
@@ -90,7 +90,7 @@ describe('automatic splits and merges', () => {
     ],
     [
       'does not split if no target has space',
-      cluster(4, { 1: 0.9 }, [{ ...first, sizeBytes: 70 }, asleep(2, 2n, 3n, 4n)], 100),
+      cluster(6, { 1: 0.9 }, [{ ...first, sizeBytes: 70 }, asleep(2, 2n, 3n, 4n)], 100),
       'nothing',
     ],
     [
@@ -105,12 +105,12 @@ describe('automatic splits and merges', () => {
     ],
     [
       'does not split a single slot',
-      cluster(4, { 1: 0.9 }, [{ ...first, slots: 1 }, asleep(2, 2n, 3n, 4n)]),
+      cluster(6, { 1: 0.9 }, [{ ...first, slots: 1 }, asleep(2, 2n, 3n, 4n)]),
       'nothing',
     ],
     [
       'does not split a partition whose keys cannot be divided',
-      cluster(4, { 1: 0.9 }, [{ ...first, isWhole: true }, asleep(2, 2n, 3n, 4n)]),
+      cluster(6, { 1: 0.9 }, [{ ...first, isWhole: true }, asleep(2, 2n, 3n, 4n)]),
       'nothing',
     ],
     [
@@ -144,5 +144,17 @@ describe('automatic splits and merges', () => {
   ])('%s', (_, load, expected) => {
     const step = nextGrowth(load);
     expect(step === undefined ? 'nothing' : `${step.kind} ${step.from} ${step.to}`).toBe(expected);
+  });
+
+  it.each([
+    [5, 1, 10],
+    [5, 2, 15],
+    [3, 1, 6],
+    [3, 2, 9],
+  ])('with %i replicas and %i partitions, splits for load from %i members', (replicationFactor, inUse, members) => {
+    const used = Array.from({ length: inUse }, (_, i) => partition(i + 1, [1n, 2n, 3n]));
+    const stepWith = (count: number): string | undefined =>
+      nextGrowth({ ...cluster(count, { 1: 0.9 }, [...used, asleep(9, 3n, 4n, 5n)]), replicationFactor })?.kind;
+    expect([stepWith(members - 1), stepWith(members)]).toEqual([undefined, 'split']);
   });
 });

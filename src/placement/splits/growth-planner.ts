@@ -2,7 +2,8 @@
 // table of cases.
 //
 // A follower writes everything that its leader writes, so two partitions on the same members cost more than one. A
-// split therefore helps only if some member outside the partition has at most half of the leader's load.
+// split for load therefore needs enough members to give each partition its own. Any split needs some member outside the
+// partition with at most half of the leader's load.
 
 import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
@@ -73,7 +74,7 @@ function split(load: ClusterLoad): GrowthStep | undefined {
   // With so few members, each holds every partition, or soon will if it has just joined.
   if (members.length <= replicationFactor) return undefined;
   const full = partitions
-    .filter((p) => p.slots > 1 && p.isWhole !== true && (isBusy(load, p) || isLarge(p)))
+    .filter((p) => p.slots > 1 && p.isWhole !== true && (splitsForLoad(load, p) || isLarge(p)))
     .filter((p) => members.some((id) => !p.voters.includes(id) && busyOf(load, id) <= busyOf(load, p.leader) / 2))
     .sort((a, b) => busyOf(load, b.leader) - busyOf(load, a.leader) || b.writes - a.writes);
   const [from] = full;
@@ -91,8 +92,15 @@ export function splitOf(load: ClusterLoad, from: PartitionLoad, bytes: number): 
   return to && { kind: 'split', from: from.number, to: to.number };
 }
 
-/** Whether the leader is busy and this partition has the highest write rate among those it leads. */
-export function isBusy(load: ClusterLoad, { leader, writes }: PartitionLoad): boolean {
+/** Whether the cluster has enough members for one more partition to raise its throughput. */
+export function hasMembersToSplit({ partitions, members, replicationFactor }: ClusterLoad): boolean {
+  const replicas = (partitions.filter(({ slots }) => slots > 0).length + 1) * replicationFactor;
+  return replicas <= limits.partitionSplitReplicasPerMemberMax * members.length;
+}
+
+/** Whether a split would pay, the leader is busy, and this partition has the highest write rate among those it leads. */
+export function splitsForLoad(load: ClusterLoad, { leader, writes }: PartitionLoad): boolean {
+  if (!hasMembersToSplit(load)) return false;
   if (busyOf(load, leader) < limits.partitionSplitBusy || writes < limits.partitionSplitWrites) return false;
   return load.partitions.every((other) => other.leader !== leader || other.writes <= writes);
 }

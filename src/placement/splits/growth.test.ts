@@ -13,6 +13,7 @@ import { parseRules } from '../routing/routing-rules.js';
 import { Growth } from './growth.js';
 
 interface Setup {
+  readonly members?: number;
   readonly regional?: readonly number[];
   readonly keys?: readonly string[];
   readonly valueBytes?: number;
@@ -22,8 +23,9 @@ interface Setup {
   readonly outcome?: 'applied' | 'rejected';
 }
 
-/** A busy partition on three of four members, and two unused partitions. */
+/** A busy partition on three of nine members, and two unused partitions. */
 function start({
+  members = 9,
   regional = [],
   keys = ['a', 'b'],
   valueBytes = 0,
@@ -33,6 +35,7 @@ function start({
 }: Setup = {}) {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
+  const ids = Array.from({ length: members }, (_, i) => BigInt(i + 1));
   const alarms: unknown[] = [];
   const requested: string[] = [];
   const system = {
@@ -42,7 +45,7 @@ function start({
       alarms,
       quotaBytes,
       standby: { isReadOnly: false },
-      memberTable: { members: new Map([1n, 2n, 3n, 4n].map((ID) => [ID, { ID }])), leaving: new Set() },
+      memberTable: { members: new Map(ids.map((ID) => [ID, { ID }])), leaving: new Set() },
       placement: {
         replicationFactor: 3,
         regions: new Map(regional.map((partition) => [partition, {}])),
@@ -60,10 +63,11 @@ function start({
   const callLeader = async () =>
     Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs, sizeBytes });
   const kvs = keys.map((key) => ({ key: Buffer.from(key), lease: 0n, value: Buffer.of() }));
+  const value = Buffer.alloc(valueBytes);
   const reader = {
     closedRevision: async () => 0,
     rangeAt: async () => ({ kvs, more: false }),
-    range: async ({ key }: RangeRequest) => ({ response: { kvs: [{ key, value: Buffer.alloc(valueBytes) }] } }),
+    range: async ({ key }: RangeRequest) => ({ response: { kvs: [{ key, value }] } }),
   };
   const view = { table: { rules: parseRules('') }, slots: new SlotMap(3, [], [{ first: 0, partition: 1 }]) };
   const router = {
@@ -154,4 +158,27 @@ it.each<[string, number, (cluster: ReturnType<typeof start>) => void]>([
   await cluster.polls(1);
   expect(cluster.requested).toHaveLength(splits);
   cluster.jobs.close();
+});
+
+it.each([
+  [5, 0],
+  [6, 1],
+  [8, 1],
+  [9, 2],
+])('splits three busy slots only as far as %i members can hold the partitions apart', async (members, splits) => {
+  const { jobs, requested, polls } = start({ members, keys: ['a', 'b', 'c'], outcome: 'applied' });
+  await polls(3 * FIRST_DECISION);
+  expect(requested).toHaveLength(splits);
+  jobs.close();
+});
+
+it.each([
+  ['its current keys', limits.partitionSplitBytes / 512, 1],
+  ['history', 0, 0],
+])('on four members, splits a busy partition whose size is %s only for its size', async (_, valueBytes, splits) => {
+  const keys = Array.from({ length: 512 }, (_, i) => `key${i}`);
+  const { jobs, requested, polls } = start({ members: 4, keys, valueBytes, sizeBytes: limits.partitionSplitBytes });
+  await polls(FIRST_DECISION);
+  expect(requested).toHaveLength(splits);
+  jobs.close();
 });

@@ -20,12 +20,13 @@ import {
   type ClusterLoad,
   canSpread,
   type GrowthStep,
-  isBusy,
+  hasMembersToSplit,
   isLarge,
   isNearQuota,
   nextGrowth,
   type PartitionLoad,
   splitOf,
+  splitsForLoad,
 } from './growth-planner.js';
 import type { KeySource } from './key-sample.js';
 
@@ -68,7 +69,7 @@ export class Growth {
    * The second cut of the latest split, and the routing that the first cut leads to. Another leader does not learn of it,
    * and splits only by load.
    */
-  #second: { readonly cut: Cut; readonly routing: string } | undefined;
+  #second: { readonly cut: Cut; readonly routing: string; readonly isForSize: boolean } | undefined;
   /** The term of the last sample. */
   #term: LeaderTerm | undefined;
 
@@ -170,7 +171,7 @@ export class Growth {
       partition: from,
       slots,
       rules: table.rules,
-      isBusy: isBusy(load, partition),
+      isBusy: splitsForLoad(load, partition),
       isLarge: isLarge(partition),
       isNearQuota: isNearQuota(load, partition),
     });
@@ -181,7 +182,7 @@ export class Growth {
       const { first, second } = division;
       await this.#split(from, split.to, first);
       const runs = movedSlots(slots, { ...split, ...first, all: false });
-      this.#second = second && { cut: second, routing: routingOf(table, { runs }) };
+      this.#second = second && { cut: second, routing: routingOf(table, { runs }), isForSize: isLarge(partition) };
       return;
     }
     if (division.kind === 'rule' && canSpread(load, partition, division.movedBytes)) {
@@ -202,7 +203,8 @@ export class Growth {
     this.#second = undefined;
     // The cut is meaningless if the first split was dropped, or if an operator has changed the routing since.
     if (second?.routing !== this.#routing) return;
-    const { cut } = second;
+    const { cut, isForSize } = second;
+    if (!isForSize && !hasMembersToSplit(load)) return;
     const owner = this.#options.router.routes.view.slots.partitionOfSlot(cut.slot);
     const from = load.partitions.find(({ number }) => number === owner);
     const step = from && splitOf(load, from, cut.movedBytes);
