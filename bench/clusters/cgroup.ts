@@ -87,9 +87,10 @@ export class CpuShares {
     const folder = this.#folder(String(pid));
     if (!this.#folders.includes(folder)) this.add(pid);
     this.#allow(folder, this.#share);
+    writeFileSync(join(folder, 'cgroup.procs'), String(pid));
   }
 
-  /** Removes the limit from the process. */
+  /** Removes the limit from the process, until `limit` is called again. */
   free(pid: number): void {
     writeFileSync(join(this.#controller.root, 'cgroup.procs'), String(pid));
   }

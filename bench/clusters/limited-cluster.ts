@@ -29,7 +29,7 @@ const ROUND_SETTLE_MS = 7_000;
  * With a few percent of a core, a member stalls for seconds during garbage collection or LevelDB compaction. The
  * default election timeout of one second would turn those stalls into elections. etcd gets the same flags.
  */
-const ELECTION_FLAGS = ['--heartbeat-interval=500', '--election-timeout=5000'];
+export const ELECTION_FLAGS = ['--heartbeat-interval=500', '--election-timeout=5000'];
 
 export interface Setup {
   readonly name: string;
@@ -105,7 +105,7 @@ class Callers {
 }
 
 /** Waits until every partition has a leader and its replicas are on their target members. Returns at once for etcd. */
-async function placed(cluster: Cluster): Promise<void> {
+export async function placed(cluster: Cluster): Promise<void> {
   const [first] = cluster.members;
   if (first === undefined || cluster.kind === PEER) return;
   const isPlaced = async (): Promise<boolean> => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ClusterOptions } from '../../test/harness/cluster.js';
 import type { Kind } from '../../test/harness/member.js';
 import { ROOT } from '../../test/harness/paths.js';
-import { OTHER_BUILD, OURS, PEER } from '../measure/result-table.js';
+import { OTHER_BUILD, OURS, OURS_ENCRYPTED, PEER } from '../measure/result-table.js';
 import type { BenchOptions } from '../options.js';
 import type { Row } from '../rows/row.js';
 
@@ -32,7 +32,7 @@ export const clusterOptions = ({ kind, flags, kvd = INSTALLED_KVD }: Server): Cl
 const KEY = '--encryption-key-command=echo 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef';
 
 export const HEXKEEP: Server = { name: OURS, kind: 'hexkeep', flags: [] };
-export const ENCRYPTED: Server = { name: `${OURS}, encrypted disk`, kind: 'hexkeep', flags: [KEY] };
+export const ENCRYPTED: Server = { name: OURS_ENCRYPTED, kind: 'hexkeep', flags: [KEY] };
 export const ETCD: Server = { name: PEER, kind: 'etcd', flags: [] };
 
 type Choice = Pick<BenchOptions, 'peer' | 'peerOnly' | 'partitions' | 'against' | 'encrypted'>;

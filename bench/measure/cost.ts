@@ -1,9 +1,9 @@
 // Measures what one operation costs the servers, including the work that it leaves to the background.
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { sleep } from '../../test/harness/wait.js';
-import { processCpuUs, residentBytes } from './cpu.js';
+import { processCpuUs, residentBytes, threadsCpuUs } from './cpu.js';
 
 /**
  * The servers count as idle when they use less than this many cores each for `IDLE_WINDOWS` windows in a row. It is twice
@@ -12,6 +12,8 @@ import { processCpuUs, residentBytes } from './cpu.js';
 const IDLE_CORES = 0.1;
 const IDLE_WINDOW_MS = 200;
 const IDLE_WINDOWS = 2;
+/** A timer may start the work that an operation has left behind, so a pause of a second does not show that it is done. */
+const FINISHED_WINDOWS = 8;
 const IDLE_WAIT_MS_MAX = 60_000;
 /** The error of `processCpuUs`: one tick each for user and system time. */
 const ROUNDING_US = 20_000;
@@ -29,35 +31,29 @@ export interface Cost {
   readonly blockMs?: number | undefined;
 }
 
-/** CPU time of the process's living threads in µs, which the kernel does not round. */
-function threadsCpuUs(pid: number): number {
-  let us = 0;
-  try {
-    for (const thread of readdirSync(`/proc/${pid}/task`))
-      us += Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10) / 1_000;
-  } catch {
-    // A thread has just exited. The caller then uses the rounded figure.
-  }
-  return us;
-}
+const exactCpuUs = (pid: number): number => [...threadsCpuUs(pid).values()].reduce((total, us) => total + us, 0);
 
 /** Returns a function that gives the CPU time in µs that the processes have used since, even if they started later. */
 function cpuClock(pids: () => readonly number[]): () => number {
-  const before = new Map(pids().map((pid) => [pid, [threadsCpuUs(pid), processCpuUs(pid)] as const]));
+  const before = new Map(pids().map((pid) => [pid, [exactCpuUs(pid), processCpuUs(pid)] as const]));
   return () =>
     pids().reduce((total, pid) => {
       const [threads, rounded] = before.get(pid) ?? [0, 0];
-      const [exactUs, roundedUs] = [threadsCpuUs(pid) - threads, processCpuUs(pid) - rounded];
+      const [exactUs, roundedUs] = [exactCpuUs(pid) - threads, processCpuUs(pid) - rounded];
       // The exact figure misses threads that have exited.
       return total + (Math.abs(exactUs - roundedUs) <= ROUNDING_US ? exactUs : roundedUs);
     }, 0);
 }
 
 /** Waits until the processes are idle, or for a minute. Returns the reading of `clock` at which they became idle. */
-export async function untilIdle(pids: () => readonly number[], clock = cpuClock(pids)): Promise<number> {
+export async function untilIdle(
+  pids: () => readonly number[],
+  clock = cpuClock(pids),
+  windows = IDLE_WINDOWS,
+): Promise<number> {
   const deadline = performance.now() + IDLE_WAIT_MS_MAX;
   let busyUntilUs = clock();
-  for (let idle = 0, lastUs = busyUntilUs; idle < IDLE_WINDOWS && performance.now() < deadline; ) {
+  for (let idle = 0, lastUs = busyUntilUs; idle < windows && performance.now() < deadline; ) {
     await sleep(IDLE_WINDOW_MS);
     const nowUs = clock();
     idle = nowUs - lastUs <= pids().length * IDLE_CORES * IDLE_WINDOW_MS * 1_000 ? idle + 1 : 0;
@@ -66,6 +62,10 @@ export async function untilIdle(pids: () => readonly number[], clock = cpuClock(
   }
   return busyUntilUs;
 }
+
+/** Like `untilIdle`, but also waits for background work that starts after a pause. */
+export const untilFinished = (pids: () => readonly number[], clock = cpuClock(pids)): Promise<number> =>
+  untilIdle(pids, clock, FINISHED_WINDOWS);
 
 /** The Node option that makes a member append its event-loop blocks to the file `blocks` in its cluster's folder. */
 export const BLOCK_PROBE = `--require=${fileURLToPath(new URL('./block-probe.cjs', import.meta.url))}`;
@@ -88,7 +88,7 @@ export async function costOf(work: () => Promise<unknown>, { pids, blocksFile, a
   await work();
   const wallSeconds = (performance.now() - start) / 1_000;
   await applied();
-  const cpuSeconds = (await untilIdle(pids, clock)) / 1e6;
+  const cpuSeconds = (await untilFinished(pids, clock)) / 1e6;
   const peakBytes = Math.max(...pids().map((pid) => residentBytes(pid, 'VmHWM')));
   const blocks = blocksFile === undefined ? undefined : readFileSync(blocksFile, 'latin1').split('\n');
   return { cpuSeconds, wallSeconds, peakBytes, blockMs: blocks?.reduce((max, ms) => Math.max(max, Number(ms)), 0) };

@@ -22,6 +22,16 @@ describe('CPU accounting', () => {
     expect(stop().seconds).toBeGreaterThan(0.29);
   });
 
+  it('finds the busiest process and thread', () => {
+    const stop = measureCpu([process.pid, 2 ** 22 + 1]);
+    burn(200);
+    const { serversUs, busiestServerUs, busiestThreadUs } = stop();
+    expect(busiestServerUs).toBe(serversUs);
+    expect(busiestThreadUs).toBeGreaterThan(50_000);
+    // The process's figure is rounded to ticks.
+    expect(busiestThreadUs).toBeLessThan(serversUs + 30_000);
+  });
+
   it('returns 0 for a process that does not exist', () => {
     expect(processCpuUs(2 ** 22 + 1)).toBe(0);
   });

@@ -1,6 +1,6 @@
 // CPU time of processes and of the whole machine, from /proc.
 
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 /** The unit of times in /proc: 100 ticks per second on all common Linux builds. */
 const TICK_US = 10_000;
@@ -15,6 +15,18 @@ export function processCpuUs(pid: number): number {
   } catch {
     return 0;
   }
+}
+
+/** CPU time in µs of each living thread of a process, by thread ID. The kernel does not round these. */
+export function threadsCpuUs(pid: number): Map<string, number> {
+  const threads = new Map<string, number>();
+  try {
+    for (const id of readdirSync(`/proc/${pid}/task`))
+      threads.set(id, Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'latin1'), 10) / 1_000);
+  } catch {
+    // A thread or the process has just exited.
+  }
+  return threads;
 }
 
 /** CPU time of this process in µs, including child processes that have exited and been reaped. */
@@ -42,6 +54,9 @@ export interface CpuUse {
   readonly seconds: number;
   /** Total CPU time of the servers, in µs. */
   readonly serversUs: number;
+  /** CPU time of the server that used the most, and of the busiest thread of any server, in µs. */
+  readonly busiestServerUs: number;
+  readonly busiestThreadUs: number;
   /** CPU time of this process, the load generator, in µs. */
   readonly generatorUs: number;
   /** Cores used by everything other than the servers and the load generator. */
@@ -50,22 +65,28 @@ export interface CpuUse {
 
 /** Starts a measurement and returns a function that ends it. The processes must not restart in between. */
 export function measureCpu(pids: readonly number[]): () => CpuUse {
-  const sum = (): number => pids.reduce((total, pid) => total + processCpuUs(pid), 0);
-  const [servers, own, machine, start] = [sum(), ownCpuUs(), machineCpuUs(), performance.now()];
+  const allThreads = (): [string, number][] => pids.flatMap((pid) => [...threadsCpuUs(pid)]);
+  const threads = new Map(allThreads());
+  const [servers, own, machine, start] = [pids.map(processCpuUs), ownCpuUs(), machineCpuUs(), performance.now()];
   return () => {
     const seconds = (performance.now() - start) / 1_000;
-    const serversUs = sum() - servers;
+    const used = pids.map((pid, i) => processCpuUs(pid) - (servers[i] as number));
+    const serversUs = used.reduce((total, us) => total + us, 0);
+    const busiest = {
+      busiestServerUs: Math.max(0, ...used),
+      busiestThreadUs: Math.max(0, ...allThreads().map(([id, us]) => us - (threads.get(id) ?? 0))),
+    };
     const generatorUs = ownCpuUs() - own;
     const otherUs = machineCpuUs() - machine - serversUs - generatorUs;
-    return { seconds, serversUs, generatorUs, otherCores: Math.max(0, otherUs / 1e6 / seconds) };
+    return { seconds, serversUs, ...busiest, generatorUs, otherCores: Math.max(0, otherUs / 1e6 / seconds) };
   };
 }
 
 /**
- * Resident memory of a process in bytes. `VmHWM` selects its peak, and `RssFile` the file-backed part, which the kernel
- * can reclaim.
+ * Resident memory of a process in bytes. `VmHWM` selects its peak, `RssFile` the file-backed part, which the kernel
+ * can reclaim, and `RssAnon` the anonymous part.
  */
-export function residentBytes(pid: number, kind: 'VmRSS' | 'VmHWM' | 'RssFile' = 'VmRSS'): number {
+export function residentBytes(pid: number, kind: 'VmRSS' | 'VmHWM' | 'RssFile' | 'RssAnon' = 'VmRSS'): number {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1');
   return Number(new RegExp(`^${kind}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0) * 1_024;
 }

@@ -36,12 +36,15 @@ async function attempt(row: Row, target: Target, load: Load): Promise<Measuremen
   const stop = measureCpu(target.cluster.pids);
   const { perSecond, p50Ms, p99Ms, operations } = await row.run(c);
   const cpu = stop();
+  const each = (us: number): number | undefined => (operations === 0 ? undefined : us / operations);
   return {
     perSecond,
     p50Ms,
     p99Ms,
-    cpuUs: operations === 0 ? undefined : cpu.serversUs / operations,
-    generatorUs: operations === 0 ? undefined : cpu.generatorUs / operations,
+    cpuUs: each(cpu.serversUs),
+    memberUs: each(cpu.busiestServerUs),
+    threadUs: each(cpu.busiestThreadUs),
+    generatorUs: each(cpu.generatorUs),
     otherCores: row.disruptive === true ? 0 : cpu.otherCores,
   };
 }
@@ -55,13 +58,15 @@ export async function warmUp(row: Row, target: Target, load: Load, isFilled = fa
   if (row.prepare !== undefined) await row.prepare(await context(target, load));
   // What the fill or an earlier row has left to the background must not count against this row.
   await untilIdle(() => target.cluster.pids);
-  if (row.disruptive !== true) await attempt(row, target, { ...load, seconds: load.warmUp });
+  if (row.disruptive !== true && row.leadIn === undefined)
+    await attempt(row, target, { ...load, seconds: load.warmUp });
 }
 
 /** Returns the least disturbed of a few attempts. `otherCores` exceeds `OTHER_CORES_MAX` if all were disturbed. */
 export async function measure(row: Row, target: Target, load: Load): Promise<Measurement> {
   let best: Measurement | undefined;
   for (let i = 0; i < load.attempts; i++) {
+    await row.leadIn?.(await context(target, { ...load, seconds: load.warmUp }));
     await sleep(SETTLE_MS);
     const found = await attempt(row, target, load);
     if (best === undefined || found.otherCores < best.otherCores) best = found;

@@ -7,6 +7,9 @@ export interface Measurement {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly cpuUs: number | undefined;
+  /** CPU time per operation of the busiest member, and of the busiest thread of any member. */
+  readonly memberUs?: number | undefined;
+  readonly threadUs?: number | undefined;
   /** CPU time of the load generator per operation. */
   readonly generatorUs?: number | undefined;
   readonly otherCores: number;
@@ -14,6 +17,9 @@ export interface Measurement {
 
 export const OURS = 'hexkeep';
 export const PEER = 'etcd';
+export const OURS_ENCRYPTED = `${OURS}, encrypted disk`;
+/** The name under which `bench:report` saves the release that `--against` selects. */
+export const PREVIOUS = 'previous release';
 /** Table name of the Hexkeep build that `--against` selects. */
 export const OTHER_BUILD = 'the other build';
 
@@ -34,6 +40,8 @@ export function middle(all: readonly Measurement[]): Measurement {
     p50Ms: of((m) => m.p50Ms) ?? Number.NaN,
     p99Ms: of((m) => m.p99Ms) ?? Number.NaN,
     cpuUs: of((m) => m.cpuUs),
+    memberUs: of((m) => m.memberUs),
+    threadUs: of((m) => m.threadUs),
     generatorUs: of((m) => m.generatorUs),
     otherCores: Math.max(...all.map((m) => m.otherCores)),
   };

@@ -6,6 +6,8 @@ import type { Connection } from '../load/connection.js';
 import { Keys, randomBelow, randomValue, VALUE_BYTES } from '../load/data.js';
 import { fill, inParallel, inTransactions } from '../load/fill.js';
 import { CountingWatch, pagedList } from '../load/reads.js';
+import { untilIdle } from '../measure/cost.js';
+import { evictFromPageCache } from '../measure/disk.js';
 import { despiteTimeouts } from './despite-timeouts.js';
 import type { Operation, OperationContext, Scenario, Size } from './operation.js';
 
@@ -108,6 +110,17 @@ const stored: Scenario = [
     title: 'restart, then count',
     prepare: ({ cluster }) => Promise.all(cluster.members.map((member) => member.stop())),
     run: (context) => restart(context, context.keys),
+  },
+  {
+    name: 'list-cold',
+    title: 'list in pages of 500, with empty caches',
+    prepare: async ({ cluster }) => {
+      await Promise.all(cluster.members.map((member) => member.stop()));
+      await cluster.startAll(START_MS_MAX);
+      await untilIdle(() => cluster.pids);
+      evictFromPageCache((await cluster.leader()).options.dataDir);
+    },
+    run: onLeader((leader, { keys }) => pagedList(leader, PODS.range, keys)),
   },
   {
     name: 'watched-delete',

@@ -2,7 +2,7 @@
 
 import { formatNumber, type Measurement, OURS, PEER } from '../measure/result-table.js';
 import { gapRow } from '../rows/failover.js';
-import { figuresOf, headlineRows, type RowOutcomes, type RowResults } from './results.js';
+import { type Comparison, figuresOf, headlineRows, mainResults, type RowOutcomes } from './results.js';
 
 const WIDTH = 880;
 const TOP = 76;
@@ -53,9 +53,9 @@ function bars({ outcomes }: RowOutcomes, y: number, panel: (typeof PANELS)[numbe
   });
 }
 
-export function chart(main: RowResults): string {
+export function chart(comparison: Comparison): string {
   // The failover has no throughput, and its p99 is an outage.
-  const rows = headlineRows(main).filter(({ name }) => name !== gapRow.name);
+  const rows = headlineRows(comparison).filter(({ name }) => name !== gapRow.name);
   const height = TOP + rows.length * ROW_HEIGHT + 28;
   const parts = [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img">`,
@@ -65,7 +65,7 @@ export function chart(main: RowResults): string {
     bar(MARGIN, 22, BAR_HEIGHT, OURS),
     text(MARGIN + 20, 34, 'Hexkeep'),
     bar(MARGIN + 100, 22, BAR_HEIGHT, PEER),
-    text(MARGIN + 120, 34, `etcd ${main.etcd}`),
+    text(MARGIN + 120, 34, `etcd ${[...new Set(mainResults(comparison).map(({ etcd }) => etcd))].join(', ')}`),
     ...PANELS.flatMap(({ x, title, hint }) => [text(x, 34, title, 'heading'), text(x, 52, hint, 'muted')]),
     ...rows.flatMap((row, i) => {
       const y = TOP + i * ROW_HEIGHT;

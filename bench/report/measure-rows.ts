@@ -3,21 +3,32 @@
 import { Cluster } from '../../test/harness/cluster.js';
 import { clusterOptions, type Server } from '../clusters/servers.js';
 import { type Load, measure, warmUp } from '../measure/measure.js';
-import { describeMeasurement, type Measurement, middle } from '../measure/result-table.js';
+import { describeMeasurement, type Measurement, middle, OURS_ENCRYPTED, PREVIOUS } from '../measure/result-table.js';
 import { withinSeconds } from '../measure/time-limit.js';
 import { note } from '../note.js';
 import { type Failure, failureOf, isFailure } from '../operations/run-scenario.js';
 import { rows as allRows, rowsNamed } from '../rows/all-rows.js';
 import type { Row } from '../rows/row.js';
-import type { RowOutcomes } from './results.js';
+import type { RowOutcomes, RowPart } from './results.js';
 
 type Groups = readonly (readonly Row[])[];
 
 /** The rows of each part. The rows of a group share a cluster, in this order, which saves filling it again. */
-export const GROUPS: Readonly<Record<'main' | 'more', Groups>> = {
-  main: ['get64,put64,cas64,watch', 'bigput64', 'kubernetes', 'gap'].map(rowsNamed),
+export const GROUPS: Readonly<Record<RowPart, Groups>> = {
+  small: [rowsNamed('get64,put64,cas64,watch')],
+  large: [rowsNamed('bigput64,compactput64')],
+  kubernetes: [rowsNamed('kubernetes')],
+  failover: [rowsNamed('gap')],
   more: ['get1000,get1,put1', 'put1000,hotput64', 'newput64,lock64,keepalive64', 'bigget64'].map(rowsNamed),
 };
+
+/** To save time, these servers run only the rows that the targets need. */
+const ROWS_OF: Readonly<Record<string, readonly string[]>> = {
+  [PREVIOUS]: ['get64', 'put64', 'watch', 'bigput64', 'compactput64', 'kubernetes'],
+  [OURS_ENCRYPTED]: ['put64', 'bigput64', 'kubernetes'],
+};
+
+const runsOn = (server: Server, row: Row): boolean => ROWS_OF[server.name]?.includes(row.name) ?? true;
 
 type Outcome = Measurement | Failure;
 
@@ -82,7 +93,11 @@ export async function measureRows(
   for (const group of groups)
     for (let run = 0; run < (group.every((row) => row.disruptive === true) ? 1 : runs); run++)
       for (const server of run % 2 === 0 ? servers : servers.toReversed())
-        await meter(group, server, (row, outcome) => found.push({ row, server, outcome }));
+        await meter(
+          group.filter((row) => runsOn(server, row)),
+          server,
+          (row, outcome) => found.push({ row, server, outcome }),
+        );
   const combined = (row: Row, server: Server): Outcome => {
     const all = found.filter((one) => one.row === row && one.server === server).map(({ outcome }) => outcome);
     return all.find(isFailure) ?? middle(all as Measurement[]);
@@ -92,6 +107,8 @@ export async function measureRows(
     .map((row) => ({
       name: row.name,
       title: row.title,
-      outcomes: Object.fromEntries(servers.map((server) => [server.name, combined(row, server)])),
+      outcomes: Object.fromEntries(
+        servers.filter((server) => runsOn(server, row)).map((server) => [server.name, combined(row, server)]),
+      ),
     }));
 }

@@ -6,19 +6,14 @@ import { InvalidArgumentError, Option } from 'commander';
 import { ROOT } from '../../test/harness/paths.js';
 import { note } from '../note.js';
 import { chart } from './chart.js';
-import type { Comparison } from './results.js';
-import { comparisonSections, readmeSections, type Sections, withSections } from './sections.js';
-
-/** The page that shows each set of results. */
-const PAGES = {
-  comparison: 'benchmarks.md',
-  scaling: 'benchmarks.md',
-  'encrypted-scaling': join('benchmarks', 'encrypted.md'),
-};
+import type { Comparison, Scaling } from './results.js';
+import { comparisonSections, readmeSections, scalingSections, withSections } from './sections.js';
 
 export const DOCS = join(ROOT, 'docs');
 
-type Name = keyof typeof PAGES;
+type Name = 'comparison' | 'scaling' | 'encrypted-scaling';
+
+const PAGE = 'benchmarks.md';
 
 const resultsFile = (folder: string, name: Name): string => join(folder, 'benchmarks', `${name}.json`);
 
@@ -41,29 +36,39 @@ export const outOption = (partial: string[]): Option =>
 function write(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);
-  note(`wrote ${path}`);
 }
 
 const rounded = (_key: string, value: unknown): unknown =>
   typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
 
 /** The results are written first, so that `--render` can repeat the rest if it fails. */
-export function publish(folder: string, name: Name, results: object, sections: Sections): void {
+const save = (folder: string, name: Name, results: object): void =>
   write(resultsFile(folder, name), `${JSON.stringify(results, rounded, 2)}\n`);
-  const page = join(folder, PAGES[name]);
-  write(page, withSections(readFileSync(existsSync(page) ? page : join(DOCS, PAGES[name]), 'utf8'), sections));
+
+/** Writes the results, and beside them a page with their tables. */
+export function publishScaling(folder: string, name: Name, results: Scaling): void {
+  save(folder, name, results);
+  write(
+    join(folder, 'benchmarks', `${name}.md`),
+    `# Scaling\n\n${Object.values(scalingSections(results)).join('\n\n')}\n`,
+  );
 }
 
 /**
  * Replaces the given parts of the comparison, and keeps the others: those of the folder, or else the published ones. Only
  * the project's own docs/ has a README beside it.
  */
-export function publishComparison(folder: string, parts: Partial<Comparison>): void {
+export function publishComparison(folder: string, parts: Comparison): void {
   const earlier = saved<Comparison>(existsSync(resultsFile(folder, 'comparison')) ? folder : DOCS, 'comparison');
   // The tables must show the figures as they are saved, or rounding could change them when they are rendered again.
   const results = JSON.parse(JSON.stringify({ ...earlier, ...parts }, rounded)) as Comparison;
-  publish(folder, 'comparison', results, comparisonSections(results));
-  write(join(folder, 'images', 'benchmark.svg'), chart(results.main));
+  save(folder, 'comparison', results);
+  const page = join(folder, PAGE);
+  write(
+    page,
+    withSections(readFileSync(existsSync(page) ? page : join(DOCS, PAGE), 'utf8'), comparisonSections(results)),
+  );
+  write(join(folder, 'images', 'benchmark.svg'), chart(results));
   if (resolve(folder) !== DOCS) return;
   const readme = join(ROOT, 'README.md');
   write(readme, withSections(readFileSync(readme, 'utf8'), readmeSections(results)));

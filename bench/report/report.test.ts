@@ -11,11 +11,12 @@ import type { OperationResult } from '../operations/measure-operations.js';
 import { rowsNamed } from '../rows/all-rows.js';
 import { chart } from './chart.js';
 import { GROUPS, type GroupMeter, measureRows } from './measure-rows.js';
-import { DOCS, publish, publishComparison, saved } from './publish.js';
-import type { Comparison, RowOutcomes, RowResults, Scaling } from './results.js';
-import { comparisonSections, readmeSections, scalingSections, withSections } from './sections.js';
-import { operationsTable, rowsTable, scalingTable } from './tables.js';
-import { OPERATION_TARGETS, ROW_TARGETS } from './targets.js';
+import { PARTS } from './parts.js';
+import { DOCS, publishComparison, publishScaling, saved } from './publish.js';
+import { type Comparison, MAIN_PARTS, type Parts, type RowOutcomes, type RowResults, type Scaling } from './results.js';
+import { comparisonSections, readmeSections, withSections } from './sections.js';
+import { coresTable, rowsTable, scalingTable, targetsTable } from './tables.js';
+import { OPERATION_TARGETS, ROW_TARGETS, verdicts } from './targets.js';
 
 const measured = (perSecond: number, cpuUs: number, otherCores = 0): Measurement => ({
   perSecond,
@@ -40,36 +41,79 @@ const rowResults = (rows: RowOutcomes[], etcd = '3.6.14'): RowResults => ({
 });
 const body = (table: string): string[] => table.split('\n').slice(2);
 
-describe('the tables', () => {
-  it('judge each target of a row, and mark a noisy row', () => {
-    const put = row('put64', { hexkeep: measured(2_000, 60), etcd: measured(1_000, 100, 0.5) });
-    expect(body(rowsTable([put]))).toEqual([
-      '| put64 (noisy) | 2,000 / 1,000 | 2.00× | 2.00 / 2.00 | 4.00 / 4.00 | 60.0 / 100 | 5.00 / 5.00 | 2× ops/s: met; half the CPU: **missed** |',
+const PREVIOUS = 'previous release';
+const ENCRYPTED = 'hexkeep, encrypted disk';
+const operations = (...all: OperationResult[]): Parts['operations'] => ({
+  run,
+  etcd: '3.6.14',
+  keys: 100_000,
+  valueBytes: 2_000,
+  operations: all,
+});
+const targetsOf = (comparison: Comparison): string[] => body(targetsTable(verdicts(comparison)));
+
+describe('the targets', () => {
+  it('compare a row with etcd and the previous release, and encryption with plain members', () => {
+    const outcomes = {
+      hexkeep: measured(2_000, 60),
+      etcd: measured(1_000, 100),
+      [PREVIOUS]: measured(1, 75),
+      [ENCRYPTED]: measured(1, 75),
+    };
+    expect(targetsOf({ small: rowResults([row('put64', outcomes)]) })).toEqual([
+      '| put64 | at least 2× the throughput of etcd | 2.00× | met |',
+      '| put64 | at most 0.75× the CPU of the previous release | 0.80× | **missed** |',
+      '| put64 | encrypted: at most 1.25× the CPU of plain members | 1.25× | met |',
     ]);
   });
 
-  it('never count a failure as a met target, and give its reason', () => {
-    const [ours, theirs, , ...reasons] = body(
-      operationsTable([
-        operation('fill', { hexkeep: FAILED, etcd: cost(1) }),
-        operation('list', { hexkeep: cost(1, 0), etcd: FAILED }),
-      ]),
+  it('are missed if Hexkeep fails, and unknown without a figure to compare with', () => {
+    const part = operations(
+      operation('fill', { hexkeep: FAILED, etcd: cost(1) }),
+      operation('delete', { hexkeep: cost(1), etcd: FAILED }),
     );
-    expect(ours).toBe('| fill | failed / 1.00 | – | failed / 1.00 | failed / 200 | – | no more CPU: **missed** |');
-    expect(theirs).toBe('| list | 1.00 / failed | – | 1.00 / failed | 200 / failed | < 10 | no more CPU: unknown |');
-    expect(reasons).toEqual([
-      `- Failed: fill (hexkeep): \`${FAILED.error}\``,
-      `- Failed: list (etcd): \`${FAILED.error}\``,
-    ]);
+    expect(verdicts({ operations: part }).map(({ isMet }) => isMet)).toEqual([false, false, undefined, undefined]);
   });
 
   it.each([
-    [3, 50, 'CPU: met; no block over 50 ms: met'],
-    [3.1, 51, 'CPU: **missed**; no block over 50 ms: **missed**'],
-  ])('judge a deletion of %d s with a block of %d ms', (seconds, blockMs, verdict) => {
-    expect(operationsTable([operation('delete', { hexkeep: cost(seconds, blockMs), etcd: cost(1) })])).toContain(
-      verdict,
-    );
+    [900, '0.90× | met'],
+    [890, '0.89× | **missed**'],
+  ])('compare %d puts/s during a compaction with 1,000 without', (perSecond, expected) => {
+    const rows = [
+      row('bigput64', { hexkeep: measured(1_000, 1) }),
+      row('compactput64', { hexkeep: measured(perSecond, 1) }),
+    ];
+    expect(targetsOf({ large: rowResults(rows) }).at(-1)).toContain(expected);
+  });
+
+  it('judge the slower start of a big member, and do not count a short run as an hour', () => {
+    const disk = { liveBytes: 1e9, updatedBytes: 1, diskBytes: 1.5e9, peakDiskBytes: 3e9 };
+    const hexkeep = { ...disk, anonymousBytes: 601e6, startSeconds: 1, crashStartSeconds: 6 };
+    const lines = targetsOf({ 'big-member': { run, keys: 1, gigabytes: 1, minutes: 2, outcomes: { hexkeep } } });
+    expect(lines.map((line) => line.split(' | ').slice(2).join(' '))).toEqual([
+      '6.00 s **missed** |',
+      '601 MB **missed** |',
+      '1.50× unknown |',
+    ]);
+    expect(lines[0]).toContain('1 GB, after 2 min');
+  });
+});
+
+describe('the tables', () => {
+  it('mark a noisy measurement, and give the reason for a failure', () => {
+    expect(body(rowsTable([row('put64', { hexkeep: measured(2_000, 60, 0.5), etcd: FAILED })]))).toEqual([
+      '| put64 | hexkeep | 2,000 (noisy) | 2.00 | 4.00 | 60.0 | 5.00 |',
+      '|  | etcd | **failed** | – | – | – | – |',
+      '',
+      `- Failed: put64 (etcd): \`${FAILED.error}\``,
+    ]);
+  });
+
+  it("bound Hexkeep by its busiest thread, and etcd by its busiest member's CPU time on all cores", () => {
+    const figures = { ...measured(1, 1), threadUs: 50, memberUs: 80 };
+    expect(body(coresTable([row('put64', { hexkeep: figures, etcd: figures })]))).toEqual([
+      '| put64 | 50.0 / 50.0 | 80.0 / 80.0 | 20,000 / 100,000 |',
+    ]);
   });
 
   it.each([
@@ -94,12 +138,12 @@ describe('the tables', () => {
 
 describe('the chart', () => {
   it('draws bars in proportion, and none for a failure', () => {
-    const svg = chart(
-      rowResults([
+    const svg = chart({
+      small: rowResults([
         { ...row('put1', { hexkeep: measured(300, 1), etcd: measured(100, 1) }), title: 'a < b' },
         row('put64', { hexkeep: FAILED, etcd: FAILED }),
       ]),
-    );
+    });
     const widths = [...svg.matchAll(/width="(\d+)" height="14" rx="2" class="(\w+)"/g)].map(([, w, c]) => `${c} ${w}`);
     // The first two are the legend.
     expect(widths.slice(2)).toEqual(['hexkeep 210', 'etcd 70', 'hexkeep 210', 'etcd 210']);
@@ -110,60 +154,62 @@ describe('the chart', () => {
 
 describe('the page', () => {
   const comparison: Comparison = {
-    main: rowResults([row('put64', { hexkeep: measured(2_000, 60), etcd: measured(1_000, 100) })]),
-    more: rowResults([]),
-    operations: {
-      ...{ run, etcd: '3.4.23', keys: 100_000, valueBytes: 2_000 },
-      operations: [operation('fill', { hexkeep: cost(1, 20), etcd: cost(2) })],
-    },
-  };
-  const scaling: Scaling = {
-    ...{ run, keys: 100_000, members: 1, isEncrypted: false },
-    operations: [operation('list', { small: cost(1), large: cost(9) })],
-    heap: { keys: 2_000_000, heapMiB: 256, operations: [operation('heap-delete', { hexkeep: cost(5, 30) })] },
+    small: rowResults([row('put64', { hexkeep: measured(2_000, 60), etcd: measured(1_000, 100) })]),
+    operations: operations(operation('fill', { hexkeep: cost(1, 20), etcd: cost(2) })),
   };
 
-  it('gets the sections of both runs, and stays the same when it is rendered again', () => {
+  function emptyFolder(): string {
     const folder = temporaryFolder('report');
     onTestFinished(() => removeFolder(folder));
+    return folder;
+  }
+
+  it('stays the same when it is rendered again', () => {
+    const folder = emptyFolder();
     const page = (): string => readFileSync(join(folder, 'benchmarks.md'), 'utf8');
     publishComparison(folder, comparison);
-    publish(folder, 'scaling', scaling, scalingSections(scaling));
     const first = page();
-    for (const text of [
-      'meets 1 of the 2 targets',
-      'meets 1 of the 1 targets',
-      '600 of 500 kB',
-      '| 9.00× |',
-      '| heap-delete |',
-      '## Method',
-    ])
-      expect(first).toContain(text);
+    for (const text of ['| fill | hexkeep | 1.00 |', '| 2.00× | met |', '## Method']) expect(first).toContain(text);
     publishComparison(folder, saved<Comparison>(folder, 'comparison'));
     expect(page()).toBe(first);
   });
 
-  it('keeps the parts that were not measured, each with its own etcd', () => {
-    const folder = temporaryFolder('report');
-    onTestFinished(() => removeFolder(folder));
-    const main = { ...rowResults([], '3.7.1'), etcdBuild: 'built from source' };
+  it('keeps the parts that were not measured', () => {
+    const folder = emptyFolder();
+    const large = { ...rowResults([row('bigput64', {})], '3.7.1'), etcdBuild: 'from source', previous: '0.1' };
     publishComparison(folder, comparison);
-    publishComparison(folder, { main });
-    expect(saved<Comparison>(folder, 'comparison')).toEqual({ ...comparison, main });
-    expect(readFileSync(join(folder, 'benchmarks.md'), 'utf8').match(/beside etcd .*/g)).toEqual([
-      'beside etcd 3.7.1 (built from source).',
-      'beside etcd 3.6.14.',
-      'beside etcd 3.4.23.',
-    ]);
+    publishComparison(folder, { large });
+    expect(saved<Comparison>(folder, 'comparison')).toEqual({
+      ...saved<Comparison>(DOCS, 'comparison'),
+      ...comparison,
+      large,
+    });
+    expect(readFileSync(join(folder, 'benchmarks.md'), 'utf8')).toContain(
+      'beside etcd 3.7.1 (from source) and the previous release (0.1), for: bigput64.',
+    );
   });
 
-  it('does not get the results with encryption, which have their own page', () => {
-    const folder = temporaryFolder('report');
-    onTestFinished(() => removeFolder(folder));
-    const encrypted = { ...scaling, isEncrypted: true };
-    publish(folder, 'encrypted-scaling', encrypted, scalingSections(encrypted));
-    expect(readFileSync(join(folder, 'benchmarks', 'encrypted.md'), 'utf8')).toContain('| 9.00× |');
-    expect(saved<Scaling>(folder, 'encrypted-scaling')).toEqual(encrypted);
+  it('has the markers of every part', () => {
+    const names = [
+      'targets',
+      'main',
+      'cores',
+      ...Object.keys(PARTS).filter((part) => !MAIN_PARTS.some((main) => main === part)),
+    ];
+    const page = readFileSync(join(DOCS, 'benchmarks.md'), 'utf8');
+    expect([...page.matchAll(/<!-- begin (\S+) -->/g)].map(([, name]) => name).sort()).toEqual(names.sort());
+  });
+
+  it('does not get the scaling results, which have their own page', () => {
+    const folder = emptyFolder();
+    const scaling: Scaling = {
+      ...{ run, keys: 100_000, members: 1, isEncrypted: false },
+      operations: [operation('list', { small: cost(1), large: cost(9) })],
+      heap: { keys: 2_000_000, heapMiB: 256, operations: [operation('heap-delete', { hexkeep: cost(5, 30) })] },
+    };
+    publishScaling(folder, 'scaling', scaling);
+    expect(readFileSync(join(folder, 'benchmarks', 'scaling.md'), 'utf8')).toMatch(/9\.00×.*heap-delete/s);
+    expect(saved<Scaling>(folder, 'scaling')).toEqual(scaling);
     expect(readdirSync(folder)).toEqual(['benchmarks']);
   });
 
@@ -203,22 +249,14 @@ describe('the README', () => {
     row('bigput64', { hexkeep: measured(500, 200), etcd: measured(1_000, 100) }),
     row('kubernetes', { hexkeep: FAILED, etcd: measured(1_000, 100) }),
   ];
-  const textBeside = (etcd: string): string | undefined =>
-    readmeSections({ ...saved<Comparison>(DOCS, 'comparison'), main: rowResults(rows, etcd) })['performance'];
-
   it('has the method, and the rows that Hexkeep loses or fails', () => {
-    const text = textBeside('3.6.14');
+    const text = readmeSections({ small: rowResults(rows) })['performance'];
     expect(text).toContain('beside etcd 3.6.14.\nEach figure is the median of 3 alternating runs of 6 s after 4 s');
     expect(text?.split('\n').slice(-3)).toEqual([
       '| get64 | 3,000 / 1,000 | 3.00× | 2.00 / 2.00 | 4.00 / 4.00 | 20.0 / 60.0 |',
       '| bigput64 | 500 / 1,000 | 0.50× | 2.00 / 2.00 | 4.00 / 4.00 | 200 / 100 |',
       '| kubernetes | failed / 1,000 | – | failed / 2.00 | failed / 4.00 | failed / 100 |',
     ]);
-  });
-
-  it('leaves out the gets of etcd 3.4, and says so', () => {
-    expect(textBeside('3.4.23')).not.toContain('get64');
-    expect(textBeside('3.4.23')).toMatch(/bigput64.*are left out/s);
   });
 });
 
@@ -234,11 +272,6 @@ describe('the saved results; if this fails, run `npm run bench:report -- --out d
   });
 
   it('are what the chart shows', () => {
-    expect(read('docs/images/benchmark.svg')).toBe(chart(results.main));
-  });
-
-  it.each(['main', 'more'] as const)('have every row of the part %s', (part) => {
-    const names = (rows: readonly { readonly name: string }[]): string[] => rows.map(({ name }) => name).sort();
-    expect(names(results[part].rows)).toEqual(names(GROUPS[part].flat()));
+    expect(read('docs/images/benchmark.svg')).toBe(chart(results));
   });
 });

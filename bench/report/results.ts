@@ -5,6 +5,10 @@ import type { Measurement } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import type { Size } from '../operations/operation.js';
 import { type Failure, isFailure } from '../operations/run-scenario.js';
+import type { BigMember, BigMemberSize } from '../parts/big-member.js';
+import type { DiskUse } from '../parts/disk-use.js';
+import type { DeletionDelays } from '../parts/mass-deletion.js';
+import type { Layout, SplitGain } from '../parts/splits.js';
 
 export interface Run {
   readonly date: string;
@@ -32,6 +36,8 @@ export interface Conditions {
   readonly etcd: string;
   /** How etcd was built, if that differs from its release. */
   readonly etcdBuild?: string | undefined;
+  /** The name of the previous release, if it was measured. */
+  readonly previous?: string | undefined;
   readonly keys: number;
 }
 
@@ -47,23 +53,39 @@ export interface OperationResults extends Conditions, Size {
   readonly operations: readonly OperationResult[];
 }
 
-export interface Comparison {
-  /** The rows that the README and the chart show. */
-  readonly main: RowResults;
-  readonly more: RowResults;
-  readonly operations: OperationResults;
+/** A part with one set of figures for each server. */
+export interface ServerResults<T> extends Conditions {
+  readonly outcomes: Record<string, T | Failure>;
 }
 
-export const PARTS = ['main', 'more', 'operations'] as const satisfies readonly (keyof Comparison)[];
+export interface SplitResults {
+  readonly run: Run;
+  readonly seconds: number;
+  readonly layouts: readonly (Layout & { readonly outcome: SplitGain | Failure })[];
+}
 
-/** In etcd 3.4, these rows mostly measure the copying of its read buffer; docs/benchmarks.md explains it. */
-const SLOW_IN_ETCD_3_4 = ['get64', 'cas64'];
+/** The parts whose rows the README and the chart show. */
+export const MAIN_PARTS = ['small', 'large', 'kubernetes', 'failover'] as const;
+export const ROW_PARTS = [...MAIN_PARTS, 'more'] as const;
+export type RowPart = (typeof ROW_PARTS)[number];
 
-export const isEtcd34 = ({ etcd }: Conditions): boolean => etcd.startsWith('3.4.');
+export interface Parts extends Record<RowPart, RowResults> {
+  readonly operations: OperationResults;
+  readonly deletion: ServerResults<DeletionDelays>;
+  readonly disk: ServerResults<DiskUse>;
+  readonly 'big-member': Pick<ServerResults<BigMember>, 'run' | 'keys' | 'outcomes'> & BigMemberSize;
+  readonly splits: SplitResults;
+}
 
-/** The main rows, without those whose ratio would mislead a reader who sees only the README or the chart. */
-export const headlineRows = (main: RowResults): readonly RowOutcomes[] =>
-  main.rows.filter(({ name }) => !(isEtcd34(main) && SLOW_IN_ETCD_3_4.includes(name)));
+/** The parts that have been measured. */
+export type Comparison = Partial<Parts>;
+
+export const mainResults = (comparison: Comparison): RowResults[] =>
+  MAIN_PARTS.flatMap((part) => comparison[part] ?? []);
+
+/** The rows of the README and the chart. The puts during a compaction only make sense beside their target. */
+export const headlineRows = (comparison: Comparison): RowOutcomes[] =>
+  mainResults(comparison).flatMap(({ rows }) => rows.filter(({ name }) => name !== 'compactput64'));
 
 export interface Scaling {
   readonly run: Run;

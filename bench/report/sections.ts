@@ -1,73 +1,154 @@
 // The generated parts of docs/benchmarks.md and the README, by the names of their markers.
 
-import { largeValues } from '../operations/all-operations.js';
+import { formatNumber, PREVIOUS } from '../measure/result-table.js';
+import type { BigMember } from '../parts/big-member.js';
+import type { DiskUse } from '../parts/disk-use.js';
+import type { DeletionDelays } from '../parts/mass-deletion.js';
+import { SHARE, SPLIT_KEYS, type SplitGain } from '../parts/splits.js';
 import {
   type Comparison,
   type Conditions,
   headlineRows,
-  isEtcd34,
-  type OperationResults,
+  mainResults,
+  type Parts,
   type RowResults,
   type Run,
   type Scaling,
 } from './results.js';
 import {
+  coresTable,
   costTable,
   headlineTable,
-  operationsTable,
-  operationVerdicts,
+  megabytes,
+  outcomesTable,
   rowsTable,
-  rowVerdicts,
   scalingTable,
+  targetsTable,
+  times,
 } from './tables.js';
-import { GROWTH_MAX, SCALING_FACTOR, type Verdict } from './targets.js';
+import { GROWTH_MAX, SCALING_FACTOR, verdicts } from './targets.js';
 
 export type Sections = Readonly<Record<string, string>>;
 
 const count = (n: number): string => n.toLocaleString('en-US');
 const machine = ({ date, cores, node }: Run): string => `on ${date} with ${cores} cores and Node.js ${node}`;
 
-const measured = ({ run, etcd, etcdBuild }: Conditions): string =>
-  `Measured ${machine(run)}, beside etcd ${etcd}${etcdBuild === undefined ? '' : ` (${etcdBuild})`}.`;
+function measured({ run, etcd, etcdBuild, previous }: Conditions): string {
+  const others = [`etcd ${etcd}${etcdBuild === undefined ? '' : ` (${etcdBuild})`}`];
+  if (previous !== undefined) others.push(`the ${PREVIOUS} (${previous})`);
+  return `Measured ${machine(run)}, beside ${others.join(' and ')}.`;
+}
 
 const method = ({ runs, seconds, warmUp, keys }: RowResults): string =>
   `Each figure is ${runs === 1 ? 'one run' : `the median of ${runs} alternating runs`} of ${seconds} s after ${warmUp} s of warm-up, with ${count(keys)} keys.`;
 
-const CELLS = 'Cells show Hexkeep / etcd.';
-
-const score = (all: readonly Verdict[]): string =>
-  `Hexkeep meets ${all.filter(({ isMet }) => isMet === true).length} of the ${all.length} targets in this table.`;
-
-const rowsSection = (results: RowResults): string =>
-  `${measured(results)}\n${method(results)}\n${CELLS} ${score(results.rows.flatMap(rowVerdicts))}\n\n${rowsTable(results.rows)}`;
-
-function operationsSection(results: OperationResults): string {
-  const { keys, valueBytes, operations } = results;
-  const large = largeValues(results);
-  return [
-    measured(results),
-    `Each operation runs once on ${count(keys)} keys. The values have ${count(valueBytes)} B from the fill to the watched deletion, and 256 B after it.`,
-    `The large values are ${count(large.keys)} of ${count(large.valueBytes / 1_000)} kB. ${CELLS} ${score(operations.flatMap(operationVerdicts))}`,
-    '',
-    operationsTable(operations),
-  ].join('\n');
+/** States the conditions of the parts once if they agree, and otherwise names the rows to which each applies. */
+function conditionsOf(parts: readonly RowResults[], describe: (part: RowResults) => string): string[] {
+  const texts = [...new Set(parts.map(describe))];
+  if (texts.length <= 1) return texts;
+  return texts.map((text) => {
+    const titles = parts
+      .filter((part) => describe(part) === text)
+      .flatMap(({ rows }) => rows.map(({ title }) => title));
+    return `${text.slice(0, -1)}, for: ${titles.join('; ')}.`;
+  });
 }
 
-/** Has a section for each of the given parts. */
-export const comparisonSections = ({ main, more, operations }: Partial<Comparison>): Sections => ({
-  ...(main !== undefined && { main: rowsSection(main) }),
-  ...(more !== undefined && { more: rowsSection(more) }),
-  ...(operations !== undefined && { operations: operationsSection(operations) }),
-});
+/** The failover has rounds of its own, so the length and number of runs do not apply to it. */
+const introduction = (parts: readonly RowResults[], failover: RowResults | undefined, describe = measured): string =>
+  [
+    ...conditionsOf(parts, describe),
+    ...conditionsOf(
+      parts.filter((part) => part !== failover),
+      method,
+    ),
+  ].join('\n');
 
-const OLD_ETCD =
-  'Current releases of etcd are faster than 3.4, so expect lower ratios beside them. Gets and compare-and-set (CAS) are left out, because\n' +
-  '[etcd 3.4 is slow at them after a bulk load](docs/benchmarks.md#etcd-34).';
+const CELLS = 'Cells show Hexkeep / etcd.';
 
-export function readmeSections({ main }: Comparison): Sections {
-  const introduction = `${measured({ ...main, etcdBuild: undefined })}\n${method(main)} ${CELLS}`;
-  const paragraphs = [introduction, headlineTable(headlineRows(main)), ...(isEtcd34(main) ? [OLD_ETCD] : [])];
-  return { performance: paragraphs.join('\n\n') };
+const rowsSection = (parts: readonly RowResults[], failover?: RowResults): string =>
+  `${introduction(parts, failover)}\n\n${rowsTable(parts.flatMap(({ rows }) => rows))}`;
+
+const operationsSection = (part: Parts['operations']): string =>
+  `${measured(part)}\nEach operation runs once on ${count(part.keys)} keys. The values have ${count(part.valueBytes)} B for the fill and the lists, and 256 B for the deletion.\n\n${costTable(part.operations)}`;
+
+const deletionSection = (part: Parts['deletion']): string =>
+  `${measured(part)}\nOne run, which deletes ${count(part.keys)} keys.\n\n${outcomesTable<DeletionDelays>(
+    'server',
+    part.outcomes,
+    [
+      ['deletion ms', (d) => formatNumber(d.deleteMs)],
+      ['compaction ms', (d) => formatNumber(d.compactMs)],
+      ['longest put to another key, ms', (d) => formatNumber(d.otherMs)],
+      ['longest put into the deleted range, ms', (d) => formatNumber(d.insideMs)],
+    ],
+  )}`;
+
+const diskSection = (part: Parts['disk']): string =>
+  `${measured(part)}\nOne run with ${count(part.keys)} objects.\n\n${outcomesTable<DiskUse>('server', part.outcomes, [
+    ['keys and values MB', (d) => megabytes(d.liveBytes)],
+    ['disk after the fill MB', (d) => megabytes(d.filledBytes)],
+    ['after the updates MB', (d) => megabytes(d.updatedBytes)],
+    ['whole directory MB', (d) => megabytes(d.totalBytes)],
+  ])}`;
+
+const bigMemberSection = (part: Parts['big-member']): string =>
+  `Measured ${machine(part.run)}. One run with ${count(part.keys)} keys and ${part.minutes} min of updates.\n\n${outcomesTable<BigMember>(
+    'server',
+    part.outcomes,
+    [
+      ['live data MB', (m) => megabytes(m.liveBytes)],
+      ['updates MB', (m) => megabytes(m.updatedBytes)],
+      ['disk at the end MB', (m) => megabytes(m.diskBytes)],
+      ['peak disk MB', (m) => megabytes(m.peakDiskBytes)],
+      ['peak anonymous memory MB', (m) => megabytes(m.anonymousBytes)],
+      ['start s', (m) => formatNumber(m.startSeconds)],
+      ['start after kill -9 s', (m) => formatNumber(m.crashStartSeconds)],
+    ],
+  )}`;
+
+function splitsSection({ run, seconds, layouts }: Parts['splits']): string {
+  const outcomes = Object.fromEntries(
+    layouts.map(({ members, replicas, outcome }) => [`${members}, ${replicas}`, outcome]),
+  );
+  const text = outcomesTable<SplitGain>('members, replication factor', outcomes, [
+    ['puts/s', ({ before, after }) => `${formatNumber(before.perSecond)} / ${formatNumber(after.perSecond)}`],
+    ['gain', ({ before, after }) => times(after.perSecond / before.perSecond)],
+    [
+      'busiest member µs/put',
+      ({ before, after }) => `${formatNumber(before.busiestUs)} / ${formatNumber(after.busiestUs)}`,
+    ],
+  ]);
+  return `Measured ${machine(run)}. Each member has ${100 * SHARE} % of a core. Each figure is one run of ${seconds} s with ${count(SPLIT_KEYS)} keys.\nCells show one partition / two partitions.\n\n${text}`;
+}
+
+/** Has a section for each table of which `comparison` has a part. */
+export function comparisonSections(comparison: Comparison): Sections {
+  const { failover, more, operations, deletion, disk, 'big-member': bigMember, splits } = comparison;
+  const [main, all] = [mainResults(comparison), verdicts(comparison)];
+  // The watch row has a fixed rate, so most of its CPU time does not depend on the requests.
+  const saturated = headlineRows(comparison).filter(
+    ({ name, outcomes }) =>
+      name !== 'watch' && Object.values(outcomes).some((m) => 'threadUs' in m && m.threadUs !== undefined),
+  );
+  const score = `Hexkeep meets ${all.filter(({ isMet }) => isMet === true).length} of these ${all.length} targets.`;
+  return {
+    ...(main.length > 0 && { main: rowsSection(main, failover) }),
+    ...(saturated.length > 0 && { cores: `${CELLS}\n\n${coresTable(saturated)}` }),
+    ...(more !== undefined && { more: rowsSection([more]) }),
+    ...(operations !== undefined && { operations: operationsSection(operations) }),
+    ...(deletion !== undefined && { deletion: deletionSection(deletion) }),
+    ...(disk !== undefined && { disk: diskSection(disk) }),
+    ...(bigMember !== undefined && { 'big-member': bigMemberSection(bigMember) }),
+    ...(splits !== undefined && { splits: splitsSection(splits) }),
+    ...(all.length > 0 && { targets: `${score}\n\n${targetsTable(all)}` }),
+  };
+}
+
+export function readmeSections(comparison: Comparison): Sections {
+  const briefly = (part: Conditions): string => measured({ ...part, etcdBuild: undefined, previous: undefined });
+  const text = introduction(mainResults(comparison), comparison.failover, briefly);
+  return { performance: `${text} ${CELLS}\n\n${headlineTable(headlineRows(comparison))}` };
 }
 
 export function scalingSections({ run, keys, members, isEncrypted, operations, heap }: Scaling): Sections {

@@ -1,68 +1,146 @@
 // The performance targets, and whether a run meets them.
 
-import type { Cost } from '../measure/cost.js';
-import type { Measurement } from '../measure/result-table.js';
+import { type Measurement, OURS, OURS_ENCRYPTED, PEER, PREVIOUS } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
-import { figuresOf } from './results.js';
-
-export interface Target<T> {
-  readonly text: string;
-  readonly isMet: (ours: T, etcd: T) => boolean;
-}
-
-const throughput = (times: number): Target<Measurement> => ({
-  text: `${times}× ops/s`,
-  isMet: (ours, etcd) => (ours.perSecond ?? 0) >= times * (etcd.perSecond ?? Number.NaN),
-});
-const HALF_CPU: Target<Measurement> = {
-  text: 'half the CPU',
-  isMet: (ours, etcd) => (ours.cpuUs ?? Number.NaN) <= (etcd.cpuUs ?? 0) / 2,
-};
-const MEDIAN: Target<Measurement> = { text: 'p50 no higher', isMet: (ours, etcd) => ours.p50Ms <= etcd.p50Ms };
-const TAIL: Target<Measurement> = { text: 'p99 no higher', isMet: (ours, etcd) => ours.p99Ms <= etcd.p99Ms };
-
-export const ROW_TARGETS: Readonly<Record<string, readonly Target<Measurement>[]>> = {
-  put1: [throughput(1.1)],
-  put64: [throughput(2), HALF_CPU],
-  put1000: [throughput(2.5)],
-  kubernetes: [throughput(2), TAIL],
-  watch: [MEDIAN, TAIL],
-};
-
-const cpu = (times: number): Target<Cost> => ({
-  text: times === 1 ? 'no more CPU' : `at most ${times}× CPU`,
-  isMet: (ours, etcd) => ours.cpuSeconds <= times * etcd.cpuSeconds,
-});
-const BLOCK_MS_MAX = 50;
-const REMOVAL: readonly Target<Cost>[] = [
-  cpu(3),
-  { text: `no block over ${BLOCK_MS_MAX} ms`, isMet: (ours) => (ours.blockMs ?? Number.NaN) <= BLOCK_MS_MAX },
-];
-
-export const OPERATION_TARGETS: Readonly<Record<string, readonly Target<Cost>[]>> = {
-  fill: [cpu(1)],
-  list: [cpu(1)],
-  'catch-up': [cpu(1)],
-  'catch-up-large': [cpu(1)],
-  'old-read': [cpu(1)],
-  compact: REMOVAL,
-  'compact-range': REMOVAL,
-  delete: REMOVAL,
-  revoke: REMOVAL,
-};
+import type { Failure } from '../operations/run-scenario.js';
+import { type Comparison, figuresOf, mainResults } from './results.js';
 
 export interface Verdict {
-  readonly text: string;
-  /** Undefined if etcd's measurement failed, so that there is nothing to compare with. */
+  readonly work: string;
+  readonly target: string;
+  /** A ratio, or a figure in `unit`. Undefined if a measurement that it needs has failed or is missing. */
+  readonly measured: number | undefined;
+  readonly unit: string;
+  /** False if Hexkeep's measurement failed; undefined if there is nothing to compare it with, or the run was too small. */
   readonly isMet: boolean | undefined;
 }
 
-/** A target is missed if Hexkeep's measurement failed. */
-export const verdicts = <T>(targets: readonly Target<T>[] = [], ours?: T, etcd?: T): Verdict[] =>
-  targets.map(({ text, isMet }) => {
-    if (ours === undefined) return { text, isMet: false };
-    return { text, isMet: etcd === undefined ? undefined : isMet(ours, etcd) };
+type Bound = readonly ['at least' | 'at most', number];
+
+const holds = ([kind, limit]: Bound, value: number): boolean => (kind === 'at least' ? value >= limit : value <= limit);
+
+/** Judges `ours / base`. */
+function verdict(work: string, target: string, bound: Bound, ours?: number, base?: number, unit = '×'): Verdict {
+  const measured = ours === undefined || base === undefined ? undefined : ours / base;
+  const isMet = ours === undefined ? false : measured === undefined ? undefined : holds(bound, measured);
+  return { work, target, measured, unit, isMet };
+}
+
+const FIGURES = {
+  perSecond: 'throughput',
+  p50Ms: 'p50',
+  p99Ms: 'p99',
+  cpuUs: 'CPU',
+  cpuSeconds: 'CPU',
+  wallSeconds: 'time',
+  filledBytes: 'disk after the fill',
+  updatedBytes: 'disk after the updates',
+} as const;
+
+type Figure = keyof typeof FIGURES;
+type Target = readonly [figure: Figure, ...bound: Bound, base: string, subject?: string];
+
+const BASES: Readonly<Record<string, string>> = {
+  [PEER]: 'etcd',
+  [PREVIOUS]: 'the previous release',
+  [OURS]: 'plain members',
+};
+
+const ENCRYPTION: Target = ['cpuUs', 'at most', 1.25, OURS, OURS_ENCRYPTED];
+const BULK: readonly Target[] = [
+  ['cpuSeconds', 'at most', 1, PEER],
+  ['cpuSeconds', 'at most', 0.25, PREVIOUS],
+];
+const LIST: readonly Target[] = [['wallSeconds', 'at most', 1, PREVIOUS]];
+
+export const ROW_TARGETS: Readonly<Record<string, readonly Target[]>> = {
+  kubernetes: [
+    ['perSecond', 'at least', 1.5, PEER],
+    ['p99Ms', 'at most', 1, PEER],
+    ['cpuUs', 'at most', 0.5, PREVIOUS],
+    ENCRYPTION,
+  ],
+  bigput64: [['perSecond', 'at least', 1.5, PEER], ['cpuUs', 'at most', 0.4, PREVIOUS], ENCRYPTION],
+  put64: [['perSecond', 'at least', 2, PEER], ['cpuUs', 'at most', 0.75, PREVIOUS], ENCRYPTION],
+  get64: [['perSecond', 'at least', 1, PREVIOUS]],
+  watch: [
+    ['p50Ms', 'at most', 1, PREVIOUS],
+    ['p99Ms', 'at most', 1, PREVIOUS],
+  ],
+};
+
+/** The report measures these operations. */
+export const OPERATION_TARGETS: Readonly<Record<string, readonly Target[]>> = {
+  fill: BULK,
+  list: LIST,
+  'list-cold': LIST,
+  delete: BULK,
+  'compact-range': BULK,
+};
+
+const DISK: readonly Target[] = [
+  ['filledBytes', 'at most', 1, PREVIOUS],
+  ['updatedBytes', 'at most', 1, PREVIOUS],
+];
+
+type Outcomes = Record<string, { readonly [F in Figure]?: number | undefined } | Failure>;
+
+/** Leaves out the targets of a server that was not measured. */
+const judge = (work: string, outcomes: Outcomes, targets: readonly Target[] = []): Verdict[] =>
+  targets.flatMap(([figure, kind, limit, base, subject = OURS]) => {
+    if (!(subject in outcomes)) return [];
+    const text = `${subject === OURS ? '' : 'encrypted: '}${kind} ${limit}× the ${FIGURES[figure]} of ${BASES[base]}`;
+    const of = (server: string): number | undefined => figuresOf(outcomes, server)?.[figure];
+    return verdict(work, text, [kind, limit], of(subject), of(base));
   });
+
+function compactionVerdicts({ large }: Comparison): Verdict[] {
+  const [normal, during] = ['bigput64', 'compactput64'].map((name) => large?.rows.find((row) => row.name === name));
+  if (normal === undefined || during === undefined) return [];
+  const [ours, base] = [during, normal].map(({ outcomes }) => figuresOf<Measurement>(outcomes, OURS)?.perSecond);
+  return [verdict(during.title, 'at least 0.9× the normal throughput', ['at least', 0.9], ours, base)];
+}
+
+/** A smaller or shorter run than its target names can miss the target, but cannot meet it. */
+function bigMemberVerdicts({ 'big-member': part }: Comparison): Verdict[] {
+  if (part === undefined) return [];
+  const work = `one member with ${part.gigabytes} GB, after ${part.minutes} min of updates`;
+  const found = figuresOf(part.outcomes, OURS);
+  const startSeconds = found && Math.max(found.startSeconds, found.crashStartSeconds);
+  const needing = (minutes: number, one: Verdict): Verdict =>
+    one.isMet === true && (part.gigabytes < 10 || part.minutes < minutes) ? { ...one, isMet: undefined } : one;
+  return [
+    needing(0, verdict(work, 'with 10 GB, serves within 5 s of a start', ['at most', 5], startSeconds, 1, ' s')),
+    needing(
+      0,
+      verdict(
+        work,
+        'with 10 GB, at most 600 MB of anonymous memory',
+        ['at most', 600],
+        found?.anonymousBytes,
+        1e6,
+        ' MB',
+      ),
+    ),
+    needing(
+      60,
+      verdict(work, 'after 60 min, disk at most 2× the live data', ['at most', 2], found?.diskBytes, found?.liveBytes),
+    ),
+  ];
+}
+
+/** The verdicts on all targets of the parts that `comparison` has. */
+export const verdicts = (comparison: Comparison): Verdict[] => [
+  ...mainResults(comparison).flatMap(({ rows }) =>
+    rows.flatMap(({ name, title, outcomes }) => judge(title, outcomes, ROW_TARGETS[name])),
+  ),
+  ...compactionVerdicts(comparison),
+  ...(comparison.operations?.operations ?? []).flatMap(({ name, title, outcomes }) =>
+    judge(title, outcomes, OPERATION_TARGETS[name]),
+  ),
+  ...judge('Kubernetes-like objects', comparison.disk?.outcomes ?? {}, DISK),
+  ...bigMemberVerdicts(comparison),
+];
 
 export const SCALING_FACTOR = 10;
 export const GROWTH_MAX = 13;

@@ -38,5 +38,7 @@ export interface Row {
   readonly fill?: (context: RowContext) => Promise<void>;
   /** Untimed setup after the fill. */
   readonly prepare?: (context: RowContext) => Promise<void>;
+  /** Untimed load before every measurement, which replaces the warm-up. */
+  readonly leadIn?: (context: RowContext) => Promise<unknown>;
   readonly run: (context: RowContext) => Promise<Sample>;
 }

@@ -2,8 +2,6 @@
 // the first linearizable read, memory use and disk use.
 // `npm run bench:million -- [--keys N] [--peer etcd|none]`
 
-import { lstatSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { Command } from 'commander';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/harness/cluster.js';
@@ -11,6 +9,7 @@ import type { Kind, Member } from '../../test/harness/member.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { WireClient } from '../load/wire-client.js';
 import { residentBytes } from '../measure/cpu.js';
+import { diskBytes } from '../measure/disk.js';
 
 const VALUE_BYTES = 256;
 /** etcd's limit of operations in a transaction. */
@@ -71,16 +70,6 @@ async function load(client: WireClient, keys: number): Promise<void> {
     }
   };
   await Promise.all(Array.from({ length: IN_FLIGHT }, worker));
-}
-
-function diskBytes(folder: string): number {
-  let total = 0;
-  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-    const { blocks } = lstatSync(join(folder, name));
-    // Count allocated blocks, so that preallocated and sparse files count with their real disk use.
-    total += blocks * 512;
-  }
-  return total;
 }
 
 /** Starts the member and returns the seconds until it serves a linearizable read. Throws if the value is wrong. */

@@ -1,0 +1,184 @@
+// The parts of the report, and how each is measured.
+
+import { Cluster, type ClusterOptions } from '../../test/harness/cluster.js';
+import { etcdVersion } from '../clusters/etcd-version.js';
+import { clusterOptions, ENCRYPTED, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
+import type { Load } from '../measure/measure.js';
+import { PREVIOUS } from '../measure/result-table.js';
+import { withinSeconds } from '../measure/time-limit.js';
+import { note } from '../note.js';
+import { scenarios } from '../operations/all-operations.js';
+import { measureOperations } from '../operations/measure-operations.js';
+import { type Failure, failureOf } from '../operations/run-scenario.js';
+import { type BigMemberSize, bigMemberFlags, bigMemberKeys, measureBigMember } from '../parts/big-member.js';
+import { measureDiskUse } from '../parts/disk-use.js';
+import { measureDeletion } from '../parts/mass-deletion.js';
+import { type Layout, measureSplits } from '../parts/splits.js';
+import { LARGE_VALUE_BYTES } from '../rows/put-and-get.js';
+import type { Row } from '../rows/row.js';
+import { GROUPS, measureRows, onClusters } from './measure-rows.js';
+import { type Comparison, type Conditions, describeRun, type Parts, type RowResults } from './results.js';
+import { OPERATION_TARGETS } from './targets.js';
+
+export interface ReportOptions extends Load, BigMemberSize {
+  /** Path of the previous release's kvd. */
+  readonly against?: string;
+  readonly againstName: string;
+  readonly etcdBuild?: string;
+  readonly runs: number;
+  readonly timeout: number;
+}
+
+export type Part = keyof Parts;
+
+const LAYOUTS: readonly Layout[] = [
+  { members: 6, replicas: 5 },
+  { members: 8, replicas: 5 },
+  { members: 10, replicas: 5 },
+];
+
+const serversOf = ({ against }: ReportOptions): Server[] => [
+  HEXKEEP,
+  ETCD,
+  ...(against === undefined ? [] : [{ ...HEXKEEP, name: PREVIOUS, kvd: against }]),
+];
+
+const conditions = ({ etcdBuild, against, againstName, keys }: ReportOptions): Conditions => ({
+  run: describeRun(),
+  etcd: etcdVersion(),
+  etcdBuild,
+  previous: against === undefined ? undefined : againstName,
+  keys,
+});
+
+export async function rowResults(groups: readonly (readonly Row[])[], options: ReportOptions): Promise<RowResults> {
+  const { seconds, warmUp, runs } = options;
+  const about = { ...conditions(options), seconds, warmUp, runs };
+  // The encrypted cluster runs next to the plain one, with which it is compared.
+  const rows = await measureRows(groups, serversOf(options).toSpliced(1, 0, ENCRYPTED), runs, onClusters(options));
+  return { ...about, ...(!rows.some(({ outcomes }) => PREVIOUS in outcomes) && { previous: undefined }), rows };
+}
+
+export async function operationResults(names: readonly string[], options: ReportOptions): Promise<Parts['operations']> {
+  const setup = { keys: options.keys, valueBytes: LARGE_VALUE_BYTES, members: 3, timeout: options.timeout };
+  const columns = serversOf(options).map((server) => ({ name: server.name, server, setup }));
+  const about = { ...conditions(options), valueBytes: LARGE_VALUE_BYTES };
+  return { ...about, operations: await measureOperations(scenarios, names, columns) };
+}
+
+/** Runs `work` on a new cluster of each server in turn, and deletes the cluster's data. */
+async function onEach<T>(
+  servers: readonly Server[],
+  setup: Pick<ClusterOptions, 'size' | 'flags'>,
+  seconds: number,
+  work: (cluster: Cluster) => Promise<T>,
+): Promise<Record<string, T | Failure>> {
+  const outcomes: Record<string, T | Failure> = {};
+  for (const server of servers) {
+    let cluster: Cluster | undefined;
+    try {
+      cluster = await Cluster.start({ ...clusterOptions(server), ...setup });
+      outcomes[server.name] = await withinSeconds(seconds, work(cluster));
+    } catch (error) {
+      note(cluster?.logs(1_500) ?? (error as Error).message);
+      outcomes[server.name] = failureOf(error);
+    } finally {
+      await cluster?.close();
+    }
+    note(`${server.name}: ${JSON.stringify(outcomes[server.name])}`);
+  }
+  return outcomes;
+}
+
+type PartTable = {
+  readonly [P in Part]: { readonly summary: string; readonly measure: (options: ReportOptions) => Promise<Parts[P]> };
+};
+
+export const PARTS: PartTable = {
+  small: {
+    summary: 'gets, puts, compare-and-set and watch latency with 256 B values',
+    measure: (o) => rowResults(GROUPS.small, o),
+  },
+  large: { summary: 'puts of 2 kB values, also during a compaction', measure: (o) => rowResults(GROUPS.large, o) },
+  kubernetes: { summary: 'the Kubernetes-shaped mix', measure: (o) => rowResults(GROUPS.kubernetes, o) },
+  failover: {
+    summary: 'the time without writes after the leader is killed',
+    measure: (o) => rowResults(GROUPS.failover, o),
+  },
+  more: {
+    summary: 'other numbers of callers, new and hot keys, locks and leases',
+    measure: (o) => rowResults(GROUPS.more, o),
+  },
+  operations: {
+    summary: 'bulk fill, lists, range delete and compaction',
+    measure: (options) => operationResults(Object.keys(OPERATION_TARGETS), options),
+  },
+  deletion: {
+    summary: 'the delay of writes during a mass deletion, for this build and etcd',
+    measure: async (options) => {
+      const about = { ...conditions(options), previous: undefined, keys: 10 * options.keys };
+      const work = (cluster: Cluster) => measureDeletion(cluster, about.keys);
+      // The fill, the deletion and the compaction.
+      return { ...about, outcomes: await onEach([HEXKEEP, ETCD], { size: 3 }, 3 * options.timeout, work) };
+    },
+  },
+  disk: {
+    summary: 'disk use of compressible, Kubernetes-like objects',
+    measure: async (options) => {
+      const about = { ...conditions(options), keys: Math.ceil(options.keys / 2) };
+      const work = (cluster: Cluster) => measureDiskUse(cluster, about.keys);
+      return { ...about, outcomes: await onEach(serversOf(options), { size: 1 }, 3 * options.timeout, work) };
+    },
+  },
+  'big-member': {
+    summary: 'start time, memory and disk use of one member; needs free space for three times its data',
+    measure: async (options) => {
+      const { gigabytes, minutes, timeout } = options;
+      const about = { run: describeRun(), keys: bigMemberKeys(options), gigabytes, minutes };
+      const seconds = 60 * minutes + (2 + gigabytes) * timeout;
+      const work = (cluster: Cluster) => measureBigMember(cluster, options);
+      return {
+        ...about,
+        outcomes: await onEach([HEXKEEP], { size: 1, flags: bigMemberFlags(options) }, seconds, work),
+      };
+    },
+  },
+  splits: {
+    summary: 'throughput before and after a split, with a CPU limit for each member; needs root',
+    measure: async ({ seconds }) => {
+      const layouts: Parts['splits']['layouts'][number][] = [];
+      for (const layout of LAYOUTS) {
+        layouts.push({ ...layout, outcome: await measureSplits(layout, seconds).catch(failureOf) });
+        note(JSON.stringify(layouts.at(-1)));
+      }
+      return { run: describeRun(), seconds, layouts };
+    },
+  },
+};
+
+export const DEFAULT_PARTS: readonly Part[] = [
+  'small',
+  'large',
+  'kubernetes',
+  'failover',
+  'operations',
+  'deletion',
+  'disk',
+];
+
+/** Passes each part to `onPart` as soon as it is measured, so that an interrupted run keeps the finished parts. */
+export async function measureParts(
+  parts: readonly Part[],
+  options: ReportOptions,
+  onPart: (part: Comparison) => void,
+): Promise<Comparison> {
+  const all: Comparison = {};
+  for (const name of parts) {
+    const startMs = performance.now();
+    const part: Comparison = { [name]: await PARTS[name].measure(options) };
+    note(`the part ${name} took ${Math.round((performance.now() - startMs) / 1_000)} s`);
+    Object.assign(all, part);
+    onPart(part);
+  }
+  return all;
+}
