@@ -1,10 +1,11 @@
-// Kubernetes-shaped load on six members, with default settings and limits. The simulator has no CPUs, so the test
+// Kubernetes-shaped load on six members, with default settings. The simulator has no CPUs, so the test
 // declares the leader of the pods' partition busy.
 
 import { expect, it, vi } from 'vitest';
 import { formatRule } from '../../src/placement/routing/routing-rules.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { SimCluster } from './cluster.js';
+import { withLimits } from './tight-limits.js';
 
 const CALL_MS = 20_000;
 const TYPES = ['pods', 'leases', 'events'];
@@ -13,7 +14,7 @@ const WRITERS = ['pods', 'pods', 'pods', 'leases', 'events'];
 const PAUSE_MS = 200;
 const BURST = 6;
 
-it('separates pods, leases and events, and every watch keeps up', { timeout: 180_000 }, async () => {
+async function separate(): Promise<void> {
   const cluster = new SimCluster(1, 6, { partitions: 0, grows: true });
   const { world } = cluster;
   await cluster.startAll();
@@ -76,4 +77,9 @@ it('separates pods, leases and events, and every watch keeps up', { timeout: 180
   for (const { type, seen } of watches) expect(seen).toEqual(written.get(type)!.sort((a, b) => a - b));
   cluster.closeClients();
   expect(cluster.failures).toEqual([]);
-});
+}
+
+// The partitions may share members here, because three separate sets of five would make the test slow.
+it('separates pods, leases and events, and every watch keeps up', { timeout: 180_000 }, () =>
+  withLimits({ partitionSplitReplicasPerMemberMax: 3 }, separate),
+);
