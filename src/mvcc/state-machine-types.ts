@@ -239,9 +239,17 @@ export interface MvccEvent {
   /** For a delete: key and modRevision only. */
   readonly kv: KeyValue;
   readonly prev: KeyValue | undefined;
-  /** Set if `prev` comes without its value, as it may in a part of a mass deletion. Read it with `prevValueBytes`. */
+  /** Set if `prev` comes without its value, which was not in memory. Use `prevValueBytes` and `previousOf`. */
   readonly prevBytes?: number;
+  /** Set with `prevBytes`, except in a part of a mass deletion. */
+  readonly readPrev?: () => KeyValue | undefined;
 }
+
+/**
+ * The version that an event replaced, with its value. That may be read from disk only now, so as in etcd it is missing if
+ * a compaction has removed it meanwhile.
+ */
+export const previousOf = ({ prev, readPrev }: MvccEvent): KeyValue | undefined => (readPrev ? readPrev() : prev);
 
 /** The length of the value that an event replaced; 0 if there was none. */
 export const prevValueBytes = ({ prev, prevBytes }: MvccEvent): number => prevBytes ?? prev?.value.length ?? 0;

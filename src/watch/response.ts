@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { type Event, EventType } from '../../proto/gen/kv.js';
 import type { WatchResponse } from '../../proto/gen/rpc.js';
-import type { MvccEvent } from '../mvcc/state-machine-types.js';
+import { type MvccEvent, previousOf } from '../mvcc/state-machine-types.js';
 
 /** Upper bound on the tags, lengths and numeric fields of one key-value. */
 const KEY_VALUE_OVERHEAD_BYTES = 64;
@@ -21,15 +21,15 @@ export function eventBytes(event: Event): number {
 }
 
 /** Estimates the memory that an event holds, including the previous key-value. */
-export function mvccEventBytes({ kv, prev }: MvccEvent): number {
-  return keyValueBytes(kv) + (prev === undefined ? 0 : keyValueBytes(prev));
+export function mvccEventBytes({ kv, prev, prevBytes = 0 }: MvccEvent): number {
+  return keyValueBytes(kv) + (prev === undefined ? 0 : keyValueBytes(prev) + prevBytes);
 }
 
 export function toWireEvent(event: MvccEvent, prevKv: boolean): Event {
   return {
     type: event.type === 'put' ? EventType.PUT : EventType.DELETE,
     kv: event.kv,
-    prevKv: prevKv ? event.prev : undefined,
+    prevKv: prevKv ? previousOf(event) : undefined,
   };
 }
 

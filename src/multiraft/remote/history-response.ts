@@ -6,6 +6,7 @@ import { limits } from '../../limits.js';
 import { weightOfAll } from '../../mvcc/read/history.js';
 import type { HistoryPin } from '../../mvcc/read/pinned-history.js';
 import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
+import { previousOf } from '../../mvcc/state-machine-types.js';
 import type { GroupHandle } from '../group-handle.js';
 
 /** Reads the events of [from, to], in as many whole revisions as fit in one message. Throws compacted. */
@@ -43,14 +44,17 @@ export function wireHistory(all: readonly RevisionEvents[], covered: number): Hi
 
 /** Estimates the encoded size of a revision's events. */
 export function bytesOf({ events }: RevisionEvents): number {
-  return events.reduce((sum, { kv, prev }) => sum + sizeOf(kv) + (prev === undefined ? 0 : sizeOf(prev)), 0);
+  return events.reduce(
+    (sum, { kv, prev, prevBytes = 0 }) => sum + sizeOf(kv) + (prev === undefined ? 0 : sizeOf(prev) + prevBytes),
+    0,
+  );
 }
 
 function wireOf({ revision, events, isOmitted = false }: RevisionEvents): RevisionEventsInit {
   return {
     revision,
     isOmitted,
-    events: events.map(({ type, kv, prev }) => ({ type: type === 'put' ? 0 : 1, kv, prevKv: prev })),
+    events: events.map((event) => ({ type: event.type === 'put' ? 0 : 1, kv: event.kv, prevKv: previousOf(event) })),
     subs: events.map(({ sub }) => sub),
   };
 }

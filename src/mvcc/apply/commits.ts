@@ -3,7 +3,7 @@
 
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { WriteTxn } from '../eval/write-txn.js';
+import { type AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { NO_END } from '../format/key-range.js';
 import { unlink } from '../state/deletion-sweep.js';
@@ -56,7 +56,7 @@ export class Commits {
     for (const change of changes) {
       for (; isPart && (deferred[reserved]?.sub ?? change.sub) < change.sub; reserved++) memory.history.reserve();
       versions.record(change, batch, counters, leases);
-      if (change.moved !== true) events.push({ type: change.type, sub: change.sub, kv: change.kv, prev: change.prev });
+      if (change.moved !== true) events.push(this.#eventOf(change, revision));
     }
     if (isPart) this.#defer(deferred, changes);
     if (events.length < changes.length) {
@@ -66,6 +66,12 @@ export class Commits {
     if (events.length === 0) return;
     const changed = isPart ? { revision, events, isPart } : { revision, events };
     for (const listener of listeners) listener(changed);
+  }
+
+  #eventOf({ type, sub, kv, prev, old }: AnnouncedChange, revision: number): MvccEvent {
+    if (old?.separateBytes === undefined) return { type, sub, kv, prev };
+    const readPrev = this.#host.memory.history.later(old, { revision, sub });
+    return { type, sub, kv, prev, prevBytes: old.separateBytes, readPrev };
   }
 
   /** A key that is created again may still be stored in the version that a mass deletion has deleted. */

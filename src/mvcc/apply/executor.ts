@@ -247,19 +247,22 @@ export class Executor {
     const memory = this.#memory;
     const request = memory.registry.routing.admitPut(PutRequest.decode(payload));
     const name = toName(request.key);
-    if (this.#shouldPrefetch && memory.versions.isUnread(name)) this.#suspendForRead([[name]]);
-    if (request.lease !== 0n || request.ignoreValue || request.ignoreLease) {
+    const isPlain = request.lease === 0n && !request.ignoreValue && !request.ignoreLease && !request.prevKv;
+    // A plain put reads no segment.
+    const isQuick = isPlain && memory.history.keys.isLinked;
+    if (!isQuick && this.#shouldPrefetch && memory.versions.isUnread(name)) this.#suspendForRead([[name]]);
+    if (!isPlain) {
       const txn = new WriteTxn(memory, stamped);
       const put = txn.put(request);
       this.#commits.commit(txn);
       return { kind: 'put', put };
     }
     const revision = stamped > 0 ? stamped : memory.revision + 1;
-    const old = memory.current(name, true);
+    const old = memory.versions.overwritten(name);
     const prev = old?.kv;
     const change = { type: 'put' as const, name, sub: 0, kv: nextVersion(prev, revision, request), old, prev };
     this.#commits.commit({ revision, changes: [change] });
-    return { kind: 'put', put: { header: undefined, prevKv: request.prevKv ? prev : undefined } };
+    return { kind: 'put', put: { header: undefined, prevKv: undefined } };
   }
 
   /**

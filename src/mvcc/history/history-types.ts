@@ -5,6 +5,7 @@
 //
 // Both identify a change by its position, so they show the same history, and one can be converted to the other.
 
+import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { StateBatch, StateSnapshot } from '../../storage/storage-types.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import type { Entry } from '../format/feed.js';
@@ -93,6 +94,8 @@ export interface History {
   stored(current: Current): Current;
   /** The inverse of `stored`. */
   withValue(stored: Current): Current;
+  /** Returns a function that reads the value of a version later. It returns undefined if the version is removed by then. */
+  later(stored: Current, replacedAt: Position): () => KeyValue | undefined;
   /** Whether `write` has anything to do. */
   readonly isUnwritten: boolean;
   /** Takes its part of a flush at once. `batch` may be written when this resolves, and `written` is called after that. */

@@ -20,7 +20,7 @@ import type { StateBatch } from '../../storage/storage-types.js';
 import { encodeCommand, stamp, takesRevision } from '../format/command.js';
 import { attachmentRange, only, RECORD_LAYOUT_TAGS, SEGMENT_LAYOUT_TAGS, Tag } from '../format/state-records.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
-import { CommandKind } from '../state-machine-types.js';
+import { CommandKind, previousOf } from '../state-machine-types.js';
 import { stateAt } from '../state-transfer.js';
 
 const usual = { ...limits };
@@ -166,6 +166,9 @@ class Trial {
       const seen = { results: [] as string[], events: [] as string[] };
       one.onApplied((_, result) => seen.results.push(plain(result)));
       one.onEvents(({ revision, events }) => seen.events.push(...events.map(({ kv }) => `${revision} ${kv.key}`)));
+      one.onEvents(({ events }) => {
+        for (const event of events) if (event.type === 'put') seen.results.push(plain([event.kv, previousOf(event)]));
+      });
       return seen;
     });
     const commands = new RandomCommands(random, reference);

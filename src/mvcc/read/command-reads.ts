@@ -54,7 +54,14 @@ export async function readPast(versions: Versions, view: StateView, scan: Scan):
     const batches =
       count === undefined
         ? scanAt(view, key, end, revision, scan.wanted)
-        : scanPast(view, { key, end, revision, wanted: Math.min(scan.wanted, count), namesFrom });
+        : scanPast(view, {
+            key,
+            end,
+            revision,
+            wanted: Math.min(scan.wanted, count),
+            namesFrom,
+            cached: (one) => versions.cached(one),
+          });
     await visitAll(batches, scan.visit);
   }
 }

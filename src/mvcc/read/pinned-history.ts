@@ -3,6 +3,7 @@
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import { versionsRead } from '../eval/range-response.js';
 import { isSingle } from '../format/key-range.js';
+import type { Current } from '../format/state-records.js';
 import type { Memory } from '../state/memory.js';
 import type { StateView } from '../state/state-view.js';
 import type { WriteBehind } from '../state/write-behind.js';
@@ -32,10 +33,11 @@ export function rangeIn(
   const isSameState = (): boolean => counters === memory.counters;
   const count = !isSingle(end) && isSameState() ? versions.countAt(revision, key, end) : undefined;
   const namesFrom = (from: string) => (isSameState() ? versions.namesAt(revision, from, end) : undefined);
+  const cached = (stored: Current): Current => (isSameState() ? versions.cached(stored) : stored);
   const scan =
     count === undefined
       ? scanAt(view, key, end, revision, wanted)
-      : scanPast(view, { key, end, revision, wanted: Math.min(wanted, count), namesFrom });
+      : scanPast(view, { key, end, revision, wanted: Math.min(wanted, count), namesFrom, cached });
   return (isSameState() ? pages : new PageCounts()).shape(scan, r, revision, take, count);
 }
 

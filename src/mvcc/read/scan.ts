@@ -115,6 +115,8 @@ export interface PastRange {
   readonly wanted: number;
   /** The next names of the range at `revision`, starting at `from`. Undefined if they are no longer known. */
   namesFrom(from: string): PastNames | undefined;
+  /** Adds the value to a stored version, if it is in memory. */
+  cached(stored: Current): Current;
 }
 
 /**
@@ -129,7 +131,7 @@ export async function* scanPast(view: StateView, range: PastRange): AsyncGenerat
     if (found === undefined) return yield* scanAt(view, fromName(from), end, revision, left);
     const names = found.names.slice(0, left);
     for (let at = 0; at < names.length; at += limits.rangeBatchKeys) {
-      yield* readNamed(view, names.slice(at, at + limits.rangeBatchKeys), revision);
+      yield* readNamed(view, names.slice(at, at + limits.rangeBatchKeys), range);
     }
     left -= names.length;
     from = found.next;
@@ -137,7 +139,8 @@ export async function* scanPast(view: StateView, range: PastRange): AsyncGenerat
 }
 
 /** Reads keys that existed at `revision`. `names` is sorted and not empty. */
-async function* readNamed(view: StateView, names: readonly string[], revision: number): AsyncGenerator<KeyValue[]> {
+async function* readNamed(view: StateView, names: readonly string[], range: PastRange): AsyncGenerator<KeyValue[]> {
+  const { revision } = range;
   const [key, end] = [fromName(names[0] as string), keyAfter(fromName(names.at(-1) as string))];
   let at = 0;
   for await (const stored of scanStored(view, key, end, names.length)) {
@@ -147,7 +150,7 @@ async function* readNamed(view: StateView, names: readonly string[], revision: n
       const name = toName(current.kv.key);
       for (; at < names.length && (names[at] as string) < name; at++) currents.push(undefined);
       if (names[at] !== name) continue;
-      currents.push(current);
+      currents.push(range.cached(current));
       at++;
     }
     yield* withOldVersions(view, names.slice(first, at), currents, revision);

@@ -129,24 +129,36 @@ export class Versions {
 
   // ---- single keys ----
 
-  /**
-   * The newest version of a key, or null if it does not exist. `isLast` hints that the version is about to be replaced.
-   * Without `isCached`, a version from the disk is not cached: it would never be read again, and would evict others.
-   */
-  current(name: string, isLast = false, isCached = true): Current | null {
+  /** The newest version of a key, or null if it does not exist. `isLast` hints that it is about to be replaced. */
+  current(name: string, isLast = false): Current | null {
     const found = this.#inMemory(name, isLast);
-    if (found !== undefined) return found !== null && this.deletions.hides(found) ? null : found;
+    if (found !== undefined) return this.#visible(found);
     if (this.#index.lacks(name)) return null;
     const stored = this.#onDisk(name);
-    if (stored !== null && this.deletions.hides(stored)) return null;
+    if (this.#visible(stored) !== stored) return null;
     const current = stored && this.history.withValue(stored);
-    if (isCached) this.#cache.set(name, current);
+    this.#cache.set(name, current);
     return current;
   }
 
-  /** Like `current`, for a key that is being put or deleted. */
+  /**
+   * Like `current`, for a key that is being put or deleted. The version is not cached: it would never be read again, and
+   * would evict versions that will.
+   */
   replaced(name: string): Current | null {
-    return this.current(name, true, false);
+    const stored = this.overwritten(name);
+    return stored && this.history.withValue(stored);
+  }
+
+  /** Like `replaced`, but the version may lack its value. */
+  overwritten(name: string): Current | null {
+    const found = this.#inMemory(name, true);
+    if (found !== undefined) return this.#visible(found);
+    return this.#index.lacks(name) ? null : this.#visible(this.#onDisk(name));
+  }
+
+  #visible(stored: Current | null): Current | null {
+    return stored !== null && this.deletions.hides(stored) ? null : stored;
   }
 
   /** The newest stored version, even if a mass deletion hides it. It may lack its value. */
@@ -231,7 +243,7 @@ export class Versions {
           yield stored;
           continue;
         }
-        const searches = stored.map((one) => Object.assign(searchOf(this.#cached(one)), { one }));
+        const searches = stored.map((one) => Object.assign(searchOf(this.cached(one)), { one }));
         for await (const ended of resolve(reader, searches, left))
           yield ended.map(({ kv, one }) => ({ kv: kv as KeyValue, sub: one.sub, came: one.came }));
       }
@@ -241,7 +253,7 @@ export class Versions {
   }
 
   /** The same version with its value, if the cache has that. A large value is read instead, to bound a batch's memory. */
-  #cached(stored: Current): Current {
+  cached(stored: Current): Current {
     if (stored.separateBytes === undefined || stored.separateBytes > CACHED_VALUE_BYTES_MAX) return stored;
     const cached = this.#cache.get(toName(stored.kv.key), true);
     return cached && sinceOf(cached) === sinceOf(stored) && cached.sub === stored.sub ? cached : stored;

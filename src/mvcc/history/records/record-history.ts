@@ -78,6 +78,8 @@ export class RecordHistory implements History {
   readonly stored = (current: Current): Current => current;
   readonly withValue = this.stored;
 
+  readonly later: History['later'] = (stored) => () => stored.kv;
+
   async write(): Promise<void> {}
 
   written(): void {}

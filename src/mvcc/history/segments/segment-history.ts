@@ -1,6 +1,7 @@
 // The layout in which each change is appended once to a segment. LevelDB has one record for each key, with its value only
 // if that is small.
 
+import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { EMPTY } from '../../../../proto/wire.js';
 import { fromName, toName } from '../../../bytes.js';
 import { limits } from '../../../limits.js';
@@ -9,7 +10,14 @@ import type { DeferredDeletion } from '../../format/deferred-deletions.js';
 import { batches } from '../../format/feed.js';
 import { NO_END } from '../../format/key-range.js';
 import { type Change, type Current, historyRange, refOfCurrent, Tag } from '../../format/state-records.js';
-import type { ChangeRef, History, HistoryReader, Maintenance, Position } from '../history-types.js';
+import {
+  type ChangeRef,
+  type History,
+  type HistoryReader,
+  isBefore,
+  type Maintenance,
+  type Position,
+} from '../history-types.js';
 import { anchorRecords, deletionIdOf, isAnchor, putAnchor } from './anchors.js';
 import { collect } from './collector.js';
 import { removeFromSegments } from './removal.js';
@@ -92,6 +100,14 @@ export class SegmentHistory implements History {
     if (stored.separateBytes === undefined) return stored;
     const { kv } = readChangeSync(this.list.all, refOfCurrent(stored), this.list.disk);
     return { kv, sub: stored.sub, came: stored.came };
+  }
+
+  later(stored: Current, replacedAt: Position): () => KeyValue | undefined {
+    let kv: KeyValue | undefined;
+    return () => {
+      if (!this.list.isClosed && isBefore(this.list.progress.replaced, replacedAt)) kv ??= this.withValue(stored).kv;
+      return kv;
+    };
   }
 
   get isUnwritten(): boolean {
