@@ -12,12 +12,10 @@ import { limits } from '../limits.js';
 import type { ConfState } from '../raft/raft-types.js';
 import type { GroupState, StateBatch, StateReplacement } from '../storage/storage-types.js';
 import { batches, type Entry } from './format/feed.js';
+import { decodeLease, encodeLease, encodeStub } from './format/lease-records.js';
 import { toSnapshotLease } from './format/snapshot-lease.js';
 import {
   attachmentKey,
-  decodeLease,
-  encodeLease,
-  encodeStub,
   leaseKey,
   leaseOfKey,
   leaseRange,

@@ -48,8 +48,7 @@ export async function openStateStore(
     openTablesMax,
     patient: true,
     staggered: true,
-    // `state` is set before this runs: the background checksum verification reports damage a minute after opening, or
-    // after a compaction, at the earliest.
+    // Damage that is found before `state` is set is reported again in the next round of the scrub.
     onDamage: (error) => state?.fail(error),
   });
   state = new StateStore(store);

@@ -59,6 +59,7 @@ const CLIENT_MAY_IMPORT = ['proto', 'errors', QUEUE];
 const PURE_MODULES = new Set(['node:zlib', 'node:util', 'node:buffer', 'node:assert']);
 /** Exports without side effects from modules that otherwise have them. */
 const PURE_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
+  snappy: new Set(['compressSync', 'uncompressSync']),
   'node:crypto': new Set(['createHash', 'createHmac', 'timingSafeEqual']),
 };
 const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {

@@ -8,19 +8,8 @@ import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { batches } from '../format/feed.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
 import type { CheckpointChange } from '../format/lease-checkpoints.js';
-import {
-  attachmentKey,
-  decodeLease,
-  decodeStub,
-  encodeLease,
-  encodeStub,
-  leaseKey,
-  leaseOfKey,
-  leaseRange,
-  NO_PARTITIONS,
-  stubKey,
-  stubRange,
-} from '../format/state-records.js';
+import { decodeLease, decodeStub, encodeLease, encodeStub, NO_PARTITIONS } from '../format/lease-records.js';
+import { attachmentKey, leaseKey, leaseOfKey, leaseRange, stubKey, stubRange } from '../format/state-records.js';
 import type { LeaseLife, LeaseObserver, LeaseOwner, LeaseRecord } from '../state-machine-types.js';
 import { LeaseKeys } from './lease-keys.js';
 
