@@ -67,6 +67,7 @@ export class StateStore implements WriteProgress {
   readonly #store: OrderedStore;
   readonly #open: StoredGroupState[] = [];
   readonly spareCache = new SpareMemory(SPARE_CACHES * limits.mvccCacheBytesMax);
+  readonly rewrites = new SerialQueue();
   #onFailure: ((error: Error) => void) | undefined;
   #onCompact: (() => Promise<void>) | undefined;
   #onWrite: ((written: Promise<void>) => void) | undefined;
@@ -170,7 +171,10 @@ export class StateStore implements WriteProgress {
   }
 }
 
-type Owner = Pick<StateStore, 'write' | 'written' | 'fail' | 'clear' | 'compact' | 'readFailed' | 'spareCache'>;
+type Owner = Pick<
+  StateStore,
+  'write' | 'written' | 'fail' | 'clear' | 'compact' | 'readFailed' | 'spareCache' | 'rewrites'
+>;
 
 const POINTER_GENERATION = 0xffffffff;
 const NO_NAME = Buffer.alloc(0);
@@ -314,6 +318,7 @@ class StoredGroupState implements GroupState {
     const [store, source, writer, space, views] = [this.#store, this.#source, this.#writer, this.#space, this.#views];
     const generation: StateGeneration = {
       spareCache: writer.spareCache,
+      rewrites: writer.rewrites,
       files: generationFiles(store.files, this.group, this.#generation, writer),
       getSync: (key) => readRecord(source, store, space, key),
       iterate: (range) => prefixIterator(source, store, space, range),

@@ -3,6 +3,7 @@
 
 import type { Entry, HardState, LogReader, SnapshotMeta } from '../raft/raft-types.js';
 import type { BlockFiles, BlockPlace, KeyRange, StoreIterator } from '../runtime/ports.js';
+import type { SerialQueue } from '../runtime/serial.js';
 import type { SpareMemory } from './spare-memory.js';
 
 /** A snapshot point: the log starts after this entry, whose effect is in the applied state. */
@@ -78,6 +79,11 @@ export interface StateSnapshot {
 /** One generation of a group's state. It stays on disk until it is released, even if the state is replaced. */
 export interface StateGeneration {
   readonly spareCache?: SpareMemory | undefined;
+  /**
+   * Runs the rewrites of files of all groups, one at a time. Each needs space before it frees any, so on a full disk many
+   * at once would wait for each other for ever.
+   */
+  readonly rewrites?: SerialQueue | undefined;
   /** Files that belong to the generation, and are removed with it. */
   readonly files: BlockFiles;
   getSync(key: Uint8Array): Uint8Array | undefined;

@@ -375,6 +375,13 @@ export class Executor {
     if (last !== undefined) throw new DiskReadNeeded(() => last.swept);
   }
 
+  /** The sweep of a lease's keys takes all of its attachments for deleted ones, so no key may be attached meanwhile. */
+  #awaitLeaseSweeps(changes: readonly TxnChange[]): void {
+    const { all } = this.#memory.deletions;
+    const last = all.findLast(({ leaseKeys }) => changes.some(({ lease }) => leaseKeys.has(lease)));
+    if (last !== undefined) throw new DiskReadNeeded(() => last.swept);
+  }
+
   /**
    * Applies a routing change. Rejects it if the table or the leader term differs from the one it was planned on
    * (`plannedOn`, H9). The table is stored without `plannedOn`, because it is passed on to partitions whose own tables
@@ -408,6 +415,7 @@ export class Executor {
     if (!this.#memory.txns.isPrepared(name)) return NONE;
     const firstRevision = command.revision - (changes[0]?.earlier ?? 0);
     if (firstRevision <= this.#memory.revision) return this.#outOfOrder(command);
+    this.#awaitLeaseSweeps(changes);
     this.#prefetchMovedOut(changes);
     if (leases.length > 0) endLeases(this.#leaseState, leases, command.revision);
     else if (changes.every(({ rangeEnd }) => isSingle(rangeEnd))) this.#applyChanges(changes, command.revision);

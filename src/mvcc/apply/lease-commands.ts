@@ -2,6 +2,7 @@
 
 import { LeaseRevokeRequest } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { StateBatch } from '../../storage/storage-types.js';
 import { decodeLeaseIds, decodeLeaseIncarnations, decodeRegistration } from '../format/command.js';
 import { decodeCheckpoints } from '../format/lease-checkpoints.js';
@@ -76,7 +77,7 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       end(state, endingIn(state, payload), revision);
       return NONE;
     case CommandKind.leaseDeleteKeys:
-      state.deleteKeysOf(endingIn(state, payload), revision);
+      deleteKeys(state, endingIn(state, payload), revision);
       return NONE;
     case CommandKind.leaseDrop:
       for (const life of sweptIn(state, payload)) {
@@ -144,6 +145,7 @@ function revokeChecked(state: LeaseState, check: Check, revision: number): Respo
  * share `revision`.
  */
 function expire(state: LeaseState, ids: readonly bigint[], revision: number): void {
+  awaitIfLarge(state, ids);
   const atOnce: bigint[] = [];
   for (const id of ids) {
     const lease = state.table.get(id);
@@ -157,8 +159,19 @@ function expire(state: LeaseState, ids: readonly bigint[], revision: number): vo
   if (atOnce.length > 0) end(state, atOnce, revision);
 }
 
-function end(state: LeaseState, ids: readonly bigint[], revision: number): void {
+/** Keys that an unswept range deletion has deleted would be looked up and detached one by one, in one event-loop tick. */
+function awaitIfLarge({ table, awaitSweeps }: LeaseState, ids: readonly bigint[]): void {
+  if (ids.reduce((sum, id) => sum + table.keyCount(id), 0) <= limits.massDeletionKeys) return;
+  for (const id of ids) awaitSweeps(id);
+}
+
+function deleteKeys(state: LeaseState, ids: readonly bigint[], revision: number): void {
+  awaitIfLarge(state, ids);
   state.deleteKeysOf(ids, revision);
+}
+
+function end(state: LeaseState, ids: readonly bigint[], revision: number): void {
+  deleteKeys(state, ids, revision);
   for (const id of new Set(ids)) state.table.revoke(state.batch(), id);
 }
 
@@ -174,7 +187,7 @@ export function endLeases(state: LeaseState, payload: Uint8Array, revision: numb
 function endHere(state: LeaseState, own: readonly LeaseLife[], others: readonly LeaseLife[], revision: number): void {
   const leases = idsOf(own.filter((life) => state.table.isEnding(life)));
   const stubs = idsOf(others.filter((life) => state.table.hasStub(life)));
-  state.deleteKeysOf([...leases, ...stubs], revision);
+  deleteKeys(state, [...leases, ...stubs], revision);
   for (const id of leases) state.table.revoke(state.batch(), id);
   for (const id of stubs) state.table.removeStub(state.batch(), id);
 }

@@ -39,8 +39,8 @@ export async function convert(host: ConversionHost, layout: Layout, work: Mainte
         if (work.isCancelled()) return 0;
         for (const { type, kv, moved = false, revision: at, sub } of changes) {
           const name = toName(kv.key);
-          // A key's first version has no predecessor, so skip the lookup.
-          const old = kv.version === 1 && !moved ? null : builder.newest(name);
+          // Even a key's first version may have a predecessor, because a restored history may lack the deletion.
+          const old = builder.newest(name);
           builder.add({ type, name, sub, kv, old, moved, ...(moved && type === 'put' && { came: at }) });
           next = at + 1;
         }

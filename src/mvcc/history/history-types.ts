@@ -77,6 +77,9 @@ export interface Maintenance {
   pause(): Promise<void>;
 }
 
+/** A key that a mass deletion has unlinked. `at` is the deletion's index in the list that was given. */
+export type Unlinked = readonly [at: number, name: string, previous: ChangeRef];
+
 /** The versions of one generation of a group's state. */
 export interface History {
   readonly keys: KeyRecords;
@@ -89,7 +92,7 @@ export interface History {
   /** Adds the changes of a mass deletion, in order. */
   addDeferred(change: Change & Position, previous: ChangeRef, deletion: DeferredDeletion, batch: StateBatch): void;
   /** The keys that were passed to `unlink` and not to `addDeferred` before a restart. */
-  unlinked(deletion: DeferredDeletion): AsyncGenerator<readonly (readonly [name: string, previous: ChangeRef])[]>;
+  unlinked(deletions: readonly DeferredDeletion[]): AsyncGenerator<readonly Unlinked[]>;
   /** The form in which LevelDB stores a current version. */
   stored(current: Current): Current;
   /** The inverse of `stored`. */
@@ -109,6 +112,6 @@ export interface History {
   remove(to: number, work: Maintenance): Promise<void>;
   /** Frees the disk space of removed changes: of all of them with `isThorough`. It may end early once `mustYield`. */
   reclaim(work: Maintenance, isThorough: boolean, mustYield: () => boolean): Promise<void>;
-  /** Ends its use, and resolves when its readers are closed too. */
+  /** Ends its use, and resolves when its readers and its maintenance have ended too. */
   close(): Promise<void>;
 }

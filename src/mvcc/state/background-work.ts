@@ -8,6 +8,9 @@ import { type Layout, layoutOf, removeLeftovers } from '../history/open-history.
 import type { Memory } from './memory.js';
 import type { WriteBehind } from './write-behind.js';
 
+/** Garbage collection yields to queued tasks, but at most this often in a row: compactions may always be queued. */
+const YIELDS_MAX = 8;
+
 export class BackgroundWork {
   readonly #memory: Memory;
   readonly #writes: WriteBehind;
@@ -15,6 +18,7 @@ export class BackgroundWork {
   readonly #queue = new SerialQueue();
   /** Tasks that are running or queued. */
   #tasks = 0;
+  #yields = 0;
 
   constructor(memory: Memory, writes: WriteBehind, failed: (what: string, error: unknown) => void) {
     this.#memory = memory;
@@ -71,7 +75,11 @@ export class BackgroundWork {
       await Promise.all([work.flushed(), memory.pins.released(to)]);
       if (!work.isCancelled()) await memory.history.remove(to, work);
     });
-    this.#run('garbage collection', (work) => memory.history.reclaim(work, false, () => this.#tasks > 1));
+    this.#run('garbage collection', async (work) => {
+      const mustYield = (): boolean => this.#tasks > 1 && this.#yields < YIELDS_MAX;
+      await memory.history.reclaim(work, false, mustYield);
+      this.#yields = mustYield() ? this.#yields + 1 : 0;
+    });
     return removed;
   }
 
@@ -102,7 +110,11 @@ export class BackgroundWork {
       if (memory.hasLeftovers) await this.#removeLeftovers();
       if (work.isCancelled()) return;
       memory.hasLeftovers = true;
-      if (!(await convert(host, layout, work))) return;
+      const isConverted = await convert(host, layout, work).catch((error: unknown) => {
+        this.removeLeftovers();
+        throw error;
+      });
+      if (!isConverted) return;
       await this.#writes.flushed();
       // Not awaited: a reader may keep the old layout for long, and compactions should go on.
       void old.close().then(() => void (disk === memory.disk && this.removeLeftovers()));

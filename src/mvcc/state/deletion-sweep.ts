@@ -80,7 +80,7 @@ export async function sweep(host: SweepHost, deletion: PendingDeletion): Promise
 
   const { key, rangeEnd } = rangeOf({ key: record.start || '\0', end: record.end });
   const slices = deletion.isRange
-    ? memory.versions.scanStored(key, rangeEnd, limits.massDeletionSliceKeys)
+    ? bounded(memory.versions.scanStored(key, rangeEnd, limits.massDeletionSliceKeys))
     : slicesOfLeases(host, deletion);
   for await (const slice of slices) {
     const events: MvccEvent[] = [];
@@ -97,7 +97,6 @@ export async function sweep(host: SweepHost, deletion: PendingDeletion): Promise
   await addChanges(undefined);
   // Earlier releases left attachments of keys that no longer have the lease.
   for (const id of record.leases) {
-    await writes.flushed();
     for await (const entries of unpinnedBatches(memory.disk, {
       gte: attachmentKey(id, EMPTY),
       lt: afterAttachments(id),
@@ -107,6 +106,17 @@ export async function sweep(host: SweepHost, deletion: PendingDeletion): Promise
     }
   }
   memory.endDeletion();
+}
+
+/**
+ * A batch of a scan also has any number of unflushed keys. In the records layout, a slice's keys must get their changes
+ * before the next flush, because a restart does not find unlinked keys there.
+ */
+async function* bounded(scan: AsyncIterable<Current[]>): AsyncGenerator<Current[]> {
+  for await (const batch of scan) {
+    for (let at = 0; at < batch.length; at += limits.massDeletionSliceKeys)
+      yield batch.slice(at, at + limits.massDeletionSliceKeys);
+  }
 }
 
 /** The first record key after the attachments of a lease. */

@@ -14,15 +14,18 @@ export class HistoryPins {
     this.#pins.set(pin, undefined);
   }
 
-  /** Adds a pin that keeps everything, and returns the function that releases it. */
-  take(): () => void {
-    const pin = { compactRevision: Number.NEGATIVE_INFINITY };
+  /** Adds a pin, which by default keeps everything, and returns the function that releases it. */
+  take(compactRevision = Number.NEGATIVE_INFINITY): () => void {
+    const pin = { compactRevision };
     this.add(pin);
     return () => this.release(pin);
   }
 
-  get isEmpty(): boolean {
-    return this.#pins.size === 0;
+  /** The number of pins for which `released(revision)` would wait. */
+  count(revision: number): number {
+    let count = 0;
+    for (const pin of this.#pins.keys()) if (pin.compactRevision < revision) count++;
+    return count;
   }
 
   has(pin: Pin): boolean {

@@ -212,10 +212,8 @@ export async function loadTables(state: GroupState): Promise<Tables> {
   await each(disk, leaseRange, (key, value) => leases.loaded(key, value));
   await each(disk, stubRange, (key, value) => leases.loadedStub(key, value));
   const pending = getDeferredDeletions(disk).map((record) => new PendingDeletion(record, () => new LeaseKeys()));
-  for (const deletion of pending) {
-    for await (const keys of history.unlinked(deletion.record))
-      for (const [name, previous] of keys) deletion.addUnlinked(name, previous);
-  }
+  for await (const keys of history.unlinked(pending.map(({ record }) => record)))
+    for (const [at, name, previous] of keys) pending[at]?.addUnlinked(name, previous);
   const deletedKeys = new Map(pending.flatMap(({ leaseKeys }) => [...leaseKeys]));
   await each(disk, attachmentRange, (key) => {
     const deleted = deletedKeys.get(leaseOfKey(key));

@@ -82,7 +82,8 @@ export class WriteBehind {
 
   /** Like `pause`, for a sweep, for which commands may be waiting. It also flushes once enough has accumulated. */
   async pace(): Promise<void> {
-    while (this.#isDue && this.#failure === undefined) await this.flush();
+    // Not a loop: under load, commands make the next flush due before this one has ended.
+    if (this.#isDue) await this.flushed();
     if (this.#failure !== undefined) throw this.#failure;
     await this.pause();
   }

@@ -37,6 +37,8 @@ import { changeKey, decodeChangeRecord, readFromBlock, scanRecords, splitBlocks 
 
 /** Previous versions that are looked up together. */
 const PARALLEL_LOOKUPS = 32;
+/** Bytes of changes that a removal reads in one event-loop tick, to learn their sizes. */
+const SLICE_BYTES = 2 * 1024 * 1024;
 const ALL = [{ revision: 0, sub: 0 }, Number.MAX_SAFE_INTEGER - 1] as const;
 
 const refTo = ({ revision, sub }: Position): ChangeRef => ({ revision, sub, bytes: 0 });
@@ -114,11 +116,14 @@ export class RecordHistory implements History {
       split(work.batch);
       await work.flushed();
     }
+    let bytesRead = 0;
     const judge = (entry: HistoryEntry, next: HistoryEntry | undefined): void => {
       const { key, revision, sub, tombstone } = entry;
       // What was put and deleted at the compaction revision stays, for watchers that start there.
       if (revision >= to || !(tombstone || this.#replacedAt(key, next) <= to)) return;
-      work.counters.sizeBytes -= disk.getSync(changeKey(revision, sub))?.length ?? 0;
+      const bytes = disk.getSync(changeKey(revision, sub))?.length ?? 0;
+      bytesRead += bytes;
+      work.counters.sizeBytes -= bytes;
       work.batch.del(changeKey(revision, sub));
       work.batch.del(historyRecordOf(entry)[0]);
     };
@@ -129,6 +134,11 @@ export class RecordHistory implements History {
       for (const entry of records.flatMap(historyRecords.decodeEntries)) {
         if (last !== undefined) judge(last, entry);
         last = entry;
+        if (bytesRead < SLICE_BYTES) continue;
+        bytesRead = 0;
+        await work.pause();
+        if (work.isCancelled()) return;
+        this.#removals++;
       }
       await work.flushed();
     }

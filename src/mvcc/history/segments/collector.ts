@@ -63,24 +63,27 @@ export async function collect(
     const at = isDue ? all.findIndex((one) => isEligible(one) && isDue(one)) : mostWasteful(all, isEligible);
     if (at < 0) return;
     const sources = withNeighbours(all, at, isEligible);
-    const merged = list.create();
-    for (const source of sources) {
-      const removed = await source.removedIn(list.disk);
-      for await (const changes of scanSegment(source, list.disk)) {
-        if (work.isCancelled()) return;
-        for (const change of changes) if (!removed.has(change)) merged.add(change, change.previous);
-      }
-    }
-    merged.close();
-    if (work.isCancelled()) return;
-    const liveBytes = sources.reduce((sum, source) => sum + source.liveBytes, 0);
-    invariant(
-      merged.bytes === liveBytes,
-      `garbage collection found ${merged.bytes} live bytes instead of ${liveBytes}`,
-    );
-    list.drop(sources);
-    if (merged.bytes > 0) list.insert(merged);
-    await work.flushed();
-    if (!work.isCancelled()) list.purge();
+    const task = (): Promise<void> => rewrite(list, sources, work);
+    await (list.disk.rewrites?.run(task) ?? task());
   }
+}
+
+async function rewrite(list: SegmentList, sources: readonly Segment[], work: Maintenance): Promise<void> {
+  if (work.isCancelled()) return;
+  const merged = list.create();
+  for (const source of sources) {
+    const removed = await source.removedIn(list.disk);
+    for await (const changes of scanSegment(source, list.disk)) {
+      if (work.isCancelled()) return;
+      for (const change of changes) if (!removed.has(change)) merged.add(change, change.previous);
+    }
+  }
+  merged.close();
+  if (work.isCancelled()) return;
+  const liveBytes = sources.reduce((sum, source) => sum + source.liveBytes, 0);
+  invariant(merged.bytes === liveBytes, `garbage collection found ${merged.bytes} live bytes instead of ${liveBytes}`);
+  list.drop(sources);
+  if (merged.bytes > 0) list.insert(merged);
+  await work.flushed();
+  if (!work.isCancelled()) list.purge();
 }

@@ -17,11 +17,12 @@ import {
   isBefore,
   type Maintenance,
   type Position,
+  type Unlinked,
 } from '../history-types.js';
 import { anchorRecords, deletionIdOf, isAnchor, putAnchor } from './anchors.js';
 import { collect } from './collector.js';
 import { removeFromSegments } from './removal.js';
-import type { Segment } from './segment.js';
+import { indexOfSegment, type Segment } from './segment.js';
 import { SegmentList } from './segment-list.js';
 import { readChangeSync, SegmentReader } from './segment-reader.js';
 
@@ -39,6 +40,8 @@ export class SegmentHistory implements History {
   /** The sub-revisions of the deletions in the newest revision, by key. A transaction may put such a key again. */
   readonly #deleted = new Map<string, number>();
   #revision = 0;
+  /** The last removal or garbage collection. It reads files without a reader, which would delay their purge. */
+  #maintenance: Promise<void> = Promise.resolve();
 
   constructor(disk: StateGeneration) {
     this.list = new SegmentList(disk);
@@ -75,16 +78,31 @@ export class SegmentHistory implements History {
   }
 
   addDeferred(change: Change & Position, previous: ChangeRef, deletion: DeferredDeletion): void {
-    if (deletion !== this.#filled) this.#filler?.close();
+    const { all } = this.list;
+    // Deletions with no other change between them share a segment, as those of leases that expire together do.
+    if (deletion !== this.#filled && all[indexOfSegment(all, change)] !== this.#filler) this.#filler?.close();
     this.#filled = deletion;
     this.#filler = this.#addTo(this.#filler, change, previous);
   }
 
-  async *unlinked({ revision, id, start, end }: DeferredDeletion): AsyncGenerator<[string, ChangeRef][]> {
+  /** One scan serves all deletions, because a thousand leases may have expired together. */
+  async *unlinked(deletions: readonly DeferredDeletion[]): AsyncGenerator<Unlinked[]> {
+    if (deletions.length === 0) return;
+    const indexes = new Map(deletions.map(({ revision, id }, at) => [`${revision}.${id}`, at]));
+    const start = deletions.map((one) => one.start).sort()[0] as string;
+    const end = deletions.map((one) => one.end).sort()[deletions.length - 1] as string;
     const range = historyRange(Tag.anchor, fromName(start), end === NO_END ? undefined : fromName(end));
     for await (const records of batches(this.list.disk.iterate(range))) {
-      const anchors = records.filter((record) => deletionIdOf(record) === id).flatMap(anchorRecords.decodeEntries);
-      yield anchors.flatMap((one) => (one.revision === revision ? [[toName(one.key), one.previous as ChangeRef]] : []));
+      const found: Unlinked[] = [];
+      for (const record of records) {
+        const id = deletionIdOf(record);
+        for (const { key, revision, previous } of id === undefined ? [] : anchorRecords.decodeEntries(record)) {
+          const [at, name] = [indexes.get(`${revision}.${id}`), toName(key)];
+          if (at !== undefined && name >= (deletions[at] as DeferredDeletion).start)
+            found.push([at, name, previous as ChangeRef]);
+        }
+      }
+      yield found;
     }
   }
 
@@ -128,35 +146,40 @@ export class SegmentHistory implements History {
   }
 
   open(view?: StateSnapshot): HistoryReader {
-    const { all, flushed, disk, readers } = this.list;
-    return new SegmentReader(view === undefined ? all : flushed, disk, view, readers.take());
+    const { all, flushed, disk } = this.list;
+    return new SegmentReader(view === undefined ? all : flushed, disk, view, this.list.addReader());
   }
 
   remove(to: number, work: Maintenance): Promise<void> {
     if (work.unfinishedRevision === Number.POSITIVE_INFINITY) this.#filler?.close();
-    return removeFromSegments(this.list, to, work);
+    this.#maintenance = removeFromSegments(this.list, to, work);
+    return this.#maintenance;
   }
 
-  async reclaim(work: Maintenance, isThorough: boolean, mustYield: () => boolean): Promise<void> {
+  reclaim(work: Maintenance, isThorough: boolean, mustYield: () => boolean): Promise<void> {
+    this.#maintenance = this.#reclaim(work, isThorough, mustYield);
+    return this.#maintenance;
+  }
+
+  async #reclaim(work: Maintenance, isThorough: boolean, mustYield: () => boolean): Promise<void> {
     const { list } = this;
     list.purge();
     if (!isThorough) return collect(list, work, mustYield);
     for (const segment of [this.#tail, this.#filler]) segment?.close();
     await work.flushed();
-    if (work.isCancelled()) return;
-    // A defragmentation also completes the rotation of an encryption key.
-    const candidates = new Set(list.flushed);
-    const isDue = (segment: Segment): boolean => {
-      const isWanted = candidates.has(segment) && (segment.removedBytes > 0 || list.hasOldKey(segment));
-      if (!isWanted) candidates.delete(segment);
-      return isWanted;
-    };
-    await collect(list, work, mustYield, isDue);
+    const due = new Set<Segment>();
+    for (const segment of list.flushed) {
+      if (work.isCancelled()) return;
+      // A defragmentation also completes the rotation of an encryption key. That check reads the file on the event loop.
+      if (segment.removedBytes > 0 || list.hasOldKey(segment)) due.add(segment);
+      if (segment.removedBytes === 0) await work.pause();
+    }
+    await collect(list, work, mustYield, (segment) => due.has(segment));
     await list.purged;
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.list.isClosed = true;
-    return this.list.readers.released();
+    await Promise.allSettled([this.list.readers.released(), this.#maintenance]);
   }
 }

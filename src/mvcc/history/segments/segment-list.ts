@@ -5,6 +5,7 @@
 // that created it has ended, so whatever a crash leaves after its last recorded block is never read.
 
 import { asBuffer } from '../../../bytes.js';
+import { getOrAdd } from '../../../collections.js';
 import type { StateBatch, StateGeneration } from '../../../storage/storage-types.js';
 import { batches } from '../../format/feed.js';
 import { only, Tag } from '../../format/state-records.js';
@@ -131,21 +132,31 @@ export class SegmentList {
     return this.disk.files.hasOldKey(segment.run(0));
   }
 
-  /**
-   * Starts to remove the files and records of dropped segments, whose drop must have been flushed. That waits for the
-   * present readers. A failure is reported by the store, and the next start continues.
-   */
-  purge(): void {
-    const isUnread = this.readers.isEmpty;
-    const purged = this.#purge().catch(() => {});
-    if (isUnread) this.purged = this.purged.then(() => purged);
+  /** Keeps the files of all present segments, and returns the function that ends that. */
+  addReader(): () => void {
+    // The reader cannot see later segments, so `released(-id)` waits for it only if segment `id` exists already.
+    return this.readers.take(-this.#nextId);
   }
 
-  async #purge(): Promise<void> {
+  /**
+   * Starts to remove the files and records of dropped segments, whose drop must have been flushed. That waits for the
+   * present readers that can see them. After a failure, the next start continues.
+   */
+  purge(): void {
+    const byReaders = new Map<number, Segment[]>([[0, []]]);
+    for (const segment of this.dropped.splice(0))
+      getOrAdd(byReaders, this.readers.count(-segment.id), () => []).push(segment);
+    for (const [readers, segments] of byReaders) {
+      const purged = this.#purge(segments, this.#orphans.splice(0)).catch(() => {});
+      if (readers === 0) this.purged = this.purged.then(() => purged);
+    }
+  }
+
+  /** The same readers can see all of `segments`. */
+  async #purge(segments: readonly Segment[], orphans: readonly string[]): Promise<void> {
     const { disk } = this;
-    const [segments, orphans] = [this.dropped.splice(0), this.#orphans.splice(0)];
     if (segments.length + orphans.length === 0) return;
-    await Promise.all([this.readers.released(), disk.sync()]);
+    await Promise.all([segments[0] && this.readers.released(-segments[0].id), disk.sync()]);
     if (this.isClosed) return;
     await disk.files.remove([...orphans, ...segments.map(({ file }) => file)]);
     if (this.isClosed) return;
