@@ -40,3 +40,18 @@ it.each([
   finish();
   await vi.waitFor(() => expect(lines).toEqual(['starting defragmentation', message]));
 });
+
+it('defragments a partition that is no longer in use, if it has segments', async () => {
+  const node = await FakeNode.create();
+  const defragmented: string[] = [];
+  const groupOf = (layout: string): unknown => ({
+    store: { layout, defragment: async () => void defragmented.push(layout) },
+  });
+  vi.spyOn(node.store, 'defragment').mockResolvedValue();
+  const call = new FakeCaller(createMethods(createApi(node.services)));
+  const { router } = node.services;
+  expect(router.inUse).toHaveLength(1);
+  Object.assign(router, { groups: [...router.groups, groupOf('segments'), groupOf('records')] });
+  await call.cancellable(MaintenanceService.defragment.path, {}).result;
+  expect(defragmented).toEqual(['segments']);
+});

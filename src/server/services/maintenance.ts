@@ -89,8 +89,9 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     const startedMs = clock.monotonicMs();
     logger.info({}, 'starting defragmentation');
     // Defragment all groups concurrently: an encrypted store is compacted as a whole, and concurrent calls share one
-    // compaction.
-    const groups = [...new Set([system, ...router.inUse])];
+    // compaction. A partition that is no longer in use may still have segments with an old encryption key.
+    const withSegments = router.groups.filter(({ store }) => store.layout === 'segments');
+    const groups = [...new Set([system, ...router.inUse, ...withSegments])];
     const outcomes = await Promise.allSettled(groups.map((group) => group.store.defragment()));
     const durationMs = Math.round(clock.monotonicMs() - startedMs);
     const failure = outcomes.find((outcome) => outcome.status === 'rejected');
