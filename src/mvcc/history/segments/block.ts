@@ -9,7 +9,7 @@ import { type Change, changeBytes, decodeChange, writeChange } from '../../forma
 import type { ChangeRef, Position, StoredChange } from '../history-types.js';
 
 /** A block is full at this size. Reading one value reads its whole block, and larger blocks compress better. */
-const BLOCK_BYTES = 8 * 1024;
+export const BLOCK_BYTES = 8 * 1024;
 /** A block is stored uncompressed unless that makes it this much larger. */
 const COMPRESSED_SHARE_MAX = 7 / 8;
 export const REF_BYTES = 16;

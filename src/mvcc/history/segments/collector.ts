@@ -10,10 +10,14 @@ import { scanSegment } from './segment-reader.js';
 
 /** Garbage is collected while it exceeds this share of all segments. A byte is then copied about once. */
 const GARBAGE_SHARE_MAX = 1 / 3;
+/** Beyond this share it does not yield to the next compaction, so that frequent ones cannot starve it. */
+const GARBAGE_SHARE_URGENT = 0.4;
 /** Short segments are merged once this many are adjacent. Each start and each mass deletion leaves one. */
 const SHORT_RUN = 16;
 
 const garbageShare = ({ removedBytes, bytes }: Segment): number => removedBytes / bytes;
+const garbageShareOfAll = (all: readonly Segment[]): number =>
+  all.reduce((sum, one) => sum + one.removedBytes, 0) / all.reduce((sum, one) => sum + one.bytes, 1);
 const isShort = ({ liveBytes }: Segment): boolean => liveBytes < limits.segmentBytes / 4;
 
 /** The index of the segment that should be rewritten first, or -1. */
@@ -58,8 +62,9 @@ export async function collect(
 ): Promise<void> {
   // Segments on both sides of an unfinished deletion must not be merged, because its changes belong between them.
   const isEligible = ({ isOpen, lastRevision }: Segment): boolean => !isOpen && lastRevision < work.unfinishedRevision;
-  while (!work.isCancelled() && !mustYield()) {
+  while (!work.isCancelled()) {
     const { all } = list;
+    if (mustYield() && garbageShareOfAll(all) < GARBAGE_SHARE_URGENT) return;
     const at = isDue ? all.findIndex((one) => isEligible(one) && isDue(one)) : mostWasteful(all, isEligible);
     if (at < 0) return;
     const sources = withNeighbours(all, at, isEligible);
@@ -70,10 +75,10 @@ export async function collect(
 
 async function rewrite(list: SegmentList, sources: readonly Segment[], work: Maintenance): Promise<void> {
   if (work.isCancelled()) return;
-  const merged = list.create();
+  const [merged, stepBytes] = [list.create(), list.pace()];
   for (const source of sources) {
     const removed = await source.removedIn(list.disk);
-    for await (const changes of scanSegment(source, list.disk)) {
+    for await (const changes of scanSegment(source, list.disk, stepBytes)) {
       if (work.isCancelled()) return;
       for (const change of changes) if (!removed.has(change)) merged.add(change, change.previous);
     }

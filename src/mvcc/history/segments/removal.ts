@@ -28,6 +28,7 @@ export async function removeFromSegments(list: SegmentList, to: number, work: Ma
   let { replaced, own } = list.progress;
   const marks = new Map<Segment, ChangeRef[]>();
   let marked = 0;
+  const stepBytes = list.pace();
 
   const mark = (ref: ChangeRef): void => {
     getOrAdd(marks, list.all[indexOfSegment(list.all, ref)] as Segment, () => []).push(ref);
@@ -67,7 +68,7 @@ export async function removeFromSegments(list: SegmentList, to: number, work: Ma
   // No file is removed meanwhile, because garbage collection does not run at the same time.
   for (const segment of list.all.slice(indexOfSegment(list.all, own))) {
     if (segment.first.revision > to) break;
-    for await (const changes of scanSegment(segment, list.disk, own)) {
+    for await (const changes of scanSegment(segment, list.disk, stepBytes, own)) {
       if (work.isCancelled()) return;
       for (const change of changes) if (change.revision <= to) pass(change);
       if ((changes.at(-1) as StoredChange).revision > to) break;

@@ -62,6 +62,7 @@ export class SegmentHistory implements History {
   #addTo(open: Segment | undefined, change: Change & Position, previous: ChangeRef | undefined): Segment {
     const segment = open?.isOpen ? open : this.list.create();
     segment.add(change, previous);
+    this.list.addedBytes += change.kv.key.length + change.kv.value.length;
     if (segment === open) this.list.changed(segment);
     else this.list.insert(segment);
     return segment;

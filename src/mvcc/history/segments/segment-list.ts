@@ -16,6 +16,8 @@ import { damaged, indexOfSegment, Segment } from './segment.js';
 /** A state has this record if and only if it uses segments. */
 export const SEGMENTS_KEY = Buffer.of(Tag.segmentList);
 const START: Position = { revision: 0, sub: 0 };
+/** Each byte that is written is read once by a removal, and about twice by garbage collection. */
+const STEP_BYTES = { min: 128 * 1024, max: 4 * 1024 * 1024, perAdded: 4 };
 
 export class SegmentList {
   readonly disk: StateGeneration;
@@ -36,6 +38,8 @@ export class SegmentList {
   /** False while a conversion fills the segments. */
   #isInUse = false;
   #nextId = 1;
+  /** Counts the keys and values of new changes. */
+  addedBytes = 0;
   isClosed = false;
   /** Resolves when the purges have ended that did not have to wait for a reader. */
   purged: Promise<void> = Promise.resolve();
@@ -126,6 +130,19 @@ export class SegmentList {
 
   written(): void {
     this.flushed = this.#beingFlushed;
+  }
+
+  /**
+   * Returns a function that gives the bytes for the next step of background work, which takes one event-loop tick. Steps are
+   * short, so that clients hardly notice them, but grow with the writes, so that the work cannot fall behind.
+   */
+  pace(): () => number {
+    let seen = this.addedBytes;
+    return () => {
+      const added = this.addedBytes - seen;
+      seen = this.addedBytes;
+      return Math.min(STEP_BYTES.max, Math.max(STEP_BYTES.min, STEP_BYTES.perAdded * added));
+    };
   }
 
   hasOldKey(segment: Segment): boolean {

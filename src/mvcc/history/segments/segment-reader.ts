@@ -6,12 +6,10 @@ import type { StateGeneration, StateSnapshot } from '../../../storage/storage-ty
 import { BATCH_BYTES, type Entry } from '../../format/feed.js';
 import { type ChangeRef, type HistoryReader, isBefore, type Position, type StoredChange } from '../history-types.js';
 import { anchorRecords } from './anchors.js';
-import { Block } from './block.js';
+import { BLOCK_BYTES, Block } from './block.js';
 import { damaged, indexOfSegment, type Removed, type Segment } from './segment.js';
 import { exportSegments } from './segment-transfer.js';
 
-/** A scan starts with one block, because many are short, and doubles its reads up to this many. */
-const SCAN_BLOCKS_MAX = 32;
 /** Limits the blocks that one `read` decompresses in one event-loop tick. */
 const READ_BLOCKS_MAX = 64;
 
@@ -30,18 +28,19 @@ export function readChangeSync(segments: readonly Segment[], position: Position,
   return found(new Block(stored), position, disk);
 }
 
-/** Yields the changes of one segment, starting with the block that has `from`. */
+/** Yields the changes of one segment, starting with the block that has `from`. `stepBytes` gives the size of each read. */
 export async function* scanSegment(
   segment: Segment,
   disk: StateGeneration,
+  stepBytes: () => number,
   from: Position = segment.first,
-  blocksAtFirst = SCAN_BLOCKS_MAX,
 ): AsyncGenerator<StoredChange[]> {
-  for (let [number, count] = [segment.blockOf(from), blocksAtFirst]; number < segment.blocks; ) {
+  for (let number = segment.blockOf(from); number < segment.blocks; ) {
     const inMemory = segment.inMemory(number);
-    const [stored = []] = inMemory ? [[inMemory]] : await disk.files.read([segment.run(number, count, BATCH_BYTES)]);
+    const bytes = inMemory ? 0 : stepBytes();
+    const run = (): BlockRun => segment.run(number, Math.ceil(bytes / BLOCK_BYTES), bytes);
+    const [stored = []] = inMemory ? [[inMemory]] : await disk.files.read([run()]);
     number += stored.length;
-    count = Math.min(SCAN_BLOCKS_MAX, 2 * count);
     yield stored.flatMap((block) => new Block(block).all());
   }
 }
@@ -65,12 +64,18 @@ export class SegmentReader implements HistoryReader {
     const segments = this.#segments;
     let out: StoredChange[] = [];
     let bytes = 0;
+    // Many scans are short, so the reads start with one block.
+    let step = BLOCK_BYTES / 2;
+    const stepBytes = (): number => {
+      step = Math.min(BATCH_BYTES, 2 * step);
+      return step;
+    };
     for (let at = indexOfSegment(segments, from); at < segments.length; at++) {
       const segment = segments[at] as Segment;
       if (segment.first.revision > to) break;
       if (segment.lastRevision < from.revision) continue;
       const removed: Removed | undefined = this.#view && (await segment.removedIn(this.#view));
-      for await (const changes of scanSegment(segment, this.#disk, from, 1)) {
+      for await (const changes of scanSegment(segment, this.#disk, stepBytes, from)) {
         for (const change of changes) {
           if (change.revision > to || isBefore(change, from) || removed?.has(change)) continue;
           bytes += change.kv.value.length;
