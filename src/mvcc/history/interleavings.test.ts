@@ -282,6 +282,29 @@ describe('garbage collection', () => {
   });
 });
 
+describe('a removal in the records layout', () => {
+  // Release 0.1.0 would never remove it, and would show it again once it has removed the later versions.
+  it('does not skip a version whose successor is replaced during the scan', async () => {
+    let afterScan: (() => Promise<void>) | undefined;
+    class Racing extends MemoryState {
+      override iterate(range: KeyRange): StoreIterator {
+        const iterator = super.iterate(range);
+        const race = range.gte?.[0] === Tag.history && range.gte.length > 1 ? afterScan : undefined;
+        if (race === undefined) return iterator;
+        afterScan = undefined;
+        return { ...iterator, nextMany: (count) => race().then(() => iterator.nextMany(count)) };
+      }
+    }
+    const store = await open(new Racing(), 'records');
+    await apply(store, put('k'), put('k'));
+    const versionBytes = store.sizeBytes / 2;
+    afterScan = () => apply(store, put('k')).then(() => flush(store));
+    await apply(store, compact(3));
+    await store.backgroundWork();
+    expect([store.revision, store.sizeBytes]).toEqual([4, 2 * versionBytes]);
+  });
+});
+
 describe('a conversion', () => {
   it('accepts a restored key whose deletion is missing', async () => {
     const state = new MemoryState();

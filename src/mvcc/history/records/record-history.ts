@@ -23,14 +23,15 @@ import {
 } from '../../format/state-records.js';
 import { HistoryPins } from '../../state/history-pins.js';
 import { findEntry } from '../find-entries.js';
-import type {
-  ChangeRef,
-  History,
-  HistoryEntry,
-  HistoryReader,
-  Maintenance,
-  Position,
-  StoredChange,
+import {
+  type ChangeRef,
+  type History,
+  type HistoryEntry,
+  type HistoryReader,
+  isBefore,
+  type Maintenance,
+  type Position,
+  type StoredChange,
 } from '../history-types.js';
 import { historyRecordOf, historyRecords, putHistoryRecord } from './history-records.js';
 import { changeKey, decodeChangeRecord, readFromBlock, scanRecords, splitBlocks } from './version-blocks.js';
@@ -49,7 +50,7 @@ export class RecordHistory implements History {
   readonly isUnwritten = false;
   readonly #disk: StateGeneration;
   readonly #readers = new HistoryPins();
-  /** Counts the steps of removals. */
+  /** Counts the changes that were removed. */
   #removals = 0;
 
   constructor(disk: StateGeneration) {
@@ -117,10 +118,18 @@ export class RecordHistory implements History {
       await work.flushed();
     }
     let bytesRead = 0;
-    const judge = (entry: HistoryEntry, next: HistoryEntry | undefined): void => {
+    /** The scan's present batch shows all changes up to this revision. */
+    let scanned = to;
+    const judge = async (entry: HistoryEntry, next: HistoryEntry | undefined): Promise<void> => {
       const { key, revision, sub, tombstone } = entry;
       // What was put and deleted at the compaction revision stays, for watchers that start there.
-      if (revision >= to || !(tombstone || this.#replacedAt(key, next) <= to)) return;
+      if (revision >= to) return;
+      let replacedAt = tombstone ? to : this.#replacedAt(key, next);
+      // The entry's successor may have been replaced, and so got its own entry, since the batch was read.
+      if (replacedAt > scanned && next?.key.equals(key) !== true)
+        replacedAt = (await this.#hasSuccessor(entry, to)) ? to : replacedAt;
+      if (replacedAt > to || work.isCancelled()) return;
+      this.#removals++;
       const bytes = disk.getSync(changeKey(revision, sub))?.length ?? 0;
       bytesRead += bytes;
       work.counters.sizeBytes -= bytes;
@@ -130,25 +139,30 @@ export class RecordHistory implements History {
     let last: HistoryEntry | undefined;
     for await (const records of unpinnedBatches(disk, only(Tag.history))) {
       if (work.isCancelled()) return;
-      this.#removals++;
       for (const entry of records.flatMap(historyRecords.decodeEntries)) {
-        if (last !== undefined) judge(last, entry);
+        if (last !== undefined) await judge(last, entry);
         last = entry;
         if (bytesRead < SLICE_BYTES) continue;
         bytesRead = 0;
         await work.pause();
         if (work.isCancelled()) return;
-        this.#removals++;
       }
+      if (work.isCancelled()) return;
+      scanned = work.counters.revision;
       await work.flushed();
     }
+    if (last !== undefined && !work.isCancelled()) await judge(last, undefined);
     if (work.isCancelled()) return;
-    this.#removals++;
-    if (last !== undefined) judge(last, undefined);
     work.counters.removedRevision = to;
     // Any record makes the flush write the counters.
     work.batch.del(changeKey(0, 0));
     await work.flushed();
+  }
+
+  /** Whether the key has a later history entry at or below revision `to`. */
+  async #hasSuccessor(entry: HistoryEntry, to: number): Promise<boolean> {
+    const newest = await findEntry(this.#disk, historyRecords, entry.key, to);
+    return newest !== undefined && isBefore(entry, newest);
   }
 
   /** The revision of the next version of a key, whose next history entry would be `next`. */
