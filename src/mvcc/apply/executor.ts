@@ -237,7 +237,7 @@ export class Executor {
     this.revisionsRefused++;
     this.#host.logger?.error(
       { revision, applied: this.#memory.revision },
-      'rejected a write whose revision is out of order',
+      'rejected a write whose revision is out of order: its leader has a bug; no data has changed, please report this',
     );
     throw errors.revisionOutOfOrder();
   }

@@ -218,7 +218,7 @@ export class Growth {
   }
 
   #merge({ from, to }: GrowthStep): Promise<void> {
-    this.#options.runtime.logger.info({ from, to }, 'joining two idle partitions');
+    this.#options.runtime.logger.info({ from, to }, 'merging two idle partitions');
     return this.#request({ slots: { from, to, all: true } });
   }
 

@@ -28,6 +28,8 @@ import { readChangeSync, SegmentReader } from './segment-reader.js';
 
 /** Small flushes make small blocks, and the index of a segment should stay small too. */
 const SEGMENT_BLOCKS_MAX = 2_048;
+/** A conversion or a restore adds mass deletions key by key. Beyond this many, a put of a deleted key has no previous value. */
+const DELETED_KEYS_MAX = 100_000;
 
 export class SegmentHistory implements History {
   readonly keys = anchorRecords;
@@ -54,7 +56,7 @@ export class SegmentHistory implements History {
     let previous = old === null ? undefined : refOfCurrent(old);
     if (old === null && this.#deleted.has(name))
       previous = { revision, sub: this.#deleted.get(name) as number, bytes: 0 };
-    if (type === 'delete') this.#deleted.set(name, sub);
+    if (type === 'delete' && this.#deleted.size < DELETED_KEYS_MAX) this.#deleted.set(name, sub);
     if (isAnchor(change)) putAnchor(batch, kv.key, revision, type === 'delete', previous);
     this.#tail = this.#addTo(this.#tail, change, previous);
   }
