@@ -2,12 +2,14 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { LeaseGrantRequest, PutRequest } from '../../proto/gen/rpc.js';
+import { layoutOfSeed, using } from '../../test/fakes/layouts.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { RandomCommands } from '../../test/fakes/random-commands.js';
 import { Scheduler } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { encodeCommand, stamp, takesRevision } from '../mvcc/format/command.js';
 import { currentKey, leaseKey, Tag } from '../mvcc/format/state-records.js';
+import type { Layout } from '../mvcc/history/open-history.js';
 import { changeKey } from '../mvcc/history/records/version-blocks.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -16,8 +18,8 @@ import { Hasher } from './hasher.js';
 import { HASH_FORMAT, hashReplica, type Pace } from './state-hash.js';
 
 const PARTS = ['keys', 'history', 'tables'] as const;
-const { hashSliceRecords } = limits;
-afterEach(() => void Object.assign(limits, { hashSliceRecords }));
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
 
 const atOnce: Pace = (slice) => slice();
 const entryOf = (index: number, data: Uint8Array): Entry => ({ term: 1, index, type: EntryType.normal, data });
@@ -29,8 +31,8 @@ const requestOf = ({ appliedIndex: index, revision, compactRevision }: MvccStore
   urgent: false,
 });
 
-async function smallStore(state = new MemoryState()): Promise<MvccStore> {
-  const store = await openMvcc({ self: 1n, state, quotaBytes: 0 });
+async function smallStore(state = new MemoryState(), layout: Layout = 'segments'): Promise<MvccStore> {
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 0, ...using(layout) });
   const put = (key: string) => [CommandKind.put, PutRequest.encode({ key: Buffer.from(key) })] as const;
   const grant = [CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 5n, TTL: 9 })] as const;
   const commands = [put('a'), put('a'), put('b'), put('c'), grant];
@@ -45,11 +47,14 @@ describe('the state hash', () => {
       const counts = { equal: 0, missing: 0 };
       for (let seed = 1; seed <= 5; seed++) {
         const random = new SimRandom(seed);
-        const first = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, sequenced });
+        // Members convert one at a time, so for some seeds the layouts differ.
+        const [one, other] = [using(seed % 2 === 0 ? 'segments' : 'records'), using(layoutOfSeed(seed))];
+        const options = { quotaBytes: 0, sequenced };
+        const first = await openMvcc({ self: 1n, state: new MemoryState(), ...options, ...one });
         const commands = new RandomCommands(random, first);
         const log: Entry[] = [];
         const expected: [StateHashRequest, StateHashResponse][] = [];
-        Object.assign(limits, { hashSliceRecords });
+        Object.assign(limits, { hashSliceRecords: usual.hashSliceRecords });
         for (let index = 1, revision = 1; index <= 200; index++) {
           const { kind, payload, revisions = 1 } = sequenced ? commands.nextOfPartition() : commands.next();
           const data = encodeCommand(kind, 3n, index, payload);
@@ -60,11 +65,10 @@ describe('the state hash', () => {
           if (index % 20 === 0) expected.push([requestOf(first), await hashReplica(first, requestOf(first), atOnce)]);
         }
 
-        // The second replica applies many entries at a time, so it stores changes in blocks. It applies and compacts
-        // between slices.
+        // The second replica applies many entries at a time, and it applies and compacts between slices.
         Object.assign(limits, { hashSliceRecords: 2 });
         const { timers } = new Scheduler().host().runtime;
-        const second = await openMvcc({ self: 2n, state: new MemoryState(), quotaBytes: 0, sequenced, timers });
+        const second = await openMvcc({ self: 2n, state: new MemoryState(), timers, ...options, ...other });
         const applyUpTo = (index: number): Promise<void> => second.apply(log.slice(second.appliedIndex, index));
         for (const [request, hashes] of expected) {
           await applyUpTo(request.index);
@@ -84,19 +88,39 @@ describe('the state hash', () => {
     },
   );
 
-  it.each([
-    ['keys', currentKey(Tag.wholeCurrent, Buffer.from('b'))],
-    ['history', changeKey(4, 0)],
-    ['tables', leaseKey(5n)],
-  ])('of the %s changes when a record is lost', async (part, record) => {
+  it.each<[string, Layout, Uint8Array]>([
+    ['keys', 'segments', currentKey(Tag.current, Buffer.from('b'))],
+    ['keys', 'records', currentKey(Tag.wholeCurrent, Buffer.from('b'))],
+    ['history', 'records', changeKey(4, 0)],
+    ['tables', 'segments', leaseKey(5n)],
+  ])('of the %s changes when a record is lost (%s)', async (part, layout, record) => {
     const state = new MemoryState();
-    const store = await smallStore(state);
+    const store = await smallStore(state, layout);
     const before = await hashReplica(store, requestOf(store), atOnce);
     const batch = state.batch();
     batch.del(record);
     await state.write(batch);
     const after = await hashReplica(store, requestOf(store), atOnce);
     expect(PARTS.filter((name) => Buffer.compare(before[name], after[name]) !== 0)).toEqual([part]);
+  });
+
+  it.each([
+    ['an old', 0, ['history']],
+    ['a current', 1, ['keys', 'history']],
+  ])('changes with %s value in a segment', async (_, number, parts) => {
+    const state = new MemoryState();
+    const store = await openMvcc({ self: 1n, state, quotaBytes: 0, ...using('segments') });
+    const random = new SimRandom(1);
+    for (const index of [1, 2]) {
+      // The value does not compress, so its block ends with it.
+      const value = Buffer.from(Array.from({ length: 2_000 }, () => random.below(256)));
+      const put = PutRequest.encode({ key: Buffer.from('a'), value });
+      await store.apply([entryOf(index, encodeCommand(CommandKind.put, 2n, index, put))]);
+    }
+    const before = await hashReplica(store, requestOf(store), atOnce);
+    state.files.blocks.get('1')?.[number]?.fill(0, 1_500);
+    const after = await hashReplica(store, requestOf(store), atOnce);
+    expect(PARTS.filter((name) => Buffer.compare(before[name], after[name]) !== 0)).toEqual(parts);
   });
 
   it('is missing on a replica that has not applied the index', async () => {

@@ -11,6 +11,7 @@ import {
   type TxnResponse,
 } from '../../proto/gen/rpc.js';
 import { CountingState } from '../../test/fakes/counting-state.js';
+import { LAYOUTS, using } from '../../test/fakes/layouts.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { numberedKey, RequestShapes } from '../../test/fakes/request-shapes.js';
 import { errors } from '../errors.js';
@@ -66,9 +67,9 @@ it.each([
   expect(replica.store.answers.known(idOf('a'))?.answer?.response.length ?? 0).toBeLessThan(200);
 });
 
-it('a transaction that must wait for a flush before its mass deletion scans the range of its compare once', async () => {
+it.each(LAYOUTS)('a transaction with a mass deletion scans the range of its compare once (%s)', async (layout) => {
   const state = new CountingState();
-  const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9 });
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9, ...using(layout) });
   const requestDeleteRange = { key: numberedKey(1), rangeEnd: numberedKey(5) };
   Object.assign(limits, { massDeletionKeys: 1, rangeFastPathKeysMax: 1 });
   const compared = vi.spyOn(WriteTxn.prototype, 'compared');
@@ -81,6 +82,7 @@ it('a transaction that must wait for a flush before its mass deletion scans the 
   await store.apply(
     requests.map((request, i) => ({ index: i + 1, term: 1, type: EntryType.normal, data: dataOf(request) })),
   );
+  await store.massDeletion;
   expect([store.keyCount, compared.mock.calls.length]).toEqual([1, 1]);
   compared.mockRestore();
 });

@@ -5,10 +5,11 @@ import { expect, it, vi } from 'vitest';
 import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.js';
 import { SlowState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
+import { NEVER, turn } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
-import type { Timers } from '../runtime/ports.js';
 import { encodeCommand } from './format/command.js';
+import { Tag } from './format/state-records.js';
 import { KeyIndex } from './state/key-index.js';
 import { openMvcc } from './state-machine.js';
 import { CommandKind } from './state-machine-types.js';
@@ -21,7 +22,10 @@ const value = Buffer.from('new');
 const keyOf = (i: number): Buffer => Buffer.from(`k${i}`);
 const key = keyOf(1);
 
-/** Returns a replica that was restarted with `keys` keys. `reads` counts its point reads since the restart. */
+/**
+ * Returns a replica that was restarted with `keys` keys. `reads` counts the keys that it has read with point reads since
+ * the restart, and checks that it has read no other value on the event loop.
+ */
 async function restarted(
   keys: number,
   old = OLD,
@@ -29,8 +33,19 @@ async function restarted(
   const first = await Replica.on(new SlowState());
   for (let i = 0; i < keys; i++) await first.run(CommandKind.put, PutRequest.encode({ key: keyOf(i), value: old }));
   const replica = await Replica.on(first.state);
-  const getSync = vi.spyOn(replica.state, 'getSync');
-  return { replica, reads: () => getSync.mock.calls.length };
+  const { state } = replica;
+  let keysRead = 0;
+  const getSync = state.getSync.bind(state);
+  state.getSync = (key) => {
+    if (key[0] === Tag.current) keysRead++;
+    return getSync(key);
+  };
+  const readSync = vi.spyOn(state.files, 'readSync');
+  const reads = (): number => {
+    expect(readSync.mock.calls.length).toBeLessThanOrEqual(keysRead);
+    return keysRead;
+  };
+  return { replica, reads };
 }
 
 const putOf = (i: number) => ({ requestPut: { key: keyOf(i), value, prevKv: true } });
@@ -131,10 +146,8 @@ it('a key that is cached, unflushed or known to be missing is not prefetched', a
 
 it('a key is not prefetched while its flush is delayed or in flight', async () => {
   const { state } = (await restarted(LARGE)).replica;
-  const never = { cancel: () => {} };
-  const timers: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
   const fill = vi.spyOn(KeyIndex.prototype, 'fill');
-  const store = await openMvcc({ self: 1n, state, quotaBytes: 0, timers });
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 0, timers: NEVER });
   const put = (i: number): Promise<void> => {
     const index = store.appliedIndex + 1;
     const data = encodeCommand(CommandKind.put, 2n, index, PutRequest.encode({ key: keyOf(i), value }));
@@ -157,6 +170,7 @@ it('a key is not prefetched while its flush is delayed or in flight', async () =
   });
   const frozen = store.frozen();
   await put(LARGE + 1);
+  await turn();
   expect(held).toHaveLength(1);
   expect(iterate).not.toHaveBeenCalled();
   expect(store.current(`k${LARGE + 1}`)?.kv.version).toBe(2);

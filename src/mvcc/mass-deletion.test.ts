@@ -1,27 +1,31 @@
 // Compares a replica that sweeps mass deletions in slices with one that deletes at once: its responses, what readers see
 // at every flush of a sweep, and what a restart from each of those flushes finds.
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, RangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
+import { LAYOUTS, layoutOfSeed, using } from '../../test/fakes/layouts.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/fakes/random-commands.js';
+import { NEVER } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
-import type { Timers } from '../runtime/ports.js';
 import type { StateBatch } from '../storage/storage-types.js';
 import { encodeCommand, stamp, takesRevision } from './format/command.js';
 import { getDeferredDeletions } from './format/deferred-deletions.js';
 import { attachmentRange } from './format/state-records.js';
+import type { Layout } from './history/open-history.js';
 import { pagesOf } from './read/revision-page.js';
+import { WriteBehind } from './state/write-behind.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { type ApplyResult, CommandKind, type MvccEvent } from './state-machine-types.js';
 
 const usual = { ...limits };
-afterEach(() => void Object.assign(limits, usual));
+afterEach(() => {
+  Object.assign(limits, usual);
+  vi.restoreAllMocks();
+});
 
-const never = { cancel: () => {} };
-const timers: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
 /** Calls `flushed` after each flush that leaves a deletion unfinished. */
@@ -87,7 +91,7 @@ function overlappingDeletions(random: SimRandom): Uint8Array {
 /** Resolves to the number of flushes at which a deletion was unfinished. */
 async function compare(seed: number): Promise<number> {
   const random = new SimRandom(seed);
-  const options = { self: 1n, quotaBytes: 0, sequenced: seed % 2 === 0, timers };
+  const options = { self: 1n, quotaBytes: 0, sequenced: seed % 2 === 0, timers: NEVER, ...using(layoutOfSeed(seed)) };
   const disk = new WatchedState();
   const atOnce = await openMvcc({ ...options, state: new MemoryState(), mayDeferDeletions: () => false });
   const sliced = await openMvcc({ ...options, state: disk });
@@ -124,6 +128,8 @@ async function compare(seed: number): Promise<number> {
       data = stamp(data, revision);
     }
     for (const store of [atOnce, sliced]) await store.apply([{ term: 1, index, type: EntryType.normal, data }]);
+    // history/layouts.random.test.ts applies commands during a sweep.
+    await sliced.massDeletion;
     await Promise.all(views.splice(0));
   }
   const [expected, actual] = seen.map(({ results, events }) => plain([results, events.sort()]));
@@ -137,8 +143,8 @@ async function compare(seed: number): Promise<number> {
   return flushes;
 }
 
-async function filled(keys: number): Promise<MvccStore> {
-  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, timers });
+async function filled(keys: number, layout: Layout): Promise<MvccStore> {
+  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, timers: NEVER, ...using(layout) });
   const success = Array.from({ length: keys }, (_, i) => ({
     requestPut: { key: Buffer.from(`k${i}`), value: Buffer.of(i) },
   }));
@@ -155,6 +161,11 @@ describe('a mass deletion', () => {
   it('equals an ordinary one for clients, for readers meanwhile, and after a crash at any flush', {
     timeout: 120_000,
   }, async () => {
+    // Every slice is flushed, as it would be if it were large.
+    vi.spyOn(WriteBehind.prototype, 'pace').mockImplementation(async function (this: WriteBehind) {
+      await this.flushed();
+      await this.pause();
+    });
     let flushes = 0;
     for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 24); seed++) {
       Object.assign(limits, {
@@ -170,9 +181,9 @@ describe('a mass deletion', () => {
     expect(flushes).toBeGreaterThan(200);
   });
 
-  it('is omitted from history on request, and its pages add up to the whole revision', async () => {
+  it.each(LAYOUTS)('is omitted from history on request, and its pages add up to the revision (%s)', async (layout) => {
     Object.assign(limits, { massDeletionKeys: 10, historyRevisionEventsMax: 20, rangeBatchKeys: 7 });
-    const store = await filled(50);
+    const store = await filled(50, layout);
     await run(store, CommandKind.deleteRange, DeleteRangeRequest.encode(ALL));
     expect(await store.history(3, 3, 5, true, true)).toEqual([{ revision: 3, events: [], isOmitted: true }]);
     const events: MvccEvent[] = [];

@@ -12,12 +12,14 @@ import {
   RangeRequest,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
+import { layoutOfSeed, using } from '../../test/fakes/layouts.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
+import { NEVER } from '../../test/fakes/scheduler.js';
 import type { RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
-import type { Timers } from '../runtime/ports.js';
 import { encodeCommand } from './format/command.js';
+import type { Layout } from './history/open-history.js';
 import { keyLogLimits } from './state/key-log.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { type ApplyResult, CommandKind, type RevisionEvents } from './state-machine-types.js';
@@ -85,10 +87,6 @@ const expected = ({ key, value, create, mod, version }: Version): Omit<Version, 
   version,
 });
 
-const never = { cancel: () => {} };
-/** Timers that never fire, so the store flushes only when it must, many commands at a time. */
-const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
-
 class Driver {
   readonly state: MemoryState;
   store: MvccStore;
@@ -96,18 +94,20 @@ class Driver {
   index = 0;
   #results = new Map<number, ApplyResult>();
 
-  /** Applies the same commands, but has proposed none of them. */
+  /** Applies the same commands, but has proposed none of them, and uses the other layout. */
   readonly follower: MvccStore;
+  readonly layout: Layout;
 
-  constructor(state: MemoryState, store: MvccStore, follower: MvccStore) {
+  constructor(state: MemoryState, layout: Layout, store: MvccStore, follower: MvccStore) {
     this.state = state;
+    this.layout = layout;
     this.store = store;
     this.follower = follower;
     this.#listen();
   }
 
-  static async open(state: MemoryState, self = SELF): Promise<MvccStore> {
-    return openMvcc({ self, state, quotaBytes: 1e9, ...(self === SELF && { timers: NEVER }) });
+  static async open(state: MemoryState, layout: Layout, self = SELF): Promise<MvccStore> {
+    return openMvcc({ self, state, quotaBytes: 1e9, ...using(layout), ...(self === SELF && { timers: NEVER }) });
   }
 
   #listen(): void {
@@ -117,7 +117,7 @@ class Driver {
 
   async reopen(): Promise<void> {
     await this.store.close();
-    this.store = await Driver.open(this.state);
+    this.store = await Driver.open(this.state, this.layout);
     this.index = this.store.appliedIndex;
     this.#listen();
   }
@@ -237,7 +237,8 @@ class Trial {
 
   /** Runs the final checks of history, hashes and the whole state. */
   async finish(): Promise<void> {
-    const { store, state } = this.#driver;
+    const { store, state, layout } = this.#driver;
+    expect(store.layout).toBe(layout);
     const from = Math.max(2, this.#model.compacted + 1);
     const history = await store.history(from, store.revision, 10_000, false);
     const changes = history.flatMap((r) => r.events.map((e) => [r.revision, e.type, toText(e.kv.key)]));
@@ -251,7 +252,7 @@ class Trial {
     // A store that receives the state as a snapshot must be identical.
     const exported = await store.exportSnapshot();
     const copy = new MemoryState();
-    const other = await Driver.open(copy);
+    const other = await Driver.open(copy, 'segments');
     await other.suspend();
     const replacement = copy.replace();
     for await (const chunk of exported.chunks) await other.importChunk(replacement, chunk);
@@ -296,10 +297,9 @@ describe('the state machine', () => {
       keyLogLimits.bytesMax = seed % 3 === 0 ? 1_000 : 1_000_000;
       // For a quarter of the seeds, deleting more than one key is a mass deletion.
       Object.assign(limits, { massDeletionKeys: seed % 4 === 1 ? 1 : 2_000, massDeletionSliceKeys: 2 });
-      const trial = new Trial(
-        seed,
-        new Driver(state, await Driver.open(state), await Driver.open(new MemoryState(), 2n)),
-      );
+      const layout = layoutOfSeed(seed);
+      const follower = await Driver.open(new MemoryState(), layout === 'segments' ? 'records' : 'segments', 2n);
+      const trial = new Trial(seed, new Driver(state, layout, await Driver.open(state, layout), follower));
       try {
         for (let i = 0; i < 200; i++) await trial.step();
         await trial.finish();

@@ -1,27 +1,27 @@
 // Moves keys between partitions while they are written, and compares random steps against one list of versions. At
 // every revision each key must be in exactly one partition, and each event in exactly one partition's history.
 
-import { describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import { type TxnChangeInit, TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
+import { LAYOUTS, layoutOfSeed, using } from '../../test/fakes/layouts.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
+import { NEVER } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
-import type { KeyRange, StoreIterator, Timers } from '../runtime/ports.js';
+import type { KeyRange, StoreIterator } from '../runtime/ports.js';
 import type { StateSnapshot } from '../storage/storage-types.js';
 import { encodeCommand, stamp } from './format/command.js';
 import { only, Tag } from './format/state-records.js';
+import type { Layout } from './history/open-history.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { CommandKind, type RevisionEvents } from './state-machine-types.js';
 import { HistoryWriter, stateAt } from './state-transfer.js';
 
 const SELF = 1n;
-const never = { cancel: () => {} };
-/** Timers that never fire, so changes are flushed in batches when a read needs them. */
-const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 const KEYS = ['a', 'a/1', 'a/2', 'b', 'c'];
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 const ALL = { ...RangeRequest.empty(), key: latin1('\0'), rangeEnd: latin1('\0') };
@@ -33,7 +33,10 @@ const eventsShown = (all: readonly RevisionEvents[]): string[] =>
     events.map(({ type, kv, prev }) => `${revision} ${type} ${shown(kv)} after ${prev && shown(prev)}`),
   );
 
-const HISTORY = Tag.history;
+const ENTRY_TAGS: readonly number[] = [Tag.history, Tag.anchor];
+
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
 
 /** Counts history lookups, and the backward ones that find no record. In LevelDB, those skip over all deleted records. */
 class CountingState extends MemoryState {
@@ -49,8 +52,10 @@ class CountingState extends MemoryState {
   }
 
   #counted(range: KeyRange, open: () => StoreIterator): StoreIterator {
-    if (range.gte?.[0] === HISTORY) this.looks.all++;
-    if (range.reverse === true && range.gte?.[0] === HISTORY) {
+    const [tag = 0, ...key] = range.gte ?? [];
+    const isLookup = ENTRY_TAGS.includes(tag) && key.length > 0;
+    if (isLookup) this.looks.all++;
+    if (isLookup && range.reverse === true) {
       const first = open().nextMany(1);
       void first.then(({ length }) => length === 0 && this.looks.inVain++);
     }
@@ -62,10 +67,23 @@ class Partition {
   readonly state = new CountingState();
   store!: MvccStore;
   readonly live: RevisionEvents[] = [];
+  readonly layout: Layout;
   #index = 0;
 
+  constructor(layout: Layout) {
+    this.layout = layout;
+  }
+
   async open(): Promise<void> {
-    this.store = await openMvcc({ self: SELF, state: this.state, quotaBytes: 1e9, sequenced: true, timers: NEVER });
+    const { state, layout } = this;
+    this.store = await openMvcc({
+      self: SELF,
+      state,
+      quotaBytes: 1e9,
+      sequenced: true,
+      timers: NEVER,
+      ...using(layout),
+    });
     this.store.onEvents((events) => this.live.push(events));
     this.#index = this.store.appliedIndex;
   }
@@ -90,7 +108,7 @@ class Partition {
 }
 
 class Trial {
-  readonly parts = [new Partition(), new Partition()];
+  readonly parts: readonly Partition[];
   readonly #random: SimRandom;
   /** The partition that holds each key. */
   readonly #at = new Map(KEYS.map((key) => [key, 0]));
@@ -101,7 +119,8 @@ class Trial {
   compacted = -1;
   #number = 0;
 
-  constructor(seed: number) {
+  constructor(seed: number, layout = layoutOfSeed(seed)) {
+    this.parts = [new Partition(layout), new Partition(layout)];
     this.#random = new SimRandom(seed);
   }
 
@@ -179,7 +198,7 @@ async function restore(parts: readonly Partition[], revision: number, compactRev
   const place = ({ kv, came }: SnapshotBlock['events'][number]): number => came || (kv?.modRevision ?? 0);
   const events = blocks.flatMap((block) => block.events).sort((a, b) => place(a) - place(b));
   const state = new MemoryState();
-  const writer = new HistoryWriter(state);
+  const writer = new HistoryWriter(state, false, parts[0]?.layout);
   for (const event of events) await writer.add(event);
   await writer.finish({ revision, compactRevision, removedRevision: 0, revisionBound: 0 }, { index: 1, term: 1 });
   return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced: true });
@@ -189,7 +208,7 @@ describe('keys that move', () => {
   it('are compacted without a backward lookup of a missing version, as are new and deleted keys', async () => {
     let lookups = 0;
     for (let seed = 0; seed < 30; seed++) {
-      const trial = new Trial(seed);
+      const trial = new Trial(seed, 'records');
       await trial.run(100);
       for (const { store, state } of trial.parts) {
         await store.close();
@@ -237,8 +256,8 @@ describe('keys that move', () => {
     await from.outcome(revision, revision + 1, [{ key: latin1(key), went: true }]);
     await to.outcome(revision, revision + 1, [{ key: latin1(key), value: latin1(key), came: kv }]);
   }
-  const open = async (count: number): Promise<Partition[]> => {
-    const parts = Array.from({ length: count }, () => new Partition());
+  const open = async (count: number, layout: Layout): Promise<Partition[]> => {
+    const parts = Array.from({ length: count }, () => new Partition(layout));
     for (const part of parts) await part.open();
     return parts;
   };
@@ -252,8 +271,8 @@ describe('keys that move', () => {
     await physical;
   };
 
-  it('need no history lookup in their new partition for a watch or a compaction, and neither do new keys', async () => {
-    const [old, now] = (await open(2)) as [Partition, Partition];
+  it.each(LAYOUTS)('need no history lookup for a watch or a compaction, like new keys (%s)', async (layout) => {
+    const [old, now] = (await open(2, layout)) as [Partition, Partition];
     await moved(old, now, 'a', 2);
     await now.apply(CommandKind.put, PutRequest.encode({ key: latin1('b'), value: latin1('new') }), 4);
     expect(eventsShown(await now.store.history(2, 4, 99, true))).toEqual(['4 put b=new 4.4.1 after undefined']);
@@ -269,70 +288,82 @@ describe('keys that move', () => {
       await part.apply(CommandKind.put, PutRequest.encode({ key: latin1('z') }), last);
       await compact(part, last);
       const count = async (range: KeyRange): Promise<number> => (await part.state.iterate(range).nextMany(999)).length;
-      expect([await count(only(Tag.history)), await count(only(Tag.change))]).toEqual([0, part.store.keyCount]);
+      for (const tag of ENTRY_TAGS) expect(await count(only(tag))).toBe(0);
+      let changes = 0;
+      for await (const { events } of stateAt(await part.store.frozen(), last)) changes += events.length;
+      expect(changes).toBe(part.store.keyCount);
     }
   });
 
-  it('stay deleted in a snapshot if their old partition has removed less history than the new one', async () => {
-    const [old, now] = (await open(2)) as [Partition, Partition];
-    await moved(old, now, 'a', 2);
-    await now.apply(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: latin1('a') }), 4);
-    await now.apply(CommandKind.put, PutRequest.encode({ key: latin1('b') }), 5);
-    await compact(now, 5);
-    const restored = await restore([old, now], 5, 5);
-    expect((await restored.range(ALL)).kvs.map(shown)).toEqual(['b= 5.5.1']);
-  });
-
-  it('keep separate histories in a snapshot if they moved to several partitions in one revision', async () => {
-    const [old, one, two] = (await open(3)) as [Partition, Partition, Partition];
-    const kvs = [];
-    for (const [i, key] of ['a', 'b'].entries()) {
-      await old.apply(CommandKind.put, PutRequest.encode({ key: latin1(key), value: latin1(key) }), 2 + i);
-      kvs.push(old.store.current(key)?.kv);
-    }
-    await old.outcome(
-      1,
-      4,
-      ['a', 'b'].map((key) => ({ key: latin1(key), went: true })),
-    );
-    for (const [i, part] of [one, two].entries()) {
-      const key = latin1('ab'[i] as string);
-      await part.outcome(1, 4, [{ key, value: key, came: kvs[i] }]);
-    }
-    await compact(old, 5);
-    await one.apply(CommandKind.put, PutRequest.encode({ key: latin1('a'), value: latin1('new') }), 5);
-    const restored = await restore([old, one, two], 5, 4);
-    const { kvs: before } = await restored.rangeAt({ ...ALL, revision: 4 }, 4);
-    expect(before.map(shown)).toEqual(['a=a 2.2.1', 'b=b 3.3.1']);
-  });
-});
-
-it('uncached keys that move out are read in one scan, because point reads would block the event loop', async () => {
-  const home = new Partition();
-  await home.open();
-  const keys = Array.from({ length: 30 }, (_, i) => latin1(`k${i + 10}`));
-  for (const [i, key] of keys.entries()) await home.apply(CommandKind.put, PutRequest.encode({ key }), i + 2);
-  await home.store.close();
-  await home.open();
-  let read = 0;
-  const getSync = home.state.getSync.bind(home.state);
-  home.state.getSync = (key) => {
-    read++;
-    return getSync(key);
-  };
-  const gone = keys.slice(5);
-  await home.outcome(
-    1,
-    50,
-    gone.map((key) => ({ key, went: true })),
+  it.each(LAYOUTS)(
+    'stay deleted in a snapshot if their old partition has removed less history (%s)',
+    async (layout) => {
+      const [old, now] = (await open(2, layout)) as [Partition, Partition];
+      await moved(old, now, 'a', 2);
+      await now.apply(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: latin1('a') }), 4);
+      await now.apply(CommandKind.put, PutRequest.encode({ key: latin1('b') }), 5);
+      await compact(now, 5);
+      const restored = await restore([old, now], 5, 5);
+      expect((await restored.range(ALL)).kvs.map(shown)).toEqual(['b= 5.5.1']);
+    },
   );
-  expect(read).toBe(0);
-  expect(home.store.keyCount).toBe(5);
-  expect(await home.shows(49)).toHaveLength(30);
+
+  it.each(LAYOUTS)(
+    'keep separate histories in a snapshot after one move to several partitions (%s)',
+    async (layout) => {
+      const [old, one, two] = (await open(3, layout)) as [Partition, Partition, Partition];
+      const kvs = [];
+      for (const [i, key] of ['a', 'b'].entries()) {
+        await old.apply(CommandKind.put, PutRequest.encode({ key: latin1(key), value: latin1(key) }), 2 + i);
+        kvs.push(old.store.current(key)?.kv);
+      }
+      await old.outcome(
+        1,
+        4,
+        ['a', 'b'].map((key) => ({ key: latin1(key), went: true })),
+      );
+      for (const [i, part] of [one, two].entries()) {
+        const key = latin1('ab'[i] as string);
+        await part.outcome(1, 4, [{ key, value: key, came: kvs[i] }]);
+      }
+      await compact(old, 5);
+      await one.apply(CommandKind.put, PutRequest.encode({ key: latin1('a'), value: latin1('new') }), 5);
+      const restored = await restore([old, one, two], 5, 4);
+      const { kvs: before } = await restored.rangeAt({ ...ALL, revision: 4 }, 4);
+      expect(before.map(shown)).toEqual(['a=a 2.2.1', 'b=b 3.3.1']);
+    },
+  );
 });
 
-it('uncached keys move out even if they are further apart than one scan reads', async () => {
-  const part = new Partition();
+it.each(LAYOUTS)(
+  'uncached keys that move out are read in one scan, not with blocking point reads (%s)',
+  async (layout) => {
+    const home = new Partition(layout);
+    await home.open();
+    const keys = Array.from({ length: 30 }, (_, i) => latin1(`k${i + 10}`));
+    for (const [i, key] of keys.entries()) await home.apply(CommandKind.put, PutRequest.encode({ key }), i + 2);
+    await home.store.close();
+    await home.open();
+    let read = 0;
+    const getSync = home.state.getSync.bind(home.state);
+    home.state.getSync = (key) => {
+      read++;
+      return getSync(key);
+    };
+    const gone = keys.slice(5);
+    await home.outcome(
+      1,
+      50,
+      gone.map((key) => ({ key, went: true })),
+    );
+    expect(read).toBe(0);
+    expect(home.store.keyCount).toBe(5);
+    expect(await home.shows(49)).toHaveLength(30);
+  },
+);
+
+it.each(LAYOUTS)('uncached keys move out even if they are further apart than one scan reads (%s)', async (layout) => {
+  const part = new Partition(layout);
   await part.open();
   const leaving = Array.from({ length: 10 }, (_, i) => [`a${i}`, `c${i}`]).flat();
   const staying = Array.from({ length: limits.movePageScanKeys }, (_, i) => `b${i}`);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { PutRequest, RangeRequest, type RangeRequestInit, TxnRequest } from '../../proto/gen/rpc.js';
+import { LAYOUTS, using } from '../../test/fakes/layouts.js';
 import { MemoryState } from '../../test/fakes/memory-state.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
 import { encodeCommand, stamp } from './format/command.js';
@@ -15,7 +16,7 @@ const entry = (index: number, revision: number, kind: CommandKind, payload: Uint
 const put = (index: number, revision: number): Entry =>
   entry(index, revision, CommandKind.put, PutRequest.encode({ key: a, value: b }));
 
-describe('a read at exactly one revision', () => {
+describe.each(LAYOUTS)('a read at exactly one revision (%s)', (layout) => {
   const forms: readonly [string, RangeRequestInit][] = [
     ['of a key', { key: a }],
     ['of a key, with a minimum mod revision', { key: a, minModRevision: 1 }],
@@ -32,6 +33,7 @@ describe('a read at exactly one revision', () => {
         state: new MemoryState(),
         quotaBytes: 0,
         sequenced: true,
+        ...using(layout),
       });
       await store.apply([put(1, 5), put(2, 10)]);
       // The first entry must read history from disk, so the reads below arrive in the middle of the batch.

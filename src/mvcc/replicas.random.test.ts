@@ -3,12 +3,14 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
+import { layoutOfSeed, using } from '../../test/fakes/layouts.js';
 import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
 import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/fakes/random-commands.js';
 import { limits } from '../limits.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
 import type { Timers } from '../runtime/ports.js';
 import { encodeCommand, stamp, takesRevision } from './format/command.js';
+import type { Layout } from './history/open-history.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { nameIn, txnId } from './tables/txn-table.js';
 
@@ -19,39 +21,36 @@ const later = (): Promise<void> => new Promise((done) => setImmediate(done));
 /** A simulated process whose disk survives crashes. */
 class Member {
   readonly #id: bigint;
-  readonly #disk: MemoryState;
+  #disk: MemoryState;
   readonly #sequenced: boolean;
+  readonly #layout: Layout;
   /** Returns the number of event-loop ticks that a flush takes. */
   readonly #slowness: () => number;
   store!: MvccStore;
-  #lives = 0;
   /** The callback of the pending timer, if there is one. */
   #due: (() => void) | undefined;
 
-  constructor(id: bigint, disk: MemoryState, sequenced: boolean, slowness: () => number) {
+  constructor(id: bigint, disk: MemoryState, sequenced: boolean, layout: Layout, slowness: () => number) {
     this.#id = id;
     this.#disk = disk;
     this.#sequenced = sequenced;
+    this.#layout = layout;
     this.#slowness = slowness;
   }
 
   async start(): Promise<this> {
-    const life = ++this.#lives;
+    // The crashed process keeps the old copy, so its writes never reach the disk.
+    const state = this.#disk.copy(this.#disk instanceof SlowState ? new SlowState() : new MemoryState());
+    this.#disk = state;
     this.#due = undefined;
-    // Commands are applied while a flush is in flight. Flushes of a crashed process never reach the disk.
-    const commit: MemoryState['commit'] = async (...write) => {
+    // Commands are applied while a flush is in flight.
+    const commit = state.commit.bind(state);
+    state.commit = async (...write) => {
       for (let turns = this.#slowness(); turns > 0; turns--) await later();
-      await (life === this.#lives ? this.#disk.commit(...write) : new Promise(() => {}));
+      await commit(...write);
     };
-    const state = new Proxy(this.#disk, {
-      get: (disk, name) => {
-        if (name === 'commit') return commit;
-        const value = Reflect.get(disk, name, disk);
-        return typeof value === 'function' ? value.bind(disk) : value;
-      },
-    });
     const after: Timers['after'] = (_, fn) => {
-      this.#due = fn;
+      if (state === this.#disk) this.#due = fn;
       const cancel = (): void => {
         if (this.#due === fn) this.#due = undefined;
       };
@@ -59,7 +58,7 @@ class Member {
     };
     const timers = { after, every: after, defer: (fn: () => void) => setImmediate(fn) };
     const sequenced = this.#sequenced;
-    this.store = await openMvcc({ self: this.#id, state, quotaBytes: 0, sequenced, timers });
+    this.store = await openMvcc({ self: this.#id, state, quotaBytes: 0, sequenced, timers, ...using(this.#layout) });
     return this;
   }
 
@@ -88,6 +87,7 @@ class Member {
   /** The member's whole observable state. */
   async shown(): Promise<object> {
     const { store } = this;
+    await store.massDeletion;
     const leases = [...HOME_LEASES, ...FAR_LEASES].map((id) => ({
       lease: store.lease(id),
       stub: store.leaseStub(id),
@@ -110,11 +110,13 @@ class Member {
 async function run(seed: number, sequenced: boolean): Promise<void> {
   const random = new SimRandom(seed);
   const slow = new SimRandom(seed);
-  const open = (id: bigint, disk: MemoryState, turnsMax = 0): Promise<Member> =>
-    new Member(id, disk, sequenced, () => slow.below(turnsMax + 1)).start();
-  const steady = await open(1n, new MemoryState());
-  const crashing = await open(2n, new MemoryState(), 30);
-  const lagging = await open(3n, new SlowState(), 3);
+  const open = (id: bigint, disk: MemoryState, layout: Layout, turnsMax = 0): Promise<Member> =>
+    new Member(id, disk, sequenced, layout, () => slow.below(turnsMax + 1)).start();
+  const layout = layoutOfSeed(seed);
+  // For some seeds, the lagging replica receives snapshots of both layouts.
+  const steady = await open(1n, new MemoryState(), seed % 4 === 0 ? 'records' : layout);
+  const crashing = await open(2n, new MemoryState(), layout, 30);
+  const lagging = await open(3n, new SlowState(), layout, 3);
   const commands = new RandomCommands(random, steady.store);
   const log: Entry[] = [];
   let revision = 1;
@@ -136,6 +138,7 @@ async function run(seed: number, sequenced: boolean): Promise<void> {
   await crashing.catchUp(log);
   await lagging.catchUp(log);
   const expected = await steady.shown();
+  expect(crashing.store.layout).toBe(layout);
   expect(await crashing.shown()).toEqual(expected);
   expect(await lagging.shown()).toEqual(expected);
 }

@@ -9,15 +9,19 @@ import {
   RangeRequest,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
+import { LAYOUTS, using } from '../../test/fakes/layouts.js';
 import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
+import type { Layout } from './history/open-history.js';
 import { CommandKind, type RevisionEvents } from './state-machine-types.js';
 
 // Force every range read to scan the disk.
 (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = 0;
+// Keep values only in segments, so that reads need their files.
+(limits as { inlineValueBytesMax: number }).inlineValueBytesMax = 0;
 
 const KEY = Buffer.from('a/1');
 const FOLDER = { key: Buffer.from('a/'), rangeEnd: Buffer.from('a0') };
@@ -26,6 +30,9 @@ const put = (value: string, lease = 0n): Uint8Array =>
 const at = (revision: number): RangeRequest => ({ ...RangeRequest.empty(), key: KEY, revision });
 const valuesOf = (kvs: readonly { readonly value: Uint8Array }[]): string[] =>
   kvs.map(({ value }) => Buffer.from(value).toString());
+
+const open = (layout: Layout, state: MemoryState = new SlowState()): Promise<Replica> =>
+  Replica.on(state, false, using(layout));
 
 /** Returns another replica on which the key was put with each of `values` in turn, attached to `lease`. */
 async function leaderWith(lease: bigint, ...values: readonly string[]): Promise<Replica> {
@@ -44,9 +51,9 @@ async function receive({ state, store }: Replica, leader: Replica): Promise<void
   await replacement.finish({ index, term });
 }
 
-describe('a command that had to read the disk', () => {
+describe.each(LAYOUTS)('a command that had to read the disk (%s)', (layout) => {
   it('is in history as soon as its events are emitted', async () => {
-    const replica = await Replica.on(new SlowState());
+    const replica = await open(layout);
     const { store } = replica;
     await replica.run(CommandKind.put, put('x'));
     const seen: Promise<RevisionEvents[]>[] = [];
@@ -60,7 +67,7 @@ describe('a command that had to read the disk', () => {
   });
 
   it('can read the revision that it requests while older history is being removed', async () => {
-    const replica = await Replica.on(new SlowState());
+    const replica = await open(layout);
     const { store } = replica;
     for (let i = 1; i <= 40; i++) {
       await replica.run(CommandKind.put, put(`${i}`));
@@ -78,9 +85,9 @@ describe('a command that had to read the disk', () => {
   });
 });
 
-describe('a read at an old revision', () => {
+describe.each(LAYOUTS)('a read at an old revision (%s)', (layout) => {
   it('fails as compacted if the compaction was applied first', async () => {
-    const replica = await Replica.on(new SlowState());
+    const replica = await open(layout);
     for (const value of ['1', '2', '3']) await replica.run(CommandKind.put, put(value));
     const { store } = replica;
     // This deletion waits for the disk, and the compaction follows it in the log.
@@ -95,7 +102,7 @@ describe('a read at an old revision', () => {
   });
 
   it('also fails as compacted if the compaction was applied while it waited for a flush', async () => {
-    const { store } = await Replica.on(new SlowState());
+    const { store } = await open(layout);
     let index = 0;
     const entry = (kind: CommandKind, payload: Uint8Array) => ({
       index: ++index,
@@ -116,9 +123,9 @@ describe('a read at an old revision', () => {
   });
 });
 
-describe('while a snapshot replaces the state', () => {
+describe.each(LAYOUTS)('while a snapshot replaces the state (%s)', (layout) => {
   it('reads see the old state until the store switches atomically to the new one', async () => {
-    const replica = await Replica.on(new SlowState());
+    const replica = await open(layout);
     const { store } = replica;
     await replica.run(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 7n, TTL: 60 }));
     await replica.run(CommandKind.put, put('old', 7n));
@@ -142,7 +149,7 @@ describe('while a snapshot replaces the state', () => {
   });
 
   it('reads in flight finish on the old state', async () => {
-    const replica = await Replica.on(new SlowState());
+    const replica = await open(layout);
     const { store } = replica;
     for (const value of ['1', '2']) await replica.run(CommandKind.put, put(value));
     const begin = () => [store.range({ ...at(0), ...FOLDER }), store.range(at(2))] as const;
@@ -163,12 +170,12 @@ describe('while a snapshot replaces the state', () => {
   });
 });
 
-describe('removing history', () => {
+describe.each(LAYOUTS)('removing history (%s)', (layout) => {
   it('reduces the size exactly once, whenever a crash interrupts it', async () => {
     const sizes = new Set<number>();
-    for (let crashAfter = 0; crashAfter < 8; crashAfter++) {
+    for (let crashAfter = 0; crashAfter < 80; crashAfter++) {
       const state = new MemoryState();
-      let replica = await Replica.on(state);
+      let replica = await open(layout, state);
       for (const value of ['1', '2']) await replica.run(CommandKind.put, put(value));
       // Both the deletion and the following put make the tombstone obsolete.
       await replica.run(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: KEY }));
@@ -176,20 +183,11 @@ describe('removing history', () => {
       await replica.run(CommandKind.compact, CompactionRequest.encode({ revision: replica.store.revision }));
       for (let i = 0; i < crashAfter; i++) await Promise.resolve();
       // Simulate a crash: start a new store from what has been flushed so far.
-      const left = new MemoryState();
-      const { appliedIndex: index, appliedTerm: term } = state;
-      const replacement = left.replace();
-      for (const iterator = state.iterate({}); ; ) {
-        const pairs = await iterator.nextMany(100);
-        if (pairs.length === 0) break;
-        await replacement.put(pairs);
-      }
-      await replacement.finish({ index, term });
-      replica = await Replica.on(left);
-      await new Promise((done) => setImmediate(done));
+      replica = await open(layout, state.copy(new MemoryState()));
+      await replica.store.backgroundWork();
       sizes.add(replica.store.sizeBytes);
     }
-    const fresh = await Replica.on();
+    const fresh = await open(layout);
     await fresh.run(CommandKind.put, put('4'));
     expect([...sizes]).toEqual([fresh.store.sizeBytes]);
   });

@@ -15,6 +15,7 @@ export class CountingState extends MemoryState {
 
   resetReads(): void {
     this.reads = noReads();
+    this.files.blocksRead = 0;
   }
 
   override iterate(range: KeyRange): StoreIterator {

@@ -53,7 +53,10 @@ export class MemoryFiles implements BlockFiles {
     if (before.length !== at.number || bytesOf(before) !== at.offset) throw new Error(`${file}: not at the end`);
     this.blocks.set(file, [...before, ...blocks.map((block) => Buffer.from(block))]);
   }
-  readSync({ file, number, offset, lengths }: BlockRun): Buffer[] {
+  readSync(run: BlockRun): Buffer[] {
+    return this.#read(run);
+  }
+  #read({ file, number, offset, lengths }: BlockRun): Buffer[] {
     const all = this.blocks.get(file) ?? [];
     const found = all.slice(number, number + lengths.length);
     if (bytesOf(all.slice(0, number)) !== offset || lengths.some((length, i) => found[i]?.length !== length))
@@ -63,7 +66,7 @@ export class MemoryFiles implements BlockFiles {
   }
   async read(runs: readonly BlockRun[]): Promise<Buffer[][]> {
     await Promise.resolve();
-    return runs.map((run) => this.readSync(run));
+    return runs.map((run) => this.#read(run));
   }
   async list(): Promise<string[]> {
     return [...this.blocks.keys()];
@@ -144,11 +147,14 @@ export class MemoryState implements GroupState {
     return new Batch();
   }
   async commit(batch: StateBatch, applied: { readonly index: number; readonly term: number }): Promise<void> {
-    await this.write(batch);
+    this.#store(batch);
     this.appliedIndex = applied.index;
     this.appliedTerm = applied.term;
   }
   async write(batch: StateBatch): Promise<void> {
+    this.#store(batch);
+  }
+  #store(batch: StateBatch): void {
     for (const [key, value] of (batch as Batch).changes) {
       if (value === undefined) this.#entries.delete(key);
       else this.#entries.set(key, value);

@@ -1,6 +1,7 @@
 // One group's state machine on an in-memory disk. Commands are applied one at a time, as if from its log.
 
 import { encodeCommand, stamp } from '../../src/mvcc/format/command.js';
+import type { MvccOptions } from '../../src/mvcc/read/state-reader.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { EntryType } from '../../src/raft/raft-types.js';
@@ -21,16 +22,16 @@ export class Replica {
     });
   }
 
-  static async on(state = new MemoryState(), sequenced = false): Promise<Replica> {
-    return new Replica(state, await Replica.store(state, sequenced));
+  static async on(state = new MemoryState(), sequenced = false, options?: Partial<MvccOptions>): Promise<Replica> {
+    return new Replica(state, await Replica.store(state, sequenced, options));
   }
 
   /**
    * If `sequenced` is true, each command arrives with its revision already assigned; otherwise the store assigns
    * revisions itself.
    */
-  protected static store(state: MemoryState, sequenced: boolean): Promise<MvccStore> {
-    return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced, mayUseSegments: () => true });
+  protected static store(state: MemoryState, sequenced: boolean, options?: Partial<MvccOptions>): Promise<MvccStore> {
+    return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced, mayUseSegments: () => true, ...options });
   }
 
   async run(kind: CommandKind, payload: Uint8Array, revision = 0, fence = 0): Promise<ApplyResult> {

@@ -1,6 +1,6 @@
 // Manual time for tests: all hosts share one clock, and each host's timers can be frozen, as in a stopped process.
 
-import type { Clock, Logger, Random, Runtime, Timer } from '../../src/runtime/ports.js';
+import type { Clock, Logger, Random, Runtime, Timer, Timers } from '../../src/runtime/ports.js';
 
 interface Entry {
   atMs: number;
@@ -19,6 +19,10 @@ const silent: Logger = {
 
 /** Waits one event-loop tick, so that all pending microtasks run. */
 export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+const never: Timer = { cancel: () => {} };
+/** Timers that never fire. A store with them flushes only when it must, many commands at a time. */
+export const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 
 export class ManualHost {
   frozen = false;

@@ -20,6 +20,7 @@ import type { KeyOwnershipOf } from '../../src/mvcc/tables/routing-record.js';
 import { type Entry, EntryType, type ProposeResult, type RaftStatus } from '../../src/raft/raft-types.js';
 import type { Timers } from '../../src/runtime/ports.js';
 import type { TxnGroup } from '../../src/txn/participant.js';
+import { using } from './layouts.js';
 import { MemoryState } from './memory-state.js';
 
 const SELF = 1n;
@@ -55,7 +56,14 @@ export class FakeTxnGroup implements TxnGroup {
   static async open(options: FakeTxnGroupOptions): Promise<FakeTxnGroup> {
     const state = new MemoryState();
     const { keyOwnershipOf } = options;
-    const store = await openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced: true, keyOwnershipOf });
+    const store = await openMvcc({
+      self: SELF,
+      state,
+      quotaBytes: 1e9,
+      sequenced: true,
+      keyOwnershipOf,
+      ...using('segments'),
+    });
     return new FakeTxnGroup(options, store);
   }
 

@@ -12,10 +12,10 @@ import {
   type RandomCommand,
   RandomCommands,
 } from '../../../test/fakes/random-commands.js';
-import { turn } from '../../../test/fakes/scheduler.js';
+import { NEVER, turn } from '../../../test/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { type Entry, EntryType } from '../../raft/raft-types.js';
-import type { Logger, Timers } from '../../runtime/ports.js';
+import type { Logger } from '../../runtime/ports.js';
 import type { StateBatch } from '../../storage/storage-types.js';
 import { encodeCommand, stamp, takesRevision } from '../format/command.js';
 import { attachmentRange, only, RECORD_LAYOUT_TAGS, SEGMENT_LAYOUT_TAGS, Tag } from '../format/state-records.js';
@@ -115,11 +115,9 @@ class Trial {
   }
 
   #open(state: MemoryState, options: { mayDeferDeletions?: () => boolean; mayUseSegments?: () => boolean }) {
-    const never = { cancel: () => {} };
-    const timers: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
     const error: Logger['error'] = (fields, message) => void this.#errors.push(`${message}: ${fields['error']}`);
     const logger: Logger = { debug() {}, info() {}, warn() {}, error, child: () => logger };
-    return openMvcc({ self: 1n, quotaBytes: 0, sequenced: this.#sequenced, timers, logger, state, ...options });
+    return openMvcc({ self: 1n, quotaBytes: 0, sequenced: this.#sequenced, timers: NEVER, logger, state, ...options });
   }
 
   #command(commands: RandomCommands): RandomCommand {

@@ -3,6 +3,7 @@ import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { RangeRequest, type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
 import { CountingState } from '../../../test/fakes/counting-state.js';
+import { layoutOfSeed, using } from '../../../test/fakes/layouts.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { RandomCommands } from '../../../test/fakes/random-commands.js';
 import { Replica } from '../../../test/fakes/replica.js';
@@ -30,9 +31,9 @@ const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0)
 const shown = (kvs: readonly KeyValue[]): string[] => kvs.map(({ key, value }) => `${key}=${value}`);
 const old = (keys: number[]): string[] => keys.map((i) => `${keyOf(i)}=old`);
 
-const [{ rangeBatchKeys, keyIndexBytesMax }, { bytesMax }] = [limits, keyLogLimits];
+const [usual, { bytesMax }] = [{ ...limits }, keyLogLimits];
 afterEach(() => {
-  Object.assign(limits, { rangeBatchKeys, keyIndexBytesMax });
+  Object.assign(limits, usual);
   keyLogLimits.bytesMax = bytesMax;
 });
 
@@ -132,9 +133,9 @@ it.each(['the key log', 'the key index'])('a paged list takes linear work withou
 it.each([false, true])('agrees with a full scan after random commands (several partitions: %s)', async (sequenced) => {
   for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 6); seed++) {
     const random = new SimRandom(seed);
-    Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : rangeBatchKeys });
+    Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : usual.rangeBatchKeys });
     keyLogLimits.bytesMax = seed % 3 === 0 ? 500 : bytesMax;
-    const replica = await Replica.on(new MemoryState(), sequenced);
+    const replica = await Replica.on(new MemoryState(), sequenced, using(layoutOfSeed(seed)));
     const { store } = replica;
     const commands = new RandomCommands(random, store);
     for (let [i, stamp] = [0, 1]; i < 150; i++) {

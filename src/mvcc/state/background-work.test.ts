@@ -2,16 +2,14 @@
 
 import { expect, it } from 'vitest';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
+import { LAYOUTS, using } from '../../../test/fakes/layouts.js';
 import { SlowState } from '../../../test/fakes/memory-state.js';
+import { NEVER } from '../../../test/fakes/scheduler.js';
 import { EntryType } from '../../raft/raft-types.js';
-import type { Timers } from '../../runtime/ports.js';
 import { encodeCommand } from '../format/command.js';
 import { openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
 
-const never = { cancel: () => {} };
-/** Timers that never fire, so changes are flushed in batches when a read needs them. */
-const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 const nextTick = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 class SlowDisk extends SlowState {
@@ -21,8 +19,8 @@ class SlowDisk extends SlowState {
   }
 }
 
-it('keeps everything from the compaction revision onward readable during concurrent writes', async () => {
-  const store = await openMvcc({ self: 1n, state: new SlowDisk(), quotaBytes: 0, timers: NEVER });
+it.each(LAYOUTS)('keeps the compaction revision readable during concurrent writes (%s)', async (layout) => {
+  const store = await openMvcc({ self: 1n, state: new SlowDisk(), quotaBytes: 0, timers: NEVER, ...using(layout) });
   let index = 0;
   const run = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
     const data = encodeCommand(kind, 1n, ++index, payload);

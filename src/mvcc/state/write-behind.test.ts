@@ -1,58 +1,41 @@
 import { describe, expect, it } from 'vitest';
-import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
+import { using } from '../../../test/fakes/layouts.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { NEVER, turn } from '../../../test/fakes/scheduler.js';
 import { EntryType } from '../../raft/raft-types.js';
 import type { Timers } from '../../runtime/ports.js';
 import { encodeCommand } from '../format/command.js';
+import type { Layout } from '../history/open-history.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
 import { encodeUserChange, UserAction } from '../tables/user-table.js';
-import type { Memory } from './memory.js';
-import { WriteBehind } from './write-behind.js';
+import { FLUSH_AFTER_MS } from './write-behind.js';
 
-it.each([
-  ['many changes', { unwrittenRecords: 300 }],
-  ['large changes', { unwrittenBytes: 1024 * 1024 }],
-])('a few changes are flushed after the long delay, and %s that follow shorten it', async (_, more) => {
+it('a few changes are flushed after the long delay, and large changes that follow shorten it', async () => {
   const waiting = new Set<number>();
-  const timers: Pick<Timers, 'after'> = {
-    after: (ms) => {
-      waiting.add(ms);
-      return { cancel: () => void waiting.delete(ms) };
-    },
+  const after: Timers['after'] = (ms) => {
+    waiting.add(ms);
+    return { cancel: () => void waiting.delete(ms) };
   };
-  const memory = {
-    unwrittenRecords: 0,
-    unwrittenBytes: 0,
-    unwrittenEntries: 0,
-    versions: {},
-    registry: {},
-  };
-  const writes = new WriteBehind(memory as unknown as Memory, timers as Timers);
+  const { state, store } = await held('segments', { ...NEVER, after });
   const waits: number[][] = [];
-  for (const changed of [{ unwrittenRecords: 1 }, { unwrittenRecords: 50 }, more, { unwrittenRecords: 1_000 }]) {
-    Object.assign(memory, changed);
-    writes.begin();
-    await writes.end();
+  for (const bytes of [1, 1_000, 512 * 1024, 1]) {
+    await put(store, Buffer.alloc(bytes));
     waits.push([...waiting]);
   }
-  expect(waits).toEqual([[50_000], [50_000], [100], [100]]);
+  const { few, many } = FLUSH_AFTER_MS;
+  expect([waits, state.held.length]).toEqual([[[few], [few], [many], [many]], 0]);
 });
 
 it.each([
-  [100, 5_000],
-  [100_000, 10],
-])('puts to %i keys are flushed after %i ms', async (keys, ms) => {
-  const waits: number[] = [];
-  const after: Timers['after'] = (afterMs) => {
-    waits.push(afterMs);
-    return never;
-  };
-  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, timers: { ...NEVER, after } });
-  const random = new SimRandom(1);
-  for (let i = 0; i < 400; i++) await put(store, 'v', Buffer.from(`k${random.below(keys)}`));
-  expect(waits.at(-1)).toBe(ms);
+  [100, 0],
+  [10_000, 1],
+])('10,000 small puts to %i keys start %i flushes before any delay has passed', async (keys, flushes) => {
+  const { state, store } = await held();
+  for (let i = 0; i < 10_000; i++) await put(store, 'v', Buffer.from(`k${i % keys}`));
+  await nextTicks();
+  expect(state.held).toHaveLength(flushes);
 });
 
 /** A state whose writes complete only when the test releases them. */
@@ -76,9 +59,11 @@ class FullDisk extends MemoryState {
 }
 
 const KEY = Buffer.from('a');
-const never = { cancel: () => {} };
-const NEVER: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
-const nextTick = (): Promise<void> => new Promise(setImmediate);
+
+/** Lets a flush that has started reach the disk. It encodes many keys in several ticks. */
+async function nextTicks(): Promise<void> {
+  for (let i = 0; i < 50; i++) await turn();
+}
 
 async function put(store: MvccStore, value: Buffer | string, key = KEY): Promise<void> {
   const index = store.appliedIndex + 1;
@@ -87,22 +72,24 @@ async function put(store: MvccStore, value: Buffer | string, key = KEY): Promise
 }
 
 /** Opens a store on a HeldState that flushes only when it must. */
-async function held() {
+async function held(layout: Layout = 'segments', timers = NEVER) {
   const state = new HeldState();
-  return { state, store: await openMvcc({ self: 1n, state, quotaBytes: 0, timers: NEVER }) };
+  return { state, store: await openMvcc({ self: 1n, state, quotaBytes: 0, timers, ...using(layout) }) };
 }
 
-it('small changes of a large user table are flushed once their rewrites add up to 32 MiB', async () => {
+it('small changes of a large user table are flushed once their rewrites add up to 2 MiB', async () => {
   const { state, store } = await held();
   const addRole = async (role: string): Promise<void> => {
     const index = store.appliedIndex + 1;
     const data = encodeCommand(CommandKind.changeUsers, 9n, index, encodeUserChange(UserAction.addRole, { role }));
     await store.apply([{ term: 1, index, type: EntryType.normal, data }]);
   };
-  await addRole('r'.repeat(1024 * 1024));
-  for (let i = 0; i < 30; i++) await addRole(`r${i}`);
+  await addRole('r'.repeat(64 * 1024));
+  for (let i = 0; i < 29; i++) await addRole(`r${i}`);
+  await nextTicks();
   expect(state.held).toHaveLength(0);
-  await addRole('last');
+  for (const role of ['last but one', 'last']) await addRole(role);
+  await nextTicks();
   expect(state.held).toHaveLength(1);
 });
 
@@ -114,10 +101,11 @@ describe('while a flush is stalled', () => {
     await put(store, '2');
     const second = store.frozen();
     await put(store, '3');
+    await nextTicks();
     expect([store.current('a')?.kv.value.toString(), state.held.length]).toEqual(['3', 1]);
     state.held[0]?.();
     const views = [await first];
-    await nextTick();
+    await nextTicks();
     state.held[1]?.();
     views.push(await second);
     expect(views.map((view) => view.appliedIndex)).toEqual([1, 3]);
@@ -134,13 +122,13 @@ describe('while a flush is stalled', () => {
     const next = put(store, 'next').then(() => {
       isIn = true;
     });
-    await nextTick();
+    await nextTicks();
     expect(isIn).toBe(false);
     state.held[0]?.();
     await next;
     await (await view).close();
     // The next flush starts without waiting for its timer, since the backlog would otherwise keep growing.
-    await nextTick();
+    await nextTicks();
     expect(state.held.length).toBe(2);
   });
 
@@ -156,6 +144,7 @@ describe('while a flush is stalled', () => {
     }));
     await store.apply(nothing);
     const next = put(store, 'next');
+    await nextTicks();
     expect(store.current('a')?.kv.value.toString()).toBe('1');
     state.held[0]?.();
     await next;
@@ -163,15 +152,16 @@ describe('while a flush is stalled', () => {
   });
 
   it('a reader that is waiting for a view while the store closes still gets a complete view', async () => {
-    const { state, store } = await held();
+    // Only records need a view for their history.
+    const { state, store } = await held('records');
     await put(store, '1');
     const view = store.frozen();
     await put(store, '2');
     const history = store.history(1, 3, 100, false);
     const closed = store.close();
     for (const write of [0, 1]) {
+      await nextTicks();
       state.held[write]?.();
-      await nextTick();
     }
     expect((await history).map(({ revision }) => revision)).toEqual([2, 3]);
     await (await view).close();
@@ -182,7 +172,7 @@ describe('while a flush is stalled', () => {
 describe('a failed flush', () => {
   it('fails the readers that wait for it, and all later operations', async () => {
     const state = new FullDisk();
-    const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9 });
+    const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9, ...using('segments') });
     await put(store, '1');
     state.isFull = true;
     const applied = put(store, '2');

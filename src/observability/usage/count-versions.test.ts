@@ -1,15 +1,17 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { PutRequest } from '../../../proto/gen/rpc.js';
+import { LAYOUTS, layoutOfSeed, using } from '../../../test/fakes/layouts.js';
 import { MemoryState } from '../../../test/fakes/memory-state.js';
 import { RandomCommands } from '../../../test/fakes/random-commands.js';
+import { NEVER } from '../../../test/fakes/scheduler.js';
 import { fromName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, stamp, takesRevision } from '../../mvcc/format/command.js';
+import type { Layout } from '../../mvcc/history/open-history.js';
 import { type MvccStore, openMvcc } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { EntryType } from '../../raft/raft-types.js';
-import type { Timers } from '../../runtime/ports.js';
 import { countVersions } from './count-versions.js';
 import { type Prefix, PrefixTree } from './prefix-tree.js';
 import { readableBelow } from './viewer.js';
@@ -17,12 +19,10 @@ import { readableBelow } from './viewer.js';
 const defaults = { ...limits };
 afterEach(() => void Object.assign(limits, defaults));
 
-const never = { cancel: () => {} };
-const timers: Timers = { after: () => never, every: () => never, defer: (fn) => void setImmediate(fn) };
 const SLASH = 47;
 
-const open = (sequenced = false): Promise<MvccStore> =>
-  openMvcc({ self: 1n, quotaBytes: 0, sequenced, timers, state: new MemoryState() });
+const open = (layout: Layout, sequenced = false): Promise<MvccStore> =>
+  openMvcc({ self: 1n, quotaBytes: 0, sequenced, timers: NEVER, state: new MemoryState(), ...using(layout) });
 
 const apply = (store: MvccStore, data: Uint8Array): Promise<void> =>
   store.apply([{ term: 1, index: store.appliedIndex + 1, type: EntryType.normal, data }]);
@@ -47,11 +47,12 @@ async function count(store: MvccStore, prefix: string, kept?: number) {
     };
     return { nextMany, close: () => iterator.close() } as typeof iterator;
   });
+  const scan = vi.spyOn(view.history, 'scan');
   const { revision, sizeBytes, sizeInUseBytes: currentBytes } = store;
   await countVersions({ view, revision, sizeBytes, currentBytes, intervals, tree, pace: async () => {} });
   spy.mockRestore();
   await view.close();
-  return { root: tree.root, records };
+  return { root: tree.root, records, scans: scan.mock.calls.length };
 }
 
 const linesOf = (node: Prefix, name = ''): string[] =>
@@ -60,9 +61,9 @@ const linesOf = (node: Prefix, name = ''): string[] =>
     ...[...(node.children?.values() ?? [])].flatMap((child) => linesOf(child, name + child.segment)),
   ].sort();
 
-it.each([1, 2, 3, 4, 5, 6])('counts the same by key as by revision (seed %i)', async (seed) => {
+it.each([1, 2, 3, 4, 5, 6, 7, 8])('counts the same by key as by revision (seed %i)', async (seed) => {
   const isSequenced = seed % 2 === 0;
-  const store = await open(isSequenced);
+  const store = await open(layoutOfSeed(seed), isSequenced);
   const commands = new RandomCommands(new SimRandom(seed), store);
   const removals: Promise<unknown>[] = [];
   store.onApplied((_, { response }) => void (response.kind === 'compact' && removals.push(response.physical)));
@@ -86,16 +87,16 @@ it.each([1, 2, 3, 4, 5, 6])('counts the same by key as by revision (seed %i)', a
   }
 });
 
-it('reads only the keys of a small prefix', async () => {
-  const store = await open();
+it.each(LAYOUTS)('reads only the keys of a small prefix (%s)', async (layout) => {
+  const store = await open(layout);
   for (let i = 0; i < 1_000; i++) await put(store, i % 100 === 0 ? `small/${i % 300}` : `large/${i}`);
-  const { root, records } = await count(store, 'small/');
-  expect(root.keys).toBe(3);
+  const { root, records, scans } = await count(store, 'small/');
+  expect([root.keys, scans]).toEqual([3, 0]);
   expect(records).toBeLessThan(50);
 });
 
-it('reports exact sizes for keys with little history, also after it has dropped others', async () => {
-  const store = await open();
+it.each(LAYOUTS)('reports exact sizes for keys with little history, after dropping others (%s)', async (layout) => {
+  const store = await open(layout);
   for (let i = 100; i < 200; i++) await put(store, `${i}/k`);
   for (let i = 0; i < 2; i++) await put(store, 'z/k', 1_000);
   const { root } = await count(store, '', 4);
