@@ -60,7 +60,8 @@ export async function findEntries(
 ): Promise<(HistoryEntry | undefined)[]> {
   const found: (HistoryEntry | undefined)[] = names.map(() => undefined);
   let [at, read] = [0, 0];
-  if (names.length > 1) {
+  // The first batch of the scan costs as much as four seeks.
+  if (names.length >= 4) {
     const range = historyRange(keys.entryTag, fromName(names[0] as string), fromName(`${names.at(-1)}\0`));
     for await (const records of batches(view.iterate(range), 4 * SEEK_RECORDS)) {
       for (const entry of records.flatMap(keys.decodeEntries)) {

@@ -41,7 +41,8 @@ export async function* scanSegment(
     const run = (): BlockRun => segment.run(number, Math.ceil(bytes / BLOCK_BYTES), bytes);
     const [stored = []] = inMemory ? [[inMemory]] : await disk.files.read([run()]);
     number += stored.length;
-    yield stored.flatMap((block) => new Block(block).all());
+    // One block at a time, because the run is bounded only by its compressed size.
+    for (const block of stored) yield new Block(block).all();
   }
 }
 
