@@ -1,5 +1,5 @@
 // Tests writes to uncached keys in a large state. Unless many commands are waiting, the previous version is prefetched
-// with an iterator.
+// with an iterator, if the command needs its value.
 
 import { expect, it, vi } from 'vitest';
 import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.js';
@@ -12,7 +12,7 @@ import { encodeCommand } from './format/command.js';
 import { Tag } from './format/state-records.js';
 import { KeyIndex } from './state/key-index.js';
 import { openMvcc } from './state-machine.js';
-import { CommandKind } from './state-machine-types.js';
+import { CommandKind, type MvccEvent, previousOf, prevValueBytes } from './state-machine-types.js';
 
 (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = 64 * 1024;
 
@@ -93,21 +93,32 @@ it.each([
 it('a put creates a missing key, even before the key index is complete', async () => {
   const { replica, reads } = await restarted(LARGE);
   const lacks = vi.spyOn(KeyIndex.prototype, 'lacks').mockReturnValue(false);
-  await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k1x'), value }));
+  await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k1x'), value, prevKv: true }));
   lacks.mockRestore();
   expect(reads()).toBe(0);
   expect(replica.store.current('k1x')?.kv).toMatchObject({ version: 1, createRevision: LARGE + 2 });
 });
 
+it('a plain put reads the record of its key, and the old value only if a listener asks for it', async () => {
+  const { replica, reads } = await restarted(LARGE);
+  const events: MvccEvent[] = [];
+  replica.store.onEvents((all) => events.push(...all.events));
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
+  const [event] = events as [MvccEvent];
+  expect([reads(), replica.state.files.blocksRead, prevValueBytes(event)]).toEqual([1, 0, OLD.length]);
+  expect(previousOf(event)).toMatchObject(was);
+  expect(replica.state.files.blocksRead).toBe(1);
+});
+
 it('many small keys also count as a large state', async () => {
   const { replica, reads } = await restarted(1_000, value);
-  await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value, prevKv: true }));
   expect(reads()).toBe(0);
 });
 
 it('a small state uses point reads', async () => {
   const { replica, reads } = await restarted(10);
-  await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value, prevKv: true }));
   expect(reads()).toBe(1);
 });
 
@@ -117,7 +128,7 @@ it('a large state uses point reads when many commands are waiting', async () => 
     index: LARGE + 1 + i,
     term: 1,
     type: EntryType.normal,
-    data: encodeCommand(CommandKind.put, 2n, i, PutRequest.encode({ key: keyOf(i), value })),
+    data: encodeCommand(CommandKind.put, 2n, i, PutRequest.encode({ key: keyOf(i), value, prevKv: true })),
   }));
   await replica.store.apply(entries);
   expect(reads()).toBe(20);
@@ -138,7 +149,7 @@ it.each([
 it('a key that is cached, unflushed or known to be missing is not prefetched', async () => {
   const { replica } = await restarted(LARGE);
   replica.store.current('k2');
-  await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value, prevKv: true }));
   const iterate = vi.spyOn(replica.state, 'iterate');
   await replica.run(CommandKind.txn, TxnRequest.encode({ success: [putOf(1), putOf(2), putOf(LARGE + 1)] }));
   expect(iterate).not.toHaveBeenCalled();
@@ -150,7 +161,7 @@ it('a key is not prefetched while its flush is delayed or in flight', async () =
   const store = await openMvcc({ self: 1n, state, quotaBytes: 0, timers: NEVER });
   const put = (i: number): Promise<void> => {
     const index = store.appliedIndex + 1;
-    const data = encodeCommand(CommandKind.put, 2n, index, PutRequest.encode({ key: keyOf(i), value }));
+    const data = encodeCommand(CommandKind.put, 2n, index, PutRequest.encode({ key: keyOf(i), value, prevKv: true }));
     return store.apply([{ index, term: 1, type: EntryType.normal, data }]);
   };
   // With a complete key index, a put of a new key reads nothing, so the key is not cached until it is flushed.

@@ -98,7 +98,10 @@ async function compare(seed: number): Promise<number> {
   const seen = [atOnce, sliced].map((store) => {
     const all = { results: [] as ApplyResult[], events: [] as string[] };
     store.onApplied((_, result) => all.results.push(result));
-    store.onEvents(({ revision, events }) => all.events.push(...events.map(({ sub }) => `${revision}.${sub}`)));
+    // The events of a sweep have their sub-revisions only in the history, which `stored` compares.
+    store.onEvents(({ revision, events }) =>
+      all.events.push(...events.map(({ type, kv }) => plain([revision, type, kv]))),
+    );
     return all;
   });
   const commands = new RandomCommands(random, atOnce);
@@ -167,7 +170,7 @@ describe('a mass deletion', () => {
       await this.pause();
     });
     let flushes = 0;
-    for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 24); seed++) {
+    for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 35); seed++) {
       Object.assign(limits, {
         massDeletionKeys: seed % 3,
         massDeletionSliceKeys: 1 + (seed % 4),

@@ -59,6 +59,8 @@ class Member {
     const timers = { after, every: after, defer: (fn: () => void) => setImmediate(fn) };
     const sequenced = this.#sequenced;
     this.store = await openMvcc({ self: this.#id, state, quotaBytes: 0, sequenced, timers, ...using(this.#layout) });
+    // After a crash in its first flush, a state can choose its layout only once the files of that flush are removed.
+    if (state.appliedIndex === 0) await this.store.backgroundWork();
     return this;
   }
 

@@ -113,12 +113,14 @@ describe.each(LAYOUTS)('a read at an old revision (%s)', (layout) => {
     await store.apply(['1', '2', '3'].map((value) => entry(CommandKind.put, put(value))));
     const applied = store.apply([
       entry(CommandKind.put, put('4')),
+      entry(CommandKind.put, put('5')),
       // This deletion waits for the disk, which does not have '4' yet.
       entry(CommandKind.deleteRange, DeleteRangeRequest.encode(FOLDER)),
-      entry(CommandKind.compact, CompactionRequest.encode({ revision: 5 })),
+      entry(CommandKind.compact, CompactionRequest.encode({ revision: 6 })),
     ]);
-    const read = store.range(at(2));
-    await expect(read).rejects.toThrow('compacted');
+    const [flushed, unflushed] = [store.range(at(2)), store.range(at(5))];
+    await expect(unflushed).rejects.toThrow('compacted');
+    expect(valuesOf((await flushed).kvs)).toEqual(['1']);
     await applied;
   });
 });

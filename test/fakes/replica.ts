@@ -1,9 +1,10 @@
 // One group's state machine on an in-memory disk. Commands are applied one at a time, as if from its log.
 
+import { CompactionRequest } from '../../proto/gen/rpc.js';
 import { encodeCommand, stamp } from '../../src/mvcc/format/command.js';
 import type { MvccOptions } from '../../src/mvcc/read/state-reader.js';
 import { type MvccStore, openMvcc } from '../../src/mvcc/state-machine.js';
-import type { ApplyResult, CommandKind } from '../../src/mvcc/state-machine-types.js';
+import { type ApplyResult, CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { EntryType } from '../../src/raft/raft-types.js';
 import { MemoryState } from './memory-state.js';
 
@@ -40,5 +41,12 @@ export class Replica {
     const data = revision > 0 ? stamp(plain, revision) : plain;
     await this.store.apply([{ index, term: 1, type: EntryType.normal, data }]);
     return this.#result as ApplyResult;
+  }
+
+  /** Resolves when the history has been removed and its garbage collected. */
+  async compact(revision = this.store.revision): Promise<void> {
+    const { error } = await this.run(CommandKind.compact, CompactionRequest.encode({ revision }));
+    if (error !== undefined) throw error;
+    await this.store.backgroundWork();
   }
 }

@@ -1,16 +1,19 @@
-import { expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { CompactionRequest, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { CountingState } from '../../../test/fakes/counting-state.js';
 import { LAYOUTS, using } from '../../../test/fakes/layouts.js';
 import { Replica } from '../../../test/fakes/replica.js';
 import { limits } from '../../limits.js';
 import type { StoreIterator } from '../../runtime/ports.js';
+import { Block } from '../history/segments/block.js';
 import { CommandKind } from '../state-machine-types.js';
 import { stateAt } from '../state-transfer.js';
 import { weightOfAll } from './history.js';
 
 const VALUE_BYTES = 100_000;
 const KEYS = 100;
+
+afterEach(() => void vi.restoreAllMocks());
 
 it('history returns only as many large events as fit in a watch buffer, and indicates that there are more', async () => {
   const { watchCatchUpEvents: eventsMax, watchCatchUpEventBytes, watchStreamBufferBytesMax } = limits;
@@ -75,7 +78,9 @@ it.each(LAYOUTS)('a watch that catches up and a snapshot read only a few large v
   const state = new CountingState();
   const replica = await Replica.on(state, false, using(layout));
   const { store } = replica;
-  const valuesRead = (): number => state.reads.records + state.files.blocksRead;
+  // These values compress well, so blocks take memory only once they are decoded.
+  const decoded = vi.spyOn(Block.prototype, 'all');
+  const valuesRead = (): number => state.reads.records + decoded.mock.calls.length;
   for (let i = 0; i < 100; i++) {
     const put = { key: Buffer.from(`k${i}`), value: Buffer.alloc(VALUE_BYTES) };
     await replica.run(CommandKind.put, PutRequest.encode(put));
@@ -84,6 +89,7 @@ it.each(LAYOUTS)('a watch that catches up and a snapshot read only a few large v
   const { length } = await store.history(1, store.revision, limits.watchCatchUpEvents, false);
   expect(valuesRead()).toBeLessThan(length + 6);
   state.resetReads();
+  decoded.mockClear();
   let exported = 0;
   for await (const { events } of stateAt(await store.frozen(), store.revision)) {
     expect(valuesRead() - exported).toBeLessThan(6);
@@ -128,7 +134,7 @@ it('looks up previous versions in parallel in the live state, because a view ser
 it('does not trust the live state after a compaction during the read', async () => {
   let compaction: Promise<unknown> | undefined;
   const { replica, expectPrevious } = await overwritten(({ close }) => {
-    compaction ??= replica.run(CommandKind.compact, CompactionRequest.encode({ revision: replica.store.revision }));
+    compaction ??= replica.compact();
     // The compaction removes the records that the scan looks for.
     return { nextMany: async () => compaction?.then(() => []) ?? [], close };
   });
