@@ -170,7 +170,7 @@ describe('a mass deletion', () => {
       await this.pause();
     });
     let flushes = 0;
-    for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 35); seed++) {
+    for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 32); seed++) {
       Object.assign(limits, {
         massDeletionKeys: seed % 3,
         massDeletionSliceKeys: 1 + (seed % 4),

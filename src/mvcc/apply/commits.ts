@@ -59,6 +59,8 @@ export class Commits {
       if (change.moved !== true) events.push(this.#eventOf(change, revision));
     }
     if (isPart) this.#defer(deferred, changes);
+    if (!memory.deletions.isEmpty)
+      for (const { name, kv } of changes) if (kv.lease !== 0n) memory.deletions.attached(kv.lease, name);
     if (events.length < changes.length) {
       const moved = { revision, events: changes.filter((change) => change.moved === true) };
       for (const listener of moveListeners) listener(moved);

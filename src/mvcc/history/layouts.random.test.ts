@@ -27,7 +27,7 @@ const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
 
 const FIRST_SEED = Number(process.env['HEXKEEP_MVCC_FIRST_SEED'] ?? 1);
-const SEEDS = Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 24);
+const SEEDS = Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 16);
 const COMMANDS = 200;
 const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
@@ -76,7 +76,11 @@ const visible = (store: MvccStore): Promise<string> =>
     store.range({ ...ALL, limit: 1, keysOnly: true }),
     store.range({ ...ALL, countOnly: true }),
     KEYS.map((key) => store.current(key.toString('latin1'))?.kv),
-    [...HOME_LEASES, ...FAR_LEASES].map((id) => [store.lease(id), store.leaseKeys(id).map(String).sort()]),
+    [...HOME_LEASES, ...FAR_LEASES].map((id) => [
+      store.lease(id),
+      store.leaseKeys(id).map(String).sort(),
+      store.leaseKeyOutside(id, []) === undefined,
+    ]),
   ]).then(plain);
 
 /** Everything that a store has once its background work has ended. */

@@ -1,7 +1,7 @@
 // Reads ranges at old revisions from a frozen view.
 
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
-import { versionsRead } from '../eval/range-response.js';
+import { valuesRead, versionsRead } from '../eval/range-response.js';
 import { isSingle } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import type { Memory } from '../state/memory.js';
@@ -33,10 +33,14 @@ export function rangeIn(
   const isSameState = (): boolean => counters === memory.counters;
   const count = !isSingle(end) && isSameState() ? versions.countAt(revision, key, end) : undefined;
   const namesFrom = (from: string) => (isSameState() ? versions.namesAt(revision, from, end) : undefined);
-  const cached = (stored: Current): Current => (isSameState() ? versions.cached(stored) : stored);
+  const cached = (stored: Current): Current => {
+    // A list of keys takes the empty value for the real one.
+    if (valuesRead(r) === 0) return { ...stored, separateBytes: undefined };
+    return isSameState() ? versions.cached(stored) : stored;
+  };
   const scan =
     count === undefined
-      ? scanAt(view, key, end, revision, wanted)
+      ? scanAt(view, key, end, revision, wanted, cached)
       : scanPast(view, { key, end, revision, wanted: Math.min(wanted, count), namesFrom, cached });
   return (isSameState() ? pages : new PageCounts()).shape(scan, r, revision, take, count);
 }

@@ -63,6 +63,7 @@ export async function* scanAt(
   end: Uint8Array,
   revision: number,
   wanted = Number.POSITIVE_INFINITY,
+  cached: PastRange['cached'] = (stored) => stored,
 ): AsyncGenerator<KeyValue[]> {
   const { history } = view;
   const left = { count: wanted };
@@ -93,7 +94,7 @@ export async function* scanAt(
           entries.skip();
           if (entries.isEmpty) await entries.more();
         }
-        const search = searchIn(view, revision, next, isCurrentNext ? now : undefined, best);
+        const search = searchIn(view, revision, next, isCurrentNext ? cached(now) : undefined, best);
         if (search !== undefined) searches.push(search);
         bytes += search?.kv?.value.length ?? 0;
       }
@@ -128,7 +129,7 @@ export async function* scanPast(view: StateView, range: PastRange): AsyncGenerat
   let left = range.wanted;
   for (let from: string | undefined = toName(range.key); from !== undefined && left > 0; ) {
     const found = range.namesFrom(from);
-    if (found === undefined) return yield* scanAt(view, fromName(from), end, revision, left);
+    if (found === undefined) return yield* scanAt(view, fromName(from), end, revision, left, range.cached);
     const names = found.names.slice(0, left);
     for (let at = 0; at < names.length; at += limits.rangeBatchKeys) {
       yield* readNamed(view, names.slice(at, at + limits.rangeBatchKeys), range);

@@ -12,7 +12,7 @@ import type { GroupState } from '../../storage/storage-types.js';
 import { hasFilters, shapeRange, valuesRead, versionsRead, withRevision } from '../eval/range-response.js';
 import type { Scan } from '../eval/scan.js';
 import type { Interval } from '../format/key-range.js';
-import { isEmptyRange, isSingle, mergeIntervals, rangeOf } from '../format/key-range.js';
+import { isEmptyRange, isKeyWithin, isSingle, mergeIntervals } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import type { HistoryReader } from '../history/history-types.js';
 import { Memory } from '../state/memory.js';
@@ -211,13 +211,15 @@ export class MvccReads {
 
   /** See LeaseTable.keyOutside. */
   leaseKeyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
-    const { leases, deletions, versions } = this.memory;
-    // Keys that a mass deletion has deleted stay attached for a while. A range in which none has been created again is skipped.
-    const empty = deletions.ranges.filter(({ start, end }) => {
-      const { key, rangeEnd } = rangeOf({ key: start, end });
-      return versions.count(key, rangeEnd) === 0;
-    });
-    return leases.keyOutside(id, empty.length === 0 ? permitted : mergeIntervals([...permitted, ...empty]));
+    const { memory } = this;
+    const { leases, deletions } = memory;
+    if (deletions.isEmpty) return leases.keyOutside(id, permitted);
+    // Keys that a mass deletion has deleted stay attached for a while, so in its range only keys that were put since count.
+    const isOutside = (name: string): boolean => !isKeyWithin(permitted, name) && memory.hasLeaseKey(id, name);
+    return (
+      leases.keyOutside(id, mergeIntervals([...permitted, ...deletions.ranges])) ??
+      deletions.attachedSince(id).find(isOutside)
+    );
   }
 
   /**
@@ -300,7 +302,8 @@ export class MvccReads {
     if (!isSingle(r.rangeEnd)) {
       const { versions } = this.memory;
       const count = versions.count(r.key, r.rangeEnd);
-      const known = count === undefined ? undefined : versions.known(r.key, r.rangeEnd, versionsRead(r));
+      const known =
+        count === undefined ? undefined : versions.known(r.key, r.rangeEnd, versionsRead(r), valuesRead(r) > 0);
       return known && shapeRange(r, known, count as number);
     }
     if (hasFilters(r)) return undefined;

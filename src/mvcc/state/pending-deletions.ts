@@ -1,6 +1,7 @@
 // Decides which stored keys a mass deletion has already deleted for readers and commands (deletion-sweep.ts).
 
 import { toName } from '../../bytes.js';
+import { getOrAdd } from '../../collections.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { type Interval, NO_END } from '../format/key-range.js';
 import { type Current, sinceOf } from '../format/state-records.js';
@@ -22,6 +23,8 @@ export class PendingDeletion {
   /** Keys that are no longer stored as current, and whose change is not in the history yet. */
   readonly unlinkedNames = new KeySet();
   readonly unlinked = new Map<string, ChangeRef>();
+  /** The keys of its range that have been put with each lease since. */
+  readonly attachedSince = new Map<bigint, Set<string>>();
   /** Whether the key index may still list its keys. */
   isIndexed = true;
   /** Resolves when the keys have been removed, and rejects if that has failed. */
@@ -117,6 +120,17 @@ export class PendingDeletions {
 
   covers(name: string): boolean {
     return this.all.some((one) => one.covers(name));
+  }
+
+  /** Records that a key was put with a lease. */
+  attached(id: bigint, name: string): void {
+    for (const one of this.all)
+      if (one.isRange && one.covers(name)) getOrAdd(one.attachedSince, id, () => new Set()).add(name);
+  }
+
+  /** The keys in deleted ranges that have been put with this lease since. They may have lost it again. */
+  attachedSince(id: bigint): string[] {
+    return this.all.flatMap(({ attachedSince }) => [...(attachedSince.get(id) ?? [])]);
   }
 
   get ranges(): Interval[] {

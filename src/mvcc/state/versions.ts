@@ -318,9 +318,9 @@ export class Versions {
 
   /**
    * Returns the first `wanted` versions in [key, end) without a scan. Undefined if the index is incomplete, there are
-   * too many keys, or too many are uncached.
+   * too many keys, or too many are uncached. Without `hasValues`, the versions may lack their values.
    */
-  known(key: Uint8Array, end: Uint8Array, wanted = Number.POSITIVE_INFINITY): KeyValue[] | undefined {
+  known(key: Uint8Array, end: Uint8Array, wanted = Number.POSITIVE_INFINITY, hasValues = true): KeyValue[] | undefined {
     const count = this.count(key, end);
     if (count === undefined || Math.min(count, wanted) > limits.rangeFastPathKeysMax) return undefined;
     const kvs: KeyValue[] = [];
@@ -333,7 +333,8 @@ export class Versions {
     for (const name of this.#index.names(toName(key), endOf(end), wanted)) {
       const found = this.#inMemory(name, isLongPage);
       // Each read fills the cache, so a range that is requested often ends up in memory.
-      const current = found ?? this.current(name);
+      const current = found ?? (hasValues ? this.current(name) : this.#onDisk(name));
+      if (!hasValues && found === undefined && current?.separateBytes === undefined) this.#cache.set(name, current);
       invariant(current !== null, `"${name}" is in the key index but does not exist`);
       kvs.push(current.kv);
       if (found !== undefined) continue;
