@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { CorruptionError } from '../errors.js';
 import { openStateStore, type StateStore } from './shared-state.js';
 import type { GroupState } from './storage-types.js';
 
@@ -242,5 +243,59 @@ describe('the state of a group', () => {
     await m.run(second.put([[b('c'), b('3')]]));
     await m.run(second.finish({ index: 2, term: 1 }));
     expect(await m.contents()).toEqual({ c: '3' });
+  });
+});
+
+describe('the block files of a group', () => {
+  const START = { number: 0, offset: 0 };
+  const RUN = { file: '1', ...START, lengths: [3] };
+  const filesOn = ({ disk }: Machine): string[] => [...disk.blockFiles('state').keys()].sort();
+
+  it('are not visible to another group', async () => {
+    const m = await new Machine().open();
+    const [one, other] = [m.state.hold(), (await m.run(m.store.openGroup(11))).hold()];
+    await m.run(one.files.append('1', START, [b('one')]));
+    for (const file of ['1', '2']) await m.run(other.files.append(file, START, [b('two')]));
+    expect(await m.run(one.files.list())).toEqual(['1']);
+    await m.run(other.files.remove(['1']));
+    expect([filesOn(m), String(one.files.readSync(RUN))]).toEqual([['1-0-1', '11-0-2'], 'one']);
+  });
+
+  it('of a replaced generation stay until it is released', async () => {
+    const m = await new Machine().open();
+    const old = m.state.hold();
+    await m.run(old.files.append('1', START, [b('old')]));
+    const replacement = m.state.replace();
+    await m.run(replacement.append('1', START, [b('new')]));
+    await m.run(replacement.finish({ index: 5, term: 1 }));
+    // A compaction waits for queued removals.
+    await m.run(m.state.compact());
+    expect([old, m.state.hold()].map(({ files }) => String(files.readSync(RUN)))).toEqual(['old', 'new']);
+    old.release();
+    await m.run(m.state.compact());
+    expect(filesOn(m)).toEqual(['1-1-1']);
+  });
+
+  it.each(['is aborted', 'a crash interrupts'])('of a replacement that %s are removed', async (how) => {
+    const m = await new Machine().open();
+    await m.run(m.state.hold().files.append('1', START, [b('old')]));
+    const replacement = m.state.replace();
+    await m.run(replacement.append('2', START, [b('new')]));
+    expect(filesOn(m)).toEqual(['1-0-1', '1-1-2']);
+    await (how === 'is aborted' ? m.run(replacement.abort()) : m.reopen());
+    await m.run(m.state.compact());
+    expect(filesOn(m)).toEqual(['1-0-1']);
+  });
+
+  it('stop the member when a block is damaged', async () => {
+    const m = await new Machine().open();
+    const failures: Error[] = [];
+    m.store.onFailure((error) => failures.push(error));
+    const { files } = m.state.hold();
+    await m.run(files.append('1', START, [b('one')]));
+    const stored = m.disk.blockFiles('state').get('1-0-1') as Buffer;
+    stored.write('x', stored.indexOf('one'));
+    await expect(m.run(files.read([RUN]))).rejects.toThrow(CorruptionError);
+    expect(failures).toEqual([expect.any(CorruptionError)]);
   });
 });

@@ -48,6 +48,31 @@ it('matches a sorted array under random additions and deletions', () => {
   }
 });
 
+it('deletes ranges like a set, within one block and across many', () => {
+  const random = new SimRandom(1);
+  const keys = new KeySet();
+  const model = new Set<string>();
+  for (let round = 0; round < 120; round++) {
+    while (model.size < 1_500) {
+      const name = nameFrom(random);
+      keys.add(name);
+      model.add(name);
+    }
+    // Bounds are keys of the set or others, and some ranges are short, unbounded or reversed.
+    const from = round % 10 === 0 ? '' : nameFrom(random);
+    const near = keys.names(from, undefined, 1 + random.below(200)).at(-1);
+    const end = round % 15 === 0 ? undefined : round % 2 === 0 ? near : nameFrom(random);
+    keys.deleteRange(from, end);
+    for (const name of model) if (name >= from && (end === undefined || name < end)) model.delete(name);
+    const [names, expected] = [keys.names('', undefined, Number.POSITIVE_INFINITY), [...model].sort()];
+    expect(names.join() === expected.join(), `round ${round}`).toBe(true);
+    expect([keys.size, keys.count('', undefined), keys.count(from, end)]).toEqual([model.size, model.size, 0]);
+    expect(expected.find((name) => !keys.has(name))).toBeUndefined();
+  }
+  keys.deleteRange('', undefined);
+  expect([keys.size, keys.bytes]).toEqual([0, 0]);
+});
+
 it('uses a few bytes per key in any insertion order, and frees them on deletion', () => {
   const names = Array.from({ length: 20_000 }, (_, i) => `million/${String(i).padStart(9, '0')}`);
   const random = new SimRandom(1);

@@ -1,0 +1,115 @@
+// Release 0.1.0 stores versions that are overwritten before a flush in blocks. A state with such blocks must behave like
+// one without.
+
+import { crc32 } from 'node:zlib';
+import { afterEach, expect, it } from 'vitest';
+import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '../../../../proto/gen/rpc.js';
+import { using } from '../../../../test/fakes/layouts.js';
+import { MemoryState } from '../../../../test/fakes/memory-state.js';
+import { Replica } from '../../../../test/fakes/replica.js';
+import { packIntoBlocks } from '../../../../test/fakes/version-blocks.js';
+import { limits } from '../../../limits.js';
+import { only, Tag } from '../../format/state-records.js';
+import type { MvccStore } from '../../state-machine.js';
+import { CommandKind } from '../../state-machine-types.js';
+import { decodeChunk } from '../../state-transfer.js';
+import { splitBlocks } from './version-blocks.js';
+
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
+
+const KEYS = ['a', 'b', 'b\0', 'c'].map((key) => Buffer.from(key));
+const SEEDS = Array.from({ length: Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 4) }, (_, i) => i + 1);
+const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+
+const open = (state: MemoryState): Promise<Replica> => Replica.on(state, false, using('records'));
+const blocksIn = async (state: MemoryState): Promise<number> =>
+  (await state.iterate(only(Tag.versionBlock)).nextMany(1e9)).length;
+
+function command(random: SimRandom, number: number): readonly [CommandKind, Uint8Array] {
+  const key = KEYS[random.below(KEYS.length)] as Buffer;
+  const put = { key, value: Buffer.alloc(random.below(4_000), `${number}`) };
+  const dice = random.float();
+  if (dice < 0.8) return [CommandKind.put, PutRequest.encode(put)];
+  if (dice < 0.9) return [CommandKind.deleteRange, DeleteRangeRequest.encode({ ...ALL, key })];
+  // Puts a key, deletes it, and puts it again.
+  const nested = [{ requestPut: put }, { requestDeleteRange: { key } }, { requestPut: put }];
+  return [CommandKind.txn, TxnRequest.encode({ success: nested.map((op) => ({ requestTxn: { success: [op] } })) })];
+}
+
+/** Everything that a follower would receive. */
+async function exported(store: MvccStore): Promise<string[]> {
+  const records: string[] = [];
+  for await (const chunk of (await store.exportSnapshot()).chunks)
+    for (const [key, value] of decodeChunk(chunk)) records.push(`${key.toString('latin1')}: ${crc32(value)}`);
+  return records;
+}
+
+/** Formats a version with a digest of its value, because comparing so many bytes directly takes seconds. */
+const shown = (kv: KeyValue | undefined): string | undefined =>
+  kv && [kv.key, kv.createRevision, kv.modRevision, kv.version, crc32(kv.value)].join(' ');
+
+/** Everything that clients can read. */
+async function seen(store: MvccStore): Promise<unknown[]> {
+  const from = Math.max(1, store.compactRevision);
+  const all: unknown[] = [await store.hashKv(0), store.sizeBytes, store.sizeInUseBytes, store.keyCount];
+  for (let revision = from; revision <= store.revision; revision += 3) {
+    for (const range of [ALL, { ...RangeRequest.empty(), key: KEYS[revision % KEYS.length] as Buffer }])
+      all.push((await store.range({ ...range, revision })).kvs.map(shown).join());
+  }
+  const readEvents = async (first: number, last: number): Promise<void> => {
+    for (const { revision, events } of await store.history(first, last, 10_000, true))
+      for (const { type, sub, kv, prev } of events) all.push([revision, sub, type, shown(kv), shown(prev)].join());
+  };
+  await readEvents(from, store.revision);
+  // Also read from later revisions, which start inside a block.
+  for (let first = from; first < store.revision; first += 5) await readEvents(first, first + 1);
+  return all;
+}
+
+it.each(SEEDS)('blocks are read, compacted, exported, split and converted like single records (%i)', async (seed) => {
+  const random = new SimRandom(seed);
+  // Small batches separate the blocks of one flush.
+  Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : usual.rangeBatchKeys });
+  const state = new MemoryState();
+  const single = await open(new MemoryState());
+  let packed = await open(state);
+  for (let flush = 0; flush < 6; flush++) {
+    if (flush > 0 && random.float() < 0.5) {
+      const least = Math.max(1, single.store.compactRevision + 1);
+      const revision = least + random.below(single.store.revision - least + 1);
+      for (const replica of [single, packed]) await replica.compact(revision);
+      expect(await exported(packed.store)).toEqual(await exported(single.store));
+    }
+    const first = single.store.revision + 1;
+    for (let i = 15 + random.below(15); i > 0; i--) {
+      const [kind, payload] = command(random, i);
+      for (const replica of [single, packed]) await replica.run(kind, payload);
+    }
+    await packed.store.close();
+    await packIntoBlocks(state, first, single.store.revision);
+    packed = await open(state);
+  }
+  const [records, reads] = [await exported(single.store), await seen(single.store)];
+  expect(await blocksIn(state)).toBeGreaterThan(1);
+  expect([await exported(packed.store), await seen(packed.store)]).toEqual([records, reads]);
+
+  const split = state.copy(new MemoryState());
+  for await (const step of splitBlocks(split)) {
+    const batch = split.batch();
+    step(batch);
+    await split.write(batch);
+  }
+  expect(await split.iterate({}).nextMany(1e9)).toEqual(await single.state.iterate({}).nextMany(1e9));
+
+  const converted = await open(state.copy(new MemoryState()));
+  await converted.store.convert('segments');
+  await converted.store.backgroundWork();
+  expect([converted.store.layout, await blocksIn(converted.state)]).toEqual(['segments', 0]);
+  expect(await seen(converted.store)).toEqual(reads);
+
+  for (const replica of [single, packed]) await replica.compact();
+  expect([await blocksIn(state), await exported(packed.store)]).toEqual([0, await exported(single.store)]);
+});
