@@ -188,6 +188,8 @@ export interface NodeConfig {
   readonly autoCompaction: AutoCompaction;
   /** Whether this member, as leader, extends the map from time to revision. Default true. */
   readonly recordsTimes?: boolean;
+  /** The cluster version at which a new cluster starts, for simulating upgrades. Default: the newest. @internal */
+  readonly firstClusterVersion?: number;
   /** Whether this member, as leader, records the remaining time of long leases and continues from it. Default true. */
   readonly leaseCheckpoints?: boolean | undefined;
   readonly watchProgressIntervalMs: number;

@@ -1,6 +1,7 @@
 // All limits and timeouts of the server, each with its unit in its name. For those that users can configure, the value here is
 // the default.
 
+import { conversionLimits } from './limits/conversion.js';
 import { diskLimits } from './limits/disk.js';
 import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
 import { placementLimits } from './limits/placement.js';
@@ -284,6 +285,7 @@ export const limits = {
 
   ...placementLimits,
   ...usageLimits,
+  ...conversionLimits,
   ...diskLimits,
   ...leaseCheckpointLimits,
 

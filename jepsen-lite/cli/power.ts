@@ -14,7 +14,7 @@ export function addPower(program: Command): void {
     .command('power')
     .summary('test real processes under power loss')
     .description(
-      'Starts three kvd processes under write load, then simulates a power failure of all three, which discards unsynced\nwrites. After each round the members restart; they must agree and hold every acknowledged write. Half of the failures\nhappen just after LevelDB switches to a new log, and lose the tail of the old log while keeping the new one.',
+      'Starts three kvd processes under write load, then simulates a power failure of all three, which discards unsynced\nwrites. After each round the members restart; they must agree and hold every acknowledged write. The load overwrites\nand compacts, so that failures hit garbage collection. Every third round hits the conversion to segments. Other failures\nhappen just after LevelDB switches to a new log, and lose the tail of the old log while keeping the new one.',
     )
     .option('--rounds <number>', 'number of power failures', whole(1), 10)
     .option('--seed <number>', 'seed for the timing of the failures', whole(0), 1)
@@ -38,9 +38,8 @@ async function run({ rounds, seed, switches = false }: PowerFlags): Promise<bool
   const begin = performance.now();
   const onRound = (round: PowerRound): void => {
     done.push(round);
-    const when = round.atSwitch ? 'after a log switch' : 'at a random time';
     process.stdout.write(
-      `round ${round.round + 1}: ${counted(round.writes, 'write')}, cut ${when}: ${round.lost.join('; ')}\n`,
+      `round ${round.round + 1}: ${counted(round.writes, 'write')}, cut ${round.cut}: ${round.lost.join('; ')}\n`,
     );
     if (round.anomaly !== undefined) process.stdout.write(`ANOMALY: ${round.anomaly}\n`);
   };

@@ -1,10 +1,11 @@
 // A cluster of real kvd processes in a temporary directory, on a network whose links can be cut.
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { NodeDisk } from './disk/types.js';
 import { removeLeftovers, serversOf, TemporaryFolder } from './leftovers.js';
 import { chooseNetwork } from './network/choose.js';
+import { output } from './network/command.js';
 import type { Network, NetworkKind } from './network/types.js';
 import { NodeProcess } from './node-process.js';
 import { projectFolder } from './project.js';
@@ -188,6 +189,12 @@ export class RealCluster {
     return this.#enqueue(name, (node) => {
       if (!this.#closing && !this.#retired.has(name)) node.start();
     });
+  }
+
+  /** Runs an offline command of kvctl on the data directory of a stopped node, through the node's disk. */
+  kvctlOn(name: string, ...args: string[]): Promise<unknown> {
+    const command = [process.execPath, join(dirname(kvd()), 'kvctl.js'), ...args, `--data-dir=${this.dataDir(name)}`];
+    return this.#enqueue(name, () => output('env', [...variables(this.disk(name)?.environment ?? {}), ...command]));
   }
 
   /** Stops the node with SIGTERM. */

@@ -1,19 +1,17 @@
 // Power-failure rounds: real processes under heavy write load are all killed at once, and their unsynced writes are
-// discarded. Half of the failures happen just after LevelDB switches to a new log.
+// discarded. The failures hit appends, flushes and garbage collection at random, the switch of LevelDB's log, and the
+// conversion to segments.
 
+import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client } from '../../src/client/index.js';
 import { SimRandom } from '../runtime/random.js';
 import { RealCluster } from './cluster.js';
 import { diskShim, ShimDisk } from './disk/shim.js';
 import { differences, Observer } from './observer.js';
+import { PowerLoad } from './power-load.js';
 import { becomes, sleep } from './wait.js';
 
-/** At this size, LevelDB switches logs about every 1,300 values. */
-const VALUE_BYTES = 12_000;
-const WRITERS = 24;
 const CALL_MS = 10_000;
-/** A writer's pause after a failed request. */
-const PAUSE_MS = 50;
 const START_MS = 60_000;
 /** Time after which the power is cut even without a log switch. */
 const WRITE_MS = 120_000;
@@ -26,10 +24,27 @@ const RECORDS_MAX = 3;
 /** How long to wait for the other members, which switch logs at about the same entry, before killing them anyway. */
 const TOGETHER_MS = 300;
 
+/** The longest time under load before a cut at a random time, or before a conversion. */
+const LOAD_MS = 5_000;
+/** The longest delay between the start of a step of a conversion and the cut. */
+const STEP_MS = 400;
+const CONVERT_EVERY_ROUNDS = 3;
+
+type Cut =
+  | 'at a random time'
+  | 'after a log switch'
+  | 'during a conversion'
+  | 'while old records are removed'
+  | 'after a conversion';
+
+/** Ends a round before its power failure. */
+class Anomaly extends Error {}
+
 export interface PowerRound {
   readonly round: number;
   /** Writes that were acknowledged in this round. */
   readonly writes: number;
+  readonly cut: Cut;
   /** Whether the power was cut just after a log switch. */
   readonly atSwitch: boolean;
   /** What each member lost. */
@@ -59,21 +74,21 @@ export async function losePower(options: PowerOptions): Promise<void> {
 class PoweredCluster {
   readonly #library: string;
   readonly #random: SimRandom;
-  /** The acknowledged revision of each key. Each key is written once. */
-  readonly #acknowledged = new Map<string, number>();
-  #written = 0;
+  readonly #load: PowerLoad;
   #ended: string | undefined;
 
   constructor(library: string, random: SimRandom) {
     this.#library = library;
     this.#random = random;
+    this.#load = new PowerLoad(new SimRandom(random.below(2 ** 31)));
   }
 
   async run(first: number, end: number, { onlySwitches = false, onRound }: PowerOptions): Promise<void> {
     // Frequent Raft log compaction also makes the applied state sync frequently.
     const cuts = this.#random.float() < 0.5 ? ['--snapshot-count=500'] : [];
     const cluster = await RealCluster.create({
-      flags: cuts,
+      // Only a cluster with a fixed number of partitions can be taken back to the old storage.
+      flags: [...cuts, ...(onlySwitches ? [] : [`--partitions=${1 + this.#random.below(2)}`])],
       disk: (dataDir, file) => new ShimDisk(this.#library, dataDir, file),
       onEnded: (name) => {
         this.#ended ??= name;
@@ -82,13 +97,19 @@ class PoweredCluster {
     try {
       await this.#start(cluster);
       for (let round = first; round < end; round++) {
-        const before = this.#acknowledged.size;
-        const records = onlySwitches ? 1 : this.#random.below(2 * RECORDS_MAX) - RECORDS_MAX + 1;
-        const atSwitch = await this.#write(cluster, Math.max(0, records));
+        const before = this.#load.writes;
+        const records = onlySwitches ? 1 : this.#random.below(3 * RECORDS_MAX) - 2 * RECORDS_MAX + 1;
+        const converts = !onlySwitches && round % CONVERT_EVERY_ROUNDS === 1;
+        const cutting = converts ? this.#cutInConversion(cluster) : this.#cutUnderLoad(cluster, Math.max(0, records));
+        const found = await cutting.catch((error: unknown) =>
+          error instanceof Anomaly ? error : Promise.reject(error),
+        );
+        const cut = found instanceof Anomaly ? 'at a random time' : found;
+        const atSwitch = cut === 'after a log switch';
         const lost = await this.#cut(cluster, atSwitch);
-        const writes = this.#acknowledged.size - before;
-        const anomaly = await this.#start(cluster);
-        onRound({ round, writes, atSwitch, lost, anomaly });
+        const writes = this.#load.writes - before;
+        const anomaly = found instanceof Anomaly ? found.message : await this.#start(cluster);
+        onRound({ round, writes, cut, atSwitch, lost, anomaly });
         // A lost write would be reported again in every later round.
         if (anomaly !== undefined) return;
       }
@@ -97,33 +118,59 @@ class PoweredCluster {
     }
   }
 
-  /**
-   * Runs writers until the power is cut: once a new log has `records` records, or at a random time if that is 0.
-   * Resolves to whether the cut followed a log switch.
-   */
-  async #write(cluster: RealCluster, records: number): Promise<boolean> {
-    this.#ended = undefined;
-    for (const name of cluster.names) cluster.disk(name)?.cutAfterSwitch(records);
+  /** Runs the load until the power is cut, which is when `until` resolves. */
+  async #write<T>(cluster: RealCluster, fillsLevelDb: boolean, until: (client: Client) => Promise<T>): Promise<T> {
     const client = new Client({ endpoints: this.#endpoints(cluster), callTimeoutMs: CALL_MS, retryWrites: false });
     let isOver = false;
-    const write = async (): Promise<void> => {
-      while (!isOver) {
-        const key = `power/${this.#written++}`;
-        // A failed write may or may not have been applied, so it is not checked.
-        await client.kv.put(key, key.padEnd(VALUE_BYTES, '.')).then(
-          ({ revision }) => this.#acknowledged.set(key, revision),
-          () => sleep(PAUSE_MS),
-        );
-      }
-    };
-    const writers = Array.from({ length: WRITERS }, write);
-    const atSwitch = await becomes(() => this.#ended !== undefined, records > 0 ? WRITE_MS : this.#random.below(3_000));
-    if (atSwitch) await becomes(() => cluster.pids.length === 0, TOGETHER_MS);
-    await Promise.all(cluster.names.map((name) => cluster.kill(name)));
-    isOver = true;
-    client.close();
-    await Promise.all(writers);
-    return atSwitch;
+    const load = this.#load.run(client, fillsLevelDb, () => isOver);
+    try {
+      return await until(client);
+    } finally {
+      await Promise.all(cluster.names.map((name) => cluster.kill(name)));
+      isOver = true;
+      client.close();
+      await load;
+    }
+  }
+
+  /** Cuts the power once a new log has `records` records, or at a random time if that is 0. */
+  #cutUnderLoad(cluster: RealCluster, records: number): Promise<Cut> {
+    this.#ended = undefined;
+    for (const name of cluster.names) cluster.disk(name)?.cutAfterSwitch(records);
+    return this.#write(cluster, records > 0, async () => {
+      const hasEnded = await becomes(
+        () => this.#ended !== undefined,
+        records > 0 ? WRITE_MS : this.#random.below(LOAD_MS),
+      );
+      if (hasEnded) await becomes(() => cluster.pids.length === 0, TOGETHER_MS);
+      return hasEnded && records > 0 ? 'after a log switch' : 'at a random time';
+    });
+  }
+
+  /** Takes the members back to the storage of 0.1.0, finishes the upgrade under load, and waits for one of its steps. */
+  async #cutInConversion(cluster: RealCluster): Promise<Cut> {
+    await Promise.all(cluster.names.map((name) => cluster.stop(name)));
+    await Promise.all(cluster.names.map((name) => cluster.kvctlOn(name, 'downgrade-data', '--data-format=4')));
+    const anomaly = await this.#start(cluster);
+    if (anomaly !== undefined) throw new Anomaly(`after a downgrade, ${anomaly}`);
+    const [member, isFreeing] = [this.#random.below(cluster.names.length), this.#random.float() < 0.5];
+    return this.#write(cluster, false, async (client) => {
+      await sleep(this.#random.below(LOAD_MS));
+      const finish = (): Promise<boolean> => client.call(UpgradeService.finish, {}, 'read').then(() => true);
+      if (!(await becomes(finish, START_MS))) throw new Anomaly('the upgrade cannot be finished');
+      let cut: Cut | undefined;
+      await becomes(async () => {
+        const { conversion } = (await client.call(UpgradeService.status, {}, 'read')).members[member] ?? {};
+        if (conversion?.isPending === false) cut = 'after a conversion';
+        else if (conversion?.isConverting && conversion.remainingBytes === 0) cut = 'while old records are removed';
+        else if (conversion?.isConverting && !isFreeing) cut = 'during a conversion';
+        return cut !== undefined;
+      }, WRITE_MS);
+      if (cut === undefined)
+        throw new Anomaly(`a conversion does not end:\n${cluster.names.map((name) => cluster.lastLines(name))}`);
+      await sleep(this.#random.below(STEP_MS));
+      return cut;
+    });
   }
 
   #cut(cluster: RealCluster, atSwitch: boolean): Promise<string[]> {
@@ -172,19 +219,11 @@ class PoweredCluster {
 
   async #anomaly(cluster: RealCluster, observer: Observer): Promise<string | undefined> {
     for (const name of cluster.names) {
-      const missing = await this.#missing(observer.client(name));
+      const missing = await this.#load.wrongKeys(observer.client(name));
       if (missing.length > 0)
         return `${name} lost ${missing.length} acknowledged writes: ${missing.slice(0, 5).join(', ')}`;
     }
     return await differences(observer, cluster.names);
-  }
-
-  /** Acknowledged writes that a member does not have. */
-  async #missing(member: Client): Promise<string[]> {
-    // This read is linearizable, and is served from this member's own state.
-    const { kvs } = await member.kv.prefix('power/', { keysOnly: true, timeoutMs: CALL_MS });
-    const found = new Map(kvs.map(({ key, modRevision }) => [Buffer.from(key).toString(), modRevision]));
-    return [...this.#acknowledged].filter(([key, revision]) => found.get(key) !== revision).map(([key]) => key);
   }
 
   #endpoints(cluster: RealCluster): string[] {

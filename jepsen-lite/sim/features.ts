@@ -15,7 +15,7 @@ import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
 import { restore } from '../workloads/restore.js';
 import { FEATURES, type Feature, type Plan, type PlanOptions } from './plan-types.js';
 import { recipeWorkloads, withJoining } from './recipes-plan.js';
-import { tightPlacement } from './tight-limits.js';
+import { slowConversion, tightPlacement } from './tight-limits.js';
 
 const FEATURES_SEED = 0x66656174;
 const CLOCKS_SEED = 0x636c6f63;
@@ -24,6 +24,7 @@ const DISKS_SEED = 0x6469736b;
 const DISKS_EVERY_MS = 2_500;
 const VOLUMES_SEED = 0x766f6c73;
 const VOLUMES_EVERY_MS = 1_500;
+const UPGRADE_SEED = 0x75706772;
 const RECIPES_AT_ONCE = 2;
 /** 1 January 2026. Wall clocks start here, so that they stay positive after a step back. */
 const EPOCH_MS = 1_767_225_600_000;
@@ -41,6 +42,7 @@ const SHARES: Readonly<Record<Feature, number>> = {
   operations: 0.35,
   disks: 0.3,
   volumes: 0.3,
+  upgrade: 0.3,
 };
 
 /** An operator who replaces members needs --initial-cluster, and the operations choose the cluster's shape. */
@@ -87,7 +89,8 @@ export function withFeatures(seed: number, options: PlanOptions, build: (options
     ...(on.has('placement') && REGIONS_CLUSTER),
   });
   const joined = on.has('join') && !hasFault(built, JOIN_FAULTS) ? withJoining(built) : built;
-  const plan = on.has('volumes') ? withVolumes(joined) : joined;
+  const upgraded = on.has('upgrade') ? withUpgrade(joined) : joined;
+  const plan = on.has('volumes') ? withVolumes(upgraded) : upgraded;
   const added = [...(on.has('placement') ? [regions.name] : []), ...(on.has('backup') ? [restore.name] : [])];
   // The workloads of the features take the place of drawn ones, so that a run does not cost more.
   const kept = options.workloads ?? plan.workloads.slice(0, Math.max(1, plan.workloads.length - added.length));
@@ -104,6 +107,13 @@ export function withFeatures(seed: number, options: PlanOptions, build: (options
     epochMs: EPOCH_MS,
     ...((on.has('authentication') || on.has('jwt')) && { tokens: on.has('jwt') ? 'jwt' : 'simple' }),
   };
+}
+
+/** The upgrade ends in the middle half of the faults, so that there is data to convert, and faults that hit the conversion. */
+function withUpgrade(plan: Plan): Plan {
+  const random = new SimRandom(plan.seed ^ UPGRADE_SEED);
+  const upgradeAtMs = Math.round(plan.safetyMs * (0.2 + 0.5 * random.float()));
+  return { ...plan, upgradeAtMs, limits: { ...slowConversion(random), ...plan.limits } };
 }
 
 function withVolumes(plan: Plan): Plan {
@@ -134,6 +144,7 @@ export function featuresOf(plan: Plan): string[] {
     operations: hasFault(plan, OPERATION_FAULTS),
     disks: hasFault(plan, DISK_FAULTS),
     volumes: hasFault(plan, VOLUME_FAULTS),
+    upgrade: plan.upgradeAtMs !== undefined,
   };
   return Object.entries(has).flatMap(([name, isOn]) => (isOn ? [name] : []));
 }

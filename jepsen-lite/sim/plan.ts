@@ -191,6 +191,7 @@ export function parsePlan(value: unknown): Plan {
   if (![undefined, 'simple', 'jwt'].includes(plan.tokens))
     throw new RangeError('invalid plan: "tokens" is neither "simple" nor "jwt"');
   if (!Number.isFinite(plan.epochMs ?? 0)) throw new RangeError('invalid plan: "epochMs" is not a number');
+  if (!Number.isFinite(plan.upgradeAtMs ?? 0)) throw new RangeError('invalid plan: "upgradeAtMs" is not a number');
   checkLimits(plan.limits ?? {});
   for (const name of workloads) workloadNamed(name);
   for (const { kind, atMs, forMs, seed } of faults as readonly Fault[]) {

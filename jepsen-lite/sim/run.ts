@@ -21,6 +21,7 @@ import { watchRegions } from './regions-scene.js';
 import { keepRenewing } from './renewals.js';
 import { restoreCatchUpSpeed, withLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
+import { BEFORE_SEGMENTS, finishUpgrade, isConverted } from './upgrading.js';
 import { simWorld } from './world.js';
 
 /** In simulated ms, like the bounds below. */
@@ -101,7 +102,11 @@ class SimRun {
     this.#plan = plan;
     this.#trace = options.onTrace === undefined ? undefined : new Trace(options.onTrace);
     const founders = plan.grownFromOne === true ? 1 : plan.nodes;
-    const config = { ...configOf(plan), ...(plan.tokens === 'jwt' && JWT_CONFIG) };
+    const config = {
+      ...configOf(plan),
+      ...(plan.tokens === 'jwt' && JWT_CONFIG),
+      ...(plan.upgradeAtMs !== undefined && BEFORE_SEGMENTS),
+    };
     this.#cluster = new SimCluster(plan.seed, founders, config, this.#trace?.clusterEvents);
     this.#cluster.world.epochMs = plan.epochMs ?? 0;
     this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
@@ -145,6 +150,7 @@ class SimRun {
     const running = await this.#prepare();
     this.#nemesis = new SimNemesis(this.#cluster, (band, begins) => this.#trace?.fault(band, begins), joining);
     this.#nemesis.schedule(this.#plan.faults);
+    if (this.#plan.upgradeAtMs !== undefined) finishUpgrade(this.#cluster, this.#plan.upgradeAtMs);
     for (const driver of running) driver.start();
     await world.advance(this.#plan.safetyMs);
     this.#nemesis.heal();
@@ -161,6 +167,7 @@ class SimRun {
     if (this.#plan.tokens === 'jwt') await checkJwts(this.#cluster).catch((error: Error) => this.fail(error.message));
     await this.#ends('the last operations', LAST_CALLS_MS, Promise.all(running.map((driver) => driver.stop())));
     await this.#ends('the last reads', FINISH_MS, Promise.all(running.map(({ run }) => run.finish())));
+    await this.#bounded('every member has converted its data', FINISH_MS, () => isConverted(this.#cluster));
     await this.#compareMembers();
     this.#cluster.closeClients();
     await this.#lastFault(this.#nemesis).catch((error: Error) => this.fail(error.message));

@@ -72,7 +72,18 @@ const CHECKPOINT_RANGES: typeof RANGES = {
   leaseCheckpointGraceMs: [1, 100],
   leaseCheckpointsPerEntryMax: [1, 5],
 };
+/** The workloads have little data, so only tiny writes and long pauses make a conversion last until the next fault. */
+const CONVERSION_RANGES: typeof RANGES = {
+  conversionTurnBytesMin: [0, 20_000],
+  conversionTurnStalledMs: [1_000, 5_000],
+  conversionCheckMs: [50, 500],
+  conversionSliceMs: [0, 0],
+  conversionPauseMsMin: [1, 200],
+  conversionLastRoundChanges: [1, 20],
+  conversionWriteRecords: [2, 40],
+};
 const ALL_RANGES = {
+  ...CONVERSION_RANGES,
   ...CHECKPOINT_RANGES,
   ...DELETION_RANGES,
   ...SEGMENT_RANGES,
@@ -97,6 +108,8 @@ export const smallSegments = (random: SimRandom): TightLimits =>
   random.float() < RUNS ? drawn(SEGMENT_RANGES, Object.keys(SEGMENT_RANGES), random) : {};
 export const tightCheckpoints = (random: SimRandom): TightLimits =>
   drawn(CHECKPOINT_RANGES, Object.keys(CHECKPOINT_RANGES), random);
+export const slowConversion = (random: SimRandom): TightLimits =>
+  drawn(CONVERSION_RANGES, Object.keys(CONVERSION_RANGES), random);
 export const tightParts = (random: SimRandom): TightLimits => tightOf(PARTS_RANGES, random);
 
 function tightOf(ranges: typeof RANGES, random: SimRandom): TightLimits {

@@ -403,6 +403,7 @@ export interface MemberReport {
   newestClusterVersion: number;
   diskStall: string;
   isDiskFull: boolean;
+  conversionProblem: string;
 }
 
 /** MemberReport as input to the encoder: omitted fields have their zero value. */
@@ -431,13 +432,14 @@ export interface MemberReportInit {
   newestClusterVersion?: number | undefined;
   diskStall?: string | undefined;
   isDiskFull?: boolean | undefined;
+  conversionProblem?: string | undefined;
 }
 
 export const MemberReport: Codec<MemberReport, MemberReportInit> = {
   name: 'hexkeep.diagnostics.v1.MemberReport',
-  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool' },
+  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string' },
   empty(): MemberReport {
-    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false };
+    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '' };
   },
   encodeTo(m: MemberReportInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -464,6 +466,7 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
     if (m.newestClusterVersion !== undefined && m.newestClusterVersion !== 0) w.uint32(248).uint32(m.newestClusterVersion);
     if (m.diskStall !== undefined && m.diskStall.length > 0) w.uint32(258).string(m.diskStall);
     if (m.isDiskFull === true) w.uint32(264).bool(m.isDiskFull);
+    if (m.conversionProblem !== undefined && m.conversionProblem.length > 0) w.uint32(322).string(m.conversionProblem);
     return w;
   },
   encode(m: MemberReportInit): Uint8Array {
@@ -550,8 +553,11 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
         case 264:
           m.isDiskFull = r.bool();
           break;
+        case 322:
+          m.conversionProblem = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.MemberReport');

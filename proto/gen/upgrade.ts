@@ -160,6 +160,7 @@ export interface MemberRelease {
   connected: boolean;
   release: string;
   newestClusterVersion: number;
+  conversion: ConversionStatus | undefined;
 }
 
 /** MemberRelease as input to the encoder: omitted fields have their zero value. */
@@ -169,13 +170,14 @@ export interface MemberReleaseInit {
   connected?: boolean | undefined;
   release?: string | undefined;
   newestClusterVersion?: number | undefined;
+  conversion?: ConversionStatusInit | undefined;
 }
 
 export const MemberRelease: Codec<MemberRelease, MemberReleaseInit> = {
   name: 'hexkeep.upgrade.v1.MemberRelease',
-  fields: { memberId: 'bigint', name: 'string', connected: 'bool', release: 'string', newestClusterVersion: 'number' },
+  fields: { memberId: 'bigint', name: 'string', connected: 'bool', release: 'string', newestClusterVersion: 'number', conversion: () => ConversionStatus },
   empty(): MemberRelease {
-    return { memberId: 0n, name: '', connected: false, release: '', newestClusterVersion: 0 };
+    return { memberId: 0n, name: '', connected: false, release: '', newestClusterVersion: 0, conversion: undefined };
   },
   encodeTo(m: MemberReleaseInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -183,6 +185,7 @@ export const MemberRelease: Codec<MemberRelease, MemberReleaseInit> = {
     if (m.connected === true) w.uint32(24).bool(m.connected);
     if (m.release !== undefined && m.release.length > 0) w.uint32(34).string(m.release);
     if (m.newestClusterVersion !== undefined && m.newestClusterVersion !== 0) w.uint32(40).uint32(m.newestClusterVersion);
+    if (m.conversion !== undefined) ConversionStatus.encodeTo(m.conversion, w.uint32(50).fork()).ldelim();
     return w;
   },
   encode(m: MemberReleaseInit): Uint8Array {
@@ -212,11 +215,81 @@ export const MemberRelease: Codec<MemberRelease, MemberReleaseInit> = {
         case 40:
           m.newestClusterVersion = r.uint32();
           break;
+        case 50:
+          m.conversion = ConversionStatus.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.upgrade.v1.MemberRelease');
+    return m;
+  },
+};
+
+export interface ConversionStatus {
+  isPending: boolean;
+  isWaiting: boolean;
+  isConverting: boolean;
+  remainingBytes: number;
+  problem: string;
+}
+
+/** ConversionStatus as input to the encoder: omitted fields have their zero value. */
+export interface ConversionStatusInit {
+  isPending?: boolean | undefined;
+  isWaiting?: boolean | undefined;
+  isConverting?: boolean | undefined;
+  remainingBytes?: number | undefined;
+  problem?: string | undefined;
+}
+
+export const ConversionStatus: Codec<ConversionStatus, ConversionStatusInit> = {
+  name: 'hexkeep.upgrade.v1.ConversionStatus',
+  fields: { isPending: 'bool', isWaiting: 'bool', isConverting: 'bool', remainingBytes: 'number', problem: 'string' },
+  empty(): ConversionStatus {
+    return { isPending: false, isWaiting: false, isConverting: false, remainingBytes: 0, problem: '' };
+  },
+  encodeTo(m: ConversionStatusInit, w: Writer): Writer {
+    if (m.isPending === true) w.uint32(8).bool(m.isPending);
+    if (m.isWaiting === true) w.uint32(16).bool(m.isWaiting);
+    if (m.isConverting === true) w.uint32(24).bool(m.isConverting);
+    if (m.remainingBytes !== undefined && m.remainingBytes !== 0) writeNumber(w.uint32(32), m.remainingBytes);
+    if (m.problem !== undefined && m.problem.length > 0) w.uint32(42).string(m.problem);
+    return w;
+  },
+  encode(m: ConversionStatusInit): Uint8Array {
+    return encodeMessage(m, ConversionStatus.encodeTo);
+  },
+  decode(bytes: Uint8Array): ConversionStatus {
+    return ConversionStatus.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ConversionStatus {
+    if (end > r.len) throw new RangeError('truncated hexkeep.upgrade.v1.ConversionStatus');
+    const m = ConversionStatus.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.isPending = r.bool();
+          break;
+        case 16:
+          m.isWaiting = r.bool();
+          break;
+        case 24:
+          m.isConverting = r.bool();
+          break;
+        case 32:
+          m.remainingBytes = readUint64(r);
+          break;
+        case 42:
+          m.problem = r.string();
+          break;
         default:
           skipField(r, tag, [1,2,3,4,5]);
       }
     }
-    if (r.pos !== end) throw new RangeError('malformed hexkeep.upgrade.v1.MemberRelease');
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.upgrade.v1.ConversionStatus');
     return m;
   },
 };

@@ -26,9 +26,11 @@ import {
 import { hasUnfinishedRestore, markRestore, restoreMarkerIn } from '../data-directory/unfinished-restore.js';
 import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, invariant } from '../errors.js';
+import { features } from '../features.js';
 import { limits } from '../limits.js';
 import { firstConf } from '../multiraft/replica/open.js';
 import { ENDED_LEASE, ttlSecondsOf } from '../mvcc/format/snapshot-lease.js';
+import type { Layout } from '../mvcc/history/open-history.js';
 import { ownerOf } from '../mvcc/state-machine-types.js';
 import { type HistoryEnd, HistoryWriter } from '../mvcc/state-transfer.js';
 import { CREATION_TERM } from '../placement/replicas/partition-groups.js';
@@ -211,13 +213,14 @@ async function fill(
   const { disk, keys } = await openDisk(on, { encryption, ...dataIn(dataDir), isNested: directory.hasNestedStore });
   const runtime = { ...on, disk };
   const restored = await withStores(folder, runtime, async ({ log, state }) => {
-    const loader = new SnapshotLoader(options, state);
+    const loader = new SnapshotLoader(options, state, 'segments');
     await loader.load(head, blocks);
     const { rootPassword } = options;
     const rootHash = rootPassword === undefined ? undefined : await hashForRestore(rootPassword, file.digest, on);
     const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
     const figures = await loader.finish(head, users);
-    const identity = foundingIdentity(options, originOf(file, head, options, rootHash));
+    const origin = originOf(file, head, options, rootHash);
+    const identity = { ...foundingIdentity(options, origin), restoredFormat: features.segments.since };
     const conf = firstConf(identity.members.map(({ memberId }) => memberId));
     await loader.foundCreatedGroups(conf);
     for (const group of loader.groups) await beginLog(log, group, loader.beginningOf(group), conf);
@@ -267,6 +270,8 @@ function originOf(
     ...(rootHash === undefined ? [] : [rootHash]),
     ...(options.placement?.length ? ['placement'] : []),
     ...(continueAt === head.revision ? [] : [{ continueAt }]),
+    // Members that an earlier release has restored could keep the cluster at a version without segments.
+    'segments',
   ]);
   return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
 }
@@ -307,12 +312,14 @@ function endOf(head: SnapshotHead, options: LoadOptions): { end: HistoryEnd; aba
 export class SnapshotLoader {
   readonly #options: LoadOptions;
   readonly #state: Pick<StateStore, 'openGroup'>;
+  readonly #stateLayout: Layout;
   readonly #layout: FirstLayout;
   readonly #slots: SlotMap;
   readonly #writers: HistoryWriter[] = [];
   readonly #leases = new Map<bigint, Omit<SnapshotLease, 'ID'>>();
 
-  constructor(options: LoadOptions, state: Pick<StateStore, 'openGroup'>) {
+  constructor(options: LoadOptions, state: Pick<StateStore, 'openGroup'>, stateLayout: Layout) {
+    this.#stateLayout = stateLayout;
     this.#options = options;
     this.#state = state;
     this.#layout = firstLayout(options);
@@ -345,7 +352,11 @@ export class SnapshotLoader {
     endOf(head, this.#options);
     for (let partition = FIRST_PARTITION; partition <= this.#layout.lastPartition; partition++) {
       this.#writers.push(
-        new HistoryWriter(await this.#state.openGroup(partition), head.unconfirmed || head.missing.length > 0),
+        new HistoryWriter(
+          await this.#state.openGroup(partition),
+          head.unconfirmed || head.missing.length > 0,
+          this.#stateLayout,
+        ),
       );
     }
     for await (const block of blocks) {
@@ -399,7 +410,9 @@ export class SnapshotLoader {
   ): Promise<Omit<Restored, 'identity' | 'placement' | 'missing'>> {
     const { end, abandoned } = endOf(head, this.#options);
     const several = this.#options.partitions > 1;
-    const system = several ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP))] : [];
+    const system = several
+      ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP), false, this.#stateLayout)]
+      : [];
     const all = [...system, ...this.#writers];
     const users = userTable && { ...userTable, revision: userTable.revision + AUTH_REVISION_BUMP };
     all[0]?.addAccess(users, head.limits);

@@ -25,6 +25,8 @@ export interface DataDirectory {
   readonly passwordReset: string | undefined;
   /** Bytes that the member's data occupies on disk. */
   usedBytes(): Promise<number>;
+  /** Bytes that the state may grow by before its disk counts as full. Infinite if that is unknown. */
+  spareBytes(): Promise<number>;
   /** Closes everything, also after a failure; each failure is passed to `onError`. */
   close(onError: (error: unknown) => void): Promise<void>;
 }
@@ -91,6 +93,9 @@ export async function openDataDirectory(
       reserve,
       passwordReset: await readPasswordReset(dataDir, runtime, isEncrypted ? given.disk : undefined),
       usedBytes: () => usedBytes(directory, isEncrypted),
+      spareBytes: async () =>
+        (await reserve?.spareBytes?.(isEncrypted ? encryptedPath(directory.state) : directory.state)) ??
+        Number.POSITIVE_INFINITY,
       async close(onError) {
         await reserve?.close();
         await closeStores(stores, onError);

@@ -35,7 +35,6 @@ import { openStores } from '../storage/stores.js';
 import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from './member-identity.js';
 
 const READ_BYTES = 1024 * 1024;
-/** The newest format that this file knows how to convert. */
 
 /** The data formats of earlier releases that a directory can be converted to. */
 const EARLIER_FORMATS = [2, 4];
@@ -212,8 +211,8 @@ export async function writeEarlierFormat(
     // Earlier releases have no --wal-dir, so this also refuses a log that is elsewhere.
     await new Stamps(directory).check(runtime.disk, false);
     // Format 2 spreads keys over all partitions. Format 4 expects a group for every partition, including those that
-    // never had keys.
-    if (stored.grows && (format === FORMAT_WITH_LEVEL_LOG || stored.format > format)) {
+    // never had keys. A restored cluster that has not started yet has not left any of them out.
+    if (stored.grows && (format === FORMAT_WITH_LEVEL_LOG || (stored.format > format && stored.hasStarted))) {
       throw refusal(dataDir, format, 'its cluster was created with --partitions auto, which is the default');
     }
     if (stored.format <= format) return;
@@ -224,20 +223,28 @@ export async function writeEarlierFormat(
   }
 }
 
-async function readFormat(dataDir: string, { disk }: Runtime): Promise<{ format: number; grows: boolean }> {
+async function readFormat(
+  dataDir: string,
+  { disk }: Runtime,
+): Promise<{ format: number; grows: boolean; hasStarted: boolean }> {
   const file = identityFileIn(dataDir);
-  let record: { readonly format?: unknown; readonly grows?: unknown } = {};
+  let record: {
+    readonly format?: unknown;
+    readonly grows?: unknown;
+    readonly origin?: unknown;
+    readonly lineage?: unknown;
+  } = {};
   try {
     record = { ...JSON.parse(Buffer.from((await disk.readFile(file)) ?? []).toString()) };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  const { format, grows } = record;
+  const { format, grows, origin, lineage } = record;
   if (typeof format !== 'number') throw new CorruptionError(file, 0, 'not a readable identity record', DAMAGE_REMEDY);
   if (format > NEWEST_CLUSTER_VERSION) {
     throw new ConfigError(`${file} has data format ${format}: use the kvctl of the release that wrote it`);
   }
-  return { format, grows: grows === true };
+  return { format, grows: grows === true, hasStarted: origin === undefined || lineage !== undefined };
 }
 
 async function convert({ dataDir, log: logFolder }: LockedDirectory, runtime: Runtime, format: number): Promise<void> {

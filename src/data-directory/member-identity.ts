@@ -5,10 +5,11 @@ import { Member } from '../../proto/gen/rpc.js';
 import { SLOTS } from '../../proto/slots.js';
 import { addressOf, type InitialMember, type NodeConfig } from '../config.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import { NEWEST_CLUSTER_VERSION } from '../features.js';
+import { features, isEnabled, NEWEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
 import { downgraded, type Lineage, versionWith } from '../multiraft/transport/lineage.js';
 import { type Contradiction, ContradictionError } from '../multiraft/transport/place-check.js';
+import type { Layout } from '../mvcc/history/open-history.js';
 import { fetchClusterPartitions, requestJoin } from '../placement/members/join.js';
 import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
@@ -46,6 +47,10 @@ export interface Identity {
    * records. Undefined until this release has started the member.
    */
   readonly lineage?: Lineage | undefined;
+  /** The data format that a restore has written. It applies until the cluster has a version, which is no lower. */
+  readonly restoredFormat?: number | undefined;
+  /** Set from the start of a conversion to segments until the disk space of the old records is freed. */
+  readonly hasOldRecords?: true | undefined;
   /** The --name of the latest start, which the member table on disk may lack after a crash. Earlier releases drop it. */
   readonly name?: string;
   /** The phase of --force-new-cluster. `done` stays until the member starts without the flag. */
@@ -67,6 +72,14 @@ export type Founding = Pick<
 export const FORMAT_WITHOUT_INCARNATION = 4;
 /** Format 3 with the log in LevelDB. The first start migrates the log. */
 export const FORMAT_WITH_LEVEL_LOG = 2;
+
+/** The format that the identity file records. */
+export const formatOf = ({ lineage, restoredFormat }: Pick<Identity, 'lineage' | 'restoredFormat'>): number =>
+  Math.max(lineage?.clusterVersion ?? 0, restoredFormat ?? FORMAT_WITHOUT_INCARNATION);
+
+/** The layout that a directory may have once this identity is durable. */
+export const layoutFor = (identity: Identity): Layout =>
+  isEnabled({ clusterVersion: formatOf(identity) }, features.segments) ? 'segments' : 'records';
 
 const first8 = (data: Buffer): bigint => createHash('sha1').update(data).digest().readBigUInt64BE(0);
 
@@ -224,7 +237,8 @@ export async function writeFormat(dataDir: string, runtime: Runtime, format?: nu
   const record = JSON.parse(Buffer.from(stored).toString('utf8')) as StoredIdentity;
   const known = parseLineage(record);
   const lineage = known !== undefined && format !== undefined ? downgraded(known) : known;
-  const next = { ...record, format: format ?? formatOf(lineage), lineage: lineage && lineageRecord(lineage) };
+  const newest = formatOf({ lineage, restoredFormat: restoredFormatOf(record) });
+  const next = { ...record, format: format ?? newest, lineage: lineage && lineageRecord(lineage) };
   if (JSON.stringify(next) === JSON.stringify(record)) return;
   await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(next)}\n`));
 }
@@ -315,7 +329,8 @@ const hex = (id: bigint): string => id.toString(16);
 const unhex = (text: string): bigint => BigInt(`0x${text}`);
 
 /** The JSON in the identity file. The earliest releases wrote only `format`, `clusterId` and `memberId`. */
-interface StoredIdentity extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage'>> {
+interface StoredIdentity
+  extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage' | 'restoredFormat'>> {
   readonly format: number;
   readonly clusterId: string;
   readonly memberId: string;
@@ -347,10 +362,12 @@ const parseLineage = ({ format, lineage }: StoredIdentity): Lineage | undefined 
     directories: new Map(lineage.directories.map(([member, directory]) => [unhex(member), unhex(directory)])),
   };
 
-const formatOf = (lineage: Lineage | undefined): number => lineage?.clusterVersion || FORMAT_WITHOUT_INCARNATION;
+/** Without an incarnation, only a restore writes a format with segments. */
+const restoredFormatOf = (record: StoredIdentity): number | undefined =>
+  record.format >= features.segments.since && !parseLineage(record)?.incarnation ? record.format : undefined;
 
-const toRecord = ({ origin, lineage, ...identity }: Identity): StoredIdentity => ({
-  format: formatOf(lineage),
+const toRecord = ({ origin, lineage, restoredFormat, ...identity }: Identity): StoredIdentity => ({
+  format: formatOf({ lineage, restoredFormat }),
   ...identity,
   clusterId: hex(identity.clusterId),
   memberId: hex(identity.memberId),
@@ -370,7 +387,7 @@ const isValidLineage = (lineage: StoredLineage): boolean =>
 
 const isValidRecord = ({ format, clusterId, memberId, members = [], lineage }: StoredIdentity): boolean =>
   (lineage === undefined
-    ? format <= FORMAT_WITHOUT_INCARNATION || format > NEWEST_CLUSTER_VERSION
+    ? format <= FORMAT_WITHOUT_INCARNATION || format >= features.segments.since
     : isValidLineage(lineage)) &&
   HEX.test(clusterId) &&
   HEX.test(memberId) &&
@@ -394,6 +411,7 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     );
   }
   const id = unhex(record.clusterId);
+  const restoredFormat = restoredFormatOf(record);
   // Records from the earliest releases do not list the founding members. Use the flags, if they still produce the same
   // cluster ID.
   const first =
@@ -410,6 +428,8 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     foundsRules: record.foundsRules ?? false,
     origin: record.origin ?? '',
     lineage: parseLineage(record),
+    ...(restoredFormat !== undefined && { restoredFormat }),
+    ...(record.hasOldRecords === true && { hasOldRecords: true }),
     ...(typeof record.name === 'string' && { name: record.name }),
     ...(record.forcing === undefined ? {} : { forcing: record.forcing }),
     ...(record.forcingBump === undefined ? {} : { forcingBump: record.forcingBump }),

@@ -106,6 +106,8 @@ export const PeerMethod = {
   /** Usage reports (proto/usage.proto): scan a partition; get the traffic of any member. */
   usageScan: 96,
   usageTraffic: 97,
+  /** To any member: get its ConversionStatus (proto/upgrade.proto). Requires `features.segments`. */
+  memberConversion: 107,
 } as const;
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
 

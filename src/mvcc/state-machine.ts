@@ -26,6 +26,7 @@ import type { StateReplacement } from '../storage/storage-types.js';
 import { DiskReadNeeded, Executor } from './apply/executor.js';
 import { decodeCommand } from './format/command.js';
 import { readConf } from './format/state-records.js';
+import type { ConversionPace } from './history/conversion.js';
 import { type Layout, layoutOf, newHistory } from './history/open-history.js';
 import { importRecords } from './history/segments/segment-transfer.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
@@ -256,6 +257,11 @@ export class MvccStore extends MvccReads {
     return layoutOf(this.memory.history);
   }
 
+  /** Whether parts of the other layout are still to be removed. */
+  get hasLeftovers(): boolean {
+    return this.memory.hasLeftovers;
+  }
+
   /** A state without versions needs no conversion. */
   #startWithSegments(): void {
     const { memory } = this;
@@ -267,7 +273,7 @@ export class MvccStore extends MvccReads {
    * Converts the stored versions while commands are applied. It needs space for a second copy. Resolves without effect if
    * the state is replaced or closed meanwhile.
    */
-  convert(layout: Layout): Promise<void> {
+  convert(layout: Layout, pace?: ConversionPace): Promise<void> {
     const { memory } = this;
     const exclusively = async <T>(task: () => Promise<T>): Promise<T> => {
       const ended = this.#isApplying ? new Promise<void>((resolve) => (this.#applyEnded = resolve)) : undefined;
@@ -276,7 +282,7 @@ export class MvccStore extends MvccReads {
       this.#exclusive = done.then(reset, reset);
       return done;
     };
-    return this.#background.convert({ memory, wholeView: () => this.wholeView(), exclusively }, layout);
+    return this.#background.convert({ memory, pace, wholeView: () => this.wholeView(), exclusively }, layout);
   }
 
   /** Executes a command atomically. If it needs a disk read first, changes nothing and returns that read. */

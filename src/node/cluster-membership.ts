@@ -1,7 +1,8 @@
 // Connects a node to the member table, which determines the node's peers and what it records about its cluster.
 
 import { addressOf, type NodeConfig } from '../config.js';
-import { type Identity, markRefused, writeIdentity } from '../data-directory/member-identity.js';
+import type { IdentityFile } from '../data-directory/identity-file.js';
+import { type Identity, markRefused } from '../data-directory/member-identity.js';
 import { ConfigError } from '../errors.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
@@ -16,7 +17,9 @@ import type { Runtime } from '../runtime/ports.js';
 export interface ClusterMembershipOptions {
   readonly config: NodeConfig;
   readonly runtime: Runtime;
+  /** The identity at the start of the member. */
   readonly identity: Identity;
+  readonly identityFile: IdentityFile;
   /** The host must not have been started yet. */
   readonly host: MultiRaft;
   readonly system: Group;
@@ -28,10 +31,9 @@ export interface ClusterMembershipOptions {
 
 /** The caller starts the returned watcher after the host, and closes it when the node stops. */
 export function watchMembership(options: ClusterMembershipOptions): MembershipWatcher {
-  const { config, runtime, identity, host, system, onLeaving, onRemoved } = options;
+  const { config, runtime, identity, identityFile, host, system, onLeaving, onRemoved } = options;
   const { clusterId, memberId: self, partitions, grows, members } = identity;
   const fail = (error: unknown): void => host.fail(error);
-  const record = identityWriter(options);
   const watcher = new MembershipWatcher({
     clusterId,
     self,
@@ -44,22 +46,20 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
     electionMs: config.electionMs,
     onLeaving,
     onChanged: () => {
-      if (!identity.changed) record({ changed: true }).catch(fail);
+      if (!identity.changed) identityFile.record({ changed: true }).catch(fail);
     },
     onRemoved,
   });
-  const admission = admissionOf(options, watcher, record);
+  const admission = admissionOf(options, watcher);
   host.transport.admitBy(admission);
   system.onVisible(() => watcher.follow());
   followVersion(options, admission);
   return watcher;
 }
 
-type IdentityWriter = (change: Partial<Identity>) => Promise<void>;
-
 /** Creates the checks by which the member proves its place in the cluster (docs/design/membership.md). */
-function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatcher, record: IdentityWriter): Admission {
-  const { config, runtime, identity, host, system } = options;
+function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatcher): Admission {
+  const { config, runtime, identity, identityFile, host, system } = options;
   const { clusterId, memberId: self, name: formerName } = identity;
   const { name, dataDir } = config;
   const replicas = replicasOf(options);
@@ -105,29 +105,17 @@ function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatch
     replicas,
     runtime,
     ask,
-    save: (lineage) => record({ lineage }),
+    save: (lineage) => identityFile.record({ lineage }),
     markRefused: () => markRefused(dataDir, runtime),
     place,
     beforeStart: async () => {
       await (replicas.isBlank() ? refuseEmptyRecovery() : checkData());
-      if (formerName !== name && !admission.isClosed) await record({ name });
+      if (formerName !== name && !admission.isClosed) await identityFile.record({ name });
     },
-    written: async () => marked,
+    written: () => Promise.all([marked, identityFile.idle()]),
     fail: (error) => host.fail(error),
   });
   return admission;
-}
-
-/** Serializes updates of the identity file, so that no update overwrites another. */
-function identityWriter(options: ClusterMembershipOptions): IdentityWriter {
-  const { config, runtime } = options;
-  let { identity } = options;
-  let written = Promise.resolve();
-  return (change) => {
-    identity = { ...identity, ...change };
-    written = written.then(() => writeIdentity(config, runtime, identity));
-    return written;
-  };
 }
 
 function replicasOf({ identity, host, system }: ClusterMembershipOptions): Replicas {
@@ -143,18 +131,21 @@ function replicasOf({ identity, host, system }: ClusterMembershipOptions): Repli
 }
 
 /** Records the incarnation ID and the cluster version once they are committed, and refuses peers that are too old. */
-function followVersion({ identity, runtime, host, system }: ClusterMembershipOptions, admission: Admission): void {
+function followVersion(options: ClusterMembershipOptions, admission: Admission): void {
+  const { config, identity, runtime, host, system } = options;
+  const { restoredFormat = 0 } = identity;
   const { transport } = host;
   const proposer = new VersionProposer({
     system,
     runtime,
     lineage: () => admission.lineage,
     peers: () => transport.peers.values(),
+    firstVersion: restoredFormat || config.firstClusterVersion,
   });
   let logged = identity.lineage?.clusterVersion ?? 0;
   const enforce = (): void => {
     const { clusterVersion, incarnation } = admission.lineage;
-    transport.requireVersion(Math.max(system.store.clusterVersion, clusterVersion));
+    transport.requireVersion(Math.max(system.store.clusterVersion, clusterVersion, restoredFormat));
     if (clusterVersion <= logged) return;
     logged = clusterVersion;
     const fields = { clusterVersion, incarnation: incarnation.toString(16) };

@@ -3,6 +3,7 @@
 import { Auth } from '../auth/auth.js';
 import { minTtlSeconds, type NodeConfig, upgradeFinishAfterMs } from '../config.js';
 import type { DataDirectory } from '../data-directory/data-directory.js';
+import type { IdentityFile } from '../data-directory/identity-file.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { CheckedClock } from '../kv/time/checked-clock.js';
 import { startTimeRecorder } from '../kv/time/recorder.js';
@@ -26,10 +27,12 @@ import { Growth } from '../placement/splits/growth.js';
 import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
 import { Transactions } from '../txn/coordinator.js';
 import { createWatchHub } from '../watch/hub.js';
+import { LayoutConversion } from './layout-conversion.js';
 
 export interface ServicesOptions {
   readonly config: NodeConfig;
   readonly data: DataDirectory;
+  readonly identityFile: IdentityFile;
   readonly host: MultiRaft;
   /** The groups of all partitions. */
   readonly groups: readonly Group[];
@@ -43,10 +46,14 @@ export interface ServicesOptions {
 }
 
 /**
- * Also returns the full `Membership`, which the node notifies of its own removal.
+ * Also returns the full `Membership`, which the node notifies of its own removal, and the conversion, which it starts.
  * Constructors start timers and register listeners, so changing their order changes what a simulation seed replays.
  */
-export function createServices(options: ServicesOptions): { services: NodeServices; membership: Membership } {
+export function createServices(options: ServicesOptions): {
+  services: NodeServices;
+  membership: Membership;
+  conversion: LayoutConversion;
+} {
   const { config, data, host, groups, system, revisions, register } = options;
   const { runtime } = data;
   const { clusterId, memberId: self, grows } = data.identity;
@@ -137,6 +144,18 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     due: () => upgrade.checkDue(),
     run: () => upgrade.finish('period'),
   });
+  const conversion = register(
+    new LayoutConversion({
+      memberId: self,
+      router,
+      runtime,
+      peer: (id) => host.peer(id),
+      groups,
+      data,
+      identity: options.identityFile,
+      disks: host.disks,
+    }),
+  );
   const services: NodeServices = {
     clusterId,
     memberId: self,
@@ -156,6 +175,7 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     lessor,
     auth,
     upgrade,
+    conversion,
     membership,
     placement: placement.operations,
     recovery,
@@ -166,5 +186,5 @@ export function createServices(options: ServicesOptions): { services: NodeServic
     disks: host.disks,
   };
   if (config.recordsTimes !== false) startTimeRecorder(services);
-  return { services, membership };
+  return { services, membership, conversion };
 }

@@ -9,7 +9,8 @@ import type { StandbySource } from '../backup/standby/follower.js';
 import { Standby } from '../backup/standby/standby.js';
 import { addressOf, type NodeConfig } from '../config.js';
 import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
-import { foundersOf, type Identity } from '../data-directory/member-identity.js';
+import { IdentityFile } from '../data-directory/identity-file.js';
+import { foundersOf, type Identity, layoutFor } from '../data-directory/member-identity.js';
 import { DivergenceChecker } from '../divergence/checker.js';
 import { followCorruptAlarm } from '../divergence/quarantine.js';
 import { ConfigError, REMOVED, RemovedError } from '../errors.js';
@@ -45,6 +46,7 @@ import { minorOf, reportedBy } from '../version.js';
 import { type BasicRuntime, completeRuntime, type OwnRuntime } from './basic-runtime.js';
 import { watchMembership } from './cluster-membership.js';
 import { createServices } from './create-services.js';
+import type { LayoutConversion } from './layout-conversion.js';
 import { type Node, startReopening } from './reopening-node.js';
 
 export type { NodeConfig } from '../config.js';
@@ -134,12 +136,14 @@ class RunningNode implements Node {
   readonly #deps: NodeDeps;
   readonly #data: DataDirectory;
   readonly #identity: Identity;
+  readonly #identityFile: IdentityFile;
   readonly #host: MultiRaft;
   readonly #disk: DiskMonitor;
   /** Components with timers or streams, in order of creation. They are closed in reverse order. */
   readonly #components: { close(): void }[] = [];
   #services: NodeServices | undefined;
   #membership: Membership | undefined;
+  #conversion: LayoutConversion | undefined;
   #watcher: MembershipWatcher | undefined;
   #manager: MembershipManager | undefined;
   #standby: Standby | undefined;
@@ -158,6 +162,7 @@ class RunningNode implements Node {
     this.#runtime = runtime;
     this.#deps = deps;
     this.#identity = identity;
+    this.#identityFile = new IdentityFile(config, runtime, identity);
     this.#data = data;
     this.ready = new Promise((resolve, reject) => {
       this.#resolveReady = resolve;
@@ -207,9 +212,10 @@ class RunningNode implements Node {
     for (let id = FIRST_PARTITION; id <= partitions; id++) groups.push(await this.#openGroup(id, revisions));
     const system = revisions === undefined ? (groups[0] as Group) : await this.#openGroup(SYSTEM_GROUP, undefined);
     revisions?.connect(system);
-    const { services, membership } = createServices({
+    const { services, membership, conversion } = createServices({
       config: this.#config,
       data: this.#data,
+      identityFile: this.#identityFile,
       host: this.#host,
       groups,
       system,
@@ -221,6 +227,7 @@ class RunningNode implements Node {
     });
     this.#services = services;
     this.#membership = membership;
+    this.#conversion = conversion;
     const { backup } = this.#deps;
     this.#backup = backup && new MemberBackup(services, backup, (id) => this.#host.peer(id)?.up === true);
     const health = new Health(this.#services, false);
@@ -265,7 +272,7 @@ class RunningNode implements Node {
       candidacyNumber: candidacyNumber(id, grows, this.#config),
       keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(id),
       mayDeferDeletions: () => isKnownEnabled(features.deferredDeletions),
-      mayUseSegments: () => isKnownEnabled(features.segments),
+      mayUseSegments: () => layoutFor(this.#identityFile.durable) === 'segments',
     });
   }
 
@@ -276,6 +283,7 @@ class RunningNode implements Node {
       config: this.#config,
       runtime: this.#runtime,
       identity: this.#identity,
+      identityFile: this.#identityFile,
       host,
       system,
       onLeaving: () => {
@@ -352,6 +360,8 @@ class RunningNode implements Node {
     const runtime = this.#runtime;
     const isNewCluster = (): boolean => this.#host.transport.admission?.lineage.legacy === false;
     await publishSelf(system, memberId, this.#config, runtime, isNewCluster);
+    // The first write of a new cluster must find the data format on disk, or its group would need a conversion.
+    await this.#host.transport.admission?.saving;
     await publishRegion(system, memberId, this.#config.region, runtime, (error) => this.#host.fail(error));
     const isStopping = (): boolean => this.#stopping !== undefined;
     await waitUntilVoting(services.router, memberId, runtime, isStopping);
@@ -382,6 +392,7 @@ class RunningNode implements Node {
     health.joined();
     this.#diagnostics?.joined();
     this.#clientAddresses = this.#server.clients.addresses;
+    this.#conversion?.start();
     startCompaction(services);
     startIdempotencyExpiry(services.router, runtime.clock, services.jobs);
     if (this.#backup !== undefined) this.#components.push(this.#backup.start());

@@ -231,6 +231,8 @@ export interface SpaceReserve {
   readonly shortage: string | undefined;
   /** Whether the free space and the reserve together suffice to open the stores, and no other program takes them. Default false. */
   readonly coversStart?: boolean;
+  /** Bytes that can be written to the file system of `folder` without a shortage. Undefined if that is unknown. */
+  spareBytes?(folder: string): Promise<number | undefined>;
   /** Builds up the reserve. From now on a write that the reserve cannot cover waits for space, where that is possible. */
   start(): void;
   /** Makes waiting writes go ahead or fail. Idempotent. The space stays set aside for the next start. */

@@ -113,6 +113,11 @@ export class StateStore implements WriteProgress {
     await this.#onCompact?.();
   }
 
+  /** Like `compact`, for all groups at once. */
+  compactAll(): Promise<void> {
+    return this.compact(prefixOf(0, 0), prefixOf(GROUP_MAX, POINTER_GENERATION));
+  }
+
   async openGroup(group: number): Promise<GroupState> {
     const state = new StoredGroupState(group, this.#store, this);
     await state.load();
@@ -176,6 +181,7 @@ type Owner = Pick<
   'write' | 'written' | 'fail' | 'clear' | 'compact' | 'readFailed' | 'spareCache' | 'rewrites'
 >;
 
+const GROUP_MAX = 0xffffffff;
 const POINTER_GENERATION = 0xffffffff;
 const NO_NAME = Buffer.alloc(0);
 const UPGRADE_BATCH_RECORDS = 1_000;

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { UpgradeService, type UpgradeStatus } from '../../../proto/gen/upgrade.js';
+import { ConversionStatus, UpgradeService, type UpgradeStatus } from '../../../proto/gen/upgrade.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit } from '../exit.js';
@@ -7,7 +7,14 @@ import { finish, status } from './upgrade.js';
 
 afterEach(() => vi.restoreAllMocks());
 
-const N1 = { memberId: 0xa1n, name: 'n1', connected: true, release: '0.2.0', newestClusterVersion: 7 };
+const N1 = {
+  memberId: 0xa1n,
+  name: 'n1',
+  connected: true,
+  release: '0.2.0',
+  newestClusterVersion: 7,
+  conversion: undefined,
+};
 const N1_TEXT = 'Member n1: release 0.2.0, supports cluster versions up to 7';
 const REVERSIBLE = 'State: upgrade in progress; members can be rolled back';
 const MANUAL = 'The upgrade finishes only when you run "kvctl upgrade finish"';
@@ -36,6 +43,28 @@ function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple', 
 describe('kvctl upgrade status', () => {
   it.each<[string, Partial<UpgradeStatus>, string[]]>([
     ['a finished upgrade', { clusterVersion: 7 }, ['Cluster version: 7', 'State: no upgrade in progress', N1_TEXT]],
+    [
+      'members that are converting',
+      {
+        clusterVersion: 7,
+        members: [
+          {},
+          { isPending: true, isConverting: true },
+          { isPending: true, isConverting: true, remainingBytes: 2 ** 30 },
+          { isPending: true, remainingBytes: 2 ** 31 },
+          { isPending: true, remainingBytes: 2 ** 31, problem: 'its disk is full' },
+        ].map((conversion) => ({ ...N1, conversion: { ...ConversionStatus.empty(), ...conversion } })),
+      },
+      [
+        'Cluster version: 7',
+        'State: upgrade finished; members are converting their data',
+        N1_TEXT,
+        `${N1_TEXT}; freeing the space of its old data`,
+        `${N1_TEXT}; converting its data, 1.0 GiB left`,
+        `${N1_TEXT}; waiting to convert 2.0 GiB`,
+        `${N1_TEXT}; cannot convert its data yet: its disk is full`,
+      ],
+    ],
     ['an upgrade that waits for the command', {}, ['Cluster version: 5', REVERSIBLE, N1_TEXT, MANUAL]],
     [
       'an upgrade that finishes by itself',
@@ -52,7 +81,7 @@ describe('kvctl upgrade status', () => {
       {
         members: [
           { ...N1, connected: false },
-          { memberId: 2n, name: 'n2', connected: false, release: '', newestClusterVersion: 0 },
+          { memberId: 2n, name: 'n2', connected: false, release: '', newestClusterVersion: 0, conversion: undefined },
         ],
         obstacle: 'some members are down',
       },

@@ -1,10 +1,23 @@
-import { type MemberRelease, UpgradeService, type UpgradeStatus } from '../../../proto/gen/upgrade.js';
-import { durationText } from '../../../src/observability/doctor/wording.js';
+import {
+  type ConversionStatus,
+  type MemberRelease,
+  UpgradeService,
+  type UpgradeStatus,
+} from '../../../proto/gen/upgrade.js';
+import { bytesText, durationText } from '../../../src/observability/doctor/wording.js';
 import type { Run } from '../command-spec.js';
 import { wantsJson, writeLine } from '../plain-output.js';
 
 const REVERSIBLE = 'upgrade in progress; members can be rolled back';
 const UNKNOWN = 'unknown without a leader; an earlier attempt to finish the upgrade may still take effect';
+
+const conversionJson = ({ isPending, isConverting, remainingBytes, problem }: ConversionStatus) => ({
+  state: isConverting ? 'converting' : isPending ? 'waiting' : 'done',
+  remaining_bytes: remainingBytes,
+  problem,
+});
+
+const isConverting = ({ members }: UpgradeStatus): boolean => members.some(({ conversion }) => conversion?.isPending);
 
 const jsonOf = (status: UpgradeStatus): string =>
   JSON.stringify({
@@ -14,17 +27,27 @@ const jsonOf = (status: UpgradeStatus): string =>
     has_leader: status.hasLeader,
     obstacle: status.obstacle,
     finishes_in_ms: status.finishesAutomatically ? status.finishesInMs : null,
-    members: status.members.map(({ memberId, name, connected, release, newestClusterVersion }) => ({
+    members: status.members.map(({ memberId, name, connected, release, newestClusterVersion, conversion }) => ({
       id: memberId.toString(16),
       name,
       connected,
       release,
       newest_cluster_version: newestClusterVersion,
+      conversion: conversion && conversionJson(conversion),
     })),
   });
 
-function memberText({ name, connected, release, newestClusterVersion }: MemberRelease): string {
+function conversionText({ isConverting, remainingBytes, problem }: ConversionStatus): string {
+  if (problem !== '') return `cannot convert its data yet: ${problem}`;
+  if (remainingBytes === 0) return 'freeing the space of its old data';
+  return isConverting
+    ? `converting its data, ${bytesText(remainingBytes)} left`
+    : `waiting to convert ${bytesText(remainingBytes)}`;
+}
+
+function memberText({ name, connected, release, newestClusterVersion, conversion }: MemberRelease): string {
   const runs = `release ${release}, supports cluster versions up to ${newestClusterVersion}`;
+  if (conversion?.isPending) return `Member ${name}: ${runs}; ${conversionText(conversion)}`;
   if (connected) return `Member ${name}: ${runs}`;
   return `Member ${name}: not connected${release === '' ? '' : `; last seen with ${runs}`}`;
 }
@@ -41,7 +64,10 @@ export const status: Run = async (context, args) => {
   if (isJson) return writeLine(jsonOf(found));
   const isFinished = found.clusterVersion >= found.newestClusterVersion;
   writeLine(`Cluster version: ${found.clusterVersion}`);
-  writeLine(`State: ${isFinished ? 'no upgrade in progress' : found.hasLeader ? REVERSIBLE : UNKNOWN}`);
+  const finished = isConverting(found)
+    ? 'upgrade finished; members are converting their data'
+    : 'no upgrade in progress';
+  writeLine(`State: ${isFinished ? finished : found.hasLeader ? REVERSIBLE : UNKNOWN}`);
   for (const member of found.members) writeLine(memberText(member));
   if (!isFinished) writeLine(nextStep(found));
 };
@@ -51,4 +77,6 @@ export const finish: Run = async (context, args) => {
   // The request is idempotent, so it is retried like a read.
   const found = await context.ask(UpgradeService.finish, {}, 'read');
   writeLine(isJson ? jsonOf(found) : `The upgrade is finished: the cluster is at version ${found.clusterVersion}`);
+  if (!isJson && isConverting(found))
+    writeLine('The members now convert their data in the background. "kvctl upgrade status" shows their progress');
 };

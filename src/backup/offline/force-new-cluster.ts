@@ -5,7 +5,7 @@
 import type { AbandonedRange } from '../../../proto/gen/snapshot.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { NodeConfig } from '../../config.js';
-import { type Identity, writeIdentity } from '../../data-directory/member-identity.js';
+import { formatOf, type Identity, layoutFor, writeIdentity } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
 import { giveUp } from '../../multiraft/replica/reconcile.js';
 import { EARLIER_RELEASE, LEGACY_DIRECTORY, versionWith } from '../../multiraft/transport/lineage.js';
@@ -123,7 +123,7 @@ class Forcing {
     }
     const known = identity.lineage ?? { ...EARLIER_RELEASE, directories: new Map([[memberId, LEGACY_DIRECTORY]]) };
     const incarnation = this.#runtime.random.uint64() || 1n;
-    const clusterVersion = versionWith(incarnation, known.clusterVersion);
+    const clusterVersion = versionWith(incarnation, formatOf(identity));
     const lineage = { ...known, incarnation, clusterVersion, formerIncarnation: 0n };
     const members = [{ memberId, peerUrls: this.#config.advertisePeerUrls }];
     const forcingBump = this.#config.forceBumpRevision || undefined;
@@ -192,7 +192,8 @@ class Forcing {
       const { partitions, grows } = this.#identity;
       const layout = { partitions, grows, routingRules: head.routing?.rules, placement: head.routing?.placement };
       const options = { ...layout, continueAt, bumpRevision: 0, markCompacted: false };
-      const loader = new SnapshotLoader(options, { openGroup: async (group) => this.#staged.get(group) as GroupState });
+      const openGroup = async (group: number): Promise<GroupState> => this.#staged.get(group) as GroupState;
+      const loader = new SnapshotLoader(options, { openGroup }, layoutFor(this.#identity));
       await loader.load(head, blocks);
       await loader.finish(head, head.users);
       invariant(loader.groups.includes(SYSTEM_GROUP), 'a rebuilt cluster has no system group');

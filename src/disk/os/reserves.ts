@@ -51,6 +51,10 @@ export class Reserves implements SpaceReserve {
     return [...this.#volumes.values()].every(({ coversStart }) => coversStart);
   }
 
+  async spareBytes(folder: string): Promise<number | undefined> {
+    return this.on(await deviceOf(folder))?.spareBytes();
+  }
+
   start(): void {
     // A new member had no folders at `prepare`.
     this.#polling = this.#findVolumes().then(() => {

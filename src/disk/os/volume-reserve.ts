@@ -105,6 +105,13 @@ export class VolumeReserve {
     return (limits.diskReserveShareMax * this.#sizeBytes) / 2 || Number.POSITIVE_INFINITY;
   }
 
+  /** Measures how much can be written without a shortage, even if the reserve grows to its maximum. */
+  async spareBytes(): Promise<number> {
+    await this.#measure();
+    const wanted = Math.min(limits.diskReserveBytesMax, limits.diskReserveShareMax * this.#sizeBytes);
+    return Math.max(0, this.#freeBytes + this.#heldBytes - FLUSH_BYTES_MAX - SHORT_BELOW.ends * wanted);
+  }
+
   get #heldBytes(): number {
     return this.#files.length * limits.diskReserveFileBytes;
   }

@@ -51,10 +51,11 @@ export const keyAfter = (key: Uint8Array): Buffer => Buffer.concat([key, Buffer.
  */
 export async function* unpinnedBatches(
   view: View,
-  range: { readonly gte: Uint8Array; readonly lt: Uint8Array },
+  range: { readonly gte: Uint8Array; readonly lt: Uint8Array; readonly keysOnly?: boolean },
+  countMax: number = limits.rangeBatchKeys,
 ): AsyncGenerator<Entry[]> {
   for (let { gte } = range; ; ) {
-    const entries = await firstBatch(view, { gte, lt: range.lt }, limits.rangeBatchKeys);
+    const entries = await firstBatch(view, { ...range, gte }, countMax);
     const last = entries.at(-1);
     if (last === undefined) return;
     gte = keyAfter(last[0]);

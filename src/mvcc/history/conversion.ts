@@ -6,17 +6,27 @@
 
 import { toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { changeBytes } from '../format/state-records.js';
 import type { Memory } from '../state/memory.js';
 import type { StateView } from '../state/state-view.js';
 import type { Maintenance } from './history-types.js';
 import { type Layout, newHistory } from './open-history.js';
 import { StateBuilder } from './state-builder.js';
 
-/** Commands wait for the last round, which should be at most this long. */
-const LAST_ROUND_CHANGES = 2_000;
 const ROUNDS_MAX = 20;
 
+/** How the caller of a conversion follows and slows it. */
+export interface ConversionPace {
+  isCancelled(): boolean;
+  /** Reports progress, in the unit of the state's `sizeBytes`. */
+  copied(bytes: number): void;
+  /** Called between batches while no command waits for the conversion. */
+  rest(): Promise<void>;
+}
+
 export interface ConversionHost {
+  readonly pace?: ConversionPace | undefined;
   readonly memory: Memory;
   /** Returns a view with everything that is visible, and with no unfinished deletion. */
   wholeView(): Promise<{ readonly view: StateView; readonly revision: number }>;
@@ -26,40 +36,55 @@ export interface ConversionHost {
 
 /** Resolves to false if it was cancelled. No history may be removed meanwhile, and the new layout must be empty. */
 export async function convert(host: ConversionHost, layout: Layout, work: Maintenance): Promise<boolean> {
-  const { memory } = host;
+  const { memory, pace } = host;
+  const isCancelled = (): boolean => work.isCancelled() || pace?.isCancelled() === true;
   const builder = new StateBuilder(memory.disk, newHistory(layout, memory.disk));
   let next = 0;
 
-  /** Copies the changes since the last round, and returns their number. */
-  const round = async (): Promise<number> => {
+  /** Copies the changes since the last round, and returns their size as a multiple of what the last round may have. */
+  const round = async (isPaced: boolean): Promise<number> => {
     const { view, revision } = await host.wholeView();
-    let count = 0;
+    let [count, bytes] = [0, 0];
     try {
       for await (const changes of view.history.scan({ revision: next, sub: 0 }, revision)) {
-        if (work.isCancelled()) return 0;
-        for (const { type, kv, moved = false, revision: at, sub } of changes) {
+        if (isCancelled()) return 0;
+        const before = bytes;
+        for (const change of changes) {
+          const { type, kv, moved = false, revision: at, sub } = change;
           const name = toName(kv.key);
           // Even a key's first version may have a predecessor, because a restored history may lack the deletion.
           const old = builder.newest(name);
           builder.add({ type, name, sub, kv, old, moved, ...(moved && type === 'put' && { came: at }) });
           next = at + 1;
+          bytes += changeBytes(change);
         }
         count += changes.length;
+        pace?.copied(bytes - before);
         await (builder.writeIfFull(work.pause) ?? work.pause());
+        if (isPaced) await pace?.rest();
       }
     } finally {
       await view.close();
     }
-    return count;
+    return Math.max(count / limits.conversionLastRoundChanges, bytes / limits.conversionLastRoundBytes);
   };
 
-  for (let rounds = 1; (await round()) > LAST_ROUND_CHANGES && rounds < ROUNDS_MAX; ) rounds++;
-  if (work.isCancelled()) return false;
+  let [size, isPaced] = [Number.POSITIVE_INFINITY, true];
+  for (let rounds = 0; size > 1 && rounds < ROUNDS_MAX; rounds++) {
+    const before = size;
+    size = await round(isPaced);
+    if (isCancelled()) return false;
+    // Leave little for the last round to write.
+    await builder.write(undefined, work.pause);
+    // The rounds must shrink, so stop resting if the writers are almost as fast.
+    isPaced &&= size < before / 2;
+  }
+  if (isCancelled()) return false;
   return host.exclusively(async () => {
-    await round();
-    if (work.isCancelled()) return false;
+    await round(false);
+    if (isCancelled()) return false;
     await builder.write();
-    if (work.isCancelled()) return false;
+    if (isCancelled()) return false;
     const [built, known] = [builder.counters, work.counters];
     invariant(
       built.keyCount === known.keyCount && built.liveBytes === known.liveBytes,

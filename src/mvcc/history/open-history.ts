@@ -1,9 +1,10 @@
 // Opens the layout that a state uses, and removes what a conversion has left of the other one.
 
+import { limits } from '../../limits.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
-import { firstOf } from '../format/feed.js';
+import { firstOf, unpinnedBatches } from '../format/feed.js';
 import { only, RECORD_LAYOUT_TAGS, SEGMENT_LAYOUT_TAGS } from '../format/state-records.js';
-import type { History } from './history-types.js';
+import type { History, Maintenance } from './history-types.js';
 import { RecordHistory } from './records/record-history.js';
 import { SegmentHistory } from './segments/segment-history.js';
 import { SEGMENTS_KEY } from './segments/segment-list.js';
@@ -41,10 +42,26 @@ export async function hasLeftovers(disk: StateGeneration, layout: Layout): Promi
   return layout === 'records' && (await disk.files.list()).length > 0;
 }
 
-/** `layout` must be the state's layout on disk, and the other one must have no readers. */
-export async function removeLeftovers(disk: StateGeneration, layout: Layout): Promise<void> {
-  for (const { gte, lt } of tagsBesides(layout).map(only)) await disk.clear(gte, lt);
-  if (layout === 'segments') return;
+/** `layout` must be the state's layout on disk, and the other one must have no readers. Resolves to false if it was cancelled. */
+export async function removeLeftovers(
+  disk: StateGeneration,
+  layout: Layout,
+  work: Pick<Maintenance, 'isCancelled'>,
+): Promise<boolean> {
+  for (const tag of tagsBesides(layout)) {
+    for await (const records of unpinnedBatches(
+      disk,
+      { ...only(tag), keysOnly: true },
+      limits.conversionWriteRecords,
+    )) {
+      if (work.isCancelled()) return false;
+      const batch = disk.batch();
+      for (const [key] of records) batch.del(key);
+      await disk.write(batch);
+    }
+  }
+  if (layout === 'segments') return true;
   await disk.sync();
   await disk.files.remove(await disk.files.list());
+  return true;
 }

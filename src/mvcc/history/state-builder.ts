@@ -1,13 +1,13 @@
 // Writes changes as the records that applying their commands would have produced, for a restore or a conversion.
 
+import { limits } from '../../limits.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import type { KeyChange } from '../eval/write-txn.js';
 import { type Current, newCounters } from '../format/state-records.js';
 import { type Attachments, Versions } from '../state/versions.js';
 import type { History } from './history-types.js';
 
-/** Maximum records and bytes per write. */
-const BATCH_RECORDS = 2_000;
+/** Maximum bytes per write. */
 const BATCH_BYTES = 4 * 1024 * 1024;
 
 export class StateBuilder {
@@ -40,7 +40,8 @@ export class StateBuilder {
   /** Returns a promise if enough has accumulated. Await it before adding more. */
   writeIfFull(pause?: () => Promise<void>): Promise<void> | undefined {
     const { unwrittenRecords, unwrittenBytes } = this.#versions;
-    const isFull = unwrittenRecords + this.batch.length >= BATCH_RECORDS || unwrittenBytes >= BATCH_BYTES;
+    const isFull =
+      unwrittenRecords + this.batch.length >= limits.conversionWriteRecords || unwrittenBytes >= BATCH_BYTES;
     return isFull ? this.write(undefined, pause) : undefined;
   }
 

@@ -92,13 +92,13 @@ export class BackgroundWork {
 
   /** Removes what an interrupted conversion has left. */
   removeLeftovers(): Promise<void> {
-    return this.#run('removing the remains of a conversion', () => this.#removeLeftovers());
+    return this.#run('removing the remains of a conversion', (work) => this.#removeLeftovers(work));
   }
 
-  async #removeLeftovers(): Promise<void> {
+  async #removeLeftovers(work: Maintenance): Promise<void> {
     const { disk, history } = this.#memory;
-    await removeLeftovers(disk, layoutOf(history));
-    if (disk === this.#memory.disk) this.#memory.hasLeftovers = false;
+    const isRemoved = await removeLeftovers(disk, layoutOf(history), work);
+    if (isRemoved && disk === this.#memory.disk) this.#memory.hasLeftovers = false;
   }
 
   /** Resolves when the state has this layout, or the conversion was cancelled. */
@@ -107,14 +107,15 @@ export class BackgroundWork {
     return this.#run('converting the stored history', async (work) => {
       const { history: old, disk } = memory;
       if (layoutOf(old) === layout) return;
-      if (memory.hasLeftovers) await this.#removeLeftovers();
+      if (memory.hasLeftovers) await this.#removeLeftovers(work);
       if (work.isCancelled()) return;
       memory.hasLeftovers = true;
-      const isConverted = await convert(host, layout, work).catch((error: unknown) => {
-        this.removeLeftovers();
-        throw error;
-      });
-      if (!isConverted) return;
+      try {
+        if (!(await convert(host, layout, work))) return;
+      } finally {
+        // An unfinished copy only takes space.
+        if (memory.history === old) void this.removeLeftovers();
+      }
       await this.#writes.flushed();
       // Not awaited: a reader may keep the old layout for long, and compactions should go on.
       void old.close().then(() => void (disk === memory.disk && this.removeLeftovers()));

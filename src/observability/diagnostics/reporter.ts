@@ -106,7 +106,13 @@ export class Reporter {
       syncPendingMs: Math.round(this.#sources.log.writePendingMs),
       diskStall: this.#services.disks?.stall ?? '',
       isDiskFull: this.#services.disks?.isFull === true,
+      conversionProblem: this.#conversionProblem(),
     };
+  }
+
+  #conversionProblem(): string {
+    const status = this.#services.conversion?.status();
+    return status?.isWaiting === true ? status.problem : '';
   }
 
   slowRequests(): SlowRequest[] {

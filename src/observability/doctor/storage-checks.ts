@@ -255,3 +255,14 @@ export const noFsync: Check = ({ reports }) => {
     },
   ];
 };
+
+export const conversion: Check = ({ reports }) =>
+  reports
+    .filter(({ conversionProblem }) => conversionProblem !== '')
+    .map((report) => ({
+      severity: Severity.WARNING,
+      summary: `${report.name} cannot convert its data after the upgrade.`,
+      cause: `It keeps serving from the old, slower format, because ${report.conversionProblem}.`,
+      action: 'If it lacks space, free some or enlarge its disk. Otherwise read its log. It retries by itself.',
+      members: [report],
+    }));

@@ -114,7 +114,14 @@ export class Upgrade {
         .map((memberId) => {
           const { up = false, release = '', clusterVersion = 0 } = (memberId === self ? own : peer(memberId)) ?? {};
           const name = members.get(memberId)?.name || memberId.toString(16);
-          return { memberId, name, connected: up, release, newestClusterVersion: clusterVersion };
+          return {
+            memberId,
+            name,
+            connected: up,
+            release,
+            newestClusterVersion: clusterVersion,
+            conversion: undefined,
+          };
         })
         // A connected member may be needed for a quorum, even while it is being removed.
         .filter(({ memberId, connected }) => connected || !leaving.has(memberId))

@@ -19,6 +19,8 @@ export interface VersionProposerOptions {
   readonly runtime: Pick<Runtime, 'random'>;
   readonly lineage: () => Omit<Lineage, 'directories'>;
   readonly peers: () => Iterable<Pick<Peer, 'up' | 'clusterVersion'>>;
+  /** The version of a new cluster. Default: the newest. */
+  readonly firstVersion?: number | undefined;
 }
 
 /** After a downgrade, the cluster's previous ID is used again, because some member may not have applied it yet. */
@@ -73,9 +75,9 @@ export class VersionProposer {
 
   /** A connected founder of an earlier release lowers the version. One that connects later is refused. */
   #bootstrap(): Promise<void> {
-    const { system, runtime, lineage, peers } = this.#options;
+    const { system, runtime, lineage, peers, firstVersion = NEWEST_CLUSTER_VERSION } = this.#options;
     const supported = [...peers()].filter(({ up }) => up).map(({ clusterVersion }) => clusterVersion);
-    const version = Math.min(NEWEST_CLUSTER_VERSION, ...supported);
+    const version = Math.min(firstVersion, ...supported);
     return proposeVersion(system, version, newIncarnation(lineage(), runtime), { term: system.leadership.term });
   }
 
