@@ -29,6 +29,8 @@ const LOAD_MS = 5_000;
 /** The longest delay between the start of a step of a conversion and the cut. */
 const STEP_MS = 400;
 const CONVERT_EVERY_ROUNDS = 3;
+/** Members convert one after another, under full load. */
+const CONVERSION_MS = 600_000;
 
 type Cut =
   | 'at a random time'
@@ -165,7 +167,7 @@ class PoweredCluster {
         else if (conversion?.isConverting && conversion.remainingBytes === 0) cut = 'while old records are removed';
         else if (conversion?.isConverting && !isFreeing) cut = 'during a conversion';
         return cut !== undefined;
-      }, WRITE_MS);
+      }, CONVERSION_MS);
       if (cut === undefined)
         throw new Anomaly(`a conversion does not end:\n${cluster.names.map((name) => cluster.lastLines(name))}`);
       await sleep(this.#random.below(STEP_MS));
