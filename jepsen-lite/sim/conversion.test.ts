@@ -143,7 +143,8 @@ describe('the data format precedes segments', () => {
     const formats = scene.cluster.names.map((name) => [name, scene.delayFormat(name)] as const);
     const early = new Set<string>();
     const check = (): void => {
-      for (const [name, isWritten] of formats) if (scene.layouts(name).includes('segments') && !isWritten()) early.add(name);
+      for (const [name, isWritten] of formats)
+        if (scene.layouts(name).includes('segments') && !isWritten()) early.add(name);
       scene.cluster.world.after(10, check);
     };
     check();
@@ -182,10 +183,15 @@ describe('after an upgrade', () => {
       await scene.until('a member converts', () => scene.converting !== undefined);
       const first = scene.converting as string;
       // Its removal of the old records never seems to end.
-      if (how === 'hangs') vi.spyOn(stores[scene.cluster.names.indexOf(first)]!, 'hasLeftovers', 'get').mockReturnValue(true);
+      if (how === 'hangs')
+        vi.spyOn(stores[scene.cluster.names.indexOf(first)]!, 'hasLeftovers', 'get').mockReturnValue(true);
       else scene.cluster.crash(first);
       const isDone = (name: string): boolean => name === first || scene.status(name)?.isPending === false;
-      await scene.until('the others convert', () => scene.cluster.names.every(isDone), how === 'dies' ? 25_000 : 120_000);
+      await scene.until(
+        'the others convert',
+        () => scene.cluster.names.every(isDone),
+        how === 'dies' ? 25_000 : 120_000,
+      );
       scene.cluster.crash(first);
       await scene.cluster.startAll();
       await scene.converted();
@@ -200,7 +206,10 @@ describe('after an upgrade', () => {
       const space = scene.limitSpace('n2');
       await scene.fill();
       await scene.finish();
-      await scene.until('the others convert', () => scene.lines.filter(([, message]) => message === ENDED).length === 2);
+      await scene.until(
+        'the others convert',
+        () => scene.lines.filter(([, message]) => message === ENDED).length === 2,
+      );
       const { members } = await scene.wait(scene.client.call(UpgradeService.status, {}, 'read'));
       const problem = expect.stringMatching(/^it needs .* of free disk space beyond the reserve$/);
       expect(members.map(({ conversion }) => conversion?.problem)).toEqual(['', problem, '']);
@@ -232,7 +241,9 @@ describe('after an upgrade', () => {
     await scene.until('n3 converts', () => scene.status('n3')?.isPending === false);
     await scene.stop('n3');
     for (let i = 0; i < 60; i++) await scene.wait(scene.client.kv.put('k0', String(i)));
+    // The log is truncated by the first write after a flush.
     await scene.cluster.world.advance(6_000);
+    await scene.wait(scene.client.kv.put('k0', 'last'));
     await scene.cluster.startAll();
     await scene.until('n3 converts again', () => scene.lines.filter(([, message]) => message === ENDED).length === 2);
     expect(scene.cluster.names.flatMap((name) => scene.layouts(name))).toEqual(['records', 'records', 'segments']);

@@ -108,6 +108,8 @@ export class MvccStore extends MvccReads {
       await this.memory.deletions.swept;
     }
     this.#startBackgroundWork();
+    // A crash may leave a file of the very first flush, which would keep the state from starting with segments again.
+    if (this.memory.hasLeftovers && this.memory.counters.sizeBytes === 0) await this.#background.idle();
   }
 
   #startBackgroundWork(): void {
