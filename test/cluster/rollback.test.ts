@@ -77,6 +77,11 @@ describe.skipIf(!hasRelease(LAST_RELEASE))(`a default cluster of release ${LAST_
         newestClusterVersion: NEWEST_CLUSTER_VERSION,
       });
       await restart(KVD, third);
+      await until(
+        'the conversion',
+        async () => (await kvctl('upgrade', 'status')).includes('no upgrade in progress'),
+        60_000,
+      );
     } catch (error) {
       throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });
     } finally {

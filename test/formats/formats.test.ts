@@ -6,6 +6,8 @@
 // - `created-group`: format 5, with a random cluster instance ID (incarnation), the files that tie log and state to
 //   their directory (stamps), and a partition whose group was created by a split.
 // - `stored-version`: format 6, with a stored cluster version and an idempotency record that omits a large read.
+// - `segments`, `segments-encrypted`: format 7. They have several segments, values with and without a copy in LevelDB,
+//   anchors, compacted changes that are not collected yet, and a mass deletion whose sweep is unfinished.
 // Each comes from a single-member cluster that was killed, except `given-a-snapshot`, which comes from one of three
 // members after it received a snapshot from the leader.
 
@@ -14,6 +16,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { RealDisk } from '../../src/disk/real-disk.js';
 import { reconcile } from '../../src/multiraft/replica/reconcile.js';
@@ -24,6 +27,7 @@ import { openStateStore } from '../../src/storage/shared-state.js';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { Member } from '../harness/member.js';
 import { ROOT } from '../harness/paths.js';
+import { until } from '../harness/wait.js';
 
 const folder = temporaryFolder('formats');
 afterAll(() => removeFolder(folder));
@@ -34,7 +38,10 @@ function unpacked(name: string): string {
   return dataDir;
 }
 
-const KEY = Buffer.from('hexkeep-test-key-000000000000000');
+const keyFile = join(folder, 'key');
+writeFileSync(keyFile, 'hexkeep-test-key-000000000000000', { mode: 0o600 });
+const encryptionOf = (name: string): string[] =>
+  name.endsWith('encrypted') ? [`--encryption-key-file=${keyFile}`] : [];
 
 async function started(name: string, flags: readonly string[]): Promise<Member> {
   const [clientPort = 0, peerPort = 0] = await freePorts(2);
@@ -55,31 +62,45 @@ async function started(name: string, flags: readonly string[]): Promise<Member> 
   return member;
 }
 
+/** Finishes the upgrade, and checks that the conversion to segments changes no key and no history. */
+async function convert(member: Member, client: Client): Promise<void> {
+  const contents = async () => {
+    const { hash, compactRevision } = await client.maintenance.hashKv();
+    return [hash, compactRevision, (await client.kv.from('\0')).kvs];
+  };
+  const before = await contents();
+  await client.call(UpgradeService.finish, {}, 'read');
+  await until('the conversion', () => member.log.includes('converted the data to segments'), 30_000);
+  expect(await contents()).toEqual(before);
+}
+
 it.each(['alone', 'log-in-files', 'encrypted', 'changes-in-blocks'])(
-  '%s: a member that was killed serves its keys, their history and its leases',
+  '%s: a member that was killed serves its keys, their history and its leases, also after the conversion',
   async (name) => {
-    const keyFile = join(folder, 'key');
-    writeFileSync(keyFile, KEY, { mode: 0o600 });
-    const encryption = name === 'encrypted' ? [`--encryption-key-file=${keyFile}`] : [];
-    const member = await started(name, ['--partitions=2', ...encryption]);
+    const member = await started(name, ['--partitions=2', ...encryptionOf(name)]);
     const client = new Client({ endpoints: [member.endpoint] });
     const { kv, lease } = client;
     const shown = async (prefix: string): Promise<string[]> =>
       (await kv.prefix(prefix)).kvs.map(({ key, value }) => `${Buffer.from(key)} ${Buffer.from(value)}`);
     const old = [10, 11, 12, 2, 4, 5, 6, 7, 8, 9].map((k) => `a/${k} value 3`);
-    expect(await shown('a/')).toEqual(['a/1 last', ...old, 'a/both 1', 'a/leased x'].sort());
-    expect(await shown('c/')).toEqual(['c/1 one', 'c/2 two', 'c/both 2', 'c/leased y']);
-    expect(await kv.getText('a/1', { revision: 42 })).toBe('value 3');
-    await expect(kv.getText('a/1', { revision: 30 })).rejects.toThrow('compacted');
-    if (name === 'changes-in-blocks') {
-      const past = [100_002, 100_051, 100_131, 100_201].map((revision) => kv.getText('d/1', { revision }));
-      expect((await Promise.all(past)).map((text) => text?.split(' x')[0])).toEqual([
-        undefined,
-        'value 49',
-        'value 129',
-        'value 199',
-      ]);
-    }
+    const expectContents = async (): Promise<void> => {
+      expect(await shown('a/')).toEqual(['a/1 last', ...old, 'a/both 1', 'a/leased x'].sort());
+      expect(await shown('c/')).toEqual(['c/1 one', 'c/2 two', 'c/both 2', 'c/leased y']);
+      expect(await kv.getText('a/1', { revision: 42 })).toBe('value 3');
+      await expect(kv.getText('a/1', { revision: 30 })).rejects.toThrow('compacted');
+      if (name === 'changes-in-blocks') {
+        const past = [100_002, 100_051, 100_131, 100_201].map((revision) => kv.getText('d/1', { revision }));
+        expect((await Promise.all(past)).map((text) => text?.split(' x')[0])).toEqual([
+          undefined,
+          'value 49',
+          'value 129',
+          'value 199',
+        ]);
+      }
+    };
+    await expectContents();
+    await convert(member, client);
+    await expectContents();
     const [id = 0n] = await lease.list();
     const { keys } = await lease.timeToLive(id, { keys: true });
     expect(keys.map((key) => Buffer.from(key).toString()).sort()).toEqual(['a/leased', 'c/leased']);
@@ -100,24 +121,65 @@ it('created-group: a member keeps its incarnation, and the keys, history and lea
   const { partitions } = await client.call(PartitionsService.list, {}, 'read');
   const withGroup = partitions.filter(({ voters }) => voters.length > 0);
   expect(withGroup.map(({ number, keys }) => `${number}: ${keys}`)).toEqual(['0: 0', '1: 3', '2: 5']);
+  const identity = () => JSON.parse(readFileSync(join(member.options.dataDir, 'member', 'identity.json'), 'utf8'));
+  const lineage = { incarnation: '9a35bce1d40d4905' };
+  expect(identity()).toMatchObject({ format: 5, lineage });
+  await convert(member, client);
   const [id = 0n] = await client.lease.list();
   await client.lease.revoke(id);
   expect([await client.kv.get('a/leased'), await client.kv.get('c/leased')]).toEqual([undefined, undefined]);
   expect(await member.stop()).toBe(0);
-  const identity = JSON.parse(readFileSync(join(member.options.dataDir, 'member', 'identity.json'), 'utf8'));
-  expect(identity).toMatchObject({ format: 5, lineage: { incarnation: '9a35bce1d40d4905' } });
+  expect(identity()).toMatchObject({ format: 7, lineage });
 });
 
 it('stored-version: a member keeps its cluster version, and completes the response of a retry from history', async () => {
   const member = await started('stored-version', []);
   using client = new Client({ endpoints: [member.endpoint] });
   expect((await client.maintenance.status()).details).toMatchObject({ clusterVersion: 6 });
+  await convert(member, client);
   const retry = client.kv.txn().do(op.put('written', 'once'), op.prefix('k/'));
   const { header, responses } = await retry.commit({ idempotencyKey: 'large-read' });
   expect([header?.revision, responses[1]?.responseRange?.kvs.length]).toEqual([13, 1_100]);
   expect([(await client.kv.get('written'))?.version, await client.kv.getText('k/later')]).toEqual([1, 'v']);
   expect(await member.stop()).toBe(0);
 });
+
+it.each(['segments', 'segments-encrypted'])(
+  '%s: a member finishes its deletion, and serves every version',
+  async (name) => {
+    const member = await started(name, encryptionOf(name));
+    using client = new Client({ endpoints: [member.endpoint] });
+    const { kv, lease } = client;
+    expect(member.log).toContain('finishing an interrupted deletion of many keys');
+    const expectContents = async (): Promise<void> => {
+      for (let version = 1; version <= 40; version++) {
+        expect(await kv.getText(`large/${version}`)).toBe(`large ${version}`.padEnd(2_000));
+        const past = kv.getText('hot', { revision: 2 * version });
+        if (version < 5) await expect(past).rejects.toThrow('compacted');
+        else expect(await past).toBe(`hot ${version}`.padEnd(2_000));
+      }
+      const texts = [
+        kv.getText('small'),
+        kv.getText('gone', { revision: 83 }),
+        kv.getText('gone'),
+        kv.getText('m/210'),
+      ];
+      expect(await Promise.all(texts)).toEqual(['small', 'gone', undefined, 'again']);
+      const counts = [86, 87, 88].map(async (revision) => (await kv.prefix('m/', { revision })).kvs.length);
+      expect(await Promise.all(counts)).toEqual([120, 0, 1]);
+    };
+    await expectContents();
+    // This collects the compacted changes.
+    await client.maintenance.defragment();
+    await expectContents();
+    const [id = 0n] = await lease.list();
+    expect((await kv.get('leased'))?.lease).toBe(id);
+    await lease.revoke(id);
+    expect(await kv.get('leased')).toBeUndefined();
+    expect(await member.stop()).toBe(0);
+    expect(member.log).not.toContain('converting');
+  },
+);
 
 it('a member of an unfinished upgrade refuses a root password that it could never set', async () => {
   const file = join(folder, 'password');
