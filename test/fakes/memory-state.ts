@@ -91,6 +91,8 @@ export class MemoryState implements GroupState {
   appliedIndex = 0;
   appliedTerm = 0;
   files = new MemoryFiles();
+  /** The errors for which a node would have stopped. */
+  readonly failures: Error[] = [];
   #entries = new Map<string, Uint8Array>();
 
   /** What a crash would leave now. */
@@ -127,7 +129,10 @@ export class MemoryState implements GroupState {
         await state().write(batch);
       },
       sync: () => this.sync(),
-      failed: (error) => error,
+      failed: (error) => {
+        this.failures.push(error);
+        return error;
+      },
       release: () => {},
     };
   }

@@ -1,6 +1,7 @@
 // The background work on a group's history: removal after a compaction, garbage collection, and conversion. One task runs
 // at a time, because each relies on the others not to remove anything.
 
+import { InvariantViolation } from '../../errors.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { type ConversionHost, convert } from '../history/conversion.js';
 import type { Maintenance } from '../history/history-types.js';
@@ -45,6 +46,15 @@ export class BackgroundWork {
     return done;
   }
 
+  /** For tasks that change the history in use. After a failed assertion it cannot be trusted, so the node stops. */
+  #change(what: string, task: (work: Maintenance) => Promise<void>): Promise<void> {
+    return this.#run(what, (work) =>
+      task(work).catch((error: unknown) => {
+        throw error instanceof InvariantViolation ? this.#memory.disk.failed(error) : error;
+      }),
+    );
+  }
+
   #maintenance(): Maintenance {
     const [memory, writes] = [this.#memory, this.#writes];
     const { counters, history } = memory;
@@ -66,7 +76,7 @@ export class BackgroundWork {
   /** Resolves when the history below the present compaction revision is removed. Its disk space is freed afterwards. */
   removeHistory(): Promise<void> {
     const memory = this.#memory;
-    const removed = this.#run('removing compacted history', async (work) => {
+    const removed = this.#change('removing compacted history', async (work) => {
       const { removedRevision, compactRevision, revision } = work.counters;
       // With a sequencer, writes at or below the compaction revision may still arrive. The next removal handles them.
       const to = Math.min(revision, compactRevision);
@@ -75,7 +85,7 @@ export class BackgroundWork {
       await Promise.all([work.flushed(), memory.pins.released(to)]);
       if (!work.isCancelled()) await memory.history.remove(to, work);
     });
-    this.#run('garbage collection', async (work) => {
+    this.#change('garbage collection', async (work) => {
       const mustYield = (): boolean => this.#tasks > 1 && this.#yields < YIELDS_MAX;
       await memory.history.reclaim(work, false, mustYield);
       this.#yields = mustYield() ? this.#yields + 1 : 0;
@@ -84,7 +94,7 @@ export class BackgroundWork {
   }
 
   defragment(): Promise<void> {
-    return this.#run('defragmentation', async (work) => {
+    return this.#change('defragmentation', async (work) => {
       await this.#memory.deletions.swept;
       if (!work.isCancelled()) await this.#memory.history.reclaim(work, true, () => false);
     });

@@ -141,6 +141,18 @@ describe('a compaction', () => {
     expect([await count(state, Tag.blockIndex), await count(state, Tag.removed)]).toEqual([2, 0]);
   });
 
+  it('stops the node if it finds the sizes of a segment inconsistent', async () => {
+    const { replica, state, put } = await open();
+    await put(0, valueFor(0));
+    await put(0, valueFor(1));
+    // This is the highest byte of the size in the link to the first change.
+    state.files.blocks.get('1')?.[1]?.fill(1, 32, 33);
+    await replica.compact();
+    expect(state.failures.map(String)).toEqual([
+      'InvariantViolation: more changes were removed from segment 1 than it has',
+    ]);
+  });
+
   it('keeps the files under twice the live data during random updates, and copies each byte about once', async () => {
     const [KEYS, UPDATES] = [400, 4_000];
     Object.assign(limits, { segmentBytes: 20_000 });
