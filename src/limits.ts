@@ -313,6 +313,8 @@ export const limits = {
   inlineValueBytesMax: 512,
   /** A segment ends with the first flush after its changes have this size. */
   segmentBytes: 4 * MiB,
+  /** A group's changes are flushed at once when they make this many records. */
+  flushRecords: 2_000,
   /** Bytes of a group's in-memory key index; a larger index is discarded. */
   keyIndexBytesMax: 64 * MiB,
   /** A range of up to this many keys is served synchronously from the key index if all the values are cached. */

@@ -62,6 +62,8 @@ const DELETION_RANGES: typeof RANGES = {
   massDeletionSliceKeys: [1, 2],
   historyRevisionEventsMax: [1, 3],
   watchSliceEvents: [1, 2],
+  // Otherwise a crash hardly ever finds an unfinished sweep on disk.
+  flushRecords: [1, 4],
 };
 const DELETION_RUNS = 0.3;
 /** The workloads write a few bytes at a time, so only tiny limits fill segments and keep values out of LevelDB. */

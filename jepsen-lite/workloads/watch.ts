@@ -95,7 +95,7 @@ class WatchRun {
   async #write(client: Client, puts: readonly [string, string][], deletes: readonly string[]): Promise<Json> {
     const ops = [
       ...puts.map(([name, value]) => op.put(this.#layout.prefix + name, value)),
-      ...deletes.map((name) => op.delete(this.#layout.prefix + name)),
+      ...deletes.map((name) => (this.#isRange(name) ? op.deletePrefix : op.delete)(this.#layout.prefix + name)),
     ];
     const { header, responses } = await client.kv
       .txn()
@@ -104,6 +104,14 @@ class WatchRun {
     const deleted = responses.reduce((sum, r) => sum + (r.responseDeleteRange?.deleted ?? 0), 0);
     const changed = puts.length > 0 || deleted > 0;
     return { puts, deletes, deleted, revision: changed ? (header?.revision ?? 0) : null };
+  }
+
+  /**
+   * Some keys are deleted as a range of one key. With tight limits that is a mass deletion, and other writers put the key
+   * during its sweep.
+   */
+  #isRange(name: string): boolean {
+    return this.#world.partitions === 1 && name < `k${KEYS / 2}`;
   }
 
   async finish(): Promise<void> {

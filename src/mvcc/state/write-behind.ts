@@ -3,6 +3,7 @@
 // compactions and snapshots do not affect them.
 
 import { errors, invariant } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { Timer, Timers } from '../../runtime/ports.js';
 import type { History } from '../history/history-types.js';
 import type { Memory } from './memory.js';
@@ -18,10 +19,9 @@ export interface Frozen {
 }
 
 /**
- * A flush syncs a segment, so it should be rare, but the Raft log's syncs wait behind a large one. It starts at one of
- * these sizes, or after a delay. The longer delay is for few changes, because a node has many groups.
+ * A flush syncs a segment, so it should be rare, but the Raft log's syncs wait behind a large one. It starts at this
+ * size or at `limits.flushRecords`, or after a delay. The longer delay is for few changes, because a node has many groups.
  */
-const FLUSH_RECORDS = 2_000;
 const FLUSH_BYTES = 2 * 1024 * 1024;
 const MANY_BYTES = 256 * 1024;
 export const FLUSH_AFTER_MS = { many: 250, few: 5_000, busy: 10 };
@@ -110,7 +110,7 @@ export class WriteBehind {
   }
 
   get #isDue(): boolean {
-    return this.#memory.unwrittenRecords >= FLUSH_RECORDS || this.#memory.unwrittenBytes >= FLUSH_BYTES;
+    return this.#memory.unwrittenRecords >= limits.flushRecords || this.#memory.unwrittenBytes >= FLUSH_BYTES;
   }
 
   /**
