@@ -96,9 +96,9 @@ describe('the list of planted bugs', () => {
   it('has no hooks or environment switches in the source', () => {
     for (const path of readdirSync(join(project, 'src'), { recursive: true, encoding: 'utf8' })) {
       if (!path.endsWith('.ts') || path.endsWith('.test.ts')) continue;
-      // These uses are not switches: they set options of libuv and of the AWS SDK, and read gRPC's proxy settings.
+      // These uses are not switches: they concern libuv's pool size, an option of the AWS SDK and gRPC's proxy settings.
       const text = source(join('src', path))
-        .replace("process.env['UV_THREADPOOL_SIZE'] ??=", '')
+        .replaceAll("process.env['UV_THREADPOOL_SIZE']", '')
         .replace("process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??=", '')
         .replace('env: Environment = process.env', '');
       expect(text, path).not.toMatch(/mutant|process\.env/i);
@@ -160,6 +160,7 @@ describe('searching for a failing seed', () => {
     expect(words).toBe(`sim --first 3 --seeds 7 --stop --json --jobs 1 ${rest}`);
     expect(argumentsOf({ first: 1, seeds: 2, hint: { world: 'core' } }).slice(-2)).toEqual(['--world', 'core']);
     expect(argumentsOf({ first: 1, seeds: 2, hint: { partitions: 4 } }).join(' ')).toMatch(/ --partitions 4$/);
+    expect(argumentsOf({ first: 1, seeds: 2, hint: { ...hint, allFaults: true } })).toContain('--all-faults');
     expect(argumentsOf({ first: 1, seeds: 2, hint: { partitions: 2, grows: true } }).at(-1)).toBe('--grows');
   });
 

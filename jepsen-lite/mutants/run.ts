@@ -154,13 +154,14 @@ export function argumentsOf({
   seeds: number;
   hint?: Hint | undefined;
 }): string[] {
-  const { world, workloads, faults, partitions = 1, grows = false } = hint;
+  const { world, workloads, faults, allFaults = false, partitions = 1, grows = false } = hint;
   const args = ['sim', '--first', String(first), '--seeds', String(seeds), '--stop', '--json', '--jobs', '1'];
   if (world !== undefined) return [...args, '--world', world];
   // Features would change the runs for which the hints were chosen.
   args.push('--features', 'none');
   if (workloads !== undefined) args.push('--workloads', workloads.join(','));
   if (faults !== undefined) args.push('--faults', faults.join(','));
+  if (allFaults) args.push('--all-faults');
   // The default is one partition, which is enough for most bugs and fastest to simulate.
   args.push('--partitions', String(partitions));
   if (grows) args.push('--grows');

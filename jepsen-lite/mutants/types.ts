@@ -36,6 +36,8 @@ export interface Hint {
   readonly workloads?: readonly string[];
   /** The fault kinds that each seed chooses from. */
   readonly faults?: readonly FaultKind[];
+  /** Every seed uses all of `faults`, for a bug that needs them together. */
+  readonly allFaults?: boolean;
   /** A small world, which simulates one component (see `sim --help`). Default: whole clusters. */
   readonly world?: SmallWorld;
   /** Number of partitions in the cluster. Default: 1. */

@@ -8,6 +8,7 @@ import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
 import { queueMutants } from './queue.js';
 import { regionsMutants } from './regions.js';
+import { segmentsMutants } from './segments.js';
 import { stateMutants } from './state.js';
 import { usersMutants } from './users.js';
 
@@ -15,6 +16,7 @@ import { usersMutants } from './users.js';
 export const MUTANTS: readonly Mutant[] = [
   ...consensusMutants,
   ...stateMutants,
+  ...segmentsMutants,
   ...disksMutants,
   ...partitionsMutants,
   ...joiningMutants,

@@ -6,8 +6,8 @@ export const stateMutants: readonly Mutant[] = [
     name: 'cache-survives-snapshot',
     layer: 'mvcc',
     what: 'Cached versions are kept when a snapshot replaces the state: the member keeps serving stale values.',
-    patches: [{ file: 'src/mvcc/state/memory.ts', find: '    this.versions.clear();\n', replace: '' }],
-    hint: { workloads: ['register', 'append'], faults: ['isolate', 'isolateLeader'] },
+    patches: [{ file: 'src/mvcc/state/versions.ts', find: '    this.#cache.clear();\n', replace: '' }],
+    hint: { workloads: ['register', 'watch'], faults: ['isolate'] },
   },
   {
     name: 'key-made-again-not-known',
@@ -16,8 +16,8 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/state/versions.ts',
-        find: 'if (old === null) this.#index.changed(name, true);',
-        replace: 'if (old === null && !this.#unwritten.has(name)) this.#index.changed(name, true);',
+        find: 'this.#index.changed(name, isPut);',
+        replace: 'if (!isPut || !this.#unwritten.keys.has(name)) this.#index.changed(name, isPut);',
       },
     ],
     hint: { workloads: ['register', 'watch'], faults: ['crash'] },
@@ -55,11 +55,11 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/state/memory.ts',
-        find: 'deletions: deletions.all.length > 0 ? deletions : undefined',
-        replace: 'deletions: undefined',
+        find: 'const deletions = new PendingDeletions(pending);',
+        replace: 'const deletions = new PendingDeletions([]);',
       },
     ],
-    hint: { workloads: ['lease', 'watch'], faults: ['crash', 'crashLeader'] },
+    hint: { workloads: ['past', 'watch'], faults: ['crash', 'crashLoop', 'crashBetweenWrites'], allFaults: true },
   },
   {
     name: 'compaction-removes-last-version',
@@ -67,9 +67,14 @@ export const stateMutants: readonly Mutant[] = [
     what: 'Compaction removes the newest version of a key below the compaction revision: once the key is overwritten, that version can no longer be read.',
     patches: [
       {
-        file: 'src/mvcc/state/history-compaction.ts',
-        find: "if (type === 'delete' && revision < to) {",
-        replace: 'if (revision < to) {',
+        file: 'src/mvcc/history/segments/removal.ts',
+        find: "if (change.type === 'delete') mark(refOf(change));",
+        replace: 'if (revision < to) mark(refOf(change));',
+      },
+      {
+        file: 'src/mvcc/history/segments/removal.ts',
+        find: 'if (previous !== undefined && previous.revision < revision) mark(previous);',
+        replace: '',
       },
     ],
     hint: { workloads: ['watch', 'register'], faults: ['compact'] },
@@ -81,8 +86,8 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/read/history.ts',
-        find: 'const at = revisionOfChange(key);',
-        replace: "const at = revisionOfChange(key);\n      if (decodeChange(at, value).type === 'delete') continue;",
+        find: 'for (const change of changes) {',
+        replace: "for (const change of changes.filter(({ type }) => type !== 'delete')) {",
       },
     ],
     hint: { workloads: ['watch'], faults: ['crash'] },
@@ -94,13 +99,8 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/read/history.ts',
-        find: "for (const { type, kv } of this.#changes) this.#known.set(toName(kv.key), type === 'put' ? kv : undefined);",
-        replace: '',
-      },
-      {
-        file: 'src/mvcc/read/history.ts',
-        find: 'this.#revision = revision;',
-        replace: 'this.#revision ||= revision;',
+        find: 'const revision = change.revision - 1;',
+        replace: 'const revision = (changes[0] as StoredChange).revision - 1;',
       },
     ],
     hint: { workloads: ['watch'], faults: ['clientsCut', 'reset', 'crash'] },
@@ -129,8 +129,8 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/read/history.ts',
-        find: '      if (last?.revision !== revision) {\n        if (total >= eventsMax) return out;',
-        replace: '      if (total >= eventsMax) return out;\n      if (last?.revision !== revision) {',
+        find: 'if (last?.revision !== revision) {\n          if (total >= eventsMax) return out;',
+        replace: 'if (total >= eventsMax) return out;\n        if (last?.revision !== revision) {',
       },
     ],
     hint: { workloads: ['watch'], faults: ['clientsCut', 'freezeClient', 'crash'] },

@@ -78,8 +78,8 @@ export const usersMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/apply/lease-commands.ts',
-        find: '  if (table.keyOutside(id, permitted) !== undefined) throw errors.permissionDenied();\n',
-        replace: '',
+        find: 'if (table.keyOutside(id, permitted) === undefined) return;',
+        replace: 'if (permitted.length >= 0) return;',
       },
     ],
     hint: { world: 'users' },
