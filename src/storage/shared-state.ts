@@ -331,7 +331,6 @@ class StoredGroupState implements GroupState {
       snapshot: () => prefixSnapshot(source, store, space, views),
       batch: () => new PrefixBatch(store.batch(), space),
       write: (batch) => this.write(batch),
-      clear: (gte, lt) => writer.clear(space.key(gte), space.key(lt)),
       sync: () => this.sync(),
       failed: (error) => {
         writer.fail(error);

@@ -92,8 +92,6 @@ export interface StateGeneration {
   batch(): StateBatch;
   /** Writes without moving the applied position. */
   write(batch: StateBatch): Promise<void>;
-  /** Removes the records in [gte, lt). Not atomic. */
-  clear(gte: Uint8Array, lt: Uint8Array): Promise<void>;
   sync(): Promise<void>;
   /** Reports corruption that a reader has found, so that the node stops. Returns the error. */
   failed(error: Error): Error;

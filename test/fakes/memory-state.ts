@@ -122,12 +122,6 @@ export class MemoryState implements GroupState {
       snapshot: () => state().snapshot(),
       batch: () => this.batch(),
       write: (batch) => state().write(batch),
-      clear: async (gte, lt) => {
-        const batch = this.batch();
-        for (const key of old.#entries.keys())
-          if (name(gte) <= key && key < name(lt)) batch.del(Buffer.from(key, 'latin1'));
-        await state().write(batch);
-      },
       sync: () => this.sync(),
       failed: (error) => {
         this.failures.push(error);
