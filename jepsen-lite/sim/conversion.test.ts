@@ -221,6 +221,25 @@ describe('after an upgrade', () => {
     }),
   );
 
+  it('a member checks for space again before each partition', async () => {
+    const scene = new Scene(1, { ...BEFORE_SEGMENTS, partitions: 2 });
+    const space = scene.limitSpace('n1');
+    await scene.fill();
+    const { store } = scene.cluster.node('n1')!.services.router.groups[0]!;
+    const convert = store.convert.bind(store);
+    vi.spyOn(store, 'convert').mockImplementation((...args) => {
+      space.spareBytes = 0;
+      return convert(...args);
+    });
+    space.spareBytes = 1e9;
+    await scene.finish();
+    await scene.cluster.world.advance(20_000);
+    expect(scene.layouts('n1')).toEqual(['segments', 'records']);
+    expect(scene.status('n1')?.problem).toMatch(/^it needs .* of free disk space/);
+    space.spareBytes = 1e9;
+    await scene.converted();
+  });
+
   it('a member retries after failures, with growing pauses', async () => {
     const scene = await new Scene(1, BEFORE_SEGMENTS).fill();
     const { store } = scene.cluster.node('n1')!.services.router.system;

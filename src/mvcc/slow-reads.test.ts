@@ -12,6 +12,7 @@ import {
 import { LAYOUTS, using } from '../../test/fakes/layouts.js';
 import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
 import { Replica } from '../../test/fakes/replica.js';
+import { NEVER } from '../../test/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
@@ -148,6 +149,15 @@ describe.each(LAYOUTS)('while a snapshot replaces the state (%s)', (layout) => {
     for (; told === undefined; await new Promise((done) => setImmediate(done))) expect(seen()).toEqual(old);
     expect(told).toEqual([4, 4, ['new'], [0, 1]]);
     await reloaded;
+  });
+
+  it('a read at an old revision uses the new history before the new state is first flushed', async () => {
+    const replica = await Replica.on(new SlowState(), false, { timers: NEVER, ...using(layout) });
+    await replica.run(CommandKind.put, put('1'));
+    await receive(replica, await leaderWith(8n, '1', '2', '3'));
+    await replica.store.reload();
+    await replica.run(CommandKind.put, put('4'));
+    expect(valuesOf((await replica.store.range(at(2))).kvs)).toEqual(['1']);
   });
 
   it('reads in flight finish on the old state', async () => {

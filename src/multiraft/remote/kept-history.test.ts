@@ -29,3 +29,15 @@ it('releases the history of each compaction when it has been read, or at the tim
   await scheduler.advance(limits.watchKeptHistoryMsMax - 1_000);
   expect([await readable(), kept.isKeeping]).toEqual([[false, false, true], false]);
 });
+
+it('keeps the previous value of an event at the compaction revision', async () => {
+  const replica = await Replica.on();
+  const { store } = replica;
+  const kept = new KeptHistory(store, new Scheduler().host().runtime.timers, () => 2);
+  kept.open();
+  for (const value of ['old', 'new'])
+    await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k'), value: Buffer.from(value) }));
+  await replica.run(CommandKind.compact, CompactionRequest.encode({ revision: 3 }));
+  const [found] = await store.history(3, 3, 99, true, true, kept.pinFor(3));
+  expect(found?.events.map(({ kv, prev }) => `${prev?.value} ${kv.value}`)).toEqual(['old new']);
+});

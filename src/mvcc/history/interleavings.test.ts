@@ -209,6 +209,33 @@ describe('garbage collection', () => {
     expect(state.files.blocks.size).toBe(1);
   });
 
+  it('does not merge the segments on both sides of a deletion whose sweep has not added a change yet', async () => {
+    Object.assign(limits, { massDeletionKeys: 0, segmentBytes: 10_000 });
+    let stalled: Promise<void> | undefined;
+    let resume = (): void => {};
+    class Stalling extends MemoryState {
+      override iterate(range: KeyRange): StoreIterator {
+        const iterator = super.iterate(range);
+        if (range.gte?.[0] !== Tag.current) return iterator;
+        return { ...iterator, nextMany: (count) => Promise.resolve(stalled).then(() => iterator.nextMany(count)) };
+      }
+    }
+    const state = new Stalling();
+    const store = await open(state);
+    await apply(store, put('k1'), ...times(3, () => put('hot', 0n, 3_000)));
+    await flush(store);
+    stalled = new Promise((resolve) => (resume = resolve));
+    // The second deletion ends the short segment that follows the first.
+    await apply(store, DELETE_ALL, put('k2'), DELETE_ALL, compact(5));
+    await store.backgroundWork();
+    await ticks(2);
+    expect([state.files.blocks.has('1'), store.massDeletion]).toEqual([false, expect.any(Promise)]);
+    resume();
+    const history = await store.history(6, 8, 99, false);
+    const events = history.flatMap(({ events }) => events.map(({ type, kv }) => `${type} ${kv.key}`));
+    expect(events).toEqual(['delete k1', 'put k2', 'delete k2']);
+  });
+
   it('is not postponed for ever by compactions that are always queued', async () => {
     Object.assign(limits, { segmentBytes: 100 });
     const state = new MemoryState();

@@ -141,6 +141,14 @@ describe('a compaction', () => {
     expect([await count(state, Tag.blockIndex), await count(state, Tag.removed)]).toEqual([2, 0]);
   });
 
+  it('removes the anchors below its revision, and keeps the later ones', async () => {
+    const { replica, state, put } = await open();
+    for (let version = 1; version <= 3 * VERSIONS_PER_ANCHOR; version++) await put(0, valueFor(version));
+    expect(await count(state, Tag.anchor)).toBe(3);
+    await replica.compact(replica.store.revision - 1);
+    expect(await count(state, Tag.anchor)).toBe(1);
+  });
+
   it('stops the node if it finds the sizes of a segment inconsistent', async () => {
     const { replica, state, put } = await open();
     await put(0, valueFor(0));
@@ -174,6 +182,21 @@ describe('a compaction', () => {
     expect(copies).toBeGreaterThan(0.3);
     expect(copies).toBeLessThan(1.1);
   });
+});
+
+it.each([
+  ['bytes', 30, 50_000],
+  ['blocks', 600, 600],
+])('a follower gets all of a segment that has too many %s for one piece', async (_, keys, bytes) => {
+  const leader = await restarted(keys, bytes);
+  expect(leader.files.blocks.get('1')).toHaveLength(keys);
+  const { index, term, chunks } = await leader.store.exportSnapshot();
+  const state = new CountingState();
+  const replacement = state.replace();
+  for await (const chunk of chunks) await leader.store.importChunk(replacement, chunk);
+  await replacement.finish({ index, term });
+  const { kvs } = await (await open(state)).store.range(ALL);
+  expect(kvs.map(({ value }, i) => valueFor(i, bytes).equals(value))).toEqual(Array(keys).fill(true));
 });
 
 describe('a file that garbage collection has replaced', () => {
