@@ -18,7 +18,7 @@ import { encodeCommand, stamp } from './format/command.js';
 import { only, Tag } from './format/state-records.js';
 import type { Layout } from './history/open-history.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
-import { CommandKind, type RevisionEvents } from './state-machine-types.js';
+import { CommandKind, previousOf, type RevisionEvents } from './state-machine-types.js';
 import { HistoryWriter, stateAt } from './state-transfer.js';
 
 const SELF = 1n;
@@ -84,7 +84,7 @@ class Partition {
       timers: NEVER,
       ...using(layout),
     });
-    this.store.onEvents((events) => this.live.push(events));
+    this.store.onEvents((b) => this.live.push({ ...b, events: b.events.map((e) => ({ ...e, prev: previousOf(e) })) }));
     this.#index = this.store.appliedIndex;
   }
 
