@@ -1,5 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { Code, decodeError, decodePeerError, errors, peerErrorName, RpcError, statusOfError } from './errors.js';
+import {
+  Code,
+  CorruptionError,
+  DAMAGE_REMEDY,
+  decodeError,
+  decodePeerError,
+  errors,
+  peerErrorName,
+  RpcError,
+  statusOfError,
+} from './errors.js';
 
 /** The table entries that have a fixed message. */
 const known = Object.entries(errors).flatMap(([name, kind]) => ('is' in kind ? [{ name, kind }] : []));
@@ -28,6 +38,15 @@ describe('errors', () => {
       expect(statusOfError(new RpcError(Code.invalidArgument, text)).code).toBe(Code.invalidArgument);
     },
   );
+
+  it("about a member's damaged data are Unavailable, because another member can serve the request", () => {
+    const damage = new CorruptionError('member/state/segments/1-0-1', 8, 'block 0 is truncated', DAMAGE_REMEDY);
+    const { code, message } = statusOfError(damage);
+    expect({ code, message }).toEqual({ code: Code.unavailable, message: damage.message });
+    // A write may have been committed, so it must not be repeated blindly.
+    expect(decodeError(code, message).retryable).toBe(false);
+    expect(statusOfError(new CorruptionError('backup.db', 8, 'damaged', 'Use another file.')).code).toBe(Code.unknown);
+  });
 
   it('that do not come from the table match no entry', () => {
     const decoded = decodeError(Code.unavailable, 'something else');

@@ -33,9 +33,15 @@ export interface ErrorStatus {
 /** The message of any thrown value. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** Converts any thrown value to the status for the response. Anything but an RpcError gets the code Unknown. */
+/**
+ * Converts any thrown value to the status for the response. Damage to this member's own data is Unavailable, so that clients
+ * repeat a read at another member. Anything else but an RpcError gets the code Unknown.
+ */
 export function statusOfError(error: unknown): ErrorStatus {
-  if (!(error instanceof RpcError)) return { code: Code.unknown, message: truncated(messageOf(error)) };
+  if (!(error instanceof RpcError)) {
+    const isMemberDamaged = error instanceof CorruptionError && error.remedy === DAMAGE_REMEDY;
+    return { code: isMemberDamaged ? Code.unavailable : Code.unknown, message: truncated(messageOf(error)) };
+  }
   const message = truncated(error.message);
   return message === error.message ? error : { code: error.code, message, retryAfterMs: error.retryAfterMs };
 }
