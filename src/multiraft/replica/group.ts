@@ -155,7 +155,7 @@ export class Group implements GroupHandle {
       this.#step(message, 0);
       this.turn();
     };
-    const local = { self: host.self, timers: host.runtime.timers, take };
+    const local = { self: host.self, timers: host.runtime.timers, logger: host.runtime.logger, take };
     this.#installer = new Installer(parts, { ...local, drain: () => this.#applier.drain() });
     this.forced = new ForcedLog(parts, { ...local, isClosed: () => this.#closed });
     this.#quiescence = new Quiescence({

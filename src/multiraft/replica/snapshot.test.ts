@@ -1,9 +1,11 @@
 import { expect, it } from 'vitest';
-import { SnapshotChunk } from '../../../proto/gen/peer.js';
+import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
+import { crc32 } from '../../checksum.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { Peer, PeerResponseFn } from '../transport/peer.js';
-import { SnapshotSender } from './snapshot.js';
+import type { GroupParts } from './replica-context.js';
+import { Installer, type InstallerHost, SnapshotSender } from './snapshot.js';
 
 const confOf = (...voters: bigint[]) => ({
   voters,
@@ -40,4 +42,36 @@ it('a snapshot carries the configuration of its state, even if a later one has b
   const sender = new SnapshotSender(1, store as unknown as MvccStore, runtime as unknown as Runtime);
   expect(await sender.send(peer as unknown as Peer, 2)).toBe(true);
   expect(notifications).toEqual([[1n, 2n]]);
+});
+
+it('the receiver logs the start of a transfer and the installation, but not the first state of a group', async () => {
+  const lines: unknown[] = [];
+  const host = {
+    self: 2n,
+    logger: { info: (fields: object, text: string) => lines.push([text, fields]) },
+    timers: {
+      after(_ms: number, fire: () => void) {
+        installer.installed();
+        queueMicrotask(fire);
+      },
+    },
+    take() {
+      installer.busy = true;
+    },
+  };
+  const parts = { id: 3, state: { replace: () => ({ put: async () => {} }) } };
+  const installer = new Installer(parts as unknown as GroupParts, host as unknown as InstallerHost);
+  await installer.installFirst(1, [2n], undefined);
+  expect(lines).toEqual([]);
+
+  const send = (seq: number, last: boolean): Promise<unknown> => {
+    const [meta, data] = [{ index: 7, term: 2, confState: confOf(2n, 26n), id: 1 }, Buffer.alloc(0)];
+    const body = SnapshotChunk.encode({ group: 3, meta, seq, last, crc32: crc32(data), data, term: 2 });
+    return new Promise((resolve) => installer.chunkFrom(26n, { body } as PeerCall, resolve));
+  };
+  const fields = { group: 3, peer: '1a', index: 7 };
+  expect(await send(0, false)).toBeUndefined();
+  expect(lines).toEqual([['receiving a snapshot', fields]]);
+  expect(await send(1, true)).toBeUndefined();
+  expect(lines.slice(1)).toEqual([['installed a snapshot', fields]]);
 });

@@ -18,7 +18,7 @@ import {
   type NodeId,
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
-import type { Runtime, Timers } from '../../runtime/ports.js';
+import type { Logger, Runtime, Timers } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { GroupState, StateReplacement } from '../../storage/storage-types.js';
 import { PeerMethod } from '../group-handle.js';
@@ -142,6 +142,7 @@ interface ReceivedSnapshot {
 class SnapshotReceiver {
   readonly #state: GroupState;
   readonly #store: MvccStore;
+  readonly #onBegin: (snapshot: ReceivedSnapshot) => void;
   #incoming: ReceivedSnapshot | undefined;
   /**
    * Serializes chunks in arrival order. A complete snapshot is used before the next transfer starts, which would clear
@@ -150,7 +151,8 @@ class SnapshotReceiver {
   #tail: Promise<unknown> = Promise.resolve();
   #busy = 0;
 
-  constructor(state: GroupState, store: MvccStore) {
+  constructor(state: GroupState, store: MvccStore, onBegin: (snapshot: ReceivedSnapshot) => void) {
+    this.#onBegin = onBegin;
     this.#state = state;
     this.#store = store;
   }
@@ -208,12 +210,14 @@ class SnapshotReceiver {
   async #begin(from: NodeId, term: number, meta: SnapshotMeta): Promise<void> {
     await this.abandon();
     this.#incoming = { from, term, meta, replacement: this.#state.replace(), nextSeq: 0 };
+    this.#onBegin(this.#incoming);
   }
 }
 
 export interface InstallerHost {
   readonly self: NodeId;
   readonly timers: Timers;
+  readonly logger: Logger;
   /** Passes a message to the Raft core and processes its output. */
   take(message: Message): void;
   /** Drops the entries queued for apply and waits for the batch in progress. */
@@ -221,7 +225,7 @@ export interface InstallerHost {
 }
 
 export class Installer {
-  readonly #parts: Pick<GroupParts, 'log' | 'state' | 'store'>;
+  readonly #parts: Pick<GroupParts, 'id' | 'log' | 'state' | 'store'>;
   readonly #host: InstallerHost;
   readonly #receiver: SnapshotReceiver;
   #arrived: ReceivedSnapshot | undefined;
@@ -229,10 +233,16 @@ export class Installer {
   busy = false;
   #closed = false;
 
-  constructor(parts: Pick<GroupParts, 'log' | 'state' | 'store'>, host: InstallerHost) {
+  constructor(parts: Pick<GroupParts, 'id' | 'log' | 'state' | 'store'>, host: InstallerHost) {
     this.#parts = parts;
     this.#host = host;
-    this.#receiver = new SnapshotReceiver(parts.state, parts.store);
+    this.#receiver = new SnapshotReceiver(parts.state, parts.store, (begun) =>
+      this.#log(begun, 'receiving a snapshot'),
+    );
+  }
+
+  #log({ from, meta }: ReceivedSnapshot, text: string): void {
+    this.#host.logger.info({ group: this.#parts.id, peer: from.toString(16), index: meta.index }, text);
   }
 
   /** Whether no snapshot is being received or installed. */
@@ -266,6 +276,7 @@ export class Installer {
       return;
     }
     await this.#untilReplaced();
+    if (from !== NO_NODE) this.#log(complete, 'installed a snapshot');
   }
 
   /**
