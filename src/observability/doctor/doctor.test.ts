@@ -302,6 +302,12 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
   ['little disk space', disk(900, 20_000), ['warning disk-space n3']],
   ['no disk space', disk(10, 20_000), ['critical disk-space n3']],
   ['a full disk', disk(0, 20_000), ['critical disk-space n3'], 'The disk of n3 is full.'],
+  [
+    'a full disk with some space left',
+    disk(22, 120, { isDiskFull: true }),
+    ['critical disk-space n3'],
+    'kvctl compaction',
+  ],
   ['no inodes', disk(9_000, 20_000, { isDiskFull: true }), ['critical disk-space n3'], 'df -i'],
   [
     'a full disk whose reserve is used up',

@@ -162,7 +162,8 @@ export const diskSpace: Check = ({ reports }) =>
         severity: Severity.CRITICAL,
         summary: `The disk of ${report.name} is full.`,
         cause: `${space}${effect}`,
-        action: 'Free space or enlarge the volume. If "df" shows free space, check the inodes with "df -i".',
+        action:
+          'Free space or enlarge the volume. If the store fills it, delete keys, and run "kvctl compaction" and "kvctl defrag". A disk counts as full with up to 100 MiB left; if "df" shows more, check the inodes with "df -i".',
         members: [report],
       };
     }
