@@ -148,12 +148,13 @@ export async function withLimits<T>(tight: TightLimits, fn: () => Promise<T>): P
   }
 }
 
-const { historyRevisionEventsMax } = limits;
+const { historyRevisionEventsMax, conversionPauseMsMin, conversionSliceMs } = limits;
 
 /**
  * Call when the faults end. With a tight `historyRevisionEventsMax`, history is read at about ten revisions a second, so
- * a watch or a backup that lags could not catch up within the time that the liveness checks allow.
+ * a watch or a backup that lags could not catch up within the time that the liveness checks allow. A conversion with long
+ * pauses is as slow.
  */
 export function restoreCatchUpSpeed(): void {
-  Object.assign(limits, { historyRevisionEventsMax });
+  Object.assign(limits, { historyRevisionEventsMax, conversionPauseMsMin, conversionSliceMs });
 }

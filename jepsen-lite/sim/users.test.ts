@@ -47,7 +47,7 @@ it('an isolated or paused member serves no request under revoked permissions', {
   expect(cluster.failures).toEqual([]);
 });
 
-it.each([1, 4])(
+it.each([1, 3])(
   'permissions are enforced while they change under faults: seed %i',
   { timeout: 120_000 },
   async (seed) => {

@@ -1,5 +1,6 @@
 // A group's applied state in memory, for testing the layers above storage.
 
+import { CorruptionError, DAMAGE_REMEDY } from '../../src/errors.js';
 import type { BlockFiles, BlockPlace, BlockRun, KeyRange, StoreIterator } from '../../src/runtime/ports.js';
 import type {
   GroupState,
@@ -57,7 +58,8 @@ export class MemoryFiles implements BlockFiles {
     return this.#read(run);
   }
   #read({ file, number, offset, lengths }: BlockRun): Buffer[] {
-    const all = this.blocks.get(file) ?? [];
+    const all = this.blocks.get(file);
+    if (all === undefined) throw new CorruptionError(`segments/${file}`, -1, 'the file is missing', DAMAGE_REMEDY);
     const found = all.slice(number, number + lengths.length);
     if (bytesOf(all.slice(0, number)) !== offset || lengths.some((length, i) => found[i]?.length !== length))
       throw new Error(`${file}: no such blocks at ${number}`);

@@ -56,7 +56,7 @@ describe('reading', () => {
     files.blocks.delete('1');
     const error = await open(state).catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(CorruptionError);
-    expect(String(error)).toContain('the file of segment 1 is missing');
+    expect(String(error)).toContain('segments/1: the file is missing');
   });
 
   it('an old version of a key that changes often takes at most sixteen blocks', async () => {

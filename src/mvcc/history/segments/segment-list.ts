@@ -11,7 +11,7 @@ import { batches } from '../../format/feed.js';
 import { only, Tag } from '../../format/state-records.js';
 import { HistoryPins } from '../../state/history-pins.js';
 import { isBefore, type Position } from '../history-types.js';
-import { damaged, indexOfSegment, Segment } from './segment.js';
+import { indexOfSegment, Segment } from './segment.js';
 
 /** A state has this record if and only if it uses segments. */
 export const SEGMENTS_KEY = Buffer.of(Tag.segmentList);
@@ -62,7 +62,8 @@ export class SegmentList {
         const exists = files.delete(segment.file);
         (segment.isDropped ? this.dropped : all).push(segment);
         if (segment.isDropped) continue;
-        if (!exists) throw damaged(`the file of segment ${segment.id} is missing from its folder "segments"`);
+        // The read fails with an error that names the file.
+        if (!exists) disk.files.readSync(segment.run(0));
         disk.files.declare(segment.file, segment.durable);
       }
     }
