@@ -15,6 +15,8 @@ export interface Search {
   next: ChangeRef | undefined;
   /** At the end, the version; undefined if the key did not exist. Until then, what stands in for it if it is not wanted. */
   kv: KeyValue | undefined;
+  /** Set if the version is probably in memory. It is fetched only when its batch is due, because it may be large. */
+  fromMemory?: (() => KeyValue | undefined) | undefined;
 }
 
 /** The search for the value of a current version. */
@@ -22,6 +24,7 @@ export const searchOf = (current: Current): Search => ({
   revision: Number.POSITIVE_INFINITY,
   next: current.separateBytes === undefined ? undefined : refOfCurrent(current),
   kv: current.kv,
+  fromMemory: undefined,
 });
 
 /** `entry` is the result of `findEntry`. Returns undefined if it is already clear that the key did not exist. */
@@ -31,8 +34,9 @@ export function searchAt(
   key: Uint8Array,
   current: Current | undefined,
   entry: HistoryEntry | undefined,
+  unchanged = searchOf,
 ): Search | undefined {
-  if (current !== undefined && sinceOf(current) <= revision) return searchOf(current);
+  if (current !== undefined && sinceOf(current) <= revision) return unchanged(current);
   let next: ChangeRef | undefined;
   if (!isLinked) next = entry?.tombstone === false ? { revision: entry.revision, sub: entry.sub, bytes: 0 } : undefined;
   else if (entry !== undefined) next = entry.previous;
@@ -55,6 +59,9 @@ export async function* resolve<S extends Search>(
     let bytes = 0;
     for (; at < searches.length && bytes < BATCH_BYTES; at++) {
       const search = searches[at] as S;
+      const cached = wanted.count > 0 ? search.fromMemory?.() : undefined;
+      if (cached !== undefined) [search.kv, search.next] = [cached, undefined];
+      search.fromMemory = undefined;
       const isCounted = (): boolean => wanted.count <= 0 && (search.next as ChangeRef).revision <= search.revision;
       while (search.next !== undefined && !isCounted()) await step(history, searches, at, wanted.count);
       if (search.kv !== undefined) wanted.count--;
@@ -70,7 +77,10 @@ export async function* resolve<S extends Search>(
 async function step(history: HistoryReader, searches: readonly Search[], from: number, wanted: number): Promise<void> {
   const open = searches
     .slice(from, from + SEARCHES)
-    .filter(({ next, revision }, i) => next !== undefined && (i < wanted || next.revision > revision));
+    .filter(
+      ({ next, revision, fromMemory }, i) =>
+        next !== undefined && !fromMemory && (i < wanted || next.revision > revision),
+    );
   const changes = await history.read(open.map(({ next }) => next as ChangeRef));
   for (const [i, { revision, kv, previous }] of changes.entries()) {
     const search = open[i] as Search;

@@ -60,7 +60,7 @@ export async function readPast(versions: Versions, view: StateView, scan: Scan):
             revision,
             wanted: Math.min(scan.wanted, count),
             namesFrom,
-            cached: (one) => versions.cached(one),
+            search: (one) => versions.search(one),
           });
     await visitAll(batches, scan.visit);
   }

@@ -4,6 +4,7 @@ import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import { valuesRead, versionsRead } from '../eval/range-response.js';
 import { isSingle } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
+import { type Search, searchOf } from '../history/resolve.js';
 import type { Memory } from '../state/memory.js';
 import type { StateView } from '../state/state-view.js';
 import type { WriteBehind } from '../state/write-behind.js';
@@ -33,15 +34,14 @@ export function rangeIn(
   const isSameState = (): boolean => counters === memory.counters;
   const count = !isSingle(end) && isSameState() ? versions.countAt(revision, key, end) : undefined;
   const namesFrom = (from: string) => (isSameState() ? versions.namesAt(revision, from, end) : undefined);
-  const cached = (stored: Current): Current => {
-    // A list of keys takes the empty value for the real one.
-    if (valuesRead(r) === 0) return { ...stored, separateBytes: undefined };
-    return isSameState() ? versions.cached(stored) : stored;
+  const search = (stored: Current): Search => {
+    if (valuesRead(r) === 0) return { ...searchOf(stored), next: undefined };
+    return isSameState() ? versions.search(stored) : searchOf(stored);
   };
   const scan =
     count === undefined
-      ? scanAt(view, key, end, revision, wanted, cached)
-      : scanPast(view, { key, end, revision, wanted: Math.min(wanted, count), namesFrom, cached });
+      ? scanAt(view, key, end, revision, wanted, search)
+      : scanPast(view, { key, end, revision, wanted: Math.min(wanted, count), namesFrom, search });
   return (isSameState() ? pages : new PageCounts()).shape(scan, r, revision, take, count);
 }
 

@@ -47,10 +47,17 @@ export async function* scanEntries(
     yield records.flatMap(decodeEntries);
 }
 
-const searchIn = (view: StateView, revision: number, key: Uint8Array, current?: Current, entry?: HistoryEntry) =>
+const searchIn = (
+  view: StateView,
+  revision: number,
+  unchanged: PastRange['search'],
+  key: Uint8Array,
+  current?: Current,
+  entry?: HistoryEntry,
+) =>
   current !== undefined && view.deletions.hides(current, revision)
     ? undefined
-    : searchAt(view.history.keys, revision, key, current, entry);
+    : searchAt(view.history.keys, revision, key, current, entry, unchanged);
 
 /**
  * The keys of [key, end) as they were at `revision`, in order and in batches. `revision` must not be below the compaction
@@ -63,7 +70,7 @@ export async function* scanAt(
   end: Uint8Array,
   revision: number,
   wanted = Number.POSITIVE_INFINITY,
-  cached: PastRange['cached'] = (stored) => stored,
+  unchanged: PastRange['search'] = searchOf,
 ): AsyncGenerator<KeyValue[]> {
   const { history } = view;
   const left = { count: wanted };
@@ -71,7 +78,7 @@ export async function* scanAt(
     const record = await view.get(currentKey(history.keys.currentTag, key));
     const current = record && decodeCurrent(key, record);
     const entry = isOld(current, revision) ? undefined : await findEntry(view, history.keys, key, revision);
-    const search = searchIn(view, revision, key, current, entry);
+    const search = searchIn(view, revision, unchanged, key, current, entry);
     return yield* versionsOf(history, search === undefined ? [] : [search], left);
   }
   const currents = new Feed(scanStored(view, key, upperBound(end)));
@@ -94,7 +101,7 @@ export async function* scanAt(
           entries.skip();
           if (entries.isEmpty) await entries.more();
         }
-        const search = searchIn(view, revision, next, isCurrentNext ? cached(now) : undefined, best);
+        const search = searchIn(view, revision, unchanged, next, isCurrentNext ? now : undefined, best);
         if (search !== undefined) searches.push(search);
         bytes += search?.kv?.value.length ?? 0;
       }
@@ -116,8 +123,8 @@ export interface PastRange {
   readonly wanted: number;
   /** The next names of the range at `revision`, starting at `from`. Undefined if they are no longer known. */
   namesFrom(from: string): PastNames | undefined;
-  /** Adds the value to a stored version, if it is in memory. */
-  cached(stored: Current): Current;
+  /** The search for the value of a version that has not changed since the revision. */
+  search(stored: Current): Search;
 }
 
 /**
@@ -129,7 +136,7 @@ export async function* scanPast(view: StateView, range: PastRange): AsyncGenerat
   let left = range.wanted;
   for (let from: string | undefined = toName(range.key); from !== undefined && left > 0; ) {
     const found = range.namesFrom(from);
-    if (found === undefined) return yield* scanAt(view, fromName(from), end, revision, left, range.cached);
+    if (found === undefined) return yield* scanAt(view, fromName(from), end, revision, left, range.search);
     const names = found.names.slice(0, left);
     for (let at = 0; at < names.length; at += limits.rangeBatchKeys) {
       yield* readNamed(view, names.slice(at, at + limits.rangeBatchKeys), range);
@@ -141,7 +148,6 @@ export async function* scanPast(view: StateView, range: PastRange): AsyncGenerat
 
 /** Reads keys that existed at `revision`. `names` is sorted and not empty. */
 async function* readNamed(view: StateView, names: readonly string[], range: PastRange): AsyncGenerator<KeyValue[]> {
-  const { revision } = range;
   const [key, end] = [fromName(names[0] as string), keyAfter(fromName(names.at(-1) as string))];
   let at = 0;
   for await (const stored of scanStored(view, key, end, names.length)) {
@@ -151,13 +157,13 @@ async function* readNamed(view: StateView, names: readonly string[], range: Past
       const name = toName(current.kv.key);
       for (; at < names.length && (names[at] as string) < name; at++) currents.push(undefined);
       if (names[at] !== name) continue;
-      currents.push(range.cached(current));
+      currents.push(current);
       at++;
     }
-    yield* withOldVersions(view, names.slice(first, at), currents, revision);
+    yield* withOldVersions(view, names.slice(first, at), currents, range);
     if (at === names.length) return;
   }
-  yield* withOldVersions(view, names.slice(at), [], revision);
+  yield* withOldVersions(view, names.slice(at), [], range);
 }
 
 /** Yields a version for each name, given the current version at the same index. */
@@ -165,7 +171,7 @@ async function* withOldVersions(
   view: StateView,
   names: readonly string[],
   currents: readonly (Current | undefined)[],
-  revision: number,
+  { revision, search: unchanged }: PastRange,
 ): AsyncGenerator<KeyValue[]> {
   const changed = names.filter((_, i) => !isOld(currents[i], revision));
   const entries = await findEntries(view, view.history.keys, changed, revision);
@@ -173,7 +179,7 @@ async function* withOldVersions(
   const searches = names.flatMap((name, i) => {
     const current = currents[i];
     const entry = isOld(current, revision) ? undefined : entries[next++];
-    return searchIn(view, revision, current?.kv.key ?? fromName(name), current, entry) ?? [];
+    return searchIn(view, revision, unchanged, current?.kv.key ?? fromName(name), current, entry) ?? [];
   });
   for await (const kvs of versionsOf(view.history, searches)) {
     count += kvs.length;

@@ -26,7 +26,7 @@ import {
   writeCurrent,
 } from '../format/state-records.js';
 import type { History, HistoryReader } from '../history/history-types.js';
-import { resolve, searchOf } from '../history/resolve.js';
+import { resolve, type Search, searchOf } from '../history/resolve.js';
 import { CurrentCache, cachedBytes } from './cache.js';
 import { DirtyKeys } from './dirty-keys.js';
 import { KeyIndex, type PastNames } from './key-index.js';
@@ -41,7 +41,6 @@ export interface Attachments {
 /** Limits on synchronous disk reads for a range whose keys are in the index. These reads block the event loop. */
 const READ_AT_ONCE_MAX = { keys: 64, bytes: 256 * 1024 };
 
-const CACHED_VALUE_BYTES_MAX = 4 * 1024;
 /** Keys that a flush encodes in one event-loop tick. */
 const WRITE_SLICE_KEYS = 250;
 
@@ -243,7 +242,7 @@ export class Versions {
           yield stored;
           continue;
         }
-        const searches = stored.map((one) => Object.assign(searchOf(this.cached(one)), { one }));
+        const searches = stored.map((one) => Object.assign(this.search(one), { one }));
         for await (const ended of resolve(reader, searches, left))
           yield ended.map(({ kv, one }) => ({ kv: kv as KeyValue, sub: one.sub, came: one.came }));
       }
@@ -252,11 +251,16 @@ export class Versions {
     }
   }
 
-  /** The same version with its value, if the cache has that. A large value is read instead, to bound a batch's memory. */
-  cached(stored: Current): Current {
-    if (stored.separateBytes === undefined || stored.separateBytes > CACHED_VALUE_BYTES_MAX) return stored;
-    const cached = this.#cache.get(toName(stored.kv.key), true);
-    return cached && sinceOf(cached) === sinceOf(stored) && cached.sub === stored.sub ? cached : stored;
+  /** The search for the value of a stored version, which tries the cache first. */
+  search(stored: Current): Search {
+    const search = searchOf(stored);
+    const name = search.next && toName(stored.kv.key);
+    if (name === undefined || !this.#cache.has(name)) return search;
+    search.fromMemory = () => {
+      const cached = this.#cache.get(name, true);
+      return cached && sinceOf(cached) === sinceOf(stored) && cached.sub === stored.sub ? cached.kv : undefined;
+    };
+    return search;
   }
 
   /** Whether the key index lists only keys of [key, end) that exist. */
