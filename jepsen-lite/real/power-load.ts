@@ -18,10 +18,17 @@ const LONG_KEY_BYTES = 12_000;
 const COMPACT_EVERY_MS = 400;
 /** The pause after a failed request. */
 const PAUSE_MS = 50;
+const LIGHT_PAUSE_MS = 250;
 const PAGE_KEYS = 200;
 
 /** Values are parts of this, so that they do not compress. */
 const NOISE = randomBytes(2 * Math.max(...VALUE_BYTES));
+
+/**
+ * `long keys` only creates keys, and does not compact, because that would sync LevelDB's log. `light` is for conversions:
+ * no history is removed during one, so under full load each member would have more to convert than the last.
+ */
+export type LoadKind = 'full' | 'long keys' | 'light';
 
 interface Write {
   readonly number: number;
@@ -51,13 +58,15 @@ export class PowerLoad {
     this.#random = random;
   }
 
-  /** With `fillsLevelDb`, it only creates long keys, and does not compact, because that would sync LevelDB's log. */
-  async run(client: Client, fillsLevelDb: boolean, isOver: () => boolean): Promise<void> {
+  async run(client: Client, kind: LoadKind, isOver: () => boolean): Promise<void> {
+    const fillsLevelDb = kind === 'long keys';
     const repeat = async (step: () => Promise<unknown>): Promise<void> => {
       while (!isOver()) await step().catch(() => sleep(PAUSE_MS));
     };
     const writers = Array.from({ length: WRITERS }, (_, writer) =>
-      repeat(() => this.#write(client, writer, fillsLevelDb)),
+      repeat(() =>
+        this.#write(client, writer, fillsLevelDb).then(() => (kind === 'light' ? sleep(LIGHT_PAUSE_MS) : undefined)),
+      ),
     );
     const compact = (): Promise<void> => client.kv.compact(this.#revision).then(() => sleep(COMPACT_EVERY_MS));
     await Promise.all([...writers, fillsLevelDb || repeat(compact)]);

@@ -8,7 +8,7 @@ import { SimRandom } from '../runtime/random.js';
 import { RealCluster } from './cluster.js';
 import { diskShim, ShimDisk } from './disk/shim.js';
 import { differences, Observer } from './observer.js';
-import { PowerLoad } from './power-load.js';
+import { type LoadKind, PowerLoad } from './power-load.js';
 import { becomes, sleep } from './wait.js';
 
 const CALL_MS = 10_000;
@@ -16,7 +16,7 @@ const START_MS = 60_000;
 /** Time after which the power is cut even without a log switch. */
 const WRITE_MS = 120_000;
 /** The cluster is replaced after this many rounds, because its data keeps growing. */
-const ROUNDS_OF_CLUSTER = 10;
+const ROUNDS_OF_CLUSTER = 4;
 /**
  * Maximum records in the new log when the power is cut. Much later, the old log would already be flushed to a table.
  */
@@ -25,11 +25,11 @@ const RECORDS_MAX = 3;
 const TOGETHER_MS = 300;
 
 /** The longest time under load before a cut at a random time, or before a conversion. */
-const LOAD_MS = 5_000;
+const LOAD_MS = 3_000;
 /** The longest delay between the start of a step of a conversion and the cut. */
 const STEP_MS = 400;
 const CONVERT_EVERY_ROUNDS = 3;
-/** Members convert one after another, under full load. */
+/** Members convert one after another. */
 const CONVERSION_MS = 600_000;
 
 type Cut =
@@ -121,10 +121,10 @@ class PoweredCluster {
   }
 
   /** Runs the load until the power is cut, which is when `until` resolves. */
-  async #write<T>(cluster: RealCluster, fillsLevelDb: boolean, until: (client: Client) => Promise<T>): Promise<T> {
+  async #write<T>(cluster: RealCluster, kind: LoadKind, until: (client: Client) => Promise<T>): Promise<T> {
     const client = new Client({ endpoints: this.#endpoints(cluster), callTimeoutMs: CALL_MS, retryWrites: false });
     let isOver = false;
-    const load = this.#load.run(client, fillsLevelDb, () => isOver);
+    const load = this.#load.run(client, kind, () => isOver);
     try {
       return await until(client);
     } finally {
@@ -139,7 +139,7 @@ class PoweredCluster {
   #cutUnderLoad(cluster: RealCluster, records: number): Promise<Cut> {
     this.#ended = undefined;
     for (const name of cluster.names) cluster.disk(name)?.cutAfterSwitch(records);
-    return this.#write(cluster, records > 0, async () => {
+    return this.#write(cluster, records > 0 ? 'long keys' : 'full', async () => {
       const hasEnded = await becomes(
         () => this.#ended !== undefined,
         records > 0 ? WRITE_MS : this.#random.below(LOAD_MS),
@@ -156,7 +156,7 @@ class PoweredCluster {
     const anomaly = await this.#start(cluster);
     if (anomaly !== undefined) throw new Anomaly(`after a downgrade, ${anomaly}`);
     const [member, isFreeing] = [this.#random.below(cluster.names.length), this.#random.float() < 0.5];
-    return this.#write(cluster, false, async (client) => {
+    return this.#write(cluster, 'light', async (client) => {
       await sleep(this.#random.below(LOAD_MS));
       const finish = (): Promise<boolean> => client.call(UpgradeService.finish, {}, 'read').then(() => true);
       if (!(await becomes(finish, START_MS))) throw new Anomaly('the upgrade cannot be finished');
