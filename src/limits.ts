@@ -311,6 +311,8 @@ export const limits = {
   mvccCacheBytesMax: 32 * MiB,
   /** A value up to this size is also stored with its key, so that a list of small values reads no segment. */
   inlineValueBytesMax: 512,
+  /** The limit of an encrypted member, where a merge rewrites a whole page for each changed key. */
+  encryptedInlineValueBytesMax: 64,
   /** A segment ends with the first flush after its changes have this size. */
   segmentBytes: 4 * MiB,
   /** A group's changes are flushed at once when they make this many records. */

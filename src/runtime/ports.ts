@@ -110,6 +110,8 @@ export interface BlockFiles {
    * without encryption.
    */
   hasOldKey(run: BlockRun): boolean;
+  /** Whether the files and their store are encrypted. Default false. */
+  readonly isEncrypted?: boolean | undefined;
 }
 
 /** The block files of a store, which can also be copied without knowing the places of their blocks. */

@@ -24,6 +24,7 @@ export function generationFiles(files: BlockFiles, group: number, generation: nu
     }
   };
   return {
+    isEncrypted: files.isEncrypted,
     append: (file, at, blocks) => owner.written(files.append(prefix + file, at, blocks)),
     readSync: (run) => reported(() => files.readSync(named(run))),
     read: (runs) => files.read(runs.map(named)).catch(owner.readFailed),

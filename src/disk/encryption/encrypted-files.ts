@@ -21,6 +21,7 @@ const sealedRun = (run: BlockRun): BlockRun => ({
 });
 
 export class EncryptedFiles implements StoreFiles {
+  readonly isEncrypted = true;
   readonly #folder: string;
   readonly #files: StoreFiles;
   readonly #sealer: Sealer;

@@ -112,7 +112,10 @@ export class SegmentHistory implements History {
   stored(current: Current): Current {
     const { kv, sub, came } = current;
     const { key, createRevision, modRevision, version, value, lease } = kv;
-    if (value.length <= limits.inlineValueBytesMax) return current;
+    const bytesMax = this.list.disk.files.isEncrypted
+      ? limits.encryptedInlineValueBytesMax
+      : limits.inlineValueBytesMax;
+    if (value.length <= bytesMax) return current;
     const withoutValue = { key, createRevision, modRevision, version, value: EMPTY, lease };
     return { kv: withoutValue, sub, came, separateBytes: value.length };
   }
