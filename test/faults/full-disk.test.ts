@@ -38,6 +38,8 @@ async function start(size: string, mkfsOptions: readonly string[] = []) {
     volume,
     caller,
     put,
+    /** A hash is computed from the disk, so it flushes the earlier writes. */
+    flush: () => caller.unary(MaintenanceService.hashKV, {}),
     async expectNoSpace(): Promise<void> {
       await until(
         'the alarm',
@@ -79,8 +81,10 @@ describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
     ['space', 'fill'],
     ['inodes', 'useUpInodes'],
   ] as const)('out of %s says so, serves reads, restarts, and resumes', async (what, fault) => {
-    const { member, volume, put, expectNoSpace, expectRecovery } = await start('128M', ['-N', '512']);
+    const { member, volume, put, flush, expectNoSpace, expectRecovery } = await start('128M', ['-N', '512']);
     for (let i = 0; i < 5; i++) await put(100_000);
+    // A later flush would release a part of the reserve, which the second fault would take from the start.
+    await flush();
     volume[fault]();
     await expectNoSpace();
     expect(member.log).toContain(`the file system is out of ${what}`);
@@ -93,9 +97,12 @@ describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
   });
 
   it('whose LevelDB fails in a compaction goes on, and reopens it when there is space', async () => {
-    const { member, volume, caller, put, expectRecovery } = await start('128M');
-    for (let i = 0; i < 20; i++) await put(500_000);
-    await caller.unary(KVService.range, { key: Buffer.from('k'), rangeEnd: Buffer.from('l'), limit: 1 });
+    const { member, volume, caller, put, flush, expectRecovery } = await start('128M');
+    await put();
+    // LevelDB has the keys but no large values, so only large keys make its compaction need space.
+    for (let i = 0; i < 20; i++)
+      await caller.unary(KVService.put, { key: Buffer.concat([Buffer.from('z'), randomBytes(500_000)]) });
+    await flush();
     // Whether a compaction fits into the reserve depends on LevelDB's tables. With a second link, releasing it frees nothing.
     const reserve = join(member.options.dataDir, 'member', 'reserve');
     for (const file of readdirSync(reserve))

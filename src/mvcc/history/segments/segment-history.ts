@@ -172,7 +172,9 @@ export class SegmentHistory implements History {
     list.purge();
     if (!isThorough) return collect(list, work, mustYield);
     for (const segment of [this.#tail, this.#filler]) segment?.close();
-    await work.flushed();
+    // On a full disk a flush would wait, and keep LevelDB from being compacted.
+    if (list.all !== list.flushed || list.all.some(({ blocks, durable }) => blocks > durable.number))
+      await work.flushed();
     const due = new Set<Segment>();
     for (const segment of list.flushed) {
       if (work.isCancelled()) return;
