@@ -85,6 +85,9 @@ describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
     for (let i = 0; i < 5; i++) await put(100_000);
     // A later flush would release a part of the reserve, which the second fault would take from the start.
     await flush();
+    // The reserve is written in the background, and a start needs up to twelve of its inodes.
+    const reserve = join(member.options.dataDir, 'member', 'reserve');
+    await until('the reserve', () => readdirSync(reserve).length > 12 || undefined);
     volume[fault]();
     await expectNoSpace();
     expect(member.log).toContain(`the file system is out of ${what}`);
