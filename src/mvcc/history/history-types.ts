@@ -24,6 +24,8 @@ export interface ChangeRef extends Position {
   readonly bytes: number;
 }
 
+export const refTo = ({ revision, sub }: Position): ChangeRef => ({ revision, sub, bytes: 0 });
+
 export interface StoredChange extends Change, Position {
   /** The key's previous change, if the key existed just before or was deleted in this revision. Only segments have it. */
   readonly previous?: ChangeRef | undefined;

@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { BATCH_BYTES } from '../format/feed.js';
 import { type Current, refOfCurrent, sinceOf } from '../format/state-records.js';
-import type { ChangeRef, HistoryEntry, HistoryReader, KeyRecords } from './history-types.js';
+import { type ChangeRef, type HistoryEntry, type HistoryReader, type KeyRecords, refTo } from './history-types.js';
 
 /** Searches that are continued together. */
 const SEARCHES = 256;
@@ -38,7 +38,7 @@ export function searchAt(
 ): Search | undefined {
   if (current !== undefined && sinceOf(current) <= revision) return unchanged(current);
   let next: ChangeRef | undefined;
-  if (!isLinked) next = entry?.tombstone === false ? { revision: entry.revision, sub: entry.sub, bytes: 0 } : undefined;
+  if (!isLinked) next = entry?.tombstone === false ? refTo(entry) : undefined;
   else if (entry !== undefined) next = entry.previous;
   else if (current !== undefined && current.kv.createRevision <= revision) next = refOfCurrent(current);
   const kv = { key, createRevision: 0, modRevision: 0, version: 0, value: key.subarray(0, 0), lease: 0n };

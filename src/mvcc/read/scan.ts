@@ -13,6 +13,7 @@ import {
   decodeCurrent,
   historyRange,
   keyOfCurrent,
+  sinceOf,
 } from '../format/state-records.js';
 import { better, findEntries, findEntry } from '../history/find-entries.js';
 import type { HistoryEntry } from '../history/history-types.js';
@@ -113,7 +114,7 @@ export async function* scanAt(
 }
 
 const isOld = (current: Current | undefined, revision: number): boolean =>
-  current !== undefined && (current.came ?? current.kv.modRevision) <= revision;
+  current !== undefined && sinceOf(current) <= revision;
 
 export interface PastRange {
   readonly key: Uint8Array;

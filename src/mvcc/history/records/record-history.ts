@@ -31,6 +31,7 @@ import {
   isBefore,
   type Maintenance,
   type Position,
+  refTo,
   type StoredChange,
 } from '../history-types.js';
 import { historyRecordOf, historyRecords, putHistoryRecord } from './history-records.js';
@@ -41,8 +42,6 @@ const PARALLEL_LOOKUPS = 32;
 /** Bytes of changes that a removal reads in one event-loop tick, to learn their sizes. */
 const SLICE_BYTES = 2 * 1024 * 1024;
 const ALL = [{ revision: 0, sub: 0 }, Number.MAX_SAFE_INTEGER - 1] as const;
-
-const refTo = ({ revision, sub }: Position): ChangeRef => ({ revision, sub, bytes: 0 });
 
 export class RecordHistory implements History {
   readonly keys = historyRecords;
