@@ -9,7 +9,7 @@ import { features, isEnabled, NEWEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
 import { downgraded, type Lineage, versionWith } from '../multiraft/transport/lineage.js';
 import { type Contradiction, ContradictionError } from '../multiraft/transport/place-check.js';
-import type { Layout } from '../mvcc/history/open-history.js';
+import { declareSegments, type Layout } from '../mvcc/history/open-history.js';
 import { fetchClusterPartitions, requestJoin } from '../placement/members/join.js';
 import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
@@ -217,6 +217,7 @@ export const passwordResetIn = (dataDir: string): string => `${dataDir}/member/r
 export const dataIn = (dataDir: string) => ({
   dataDir,
   stores: [`${dataDir}/member/state`],
+  declareFiles: declareSegments,
   logs: [`${dataDir}/member/log`],
   files: [identityFileIn(dataDir), passwordResetIn(dataDir)],
 });

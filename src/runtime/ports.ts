@@ -116,7 +116,10 @@ export interface BlockFiles {
 
 /** The block files of a store, which can also be copied without knowing the places of their blocks. */
 export interface StoreFiles extends BlockFiles {
-  /** The blocks of a file up to the first one that is incomplete or fails its checksum. */
+  /**
+   * The blocks of a file up to the first one that is incomplete or fails its checksum. Rejects with CorruptionError if that
+   * one is before the file's declared end.
+   */
   intactBlocks(file: string): Promise<Buffer[]>;
 }
 

@@ -2,6 +2,7 @@
 // key [group u32][0xffffffff] holds the active generation. A snapshot from another node is written to a new generation,
 // which one synced record then activates.
 
+import { asBuffer } from '../bytes.js';
 import { CorruptionError, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator } from '../runtime/ports.js';
@@ -125,6 +126,19 @@ export class StateStore implements WriteProgress {
     return state;
   }
 
+  /** Yields the active generation of each group that has records. Unlike `openGroup`, it writes and removes nothing. */
+  async *activeGenerations(): AsyncGenerator<StateGeneration> {
+    for (let group = 0; group <= GROUP_MAX; group++) {
+      const iterator = this.#store.iterate({ gte: prefixOf(group, 0), limit: 1, keysOnly: true });
+      const [first] = await iterator.nextMany(1).finally(() => iterator.close());
+      if (first === undefined) return;
+      group = asBuffer(first[0]).readUInt32BE(0);
+      const state = new StoredGroupState(group, this.#store, this);
+      state.readGeneration();
+      yield state.hold();
+    }
+  }
+
   async close(): Promise<void> {
     // Writes that arrive after the close fail, but must not be reported as a store failure.
     this.#onFailure = undefined;
@@ -215,10 +229,15 @@ class StoredGroupState implements GroupState {
     this.#pointer = new KeySpace(group, POINTER_GENERATION);
   }
 
-  /** Reads the active generation and its applied position. Throws CorruptionError. */
-  async load(): Promise<void> {
+  /** Throws CorruptionError. */
+  readGeneration(): void {
     const pointer = this.#store.getSync(this.#pointer.prefix);
     if (pointer !== undefined) this.#use(this.#pointer.unseal(this.#store.path, NO_NAME, pointer).readUInt32LE(0));
+  }
+
+  /** Reads the active generation and its applied position. Throws CorruptionError. */
+  async load(): Promise<void> {
+    this.readGeneration();
     // Remove other generations, which a crash may have left behind.
     this.#clear(0, this.#generation);
     this.#clear(this.#generation + 1, POINTER_GENERATION);

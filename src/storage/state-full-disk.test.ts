@@ -16,7 +16,7 @@ it.each([false, true])('after a failed state write, no group can write (encrypte
   const disk = new SimDisk(world);
   const runtime = new SimNode('n1', world, new SimNetwork(world)).runtime();
   const encryption = isEncrypted ? { keys: async () => [Buffer.alloc(32, 1)] } : undefined;
-  const options = { encryption, dataDir: '', stores: ['state'], logs: [], files: [] };
+  const options = { encryption, dataDir: '', stores: ['state'], declareFiles: async () => {}, logs: [], files: [] };
   const opened = await world.wait(openDisk({ ...runtime, disk }, options), 1_000);
   const store = await world.wait(openStateStore(opened, 'state'), 1_000);
   const failures: Error[] = [];

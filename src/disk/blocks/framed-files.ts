@@ -17,6 +17,7 @@ export const BLOCK_MARKER = /^([\d-]+)\.(\d+)\.damaged$/;
 const HEAD_BYTES = 8;
 /** Bytes that one step of a walk over a file reads, unless a single block is larger. */
 const WALK_BYTES = 512 * 1024;
+const NOT_INTACT = 'a block is damaged, misplaced or missing';
 
 export interface Span {
   readonly file: string;
@@ -124,7 +125,9 @@ export class FramedFiles implements StoreFiles {
 
   async intactBlocks(file: string): Promise<Buffer[]> {
     const blocks: Buffer[] = [];
-    await this.#walk(file, Number.POSITIVE_INFINITY, (block) => blocks.push(block));
+    const bytes = this.#extents.get(file)?.bytes ?? 0;
+    const end = await this.#walk(file, Number.POSITIVE_INFINITY, (block) => blocks.push(block));
+    if (end < bytes) throw this.#damaged(file, end, NOT_INTACT);
     return blocks;
   }
 
@@ -134,8 +137,7 @@ export class FramedFiles implements StoreFiles {
     if (extent === undefined) return;
     const { bytes } = extent;
     const end = await this.#walk(file, bytes, () => {});
-    if (end < bytes && this.#extents.get(file) === extent)
-      throw this.#damaged(file, end, 'a block is damaged, misplaced or missing');
+    if (end < bytes && this.#extents.get(file) === extent) throw this.#damaged(file, end, NOT_INTACT);
   }
 
   /** Visits the intact frames at the start of the file, up to `bytesMax`. Resolves to the offset after the last one. */

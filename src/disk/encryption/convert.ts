@@ -8,6 +8,12 @@ import type { Clock, Disk, Logger, OrderedStore } from '../../runtime/ports.js';
 const BATCH_RECORDS = 1_000;
 const PROGRESS_MS = 5_000;
 
+/**
+ * Declares the ends of the block files that a store's records refer to, and writes nothing. A file alone does not show
+ * whether an unreadable block is a torn tail or damage.
+ */
+export type DeclareFiles = (store: OrderedStore) => Promise<void>;
+
 export interface Conversion {
   readonly from: Disk;
   readonly to: Disk;
@@ -17,7 +23,13 @@ export interface Conversion {
   readonly what: string;
 }
 
-/** Copies a store, resuming an interrupted copy. */
+/** Rejects with CorruptionError if a block that the store needs is damaged or missing. */
+export async function verifyFiles(store: OrderedStore, declareFiles: DeclareFiles): Promise<void> {
+  await declareFiles(store);
+  for (const file of await store.files.list()) await store.files.intactBlocks(file);
+}
+
+/** Copies a store whose files have been declared, resuming an interrupted copy. */
 export async function copyStore(source: OrderedStore, path: string, conversion: Conversion): Promise<void> {
   const target = await conversion.to.openStore(path);
   try {

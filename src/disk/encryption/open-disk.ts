@@ -3,7 +3,7 @@
 import type { EncryptionConfig } from '../../config.js';
 import { ConfigError } from '../../errors.js';
 import { type Disk, type Logger, type OrderedStore, type Runtime, STAMP_FILE } from '../../runtime/ports.js';
-import { copyLog, copyStore } from './convert.js';
+import { copyLog, copyStore, type DeclareFiles, verifyFiles } from './convert.js';
 import { KeyRing, nameOfKey } from './data-keys.js';
 import { EncryptedDisk, encryptedPath } from './encrypted-disk.js';
 
@@ -13,6 +13,7 @@ export interface EncryptionOptions {
   readonly dataDir: string;
   /** Folders that hold a store. */
   readonly stores: readonly string[];
+  readonly declareFiles: DeclareFiles;
   /** Folders that hold a log, and possibly a store as well. */
   readonly logs: readonly string[];
   /** Small files that hold data. */
@@ -53,10 +54,13 @@ export async function openDisk(runtime: Dependencies, options: EncryptionOptions
   let keys = await KeyRing.open(files, operatorKeys);
   const encryptedWith = (ring: KeyRing): EncryptedDisk =>
     new EncryptedDisk({ disk, keys: ring, random, folder: dataDir });
-  if (keys?.phase === 'encrypted' || keys?.phase === 'decrypting') await options.check?.(encryptedWith(keys), true);
-  else await options.check?.(disk, false);
+  const source = keys?.phase === 'encrypted' || keys?.phase === 'decrypting' ? encryptedWith(keys) : disk;
+  const isEncrypted = source !== disk;
+  await options.check?.(source, isEncrypted);
   const isOff = encryption?.isOff === true;
   if (operatorKey === undefined || (keys === undefined && isOff)) return { disk, keys: undefined };
+  const mustConvert = isOff ? isEncrypted : !isEncrypted;
+  if (mustConvert) await verifyStores(source, options, runtime.logger);
   if (keys === undefined) keys = await KeyRing.create(files, 'encrypting', operatorKey);
   else if (keys.name !== nameOfKey(operatorKey)) await keys.renew(operatorKey);
   const encrypted = encryptedWith(keys);
@@ -73,6 +77,16 @@ export async function openDisk(runtime: Dependencies, options: EncryptionOptions
   watchKeyChanges(encryption as EncryptionConfig, keys, resealFiles, runtime.logger);
   runtime.logger.info({ key: keys.name, dataKey: keys.current.id }, 'data on disk is encrypted');
   return { disk: encrypted, keys };
+}
+
+/** Runs before the key file is written, so that a member with damaged data is not left in the middle of a conversion. */
+async function verifyStores(disk: Disk, { stores, declareFiles }: EncryptionOptions, logger: Logger): Promise<void> {
+  for (const path of stores) {
+    if (!(await disk.hasStore(path))) continue;
+    logger.info({ path }, 'verifying the data before encrypting or decrypting it');
+    const store = await disk.openStore(path);
+    await verifyFiles(store, declareFiles).finally(() => store.close());
+  }
 }
 
 class Converter {
@@ -142,6 +156,7 @@ class Converter {
       if (!(await from.hasStore(path))) return;
       const source = await from.openStore(path);
       sources.push(source);
+      if (this.#options.stores.includes(path)) await this.#options.declareFiles(source);
       await copyStore(source, path, conversion);
     };
     try {

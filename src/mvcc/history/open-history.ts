@@ -1,6 +1,8 @@
 // Opens the layout that a state uses, and removes what a conversion has left of the other one.
 
 import { limits } from '../../limits.js';
+import type { OrderedStore } from '../../runtime/ports.js';
+import { StateStore } from '../../storage/shared-state.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import { firstOf, unpinnedBatches } from '../format/feed.js';
 import { only, RECORD_LAYOUT_TAGS, SEGMENT_LAYOUT_TAGS } from '../format/state-records.js';
@@ -24,6 +26,11 @@ export async function openHistory(disk: StateGeneration): Promise<History> {
   const history = newHistory(layoutIn(disk), disk);
   if (history instanceof SegmentHistory) await history.list.load(disk.getSync(SEGMENTS_KEY) as Uint8Array);
   return history;
+}
+
+/** Declares the segments of all groups, for a store that no member has open. Rejects if a segment's file is missing. */
+export async function declareSegments(store: OrderedStore): Promise<void> {
+  for await (const disk of new StateStore(store).activeGenerations()) await openHistory(disk);
 }
 
 /** Makes `history` the state's layout, with the flush that writes `batch`. */
