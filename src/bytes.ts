@@ -1,4 +1,4 @@
-// Conversions between byte arrays, buffers and map keys. Map keys are latin1 strings, which JavaScript sorts in byte
+// Conversions between byte arrays, buffers, numbers and map keys. Map keys are latin1 strings, which JavaScript sorts in byte
 // order.
 
 interface Latin1 {
@@ -18,3 +18,10 @@ export function fromName(name: string): Buffer {
 /** Returns a Buffer view of the bytes, without copying. */
 export const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+
+/** Encodes each number as a little-endian double. */
+export function encodeDoubles(numbers: readonly number[]): Buffer {
+  const out = Buffer.allocUnsafe(8 * numbers.length);
+  for (let i = 0; i < numbers.length; i++) out.writeDoubleLE(numbers[i] as number, 8 * i);
+  return out;
+}

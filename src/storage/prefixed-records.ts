@@ -1,6 +1,6 @@
 // Reads and writes the records of one key space in the shared LevelDB, and verifies their checksums.
 
-import { asBuffer } from '../bytes.js';
+import { asBuffer, encodeDoubles } from '../bytes.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator } from '../runtime/ports.js';
 import { type KeySpace, PREFIX_BYTES } from './key-space.js';
 import type { OpenViews } from './open-views.js';
@@ -22,10 +22,7 @@ export interface Position {
 }
 
 export function encodePosition(at: Position): Buffer {
-  const out = Buffer.allocUnsafe(16);
-  out.writeDoubleLE(at.index, 0);
-  out.writeDoubleLE(at.term, 8);
-  return out;
+  return encodeDoubles([at.index, at.term]);
 }
 
 export function decodePosition(value: Uint8Array | undefined): Position {

@@ -9,6 +9,7 @@ import {
   type SnapshotMeta as WireMeta,
 } from '../../../proto/gen/peer.js';
 import { EMPTY } from '../../../proto/wire.js';
+import { encodeDoubles } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { message } from '../../raft/message.js';
 import {
@@ -176,11 +177,7 @@ export function unpackMany(body: Uint8Array): Buffer[] {
 
 /** Packs numbers of at most 53 bits into a body. */
 export function packNumbers(...numbers: readonly number[]): Buffer {
-  const out = Buffer.allocUnsafe(8 * numbers.length);
-  numbers.forEach((number, i) => {
-    out.writeDoubleLE(number, 8 * i);
-  });
-  return out;
+  return encodeDoubles(numbers);
 }
 
 export function unpackNumbers(body: Uint8Array, count: number): number[] {

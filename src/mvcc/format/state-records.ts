@@ -17,7 +17,7 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { EMPTY } from '../../../proto/wire.js';
-import { asBuffer } from '../../bytes.js';
+import { asBuffer, encodeDoubles } from '../../bytes.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState } from '../../raft/raft-types.js';
 import type { Scratch } from '../../storage/scratch.js';
@@ -360,11 +360,7 @@ export const newCounters = (): Counters => ({
 });
 
 export function putCounters(batch: StateBatch, counters: Counters): void {
-  const out = Buffer.allocUnsafe(FIELDS.length * 8);
-  FIELDS.forEach((field, i) => {
-    out.writeDoubleLE(counters[field], i * 8);
-  });
-  batch.put(COUNTERS, out);
+  batch.put(COUNTERS, encodeDoubles(FIELDS.map((field) => counters[field])));
 }
 
 export const getCounters = (state: Pick<GroupState, 'getSync'>): Counters => decodeCounters(state.getSync(COUNTERS));

@@ -4,7 +4,7 @@
 // that drops it is durable, and after every reader that could see it has closed. A file is never changed after the process
 // that created it has ended, so whatever a crash leaves after its last recorded block is never read.
 
-import { asBuffer } from '../../../bytes.js';
+import { asBuffer, encodeDoubles } from '../../../bytes.js';
 import { getOrAdd } from '../../../collections.js';
 import type { StateBatch, StateGeneration } from '../../../storage/storage-types.js';
 import { batches } from '../../format/feed.js';
@@ -118,9 +118,7 @@ export class SegmentList {
     if (!this.#isChanged) return;
     const { replaced, own } = this.progress;
     const fields = [this.#nextId, replaced.revision, replaced.sub, own.revision, own.sub];
-    const record = Buffer.allocUnsafe(8 * fields.length);
-    for (const [i, value] of fields.entries()) record.writeDoubleLE(value, 8 * i);
-    if (this.#isInUse) batch.put(SEGMENTS_KEY, record);
+    if (this.#isInUse) batch.put(SEGMENTS_KEY, encodeDoubles(fields));
     const writes = [...this.#changed].map((segment) => segment.write(batch));
     this.#changed.clear();
     this.#isChanged = false;

@@ -3,7 +3,7 @@
 //    I id, page           the first position and the length of 64 blocks
 //    D id, number         positions of changes that a compaction has removed, but that are still in the file
 
-import { asBuffer } from '../../../bytes.js';
+import { asBuffer, encodeDoubles } from '../../../bytes.js';
 import { firstIndex } from '../../../collections.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../../errors.js';
 import type { BlockPlace, BlockRun } from '../../../runtime/ports.js';
@@ -147,9 +147,7 @@ export class Segment {
     const { first, lastRevision, bytes, removedBytes, isDropped } = this;
     const fields = [first.revision, first.sub, lastRevision, this.#lastSub, bytes, removedBytes, this.#removedLists];
     fields.push(end.number, end.offset, Number(isDropped));
-    const record = Buffer.allocUnsafe(8 * fields.length);
-    for (const [i, value] of fields.entries()) record.writeDoubleLE(value, 8 * i);
-    batch.put(recordKey(Tag.segment, this.id), record);
+    batch.put(recordKey(Tag.segment, this.id), encodeDoubles(fields));
     if (blocks.length === 0) return;
     for (let page = Math.floor(this.durable.number / PAGE_BLOCKS); page * PAGE_BLOCKS < end.number; page++)
       batch.put(recordKey(Tag.blockIndex, this.id, page), this.#encodePage(page));
