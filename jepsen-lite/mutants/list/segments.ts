@@ -35,7 +35,7 @@ export const segmentsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/history/segments/segment-list.ts',
-        find: 'segments[0] && this.readers.released(-segments[0].id), ',
+        find: 'segments[0] && this.readers.closed(segments[0].id), ',
         replace: '',
       },
     ],

@@ -1,5 +1,6 @@
 // Keeps history on disk for writes in flight, whose deferred reads must succeed even if a compaction follows them in the
-// log, for watches, and for the readers of files. A pin does not delay the compaction itself, only the removal of its records.
+// log, for watches, and for the readers of the record layout. A pin does not delay the compaction itself, only the removal
+// of its records.
 
 interface Pin {
   /** The pin keeps what a compaction at this revision keeps. */
@@ -19,13 +20,6 @@ export class HistoryPins {
     const pin = { compactRevision };
     this.add(pin);
     return () => this.release(pin);
-  }
-
-  /** The number of pins for which `released(revision)` would wait. */
-  count(revision: number): number {
-    let count = 0;
-    for (const pin of this.#pins.keys()) if (pin.compactRevision < revision) count++;
-    return count;
   }
 
   has(pin: Pin): boolean {

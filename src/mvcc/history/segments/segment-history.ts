@@ -188,6 +188,6 @@ export class SegmentHistory implements History {
 
   async close(): Promise<void> {
     this.list.isClosed = true;
-    await Promise.allSettled([this.list.readers.released(), this.#maintenance]);
+    await Promise.allSettled([this.list.readers.closed(), this.#maintenance]);
   }
 }

@@ -68,11 +68,11 @@ it('removes a dropped file once the drop is durable and the earlier readers have
   let synced = (): void => {};
   state.sync = () => new Promise((resolve) => (synced = resolve));
   for (const [i, isSyncLast] of [true, false].entries()) {
-    const closeEarlier = list.readers.take();
+    const closeEarlier = list.addReader();
     list.drop(segments.slice(i, i + 1));
     await flush(list);
     list.purge();
-    const closeLater = list.readers.take();
+    const closeLater = list.addReader();
     const left: number[] = [];
     for (const step of isSyncLast ? [closeEarlier, synced] : [synced, closeEarlier]) {
       step();
@@ -98,4 +98,17 @@ it('removes what a crash has left, and does not use the name of such a file agai
   next.purge();
   await next.purged;
   expect([files(), ids((await loaded(state)).dropped)]).toEqual([['3'], []]);
+});
+
+it('keeps for a reader only the segments that existed when it opened', async () => {
+  const { list, segments, files } = await listOf(2);
+  const close = list.addReader();
+  list.drop([...segments, add(list, 3)]);
+  await flush(list);
+  list.purge();
+  await list.purged;
+  expect(files()).toEqual(['1']);
+  close();
+  await turn();
+  expect(files()).toEqual([]);
 });

@@ -9,8 +9,8 @@ import { getOrAdd } from '../../../collections.js';
 import type { StateBatch, StateGeneration } from '../../../storage/storage-types.js';
 import { batches } from '../../format/feed.js';
 import { only, Tag } from '../../format/state-records.js';
-import { HistoryPins } from '../../state/history-pins.js';
 import { isBefore, type Position } from '../history-types.js';
+import { OpenReaders } from './open-readers.js';
 import { indexOfSegment, Segment } from './segment.js';
 
 /** A state has this record if and only if it uses segments. */
@@ -21,7 +21,7 @@ const STEP_BYTES = { min: 128 * 1024, max: 4 * 1024 * 1024, perAdded: 4 };
 
 export class SegmentList {
   readonly disk: StateGeneration;
-  readonly readers = new HistoryPins();
+  readonly readers = new OpenReaders();
   /** Replaced instead of changed, so that readers can keep it. */
   all: readonly Segment[] = [];
   /** `all` as of the last completed flush. */
@@ -150,8 +150,7 @@ export class SegmentList {
 
   /** Keeps the files of all present segments, and returns the function that ends that. */
   addReader(): () => void {
-    // The reader cannot see later segments, so `released(-id)` waits for it only if segment `id` exists already.
-    return this.readers.take(-this.#nextId);
+    return this.readers.add(this.#nextId);
   }
 
   /**
@@ -161,7 +160,7 @@ export class SegmentList {
   purge(): void {
     const byReaders = new Map<number, Segment[]>([[0, []]]);
     for (const segment of this.dropped.splice(0))
-      getOrAdd(byReaders, this.readers.count(-segment.id), () => []).push(segment);
+      getOrAdd(byReaders, this.readers.count(segment.id), () => []).push(segment);
     for (const [readers, segments] of byReaders) {
       const purged = this.#purge(segments, this.#orphans.splice(0)).catch(() => {});
       if (readers === 0) this.purged = this.purged.then(() => purged);
@@ -172,7 +171,7 @@ export class SegmentList {
   async #purge(segments: readonly Segment[], orphans: readonly string[]): Promise<void> {
     const { disk } = this;
     if (segments.length + orphans.length === 0) return;
-    await Promise.all([segments[0] && this.readers.released(-segments[0].id), disk.sync()]);
+    await Promise.all([segments[0] && this.readers.closed(segments[0].id), disk.sync()]);
     if (this.isClosed) return;
     await disk.files.remove([...orphans, ...segments.map(({ file }) => file)]);
     if (this.isClosed) return;
