@@ -98,7 +98,10 @@ export interface BlockFiles {
   /** Yields to the event loop before it reads, so the files must not be removed until it has settled. */
   read(runs: readonly BlockRun[]): Promise<Buffer[][]>;
   list(): Promise<string[]>;
-  /** Missing files are ignored. Need not be durable. Removals are paced, so this may take long. */
+  /**
+   * Missing files are ignored. Need not be durable. Removals are paced, so this may take long. If a file cannot be removed,
+   * it removes the others and then rejects.
+   */
   remove(files: readonly string[]): Promise<void>;
   /**
    * Declares that a file of an earlier process must be intact up to `end`, for background verification. Appends declare

@@ -5,6 +5,7 @@ import type { BlockFiles, BlockRun } from '../runtime/ports.js';
 /** Where the files' failures and progress are reported. */
 export interface FileOwner {
   written(write: Promise<void>): Promise<void>;
+  removed(removal: Promise<void>): Promise<void>;
   readFailed(error: unknown): never;
 }
 
@@ -30,7 +31,7 @@ export function generationFiles(files: BlockFiles, group: number, generation: nu
     read: (runs) => files.read(runs.map(named)).catch(owner.readFailed),
     list: async () =>
       (await files.list()).flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : [])),
-    remove: (names) => files.remove(names.map((name) => prefix + name)),
+    remove: (names) => owner.removed(files.remove(names.map((name) => prefix + name))),
     declare: (file, end) => files.declare(prefix + file, end),
     hasOldKey: (run) => reported(() => files.hasOldKey(named(run))),
   };

@@ -1,9 +1,9 @@
 import { crc32 } from 'node:zlib';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { CorruptionError } from '../errors.js';
-import { openStateStore, type StateStore } from './shared-state.js';
+import { openStateStore, StateStore } from './shared-state.js';
 import type { GroupState } from './storage-types.js';
 
 const b = (text: string): Buffer => Buffer.from(text);
@@ -259,6 +259,25 @@ describe('the block files of a group', () => {
     expect(await m.run(one.files.list())).toEqual(['1']);
     await m.run(other.files.remove(['1']));
     expect([filesOn(m), String(one.files.readSync(RUN))]).toEqual([['1-0-1', '11-0-2'], 'one']);
+  });
+
+  it('are logged if they cannot be removed, also those of a replaced generation', async () => {
+    const m = new Machine();
+    const inner = await m.disk.openStore('state');
+    vi.spyOn(inner.files, 'remove').mockRejectedValue(new Error('EPERM'));
+    const [warn, other] = [vi.fn(), vi.fn()];
+    const logger = { debug: other, info: other, warn, error: other, child: () => logger };
+    const store = new StateStore(inner, logger);
+    store.onFailure(other);
+    const state = await m.run(store.openGroup(1));
+    const { files, release } = state.hold();
+    await m.run(files.append('1', START, [b('old')]));
+    await expect(files.remove(['1'])).rejects.toThrow('EPERM');
+    release();
+    await m.run(state.replace().finish({ index: 5, term: 1 }));
+    await m.run(state.compact());
+    const line = [{ reason: 'Error: EPERM' }, 'failed to remove an unused segment file; it still takes disk space'];
+    expect([warn.mock.calls, other.mock.calls]).toEqual([[line, line], []]);
   });
 
   it('of a replaced generation stay until it is released', async () => {

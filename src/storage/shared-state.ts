@@ -5,7 +5,7 @@
 import { asBuffer } from '../bytes.js';
 import { CorruptionError, invariant } from '../errors.js';
 import { limits } from '../limits.js';
-import type { KeyRange, OrderedStore, Runtime, StoreBatch, StoreIterator } from '../runtime/ports.js';
+import type { KeyRange, Logger, OrderedStore, Runtime, StoreBatch, StoreIterator } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
 import { generationFiles, removeGenerationFiles } from './generation-files.js';
 import { KeySpace, prefixOf } from './key-space.js';
@@ -38,7 +38,7 @@ const SPARE_CACHES = 2;
 
 /** Rejects with CorruptionError or ConfigError if the folder is damaged or unusable. */
 export async function openStateStore(
-  runtime: Pick<Runtime, 'disk'>,
+  runtime: Pick<Runtime, 'disk'> & Partial<Pick<Runtime, 'logger'>>,
   path: string,
   openTablesMax?: number,
 ): Promise<StateStore> {
@@ -52,7 +52,7 @@ export async function openStateStore(
     // Damage that is found before `state` is set is reported again in the next round of the scrub.
     onDamage: (error) => state?.fail(error),
   });
-  state = new StateStore(store);
+  state = new StateStore(store, runtime.logger);
   return state;
 }
 
@@ -66,6 +66,7 @@ export class StateStore implements WriteProgress {
   #writesInFlight = 0;
   #hold: ((error: unknown) => Promise<void> | undefined) | undefined;
   readonly #store: OrderedStore;
+  readonly #logger: Logger | undefined;
   readonly #open: StoredGroupState[] = [];
   readonly spareCache = new SpareMemory(SPARE_CACHES * limits.mvccCacheBytesMax);
   readonly rewrites = new SerialQueue();
@@ -73,8 +74,9 @@ export class StateStore implements WriteProgress {
   #onCompact: (() => Promise<void>) | undefined;
   #onWrite: ((written: Promise<void>) => void) | undefined;
 
-  constructor(store: OrderedStore) {
+  constructor(store: OrderedStore, logger?: Logger) {
     this.#store = store;
+    this.#logger = logger;
   }
 
   /** Registers a listener that is called once, at the first failed write or corruption in any group. */
@@ -160,6 +162,17 @@ export class StateStore implements WriteProgress {
     return written.catch((error) => this.#failed(error));
   }
 
+  /** Follows a removal of block files, and logs its failure. A file that stays only takes space. */
+  removed(removal: Promise<void>): Promise<void> {
+    removal.catch((error: unknown) => {
+      this.#logger?.warn(
+        { reason: String(error) },
+        'failed to remove an unused segment file; it still takes disk space',
+      );
+    });
+    return removal;
+  }
+
   readonly #ended = (): void => {
     this.#writesInFlight--;
     this.steps++;
@@ -192,7 +205,7 @@ export class StateStore implements WriteProgress {
 
 type Owner = Pick<
   StateStore,
-  'write' | 'written' | 'fail' | 'clear' | 'compact' | 'readFailed' | 'spareCache' | 'rewrites'
+  'write' | 'written' | 'removed' | 'fail' | 'clear' | 'compact' | 'readFailed' | 'spareCache' | 'rewrites'
 >;
 
 const GROUP_MAX = 0xffffffff;
@@ -285,14 +298,14 @@ class StoredGroupState implements GroupState {
 
   #clear(from: number, to: number): void {
     if (from >= to) return;
-    // The error is ignored here, because `StateStore` reports a failed write to the node.
+    // The error is ignored here, because `StateStore` reports a failed write to the node, and logs a failed removal.
     this.#queueClear(from, to).catch(() => {});
   }
 
   #queueClear(from: number, to: number): Promise<void> {
     return this.#staging.run(async () => {
       await this.#writer.clear(prefixOf(this.group, from), prefixOf(this.group, to));
-      await removeGenerationFiles(this.#store.files, this.group, from, to);
+      await this.#writer.removed(removeGenerationFiles(this.#store.files, this.group, from, to));
     });
   }
 

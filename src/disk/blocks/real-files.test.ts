@@ -1,4 +1,13 @@
-import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { placeAfter, runOf, START } from '../../../test/support/compliance/block-cases.js';
@@ -199,6 +208,15 @@ describe('an asynchronous read', () => {
     nowMs = 105;
     expect([loop.shouldReadOnLoop(100), loop.shouldReadOnLoop(2 * MiB)]).toEqual([true, false]);
   });
+});
+
+it('a removal that fails for one file removes the others, and names that file', async () => {
+  const { files } = framed();
+  for (const file of ['1', '3']) await files.append(file, START, BLOCKS);
+  // Not even root can unlink a folder.
+  mkdirSync(pathOf('2'));
+  await expect(files.remove(['1', '2', '3'])).rejects.toThrow(pathOf('2'));
+  expect(readdirSync(pathOf(''))).toEqual(['2']);
 });
 
 it('removals rest after each 8 MiB, and end when the store is closed', async () => {

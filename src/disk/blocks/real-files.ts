@@ -162,13 +162,15 @@ export class RealFiles implements RawFiles {
   remove(files: readonly string[]): Promise<void> {
     for (const file of files) this.#doomed.add(file);
     return this.#removals.run(async () => {
+      const failures: unknown[] = [];
       for (const file of files) {
         if (this.#removedBytes >= limits.blockRemovalBytes && !this.#isClosed) await this.#rest();
         if (this.#isClosed || !this.#doomed.delete(file)) continue;
         const unlinking = blockWrites.run(() => this.#unlink(file));
-        this.#unlinking = unlinking.catch(() => {});
-        await unlinking;
+        this.#unlinking = unlinking.catch((error: unknown) => failures.push(error));
+        await this.#unlinking;
       }
+      if (failures.length > 0) throw failures[0];
     });
   }
 

@@ -112,3 +112,19 @@ it('keeps for a reader only the segments that existed when it opened', async () 
   await turn();
   expect(files()).toEqual([]);
 });
+
+it('retries a file that could not be removed at the next purge', async () => {
+  const { state, list, segments, files } = await listOf(2, 3);
+  const remove = vi.spyOn(state.files, 'remove').mockImplementationOnce(async () => {
+    state.files.blocks.delete('2');
+    throw new Error('EPERM');
+  });
+  list.drop(segments);
+  await flush(list);
+  list.purge();
+  await list.purged;
+  expect([files(), (await loaded(state)).dropped]).toEqual([['1'], []]);
+  list.purge();
+  await list.purged;
+  expect([files(), remove.mock.lastCall]).toEqual([[], [['1']]]);
+});

@@ -31,7 +31,7 @@ export class SegmentList {
   progress = { replaced: START, own: START };
   /** Dropped segments whose files have not been handed to `purge`. */
   dropped: Segment[] = [];
-  /** Files of flushes that a crash interrupted. */
+  /** Files without records: those of flushes that a crash interrupted, and those that a purge could not remove. */
   #orphans: string[] = [];
   readonly #changed = new Set<Segment>();
   #isChanged = false;
@@ -155,7 +155,7 @@ export class SegmentList {
 
   /**
    * Starts to remove the files and records of dropped segments, whose drop must have been flushed. That waits for the
-   * present readers that can see them. After a failure, the next start continues.
+   * present readers that can see them. The next purge retries files that could not be removed.
    */
   purge(): void {
     const byReaders = new Map<number, Segment[]>([[0, []]]);
@@ -173,7 +173,14 @@ export class SegmentList {
     if (segments.length + orphans.length === 0) return;
     await Promise.all([segments[0] && this.readers.closed(segments[0].id), disk.sync()]);
     if (this.isClosed) return;
-    await disk.files.remove([...orphans, ...segments.map(({ file }) => file)]);
+    const files = [...orphans, ...segments.map(({ file }) => file)];
+    try {
+      await disk.files.remove(files);
+    } catch {
+      // The store has logged the error.
+      const left = new Set(await disk.files.list());
+      this.#orphans.push(...files.filter((file) => left.has(file)));
+    }
     if (this.isClosed) return;
     const batch = disk.batch();
     for (const segment of segments) segment.deleteRecords(batch);
