@@ -1,27 +1,20 @@
-// The active writer of one history: its change log, its full snapshots, merging and retention.
+// The active writer of one history: continues its change log, and starts its full snapshots, merging and retention.
 
 import type { MissingPartition, SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { CorruptionError, errors } from '../../errors.js';
 import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { missingText, partitionsIn } from '../changes/missing.js';
-import type { ChangeSource } from '../changes/source.js';
 import { checkTrail, DivergenceError, Trail, wentBack } from '../changes/trail.js';
 import { type Catalog, expired } from '../repository/catalog.js';
-import { agesIn } from '../repository/log-times.js';
 import { compareRuns, epochOf, NO_RUN, type Run, type Segment, timelineOf } from '../repository/names.js';
 import { readTrails } from '../repository/stored-trails.js';
-import { copyFull } from './full-snapshot.js';
-import { type LogTarget, LogWriter } from './log-writer.js';
+import { FullSchedule, type HistoryOptions } from './full-schedule.js';
+import { LogWriter } from './log-writer.js';
 import { merge, mergeGroups } from './merge.js';
 import { hasGrown, type Progress, progressOf } from './progress.js';
 import { scoped } from './scoped.js';
-import { BACKOFF, type BackupSchedule, type BackupTask, backupLimits } from './settings.js';
-
-export interface HistoryOptions extends LogTarget, BackupSchedule {
-  readonly source: ChangeSource;
-  readonly onFailure: (task: BackupTask, error: unknown) => void;
-}
+import { BACKOFF, backupLimits } from './settings.js';
 
 /** Why a writer stopped: it was told to, a newer writer is active, or the source is now another cluster or timeline. */
 export type Ending = 'stopped' | 'superseded' | 'other history';
@@ -38,15 +31,9 @@ export class BackupWriter {
   #divergence: DivergenceError | undefined;
   /** The source has compacted the changes after this revision. */
   #compactedAfter: number | undefined;
-  #full: { readonly cancel: () => void; readonly done: Promise<void> } | undefined;
-  #fullsWritten = 0;
-  #fullFailures = 0;
-  #nextFullAttemptMs = 0;
+  readonly #fulls: FullSchedule;
   /** The paths of damaged objects. */
   readonly #damaged = new Set<string>();
-  /** Counts the reasons to distrust the log. A full snapshot is due until one has begun after the last. */
-  #doubts = 0;
-  #doubtsBeforeFull = 0;
   #rivalProgress: Progress = new Map();
   #nextSweepMs = 0;
   /** The partitions that the current run leaves out. */
@@ -56,11 +43,12 @@ export class BackupWriter {
   constructor(options: HistoryOptions, scope: AbortController) {
     this.#options = options;
     this.#scope = scope;
+    this.#fulls = new FullSchedule(options, scope.signal);
   }
 
   async run(): Promise<Ending> {
     await Promise.all([this.#keepLogging(), this.#keepMaintaining()]);
-    await this.#full?.done;
+    await this.#fulls.done;
     return this.#ending;
   }
 
@@ -86,7 +74,7 @@ export class BackupWriter {
   async #continueHistory(scope: AbortController): Promise<void> {
     const { repository, history, runtime, stats } = this.#options;
     const { signal } = scope;
-    const fullsWritten = this.#fullsWritten;
+    const fullsWritten = this.#fulls.written;
     const catalog = await repository.catalog(history, signal);
     if (catalog.hasDiverged) return this.#end('other history');
     if (this.#divergence === undefined) {
@@ -94,7 +82,7 @@ export class BackupWriter {
         if (!(error instanceof DivergenceError)) throw error;
         this.#divergence = error;
         this.#log = undefined;
-        this.#full?.cancel();
+        this.#fulls.cancel();
       });
     }
     await repository.markDiverged(history, lastEpochOf(catalog), signal);
@@ -142,7 +130,7 @@ export class BackupWriter {
         this.#trail.add(batch);
         revision = batch.revision;
         // Snapshots that failed for lack of a partition are no reason to delay the next one.
-        if (hasReturned) [this.#fullFailures, this.#nextFullAttemptMs] = [0, 0];
+        if (hasReturned) this.#fulls.resetBackoff();
         if (hasReturned && !isFirst) void this.#startFullAfterReturn(log, signal);
         if (isFirst && canResume) this.#startFullIfDue(catalog, fullsWritten);
         isFirst = false;
@@ -197,7 +185,7 @@ export class BackupWriter {
     const hasLog = await checkTrail(source, log, signal);
     const hasFull = full !== undefined && (await checkTrail(source, full, signal)) && full.revision >= log.revision;
     // With nothing left to compare, a new snapshot keeps later restores from depending on the log so far.
-    if (!hasLog && !hasFull) this.#doubts++;
+    if (!hasLog && !hasFull) this.#fulls.distrustLog();
   }
 
   async #checkBeforeResume(signal: AbortSignal): Promise<void> {
@@ -218,36 +206,28 @@ export class BackupWriter {
     if (!(error instanceof CorruptionError)) throw error;
     if (this.#damaged.has(error.file)) return;
     this.#damaged.add(error.file);
-    this.#doubts++;
+    this.#fulls.distrustLog();
     this.#options.onFailure('maintenance', error);
   }
 
   /** Starts a full snapshot, and resolves to its revision while the snapshot is still being copied. */
   async #restartFromFull({ id, start }: Run): Promise<number> {
-    this.#full?.cancel();
-    await this.#full?.done;
+    this.#fulls.cancel();
+    await this.#fulls.done;
     return new Promise((resolve, reject) => this.#startFull(id, start, true, resolve, reject));
   }
 
   /** `fullsWritten` is its value from before the listing, which lacks any snapshot that has finished since. */
-  #startFullIfDue({ ranges, log }: Catalog, fullsWritten: number): void {
-    if (fullsWritten !== this.#fullsWritten) return;
-    const { runtime, stats, fullIntervalMs = backupLimits.fullIntervalMsDefault } = this.#options;
-    const newest = ranges.at(-1);
-    stats.lastFullMs = newest?.full.timeMs ?? 0;
-    const isDue =
-      newest?.to !== log.length ||
-      newest.missing.length > 0 ||
-      this.#doubts > this.#doubtsBeforeFull ||
-      // The first covers an outage, and the second a snapshot from a clock that was ahead.
-      (this.#log?.timeMs ?? 0) - stats.lastFullMs >= fullIntervalMs ||
-      agesIn(log)(newest.from, stats.lastFullMs) >= fullIntervalMs;
-    if (!isDue || this.#log === undefined || this.#full !== undefined) return;
+  #startFullIfDue(catalog: Catalog, fullsWritten: number): void {
+    const fulls = this.#fulls;
+    if (fullsWritten !== fulls.written) return;
+    const newest = catalog.ranges.at(-1);
+    this.#options.stats.lastFullMs = newest?.full.timeMs ?? 0;
+    if (this.#log === undefined || fulls.isRunning || !fulls.isDue(catalog, this.#log.timeMs)) return;
     // A restore from an earlier snapshot has at least the older state of a missing partition.
-    const mayBePartial = newest?.to !== log.length;
+    const mayBePartial = newest?.to !== catalog.log.length;
     if (this.#missing.length > 0 && !mayBePartial) return;
-    if (runtime.clock.monotonicMs() >= this.#nextFullAttemptMs)
-      this.#startFull(this.#log.run.id, this.#log.nextSeq, mayBePartial);
+    if (!fulls.isBackingOff) this.#startFull(this.#log.run.id, this.#log.nextSeq, mayBePartial);
   }
 
   /**
@@ -255,8 +235,8 @@ export class BackupWriter {
    * does not wait for the next round, but only for one in progress, which began too early. `signal` ends with the run.
    */
   async #startFullAfterReturn(log: LogWriter, signal: AbortSignal): Promise<void> {
-    await this.#full?.done;
-    if (signal.aborted || this.#full !== undefined || this.#missing.length > 0) return;
+    await this.#fulls.done;
+    if (signal.aborted || this.#fulls.isRunning || this.#missing.length > 0) return;
     this.#startFull(log.run.id, log.nextSeq, false);
   }
 
@@ -268,9 +248,7 @@ export class BackupWriter {
     onHead?: (at: number) => void,
     onNoHead?: (error: unknown) => void,
   ): void {
-    const { source, runtime, onFailure } = this.#options;
-    const doubts = this.#doubts;
-    let cancel = (): void => {};
+    const { source } = this.#options;
     let reportInstead = onNoHead;
     const checkHead = async ({ revision, missing }: SnapshotHead, signal: AbortSignal): Promise<void> => {
       if (missing.length > 0 && !mayBePartial)
@@ -282,25 +260,10 @@ export class BackupWriter {
       reportInstead = undefined;
       onHead?.(revision);
     };
-    const done = scoped(this.#scope.signal, async (scope) => {
-      const { signal } = scope;
-      cancel = () => scope.abort();
-      try {
-        await copyFull(source, this.#options, { runId, seq }, (head) => checkHead(head, signal), signal);
-        this.#fullsWritten++;
-        this.#fullFailures = 0;
-        this.#doubtsBeforeFull = doubts;
-      } catch (error) {
-        if (reportInstead !== undefined) return reportInstead(error);
-        if (signal.aborted) return;
-        const retryMs = Math.min(backupLimits.roundMs * 2 ** this.#fullFailures++, backupLimits.fullRetryMsMax);
-        this.#nextFullAttemptMs = runtime.clock.monotonicMs() + retryMs;
-        onFailure('full', error);
-      }
-    }).finally(() => {
-      this.#full = undefined;
+    this.#fulls.start({ runId, seq }, checkHead, (error) => {
+      reportInstead?.(error);
+      return reportInstead !== undefined;
     });
-    this.#full = { cancel, done };
   }
 
   /** Runs apart from the log, so that retention can free space on a full target. */
@@ -317,7 +280,7 @@ export class BackupWriter {
   async #maintain(signal: AbortSignal): Promise<void> {
     const { repository, history, runtime, retentionMs = backupLimits.retentionMsDefault } = this.#options;
     const { store } = repository;
-    const fullsWritten = this.#fullsWritten;
+    const fullsWritten = this.#fulls.written;
     const catalog = await repository.catalog(history, signal);
     // Without a run, the target has not been checked to belong to this cluster and this key.
     if (this.#log === undefined) return;
