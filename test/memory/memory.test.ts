@@ -12,6 +12,7 @@ it('the table has a row for every RPC', async () => {
 
 it.runIf(process.platform === 'linux').each(['Auth/Authenticate', 'KV/Txn, reading', 'Watch/Watch'])(
   'a member with 1 GiB serves another user during 1,000 times %s',
+  { timeout: 120_000 },
   async (name) => {
     const [row] = ROWS.filter((each) => each.name === name);
     if (row === undefined) throw new Error(`no row ${name}`);

@@ -27,6 +27,12 @@ const NODE_OPTIONS = ['--max-old-space-size=464'];
  */
 const REFUSAL_MS_MAX = 2 * limits.memoryStallMs + 1_000;
 
+/**
+ * The calls of a flood take turns, in the member and on the connection, so the first outcome comes after work for all of
+ * them. A client cannot see that work, and its duration depends on the machine. This limit only ends a stall.
+ */
+const FIRST_OUTCOME_MS_MAX = 60_000;
+
 const b = (text: string): Buffer => Buffer.from(text);
 
 /** The largest resident size that the process has had. */
@@ -63,8 +69,8 @@ async function work(caller: Caller): Promise<void> {
 }
 
 /**
- * Runs one flood and returns a summary. Calls that are still open after `floodMs` (three times that if none has
- * finished), or after no progress for REFUSAL_MS_MAX, are cancelled.
+ * Runs one flood and returns a summary. Once a call has finished, the open ones are cancelled `floodMs` after the start,
+ * or after no progress for REFUSAL_MS_MAX.
  */
 export async function runRow(row: Row, floodMs: number): Promise<string> {
   const flags = ['--quota-backend-bytes=-1'];
@@ -82,9 +88,11 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
   const flood = new Flood(member.endpoint, { ...row, request: row.request(token ?? ''), token, count: CALLS });
   const { outcomes } = flood;
   const startMs = performance.now();
-  // Large messages share the connection and finish together, so allow a slow machine three times as long for the first
-  // outcome.
-  const isTimeUp = (): boolean => performance.now() - startMs > floodMs * (outcomes.length === 0 ? 3 : 1);
+  const isOver = (): boolean => {
+    const [tookMs, isSilent] = [performance.now() - startMs, flood.silenceMs() >= REFUSAL_MS_MAX];
+    if (outcomes.length === 0) return row.reads ? tookMs > FIRST_OUTCOME_MS_MAX : isSilent;
+    return outcomes.length === CALLS || tookMs > floodMs || isSilent;
+  };
   let slowestMs = 0;
   try {
     do {
@@ -92,7 +100,7 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
       await work(other);
       slowestMs = Math.max(slowestMs, performance.now() - beganMs);
       await sleep(50);
-    } while (outcomes.length < CALLS && !isTimeUp() && flood.silenceMs() < REFUSAL_MS_MAX);
+    } while (!isOver());
     flood.close();
     await work(other);
   } catch (error) {
