@@ -1,6 +1,6 @@
 // How caches and recipes treat refused requests and failing callbacks, on a simulated cluster.
 
-import { queryObjects } from 'node:v8';
+import { promiseHooks } from 'node:v8';
 import { afterEach, expect, it, vi } from 'vitest';
 import { type Client, Code, op, Watches } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
@@ -15,6 +15,17 @@ const DENIED = { code: Code.permissionDenied };
 const throws = (): never => {
   throw new Error('a bug in the callback');
 };
+
+/** Counts the promises that are created during `work` and are still pending after it. */
+async function leftPending(work: () => Promise<void>): Promise<number> {
+  const pending = new Set<Promise<unknown>>();
+  const stop = promiseHooks.createHook({
+    init: (promise) => void pending.add(promise),
+    settled: (promise) => void pending.delete(promise),
+  });
+  await work().finally(() => stop());
+  return pending.size;
+}
 
 /** Enables authentication. Anna may use the keys under `app/`. */
 async function withUsers({ cluster, client: { users, roles } }: Scene): Promise<{ root: Client; anna: Client }> {
@@ -82,9 +93,7 @@ it('waiting for a cache takes no more memory as an outage goes on', () =>
     cluster.network.cut('main', 'n1');
     const waits = Promise.allSettled(Array.from({ length: 50 }, () => cache.caughtUp(1_000)));
     await sleep(1_000);
-    const before = queryObjects(Promise, { format: 'count' });
-    await sleep(20_000);
-    expect(queryObjects(Promise, { format: 'count' }) - before).toBeLessThan(1_000);
+    expect(await leftPending(() => sleep(20_000))).toBeLessThan(1_000);
     cache.close();
     expect(await waits).toMatchObject(Array(50).fill({ reason: { code: Code.canceled } }));
   }));
