@@ -1,10 +1,11 @@
 // A member on a real file system that runs out of space or inodes (docs/design/operation.md). Needs root.
 
 import { randomBytes } from 'node:crypto';
-import { linkSync, readdirSync, rmSync } from 'node:fs';
+import { linkSync, readdirSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { AlarmType, KVService, MaintenanceService } from '../../proto/gen/rpc.js';
+import { limits } from '../../src/limits.js';
 import { pause } from '../../src/timer.js';
 import { Cluster } from '../harness/cluster.js';
 import { canMountVolumes, Volume } from '../harness/volume.js';
@@ -13,6 +14,14 @@ import { until } from '../harness/wait.js';
 const NO_SPACE = /database space exceeded/;
 let close: (() => Promise<void>) | undefined;
 afterEach(() => close?.());
+
+/** Waits for the reserve, which a member writes in the background. On volumes this small, it is a fixed share. */
+async function untilReserved(volume: Volume, reserve: string): Promise<void> {
+  const { blocks, bsize } = statfsSync(volume.path);
+  const files = Math.ceil((limits.diskReserveShareMax * blocks * bsize) / limits.diskReserveFileBytes);
+  const last = join(reserve, String(files - 1));
+  await until('the reserve', () => statSync(last, { throwIfNoEntry: false })?.size === limits.diskReserveFileBytes);
+}
 
 async function start(size: string, mkfsOptions: readonly string[] = []) {
   const cluster = await Cluster.create({ kind: 'hexkeep', size: 1 });
@@ -24,6 +33,8 @@ async function start(size: string, mkfsOptions: readonly string[] = []) {
     await cluster.close();
   };
   await cluster.startAll();
+  const reserve = join(volume.path, 'member', 'reserve');
+  await untilReserved(volume, reserve);
   const caller = cluster.caller(member);
   let acknowledged = 0;
   const put = async (bytes = 10): Promise<boolean> => {
@@ -36,6 +47,7 @@ async function start(size: string, mkfsOptions: readonly string[] = []) {
   return {
     member,
     volume,
+    reserve,
     caller,
     put,
     /** A hash is computed from the disk, so it flushes the earlier writes. */
@@ -85,9 +97,6 @@ describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
     for (let i = 0; i < 5; i++) await put(100_000);
     // A later flush would release a part of the reserve, which the second fault would take from the start.
     await flush();
-    // The reserve is written in the background, and a start needs up to twelve of its inodes.
-    const reserve = join(member.options.dataDir, 'member', 'reserve');
-    await until('the reserve', () => readdirSync(reserve).length > 12 || undefined);
     volume[fault]();
     await expectNoSpace();
     expect(member.log).toContain(`the file system is out of ${what}`);
@@ -100,14 +109,13 @@ describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
   });
 
   it('whose LevelDB fails in a compaction goes on, and reopens it when there is space', async () => {
-    const { member, volume, caller, put, flush, expectRecovery } = await start('128M');
+    const { member, volume, reserve, caller, put, flush, expectRecovery } = await start('128M');
     await put();
     // LevelDB has the keys but no large values, so only large keys make its compaction need space.
     for (let i = 0; i < 20; i++)
       await caller.unary(KVService.put, { key: Buffer.concat([Buffer.from('z'), randomBytes(500_000)]) });
     await flush();
     // Whether a compaction fits into the reserve depends on LevelDB's tables. With a second link, releasing it frees nothing.
-    const reserve = join(member.options.dataDir, 'member', 'reserve');
     for (const file of readdirSync(reserve))
       linkSync(join(reserve, file), join(member.options.dataDir, `held-${file}`));
     volume.fill();
@@ -119,9 +127,9 @@ describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
   });
 
   it('that cannot start for lack of inodes says so', async () => {
-    const { member, volume } = await start('64M', ['-N', '512']);
+    const { member, volume, reserve } = await start('64M', ['-N', '512']);
     await member.stop();
-    rmSync(`${volume.path}/member/reserve`, { recursive: true });
+    rmSync(reserve, { recursive: true });
     volume.useUpInodes();
     member.start();
     expect(await member.exited).not.toBe(0);
