@@ -175,7 +175,7 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
     expect(lock.held).toBe(true);
   });
 
-  it('log in again when the server has lost their tokens', { timeout: 20_000 }, async () => {
+  it('log in again when the server has lost their tokens', async () => {
     using client = as(alice);
     await client.kv.put('a/1', 'before');
     await cluster.members[0]?.kill();
@@ -184,7 +184,7 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
     expect(text((await client.kv.get('a/1'))?.value)).toBe('after');
   });
 
-  it('keep working within their permissions when roles change', { timeout: 20_000 }, async () => {
+  it('keep working within their permissions when roles change', async () => {
     using root = as({ username: 'root', password: 'top' });
     using client = as(alice);
     const seen: string[] = [];

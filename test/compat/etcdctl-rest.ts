@@ -2,17 +2,29 @@
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { sleep } from '../harness/wait.js';
+import { sleep, until } from '../harness/wait.js';
 import { type Answer, ctl, etcdctl, Running } from './etcdctl.js';
 import type { Session, Step } from './session.js';
 
-/** Time allowed for a watch to be established; etcdctl prints nothing when it is. */
-const ESTABLISHED_MS = 500;
+/** How long a command must print nothing before a step concludes that it waits. */
+const SILENCE_MS = 500;
 
 const revision = async (session: Session): Promise<number> => {
   const { out } = await etcdctl(session, ['get', 'none', '-w', 'json']);
   return (JSON.parse(out) as { header: { revision: number } }).header.revision;
 };
+
+/** Starts a watch, and resolves once it is established. etcdctl does not report that, but the member's metrics do. */
+async function watching(session: Session, args: readonly string[]): Promise<Running> {
+  const hasWatchers = async (count: number): Promise<boolean> => {
+    const metrics = await (await fetch(`http://${session.member(0).endpoint}/metrics`)).text();
+    return metrics.includes(`\netcd_debugging_mvcc_watcher_total ${count}\n`);
+  };
+  await until('earlier watches to end', () => hasWatchers(0));
+  const watch = new Running(session, ['watch', ...args]);
+  await until('the watch', () => hasWatchers(1));
+  return watch;
+}
 
 /** Performs the writes, then watches from the first write's revision until `last` appears in the output. */
 const watchBack = (name: string, args: readonly string[], writes: readonly string[], last: string | RegExp): Step => ({
@@ -41,8 +53,7 @@ const watches: readonly Step[] = [
   {
     name: 'watch: live',
     run: async (session) => {
-      const watch = new Running(session, ['watch', 'live/', '--prefix']);
-      await sleep(ESTABLISHED_MS);
+      const watch = await watching(session, ['live/', '--prefix']);
       await etcdctl(session, ['put', 'live/1', 'x']);
       await etcdctl(session, ['del', 'live/1'], { member: 1 });
       await watch.sees('DELETE');
@@ -70,8 +81,7 @@ const watches: readonly Step[] = [
     name: 'watch: a future revision waits',
     run: async (session) => {
       const at = (await revision(session)) + 3;
-      const watch = new Running(session, ['watch', 'w/f', `--rev=${at}`]);
-      await sleep(ESTABLISHED_MS);
+      const watch = await watching(session, ['w/f', `--rev=${at}`]);
       for (const value of ['1', '2', '3', '4']) await etcdctl(session, ['put', 'w/f', value]);
       await watch.sees('\n4');
       return watch.stop();
@@ -179,7 +189,7 @@ const locks: readonly Step[] = [
       const first = new Running(session, ['lock', 'm3', '--ttl=20']);
       await first.sees('m3/');
       const second = new Running(session, ['lock', 'm3'], { member: 1 });
-      await sleep(ESTABLISHED_MS);
+      await sleep(SILENCE_MS);
       const before = second.out;
       const one = await first.stop();
       await second.sees('m3/');
@@ -196,7 +206,7 @@ const locks: readonly Step[] = [
       const observer = new Running(session, ['elect', '-l', 'e1'], { member: 2 });
       await observer.sees('first');
       const next = new Running(session, ['elect', 'e1', 'second'], { member: 1 });
-      await sleep(ESTABLISHED_MS);
+      await sleep(SILENCE_MS);
       const waiting = next.out;
       const one = await leader.stop();
       await next.sees('second');
@@ -360,9 +370,11 @@ const upkeep: readonly Step[] = [
     run: async (session) => {
       const to = session.member(1).endpoint;
       const mirror = new Running(session, ['make-mirror', to, '--prefix=w/', '--dest-prefix=mirrored/']);
-      await sleep(ESTABLISHED_MS);
+      const has = async (prefix: string): Promise<boolean> =>
+        (await etcdctl(session, ['get', prefix, '--prefix'])).out !== '';
+      await until('the first copy', () => has('mirrored/'));
       await etcdctl(session, ['put', 'w/mirror', 'later']);
-      await sleep(ESTABLISHED_MS);
+      await until('the copy of a later write', () => has('mirrored/mirror'));
       const { code } = await mirror.stop();
       return { code, copy: await etcdctl(session, ['get', 'mirrored/', '--prefix']) };
     },

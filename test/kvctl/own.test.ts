@@ -176,12 +176,11 @@ test('lock supports --shared, --permits and --try', async () => {
 });
 
 test('a lock is held for as long as its program runs, and is released immediately afterwards', async () => {
-  const slow = kvctlAlone('lock turn --ttl=3 -- sleep 4');
-  await new Promise((resolve) => setTimeout(resolve, 800));
-  const startedMs = Date.now();
-  const next = await kvctlAlone('lock turn -- echo mine');
-  expect(next).toMatchObject({ code: 0, stdout: 'mine\n' });
-  expect(Date.now() - startedMs).toBeGreaterThan(2_500);
+  const ended = join(folder, 'ended');
+  const program = ['sh', '-c', `sleep 4; echo ended >${ended}`];
+  const slow = run('kvctl', ['lock', 'turn', '--ttl=3', '--', ...program], { env: environment() });
+  await until('the lock', async () => (await kvctl('get turn/ --prefix --keys-only')).stdout !== '');
+  expect(await kvctlAlone(`lock turn -- cat ${ended}`)).toMatchObject({ code: 0, stdout: 'ended\n' });
   expect((await slow).code).toBe(0);
   expect((await kvctl('lease list')).stdout).toBe('found 0 leases\n');
 });
