@@ -3,8 +3,8 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Take longest, the longest first: begun last, one of them would run alone in the end. */
 const LONG = [
-  'jepsen-lite/cli/cli.test.ts',
   'test/package/package.test.ts',
+  'jepsen-lite/cli/cli.test.ts',
   'jepsen-lite/sim/run.test.ts',
   'test/kvctl/differential.test.ts',
   'test/client/client.test.ts',
@@ -47,7 +47,10 @@ export default defineConfig({
       'test/**/*.test.ts',
     ],
     testTimeout: 30_000,
-    maxWorkers: 2,
+    // One more than the two cores that the suite is sized for, because tests with real processes often wait.
+    maxWorkers: 3,
+    // The simulations produce much short-lived garbage.
+    execArgv: ['--max-semi-space-size=64'],
     // To load the sources anew for each file would be a quarter of the work.
     isolate: false,
     setupFiles: ['test/harness/each-file.ts'],

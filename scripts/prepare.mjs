@@ -1,7 +1,7 @@
 // Builds the package after `npm ci` in a checkout, or when another project installs it from git. Without the
 // development dependencies (`npm ci --omit=dev`) there is no compiler, so any existing build is kept.
 //
-// With --if-changed, as before `npm start`, it builds only if a source has changed since this script last built.
+// With --if-changed, as before `npm start` and `npm test`, it builds only if a source has changed since its last build.
 //
 // This runs as `postprepare` because npm warns users who install a package that has a `prepare` script.
 import { spawnSync } from 'node:child_process';

@@ -170,11 +170,7 @@ if (!isSuite) {
   check('format and lint', bin('biome'), ['check', '--error-on-warnings', '.']);
   check('types', bin('tsc'), ['-p', 'tsconfig.json', '--noEmit']);
 }
-const built =
-  check('build', bin('tsc'), ['-p', 'tsconfig.build.json']) &&
-  check('build of the dashboard', bin('tsc'), ['-p', 'ui']) &&
-  check("build of the demo's map", bin('tsc'), ['-p', 'examples/dispatch/page']) &&
-  check('final build steps', process.execPath, ['scripts/finish-build.mjs']);
+const built = check('build', process.execPath, ['scripts/prepare.mjs', '--if-changed']);
 if (built && isSuite) {
   runTests([]);
   checkLeftovers();

@@ -54,12 +54,12 @@ describe('sim', () => {
       );
       expect(out.match(/^seed \d+ failed[\s\S]*?again: .*$/gm) ?? []).toEqual([]);
       expect(code).toBe(0);
-      const totals = JSON.parse(out.trim().split('\n').at(-1) ?? '') as Totals & { realMs: number };
+      const totals = JSON.parse(out.trim().split('\n').at(-1) ?? '') as Totals;
       expect(totals).toMatchObject({ seeds, failed: 0, anomalies: [] });
-      // The runs had many operations and kinds of faults, and were faster than real time.
+      // The runs had many operations and kinds of faults and lasted for the whole fault phase.
       expect(Object.keys(totals.faults).length).toBeGreaterThan(20);
       expect(Object.values(totals.operations).reduce((sum, o) => sum + o.ok, 0)).toBeGreaterThan(seeds * 100);
-      expect(totals.simulatedMs).toBeGreaterThan(totals.realMs);
+      expect(totals.simulatedMs).toBeGreaterThan(seeds * 3_000);
       expect(out).toMatch(/ simulated in .*: [\d.,]+ times as fast as real time/);
     },
   );

@@ -1,6 +1,6 @@
-// Runs scripts/test.mjs with the real vitest on a fake suite, whose build steps do nothing.
+// Runs scripts/test.mjs with the real vitest on a fake suite, whose build does nothing.
 
-import { chmodSync, symlinkSync } from 'node:fs';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
@@ -20,19 +20,18 @@ describe('absent', () => {
   describe.runIf(false)('as a group', () => it('inside', () => {}));
 });
 `;
-/** Four build steps and two checks for leftovers. */
-const CHECKS = 6;
+/** The build and two checks for leftovers. */
+const CHECKS = 3;
 
 beforeAll(() => {
   writeFiles(project, {
     'package.json': { type: 'module' },
-    'node_modules/.bin/tsc': '#!/bin/sh\n',
-    'scripts/finish-build.mjs': '',
+    'scripts/prepare.mjs': '',
     // This suite needs no program, so nothing is installed.
     'test/memory/vitest.config.ts': "export default { test: { include: ['*.suite.ts'], globals: true } };",
     'fake.suite.ts': SUITE,
   });
-  chmodSync(join(project, 'node_modules/.bin/tsc'), 0o755);
+  mkdirSync(join(project, 'node_modules/.bin'), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules/.bin/vitest'), join(project, 'node_modules/.bin/vitest'));
 });
 
