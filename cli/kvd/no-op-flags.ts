@@ -15,7 +15,7 @@ export const NO_OP_FLAGS = [
   ['backend-batch-limit', 'int', '0', 'Batch sizes are chosen automatically.'],
   ['backend-bbolt-freelist-type', 'string', 'map', 'Hexkeep does not use bbolt.'],
   ['bootstrap-defrag-threshold-megabytes', 'int', '0', 'Disk space is reclaimed while the server runs.'],
-  ['memory-mlock', 'bool', 'false', 'No file is mapped into memory.'],
+  ['memory-mlock', 'bool', 'false', 'There is no single database file to lock in memory.'],
   ['grpc-keepalive-min-time', 'duration', '5s', 'Clients are not disconnected for pinging too often.'],
   ['socket-reuse-port', 'bool', 'false', 'Only one process can listen on a port.'],
   ['socket-reuse-address', 'bool', 'false', 'Addresses in TIME_WAIT can always be reused.'],
