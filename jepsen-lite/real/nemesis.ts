@@ -74,6 +74,24 @@ export class Nemesis {
     }
   }
 
+  /**
+   * Like `run`, but only the faults that overlap in the schedule overlap on a slow machine. The others wait for the
+   * earlier ones to end and for `recovered`, and delay the rest of the schedule. Resolves once all faults have ended.
+   */
+  async runAll(faults: readonly PlannedFault[], recovered: () => Promise<void>): Promise<void> {
+    const ended = async (): Promise<void> => {
+      while (this.#open.size > 0) await sleep(10);
+    };
+    let [plannedEndMs, delayMs] = [0, 0];
+    for (const fault of faults) {
+      if (fault.atMs >= plannedEndMs) await ended().then(recovered);
+      plannedEndMs = Math.max(plannedEndMs, fault.atMs + fault.forMs);
+      delayMs = Math.max(delayMs, this.#options.nowMs() - fault.atMs);
+      await this.run([{ ...fault, atMs: fault.atMs + delayMs }]);
+    }
+    await ended();
+  }
+
   async #inject(fault: PlannedFault): Promise<void> {
     const { nowMs, onFailure } = this.#options;
     const startMs = nowMs();

@@ -70,7 +70,8 @@ const folders = (): string[] => readdirSync(tmpdir()).filter((n) => n.startsWith
 async function run(seconds: number, seed: number, faults: readonly RealFaultKind[], network: 'proxies' | 'namespaces') {
   await diskShim();
   const before = folders();
-  const result = await runReal({ seconds, seed, faults, network, workloads: [puts], clusterKind: 'processes' });
+  const options = { seconds, seed, faults, network, completesSchedule: true };
+  const result = await runReal({ ...options, workloads: [puts], clusterKind: 'processes' });
   expect(folders()).toEqual(before);
   return result;
 }

@@ -52,6 +52,8 @@ interface Pace {
 interface RoundOptions {
   /** Length of the fault phase. */
   readonly seconds: number;
+  /** Delays faults until the cluster has recovered from earlier ones, and extends the fault phase to match. */
+  readonly completesSchedule?: boolean;
   readonly workloads: readonly Workload[];
   /** Determines the fault schedule and the workloads' choices. Real processes remain nondeterministic. */
   readonly seed: number;
@@ -214,7 +216,11 @@ class RealRun {
       pauseMs: this.#options.pace?.faultMs ?? FAULT_PAUSE_MS,
     });
     for (const driver of running) driver.start();
-    const injected = this.#nemesis.run(faults);
+    const { completesSchedule = false } = this.#options;
+    const injected = completesSchedule
+      ? this.#nemesis.runAll(faults, () => this.#untilAllServe())
+      : this.#nemesis.run(faults);
+    if (completesSchedule) await injected;
     while (this.#nowMs() < lengthMs) await sleep(Math.min(100, lengthMs - this.#nowMs() + 1));
     this.#phase = 'heal';
     await this.#heal();
@@ -253,11 +259,15 @@ class RealRun {
 
   async #heal(): Promise<void> {
     await this.#nemesis.heal();
-    await this.#waitUntil(
+    await this.#untilAllServe();
+    if (this.#membership !== undefined) await this.#settle(this.#membership);
+  }
+
+  #untilAllServe(): Promise<void> {
+    return this.#waitUntil(
       () => this.#allServe(),
       () => `not every node serves (${this.#describeRoles()})`,
     );
-    if (this.#membership !== undefined) await this.#settle(this.#membership);
   }
 
   /** Waits for pending membership changes to finish, and checks that the cluster is back at its original size. */
