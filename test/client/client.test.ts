@@ -328,10 +328,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       const slowest = { ms: 0 };
       for (let i = 0; i < total; i++) {
         if (i % 40 === 20) await cluster.members[Math.floor(i / 40)]!.kill();
-        if (i % 40 === 35) {
-          cluster.members[Math.floor(i / 40)]!.start();
-          await sleep(1_500);
-        }
+        if (i % 40 === 35) await cluster.startAll();
         const startedMs = Date.now();
         // The comparison makes a retry safe whether or not the first attempt was applied.
         for (;;) {
@@ -353,8 +350,6 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
     }, 60_000);
 
     test('a hanging member delays one read by at most half of its timeout', async () => {
-      // The previous test has just restarted a member.
-      await Promise.all(cluster.members.map((member) => member.ready()));
       const own = new Client({ endpoints: cluster.endpoints, callTimeoutMs: 2_000 });
       // The read is serializable, because a linearizable one would wait for an election if the paused member is the
       // leader.
@@ -394,7 +389,8 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       const nobody = await refusing();
       const own = new Client({ endpoints: [nobody.address, ...cluster.endpoints] });
       const startedMs = Date.now();
-      for (let i = 0; i < 20; i++) await own.kv.get('a');
+      // A linearizable read could wait for an election, because the previous test has paused all members.
+      for (let i = 0; i < 20; i++) await own.kv.get('a', { serializable: true });
       expect(Date.now() - startedMs).toBeLessThan(2_000);
       own.close();
       nobody.close();

@@ -5,7 +5,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { type Client, Code, type HeldLock, op, RpcError, type Session } from '../../src/client/index.js';
 import type { Cluster } from '../harness/cluster.js';
 import { cleanEnvironment } from '../harness/programs.js';
-import { sleep } from '../harness/wait.js';
+import { sleep, until } from '../harness/wait.js';
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
@@ -182,16 +182,16 @@ export function testLocks(running: () => { readonly client: Client; readonly clu
     const one = await client.election.campaign('cell', 'one', first);
     const waiting = client.election.campaign('cell', 'two', second);
     expect((await client.election.leader('cell'))?.createRevision).toBe(one.token);
-    await sleep(100);
+    await until('the first leader', () => observed.includes('one'));
     await one.proclaim('one again');
-    await sleep(100);
+    await until('the proclamation', () => observed.includes('one again'));
     await one.resign();
     const two = await waiting;
     expect(two.token).toBeGreaterThan(one.token);
     const stale = await client.kv.txn().if(one.guard()).do(op.put('assigned', 'one')).commit();
     expect(stale.succeeded).toBe(false);
     expect((await rejection(one.proclaim('stale'))).message).toBe('election: not leader');
-    await sleep(100);
+    await until('the second leader', () => observed.includes('two'));
     stop.abort();
     await observing;
     expect(observed).toEqual(['one', 'one again', 'two']);

@@ -138,11 +138,11 @@ describe('replicas of partitions', () => {
   });
 
   it('move to a new member, whose --partitions may be omitted but must not be wrong', { timeout: 90_000 }, async () => {
+    const [clientPort = 0, peerPort = 0] = await freePorts(2);
     // As in etcd, adding a member requires that all voters have been connected for 5 s. The previous test restarted
     // one.
-    await sleep(6_000);
-    const [clientPort = 0, peerPort = 0] = await freePorts(2);
-    expect((await kvctl(`member add n6 --peer-urls=http://127.0.0.1:${peerPort}`)).code).toBe(0);
+    const add = (): Promise<Outcome> => kvctl(`member add n6 --peer-urls=http://127.0.0.1:${peerPort}`);
+    await expect.poll(add, { timeout: WAIT_MS, interval: 250 }).toMatchObject({ code: 0 });
     const { options } = cluster.members[0] as Member;
     const joiner = (flags: readonly string[]): Member =>
       new Member({
