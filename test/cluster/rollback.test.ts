@@ -19,6 +19,7 @@ import { until } from '../harness/wait.js';
 
 /** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 40;
+const WRITE_PAUSE_MS = 25;
 
 /** Runs the kvctl that belongs to the build `kvd`, and resolves to its output. */
 async function kvctlOf(kvd: string, { endpoint }: Member, ...args: string[]): Promise<string> {
@@ -43,7 +44,7 @@ describe.skipIf(!hasRelease(LAST_RELEASE))(`a default cluster of release ${LAST_
     using client = new Client({ endpoints: cluster.endpoints });
     await client.users.add('anna', 'pw');
     const { id: lease } = await client.lease.grant(600);
-    const load = new Load(cluster, 4);
+    const load = new Load(cluster, 4, WRITE_PAUSE_MS);
     let restarts = 0;
     const restart = async (kvd: string, ...members: Member[]): Promise<void> => {
       for (const member of members) {

@@ -23,6 +23,7 @@ import { upgradeWithUsers } from './upgrade-with-users.js';
 /** The commit of the oldest supported release, which writes data format 1. */
 const OLDEST = '0f13a0c';
 const WRITERS = 8;
+const WRITE_PAUSE_MS = 25;
 /** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 100;
 
@@ -49,7 +50,7 @@ describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
     const cluster = await Cluster.create({ kind: 'hexkeep', flags: ['--partitions=8'] });
     for (const member of cluster.members) member.kvd = oldest;
     await cluster.startAll();
-    const load = new Load(cluster, WRITERS);
+    const load = new Load(cluster, WRITERS, WRITE_PAUSE_MS);
     const progress = async (when: string): Promise<void> => {
       const start = load.acks.length;
       await until(`${PROGRESS} writes ${when}`, () => load.acks.length - start >= PROGRESS, 30_000);

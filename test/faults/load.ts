@@ -31,12 +31,13 @@ export class Load {
   readonly #loops: Promise<void>[];
   #stopped = false;
 
-  constructor(cluster: Cluster, writers: number) {
+  /** `pauseMs` follows each acknowledged write. Without it, the writers take all the CPU that they can get. */
+  constructor(cluster: Cluster, writers: number, pauseMs = 0) {
     this.#callers = new Map(cluster.members.map((m) => [m, new Caller(m.endpoint)]));
-    this.#loops = Array.from({ length: writers }, (_, i) => this.#write(cluster, i));
+    this.#loops = Array.from({ length: writers }, (_, i) => this.#write(cluster, i, pauseMs));
   }
 
-  async #write(cluster: Cluster, writer: number): Promise<void> {
+  async #write(cluster: Cluster, writer: number, pauseMs: number): Promise<void> {
     for (let n = 0; !this.#stopped; n++) {
       const running = cluster.members.filter((m) => m.pid !== undefined);
       const member = running[(writer + n) % Math.max(1, running.length)];
@@ -51,6 +52,7 @@ export class Load {
         const request = { key: Buffer.from(key), value: Buffer.from(value) };
         const answer = await caller.unary(KVService.put, request, CALL_MS);
         this.acks.push({ key, value, revision: answer.header?.revision ?? 0 });
+        if (pauseMs > 0) await sleep(pauseMs);
       } catch {
         this.inDoubt++;
         await sleep(PAUSE_MS);

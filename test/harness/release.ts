@@ -30,7 +30,8 @@ export async function buildRelease(commit: string, folder: string): Promise<stri
   await run('git', ['-C', ROOT, 'archive', `--output=${archive}`, commit]);
   await run('tar', ['-x', '-f', archive, '-C', folder]);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  // Its types were checked when it was released. Skipping the check halves the build time.
-  await run(join(ROOT, 'node_modules', '.bin', 'tsc'), ['-p', 'tsconfig.build.json', '--noCheck'], { cwd: folder });
+  // Its types were checked when it was released, and tests only run it.
+  const onlyCode = ['--noCheck', '--declaration', 'false', '--sourceMap', 'false'];
+  await run(join(ROOT, 'node_modules', '.bin', 'tsc'), ['-p', 'tsconfig.build.json', ...onlyCode], { cwd: folder });
   return join(folder, 'dist', 'cli', 'kvd.js');
 }
