@@ -40,7 +40,10 @@ export async function expectDispatcherWorks(project: string, name: 'hexkeep' | '
     });
   }
   const owner = `dispatcher-${child.pid}`;
-  await expect.poll(() => printed, { timeout: 30_000 }).toBe(`${owner} assigned ride-1 in north\n`);
+  const lines = ['assigned ride-1 in north', 'owns east', 'owns north', 'owns south', 'owns west'];
+  await expect
+    .poll(() => printed.trimEnd().split('\n').sort(), { timeout: 30_000 })
+    .toEqual(lines.map((line) => `${owner} ${line}`));
   expect(String((await client.kv.get('cells/north/assigned/ride-1'))?.value)).toBe(owner);
   child.kill('SIGTERM');
   expect(await closed).toEqual([0, null]);
