@@ -47,6 +47,8 @@ export default defineConfig({
       'test/**/*.test.ts',
     ],
     testTimeout: 30_000,
+    // Hooks start clusters and remove their data directories.
+    hookTimeout: 30_000,
     // One more than the two cores that the suite is sized for, because tests with real processes often wait.
     maxWorkers: 3,
     // The simulations produce much short-lived garbage.
