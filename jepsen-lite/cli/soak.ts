@@ -83,7 +83,8 @@ async function run(flags: SoakFlags): Promise<boolean> {
   });
   if (totals.isValid) print(`\n${resourcesText(judged)}`);
   const growing = judged.filter(({ verdict }) => verdict === 'grows').map(({ name }) => name);
-  const growth = growing.length > 0 ? `GROWTH of ${growing.join(', ')}` : 'no anomaly';
+  const clean = isJudged(judged) ? 'no anomaly, and flat resources' : 'no anomaly, but too short to judge resources';
+  const growth = growing.length > 0 ? `GROWTH of ${growing.join(', ')}` : clean;
   print(
     `\n${counted(totals.rounds, 'round')}, ${duration(totals.ms)}, ${counted(totals.operations, 'operation')}, ` +
       `${counted(totals.faults, 'fault')}, ${counted(totals.restores, 'restore')}: ${totals.isValid ? growth : 'FAILED'}`,
@@ -113,8 +114,10 @@ const sampleOf = ({ number, atMs, result, restored, resources }: SoakRound): obj
   checked: Object.fromEntries(result.workloads.map(({ name, verdicts }) => [name, verdicts.map(({ stats }) => stats)])),
 });
 
+const isJudged = (judged: readonly Judged[]): boolean => judged.every(({ verdict }) => verdict !== 'unknown');
+
 function resourcesText(judged: readonly Judged[]): string {
-  if (judged.some(({ verdict }) => verdict === 'unknown'))
+  if (!isJudged(judged))
     return `The resources were not judged: that needs ${QUARTER_SAMPLES_MIN} rounds in each of the last two quarters.`;
   const head = ['median of', 'third quarter', 'fourth quarter', 'verdict'];
   const table = new Table({ head, style: { head: [], border: [], compact: true } });
