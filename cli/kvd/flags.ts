@@ -293,7 +293,7 @@ export const FLAGS: readonly Flag[] = [
       'enable-pprof',
       'bool',
       'false',
-      'Allow "kvctl profile" while authentication is disabled. Otherwise only root may.',
+      'Let any client record a CPU profile with "kvctl profile" while authentication is disabled. With authentication, profiling always needs the root role.',
     ],
     ['cert-file', 'string', '', 'PEM file with the certificate presented to clients. It is reloaded when it changes.'],
     ['key-file', 'string', '', 'Unencrypted private key for --cert-file.'],

@@ -111,7 +111,7 @@ test('a partition never serves a part of its restored keys', LOSABLE, async (sce
   for (const [fields, reason] of [
     [{ lease: 1n }, 'it has a lease'],
     [{ key: Buffer.from('boston') }, 'does not belong to partition 2'],
-    [{ modRevision: 1e12 }, 'the backup is of another history'],
+    [{ modRevision: 1e12 }, 'the backup comes from a different history'],
   ] as const)
     await expect(send({ kvs: [{ ...kvOf('a'), ...fields }] })).rejects.toThrow(reason);
 

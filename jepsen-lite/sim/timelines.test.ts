@@ -98,14 +98,14 @@ it.each(['are stopped', 'reconnect'])('never joins two timelines if the consumer
     ['common', 'abandoned', 'beat'],
     ['common', 'live', 'beat'],
   ]);
-  expect(await scene.status()).toMatchObject({ revision, problem: expect.stringContaining('has gone back') });
+  expect(await scene.status()).toMatchObject({ revision, problem: expect.stringContaining('was rolled back') });
 
   // The standby remembers it when the evidence is gone.
   await compact(newest);
   scene.crash(...STANDBYS);
   await scene.startAll();
   await world.advance(5_000);
-  expect(await scene.status()).toMatchObject({ revision, problem: expect.stringContaining('has gone back') });
+  expect(await scene.status()).toMatchObject({ revision, problem: expect.stringContaining('was rolled back') });
   await expect(scene.promote()).rejects.toThrow('has changes that the source lost');
   expect((await scene.promote({ force: true })).warning).toContain('has changes that the source lost');
 });

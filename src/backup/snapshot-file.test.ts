@@ -126,8 +126,8 @@ describe('a snapshot file', () => {
       () => sealed(Buffer.concat([SNAPSHOT_MAGIC, Buffer.from([77, 0, 0, 0]), Buffer.alloc(492)])),
       'has format 77, this version reads 2 to 4: use the version that saved it',
     ],
-    ['no head', () => fileOf(BLOCKS.slice(1)), 'a block is out of place'],
-    ['two heads', () => fileOf([...BLOCKS, ...BLOCKS]), 'a block is out of place'],
+    ['no head', () => fileOf(BLOCKS.slice(1)), 'the header block is missing or repeated'],
+    ['two heads', () => fileOf([...BLOCKS, ...BLOCKS]), 'the header block is missing or repeated'],
     ['no block', () => fileOf([]), 'it is empty'],
   ])('is refused: %s', async (_, file, why) => {
     await expect(read(reader(await file()))).rejects.toThrow(why);

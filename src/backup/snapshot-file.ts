@@ -119,7 +119,7 @@ export class SnapshotReader {
       let isFirst = true;
       for (let body = await this.#body(); body !== undefined; body = await this.#body()) {
         const block = this.#decode(body);
-        if ((block.head !== undefined) !== isFirst) throw this.#damaged('a block is out of place');
+        if ((block.head !== undefined) !== isFirst) throw this.#damaged('the header block is missing or repeated');
         if (!isFirst) this.#contentCrc = crc32(body, this.#contentCrc);
         isFirst = false;
         yield block;

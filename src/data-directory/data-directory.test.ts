@@ -107,11 +107,11 @@ describe.each(['log', 'state'])('a start refuses a %s', (part) => {
     ['on a disk that is not mounted', () => mkdirSync(at(folder)), /is missing\. If its disk is not mounted/],
     ['behind a dangling link', () => symlinkSync(at('nowhere'), at(folder)), /is missing/],
     ['of which only the stamp is left', () => copy('kept/stamp.json', `${folder}/stamp.json`), /is missing/],
-    ['from before the last run', () => copy('backup', folder), /is an old copy: its stamp/],
+    ['from before the last run', () => copy('backup', folder), /is an old copy: the member has run since/],
     [
       'from before the upgrade',
       () => [copy('backup', folder), remove(`${folder}/stamp.json`)],
-      /has no stamp, so it is an old copy/,
+      /lacks the file stamp.json, .* so it is an old copy/,
     ],
     [
       'of another data directory, even of the same member',

@@ -102,7 +102,10 @@ class ManagedMember {
     const { logger } = this.#runtime;
     // With --force-new-cluster, the operator counts on this data.
     if (error instanceof ContradictionError && error.isReplaceable && this.#config.forceNewCluster !== true) {
-      logger.warn({ reason: error.message }, 'this data cannot be served; joining the cluster as a new member');
+      logger.warn(
+        { reason: error.message },
+        'the data of this member is unusable; joining the cluster as a new member',
+      );
       return error.owner;
     }
     if (!(error instanceof RemovedError) || this.#settings.size === undefined) throw error;

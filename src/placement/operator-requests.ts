@@ -204,7 +204,7 @@ export class PlacementOperations {
       const voterIds = wanted.map(hex).join(', ');
       refuse(
         Code.failedPrecondition,
-        `member ${hex(fromMember)} has no vote in partition ${partition}: the voters are ${voterIds}`,
+        `member ${hex(fromMember)} is not a voter of partition ${partition}: the voters are ${voterIds}`,
       );
     }
     this.#checkDestination(partition, wanted, toMember);
@@ -220,7 +220,7 @@ export class PlacementOperations {
     const member = members.get(id);
     if (member === undefined) throw errors.memberNotFound();
     const reject = (why: string): never => refuse(Code.failedPrecondition, `member ${hex(id)} ${why}`);
-    if (wanted.includes(id)) reject(`already votes in partition ${partition}: choose another`);
+    if (wanted.includes(id)) reject(`is already a voter of partition ${partition}: choose another`);
     const restriction = system.store.placement.regions.get(partition);
     if (!mayHold(restriction, regions.get(id)))
       reject(`is outside the regions of partition ${partition}: choose a member in ${restriction?.regions.join(', ')}`);
@@ -285,7 +285,10 @@ export class PlacementOperations {
     if (!followMembers) return storesSource ? setByOperator(replicationFactor) : { replicationFactor };
     requireFeature(system.store, features.factorSource);
     if (configured !== undefined) {
-      refuse(Code.failedPrecondition, 'restart the members without --replication-factor first: it fixes the factor');
+      refuse(
+        Code.failedPrecondition,
+        'the replication factor is set by --replication-factor: restart the members without that flag first',
+      );
     }
     return followingMembers();
   }

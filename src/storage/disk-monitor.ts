@@ -113,7 +113,7 @@ export class DiskMonitor {
     this.shortage = reason;
     const { logger } = this.#options;
     if (reason === undefined) logger.info({}, 'the disk has free space again');
-    else logger.error({ reason }, 'the disk is full; using the reserve until space is freed');
+    else logger.error({ reason }, 'the disk is full; using the space reserved for this case until space is freed');
   }
 
   #setStall(reason: string | undefined): void {

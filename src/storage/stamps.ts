@@ -218,8 +218,8 @@ export class Stamps {
   #stale(part: Part, folder: string, found: number, expected: number): Error {
     const what =
       found === 0
-        ? `this ${part} has no stamp, so it is an old copy or belongs to another member`
-        : `this ${part} is an old copy: its stamp has the number ${found}, and the member has reached ${expected}`;
+        ? `this ${part} lacks the file ${STAMP_FILE}, which ties it to this member, so it is an old copy or belongs to another member`
+        : `this ${part} is an old copy: the member has run since it was made (its ${STAMP_FILE} has sequence number ${found} instead of ${expected})`;
     return this.#refusal(part, folder, what, `Put the current ${part} there`);
   }
 

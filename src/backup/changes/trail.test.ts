@@ -28,7 +28,7 @@ function check(own: number[], atSource: number[], reported: number[] = []): Prom
 
 it('takes a source for behind only if it says so twice', async () => {
   expect(await check([20], [20], [20])).toBe(true);
-  await expect(check([20], [20], [20, 20])).rejects.toThrow('gone back to a revision before 100');
+  await expect(check([20], [20], [20, 20])).rejects.toThrow('rolled back to a revision before 100');
 });
 
 it('tells keys with empty values apart', () => {

@@ -16,7 +16,7 @@ export class DivergenceError extends Error {
 }
 
 export const wentBack = (revision: number): DivergenceError =>
-  new DivergenceError(`the source has gone back to a revision before ${revision}`);
+  new DivergenceError(`the source was rolled back to a revision before ${revision}`);
 
 /** The checksums of one revision. They are sums, because each partition orders its own events. */
 interface Mark {
@@ -176,7 +176,7 @@ async function compare(
     // The first revision may be the one at which either side has compacted, which removes its deletions.
     const isSame = mark.puts === found.puts && (revision === first || mark.deletions === found.deletions);
     if (mark.without === found.without ? isSame : mayAgree(mark, found)) return;
-    throw new DivergenceError(`the source has gone back, and has other changes at revision ${revision}`);
+    throw new DivergenceError(`the source was rolled back, and now has other changes at revision ${revision}`);
   };
   for await (const batch of batches) {
     const without = partitionsIn(batch.missing);

@@ -81,7 +81,7 @@ export class BackupRunner {
     };
     const onRetry = (error: unknown): void => {
       if (nextSource === undefined || !errors.changesOfOtherCluster.is(error)) return onFailure('log', error);
-      runtime.logger.warn({}, 'backup: the cluster has been restored or replaced; continuing in its own history');
+      runtime.logger.warn({}, 'backup: the cluster has been restored or replaced; backing it up to a separate history');
       void this.#source.close();
       this.#source = nextSource();
     };

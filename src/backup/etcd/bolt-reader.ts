@@ -196,7 +196,7 @@ export class BoltReader {
       const at = HEADER_BYTES + i * ELEMENT_BYTES;
       const keyAt = at + page.readUInt32LE(at + 4);
       const valueAt = keyAt + page.readUInt32LE(at + 8);
-      if (keyAt < end || valueAt === keyAt) throw fail('a key is out of place');
+      if (keyAt < end || valueAt === keyAt) throw fail('a key is empty or overlaps other data in its page');
       end = valueAt + page.readUInt32LE(at + 12);
       if (end > page.length) throw fail('an entry extends beyond its page');
       if (page.readUInt32LE(at) !== (walk.hasBuckets ? BUCKET_FLAG : 0)) throw fail('an entry has unexpected flags');

@@ -30,7 +30,7 @@ export interface OpenedBackup {
 export const GAP_CAUSES = {
   compacted: 'history was compacted before it was copied',
   missing: 'objects are missing',
-  diverged: 'the cluster went back, and the later changes belong to another timeline',
+  diverged: 'the cluster was rolled back, and the later changes belong to another timeline',
 } as const;
 
 const pointText = ({ revision, timeMs }: Point): string => `revision ${revision} (${timeText(timeMs)})`;

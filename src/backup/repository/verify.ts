@@ -75,7 +75,12 @@ class Verification {
       const batch = ChangeBatch.decode(encoded);
       if (batch.after !== (revision ?? batch.after)) {
         const path = `${this.#repository.store.location}/${segment.key}`;
-        throw new CorruptionError(path, -1, `it does not continue after revision ${revision}`, DAMAGE_ADVICE);
+        throw new CorruptionError(
+          path,
+          -1,
+          `the changes in this file have a gap or an overlap after revision ${revision}`,
+          DAMAGE_ADVICE,
+        );
       }
       revision = batch.revision;
       await this.#replay(batch);

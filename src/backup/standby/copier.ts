@@ -101,7 +101,7 @@ export class Copier {
   async checkNotDiverged(): Promise<void> {
     if (!this.hasDiverged) return;
     await this.markDiverged();
-    throw errors.standbyDiverged('the source has gone back to an earlier state, or has been restored');
+    throw errors.standbyDiverged('the source was rolled back to an earlier state, or restored');
   }
 
   copy(batch: ChangeBatch): Promise<void> {

@@ -25,7 +25,7 @@ const RETRY_MS = 100;
 /** By StandbyPhase. */
 const STATES = ['none', 'loading', 'following', 'promoted'] as const;
 const DIVERGED =
-  'The source has gone back or has been restored: this standby has changes that the source lost, and lacks those that the source has made since';
+  'The source was rolled back or restored: this standby has changes that the source lost, and lacks those that the source has made since';
 
 interface Leading {
   readonly term: LeaderTerm;

@@ -194,7 +194,7 @@ describe('an encrypted store', () => {
     await run.world.wait(batch.write({ sync: true }), 60_000);
     await inner.close();
     const before = run.inner.contents('/store');
-    await expect(run.open()).rejects.toThrow('/store: the root is missing');
+    await expect(run.open()).rejects.toThrow('/store: the root record of the encrypted database is missing');
     expect(run.inner.contents('/store')).toEqual(before);
   });
 

@@ -149,7 +149,8 @@ export class EncryptedStore implements OrderedStore {
   async #refusePagesWithoutRoot(): Promise<void> {
     const pages = this.#store.iterate({ gte: keyOf(PAGE, 0), lt: keyOf(PAGE + 1, 0), limit: 1, keysOnly: true });
     const found = await pages.nextMany(1).finally(() => pages.close());
-    if (found.length > 0) throw new CorruptionError(this.path, -1, 'the root is missing', DAMAGE_REMEDY);
+    if (found.length > 0)
+      throw new CorruptionError(this.path, -1, 'the root record of the encrypted database is missing', DAMAGE_REMEDY);
   }
 
   async #remove(pages: readonly number[], values: readonly number[]): Promise<void> {

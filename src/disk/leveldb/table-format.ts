@@ -37,7 +37,7 @@ export async function verifyTable(file: string, size: number): Promise<void> {
 export async function checkLength(handle: FileHandle, file: string, size: number): Promise<void> {
   const found = (await handle.stat()).size;
   if (found !== size || size < FOOTER_BYTES) {
-    throw damaged(file, Math.min(found, size), `the table has ${found} bytes, ${size} were written`);
+    throw damaged(file, Math.min(found, size), `the table has ${found} bytes, but ${size} were written`);
   }
 }
 

@@ -53,18 +53,21 @@ export class CheckedClock implements Clock {
     const stepMs = Math.round(timeMs - steadyMs);
     if (!agree(timeMs, steadyMs)) {
       if (this.#step === undefined && patienceMs > 0)
-        logger.warn({ stepMs }, 'the wall clock has stepped; stored times ignore the step until it is confirmed');
+        logger.warn(
+          { stepMs },
+          'the wall clock has jumped; the times recorded for revisions ignore the jump until it is confirmed',
+        );
       if (this.#step === undefined || !agree(this.#step.aheadMs, aheadMs))
         this.#step = { aheadMs, sinceMs: monotonicMs };
       if (monotonicMs - this.#step.sinceMs < patienceMs) return undefined;
-      logger.warn({ stepMs }, 'stored times now follow the step of the wall clock');
+      logger.warn({ stepMs }, 'accepted the jump of the wall clock; the times recorded for revisions now follow it');
     }
     this.#step = undefined;
     this.#aheadMs = aheadMs;
     if (timeMs !== ownMs && !this.#isOutvoted)
       logger.warn(
         { aheadMs: Math.round(ownMs - timeMs) },
-        "the wall clock differs from the other members'; using theirs",
+        "this member's wall clock differs from the other members'; recording their time for revisions",
       );
     this.#isOutvoted = timeMs !== ownMs;
     return timeMs;

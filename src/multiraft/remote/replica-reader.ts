@@ -271,7 +271,7 @@ export function eventsOf({ revision, events, subs, isOmitted }: WireEvents): Rev
   return {
     revision,
     events: events.map(({ type, kv, prevKv }, i): MvccEvent => {
-      if (kv === undefined) throw new RangeError('an event without a key');
+      if (kv === undefined) throw new RangeError('a peer sent a watch event without a key');
       return { type: type === EventType.DELETE ? 'delete' : 'put', sub: subs[i] ?? i, kv, prev: prevKv };
     }),
   };

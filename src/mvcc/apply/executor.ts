@@ -475,7 +475,7 @@ export class Executor {
   #standby(command: Command): Response {
     const { sequenced, memory } = this.#host;
     if (command.kind === CommandKind.standbyBegin && sequenced && !memory.registry.routing.numbersItself)
-      throw errors.standbyRejected('its keys must be in one partition; start it with --partitions auto or 1');
+      throw errors.standbyRejected('a standby must have one partition; create it with --partitions auto or 1');
     runStandbyCommand(
       { memory, sequenced, commit: (txn) => this.#commits.commit(txn), compact: (at) => this.#compact(at) },
       command,

@@ -48,8 +48,12 @@ it('copies revisions, history, leases and the compaction revision', async () => 
 it('rejects a gap, a repeated batch and events out of order', async () => {
   const replica = await following();
   await send(replica, { after: 1, revision: 1, leases: [{ ID: 7n, ttl: 30 }] });
-  expect(await send(replica, { after: 1, revision: 1, endedLeases: [7n] }, 0)).toMatch(/expected step 1/);
-  expect(await send(replica, { after: 2, revision: 3, events: [put('a', 3)] })).toMatch(/at revision 1/);
+  expect(await send(replica, { after: 1, revision: 1, endedLeases: [7n] }, 0)).toMatch(
+    /it has number 0, and the next is 1/,
+  );
+  expect(await send(replica, { after: 2, revision: 3, events: [put('a', 3)] })).toMatch(
+    /from revision 2 to 3, and this cluster is at 1/,
+  );
   expect(await send(replica, { after: 1, revision: 3, events: [put('a', 3), put('b', 2)] })).toMatch(/order/);
   expect([replica.store.revision, replica.store.keyCount, replica.store.lease(7n)?.id]).toEqual([1, 0, 7n]);
 });
@@ -89,7 +93,9 @@ it('refuses a cluster with data, another source, and promotion during the first 
   await used.run(CommandKind.put, PUT);
   expect(await errorOf(used, CommandKind.standbyBegin, encodeSource(1n))).toMatch(/data of its own/);
   await loading.run(CommandKind.standbyBegin, encodeSource(1n));
-  expect(await errorOf(loading, CommandKind.standbyBegin, encodeSource(2n))).toMatch(/follows cluster 1, not 2/);
+  expect(await errorOf(loading, CommandKind.standbyBegin, encodeSource(2n))).toMatch(
+    /a standby of cluster 1, but --standby-of leads to cluster 2/,
+  );
   expect(await errorOf(loading, CommandKind.standbyPromote, encodeStep(0, 0))).toMatch(/first load/);
 });
 

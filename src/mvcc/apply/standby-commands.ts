@@ -79,7 +79,9 @@ function begin({ registry, revision, leases, batch }: Memory, payload: Uint8Arra
   }
   if (!standby.isReadOnly || source === 0n) return;
   if (![0n, source].includes(standby.source))
-    throw errors.standbyRejected(`it follows cluster ${standby.source.toString(16)}, not ${source.toString(16)}`);
+    throw errors.standbyRejected(
+      `this cluster is a standby of cluster ${standby.source.toString(16)}, but --standby-of leads to cluster ${source.toString(16)}`,
+    );
   if (!replaces && ![0n, incarnation].includes(standby.incarnation))
     throw errors.standbyDiverged('the source has been restored or recovered');
   standby.advance(batch, { source, incarnation });
@@ -87,7 +89,10 @@ function begin({ registry, revision, leases, batch }: Memory, payload: Uint8Arra
 
 function checkStep({ registry: { standby } }: Memory, step: number): void {
   if (!standby.isReadOnly) throw errors.standbyRejected('this cluster is not a standby, or has been promoted');
-  if (step !== standby.step) throw errors.standbyRejected(`expected step ${standby.step}, got ${step}`);
+  if (step !== standby.step)
+    throw errors.standbyRejected(
+      `a copied update was not applied, because it is a duplicate or out of order, which can follow a leader change (it has number ${step}, and the next is ${standby.step})`,
+    );
 }
 
 /** Stages a piece, or applies the whole batch with its last piece. A first piece replaces an unfinished batch. */
@@ -99,7 +104,7 @@ function takePiece(state: StandbyState, payload: Uint8Array): void {
   const earlier = piece.index === 0 ? [] : standby.pieces;
   const first = earlier[0] === undefined ? piece : decodePiece(earlier[0]);
   if (piece.index !== earlier.length || first.checksum !== piece.checksum || first.count !== piece.count)
-    throw errors.standbyRejected('a piece of a batch is out of order');
+    throw errors.standbyRejected('copied changes were not applied, because a part of them is missing or out of order');
   if (piece.index + 1 < piece.count) {
     if (piece.index === 0) standby.dropPieces(memory.batch);
     return standby.stage(memory.batch, payload);
@@ -114,17 +119,21 @@ function takePiece(state: StandbyState, payload: Uint8Array): void {
 
 function checkBatch({ memory }: StandbyState, { after, revision, events, compactRevision }: ChangeBatch): void {
   if (after !== memory.revision || revision < after)
-    throw errors.standbyRejected(`it is at revision ${memory.revision}, but the changes are ${after} to ${revision}`);
+    throw errors.standbyRejected(
+      `copied changes were not applied, because they lead from revision ${after} to ${revision}, and this cluster is at ${memory.revision}`,
+    );
   let lowest = after + 1;
   for (const event of events) {
     const at = revisionOfEvent(event);
     if (event.kv === undefined || at < lowest || at > revision)
-      throw errors.standbyRejected('a batch has events that are not in revision order');
+      throw errors.standbyRejected('copied changes were not applied, because they are not in revision order');
     lowest = at;
   }
   // Removing history needs the revision up to which the source had removed it, which comes with standbyLoaded.
   if (compactRevision > 0 && memory.registry.standby.phase === StandbyPhase.loading)
-    throw errors.standbyRejected(`it cannot compact revision ${compactRevision} yet`);
+    throw errors.standbyRejected(
+      `the source's compaction at revision ${compactRevision} cannot be applied before the first load is complete`,
+    );
 }
 
 /** Invariant: afterwards every lease that a key refers to exists, so no key becomes permanent at promotion. */

@@ -36,7 +36,9 @@ export function checkRestoredKeys({ partition, kvs }: RestoredKeys, routes: Rout
     // P8: the lease may have passed the key on since the backup, and its old token must not become valid again.
     if (lease !== 0n) reject('it has a lease');
     if (modRevision >= (revision || Number.MAX_SAFE_INTEGER / 2))
-      reject(`this cluster has not reached its revision ${modRevision}, so the backup is of another history`);
+      reject(
+        `this cluster has not reached its revision ${modRevision}, so the backup comes from a different history of the cluster`,
+      );
   }
 }
 

@@ -79,7 +79,8 @@ export async function divide(source: KeySource, subject: Subject): Promise<Divis
     const rule = dividingRule(load, subject);
     if (rule === undefined) continue;
     // Without the writes, neither the load nor the transactions are known, and a rule stays forever.
-    if (subject.isBusy && !usesWrites && !isLarge) throw new Error('too few recent writes are in the history');
+    if (subject.isBusy && !usesWrites && !isLarge)
+      throw new Error('too few recent writes remain after compaction to choose a routing rule');
     const obstacle = await obstacleTo(rule, source, subject, writes);
     if (obstacle === undefined) {
       const next = withRule(subject, rule);
