@@ -1,6 +1,5 @@
 // One city during a run: its cells, drivers and dispatchers, the requests for its rides, and its verification.
 
-import { StallTimer } from '../../cli/kvctl/cluster/stall-timer.js';
 import { type Client, Code, type Keys, op, type RpcError, when } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
 import { type Area, cityCells } from './city.js';
@@ -16,23 +15,14 @@ import { prove, SCAN_TIMEOUT_MS } from './proof.js';
 import { report } from './report.js';
 import { type Ride, rideStream } from './rides.js';
 import { RideRouter } from './routing.js';
+import { POLL_MS, retried, waitFor } from './waiting.js';
 
-/** The run fails if a wait makes no progress for this long. */
-export const SETTLE_MS = 30_000;
-export const POLL_MS = 100;
 const REVOKE_MS = 500;
 const POSITIONS_EVERY_MS = 500;
 /** Drivers for each ride per second of the mean rate. A ride takes four seconds, and rush hours double the rate. */
 const DRIVERS_PER_RATE = 16;
 /** A city is overloaded if the rides of this many seconds, at the mean rate, wait for a driver. A failover causes less. */
 const BACKLOG_SECONDS_MAX = 4;
-
-/** Waits until no steps are left, for as long as their number keeps falling. */
-async function waitFor(what: string, stepsLeft: () => number): Promise<void> {
-  for (const stall = new StallTimer(); stepsLeft() > 0; await pause(POLL_MS))
-    if (stall.poll(-stepsLeft()) > SETTLE_MS)
-      throw new Error(`no progress for ${SETTLE_MS / 1_000} s while waiting until ${what}`);
-}
 
 export class CityRun {
   readonly area: Area;
@@ -121,25 +111,18 @@ export class CityRun {
     const ride = this.#rides.next().value;
     this.#requested++;
     const key = rideKey(ride.cell, ride.id);
-    const stall = new StallTimer();
-    for (;;) {
-      try {
-        await (this.#keys as Keys).kv
-          .txn()
-          .if(when.missing(key))
-          .do(op.put(key, JSON.stringify(ride)))
-          .commit();
-        this.#stored.add(`${ride.cell}/${ride.id}`);
-        // `settle` waits for the assignment.
-        this.#router?.send(ride).catch(() => {});
-        return;
-      } catch (error) {
-        // An overloaded cluster may be busy with other rides.
-        if (stall.poll(this.progress) > SETTLE_MS)
-          throw new Error(`the cluster has stored no ride for ${SETTLE_MS / 1_000} s: ${(error as Error).message}`);
-        await pause(POLL_MS);
-      }
-    }
+    const { kv } = this.#keys as Keys;
+    const store = () =>
+      kv
+        .txn()
+        .if(when.missing(key))
+        .do(op.put(key, JSON.stringify(ride)))
+        .commit();
+    // An overloaded cluster may be busy with other rides.
+    await retried('storing a ride', store, { progress: () => this.progress });
+    this.#stored.add(`${ride.cell}/${ride.id}`);
+    // `settle` waits for the assignment.
+    this.#router?.send(ride).catch(() => {});
   }
 
   async settle(): Promise<void> {

@@ -9,7 +9,7 @@ import { Client } from '../../src/client/index.js';
 import { ConfigError } from '../../src/errors.js';
 import { pause } from '../../src/timer.js';
 import { AREAS, pointOf } from './city.js';
-import { CityRun, POLL_MS, SETTLE_MS } from './city-run.js';
+import { CityRun } from './city-run.js';
 import { FAULTS, type Fault, inject, type Scene } from './faults.js';
 import { Growth } from './growth.js';
 import { ownerKey, ROUTING_RULES } from './keys.js';
@@ -21,6 +21,7 @@ import { Regions } from './regions.js';
 import { demandAt, generator } from './rides.js';
 import { ringOf, ringTable } from './ring.js';
 import { Screen } from './screen.js';
+import { retried, settles } from './waiting.js';
 
 /** The pause between faults, which keeps their effects apart. */
 const FAULT_GAP_MS = 3_000;
@@ -29,8 +30,6 @@ const LAST_FAULT_MS = 6_000;
 /** The cluster starts to grow after this fraction of the run. No split starts within `LAST_SPLIT_MS` of the end. */
 const GROWTH_BEGINS = 0.1;
 const LAST_SPLIT_MS = 8_000;
-/** How long a split or join in progress may continue after the end of the run. */
-const GROWTH_MS = 60_000;
 const RING_EVERY_MS = 2_000;
 const TRAFFIC_EVERY_MS = 100;
 
@@ -83,7 +82,11 @@ export class Demo {
     const endpoints = await this.#endpoints();
     const client = new Client({ endpoints });
     this.#client = client;
-    const { header, count } = await client.kv.prefix('', { countOnly: true, timeoutMs: SETTLE_MS });
+    const countKeys = () => client.kv.prefix('', { countOnly: true });
+    // With --endpoints, an error more likely means a wrong address than a slow machine.
+    const { header, count } = await (this.#cluster === undefined
+      ? countKeys()
+      : retried('reading the cluster', countKeys));
     if (count > 0)
       throw new ConfigError(
         'the demo needs an empty cluster, because it verifies the whole history: leave out --endpoints, and it starts one',
@@ -175,13 +178,12 @@ export class Demo {
   }
 
   async #showRing(client: Client, title: string): Promise<readonly Holding[] | undefined> {
-    const deadline = performance.now() + SETTLE_MS;
-    let ring = await this.#ring(client);
-    // The demo's own cluster always reports partitions, but may be electing a leader after a kill, so this retries.
-    while (ring === undefined && this.#cluster !== undefined && performance.now() < deadline) {
-      await pause(POLL_MS);
+    let ring: readonly Holding[] | undefined;
+    // The demo's own cluster always reports partitions, but may be electing a leader after a kill, so this waits.
+    await settles(async () => {
       ring = await this.#ring(client);
-    }
+      return this.#cluster === undefined || ring?.every(({ leader }) => leader !== '') === true;
+    });
     if (ring === undefined) return undefined;
     this.#say(title);
     this.#screen.show(ringTable(ring));
@@ -254,7 +256,7 @@ export class Demo {
     await pause((end - began) * GROWTH_BEGINS);
     const say = this.#say;
     const growth = new Growth({
-      ...{ cluster, client, say, lines: this.#lines, cells, deadlineMs: end + GROWTH_MS },
+      ...{ cluster, client, say, lines: this.#lines, cells },
       joined: ({ name }) => {
         this.#nodes.add(name);
         fleet.endpoints = this.#lines.between(cluster.endpoints);

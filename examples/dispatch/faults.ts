@@ -5,6 +5,7 @@ import { pause } from '../../src/timer.js';
 import type { Fleet } from './fleet.js';
 import type { CityLines } from './lines.js';
 import type { Observer } from './observer.js';
+import { settles } from './waiting.js';
 
 /** How long a dispatcher is paused or partitioned. This is longer than the default TTL of its lease. */
 const AWAY_MS = 5_000;
@@ -48,8 +49,13 @@ export async function inject(fault: Fault, scene: Scene): Promise<void> {
   if (cluster === undefined || nodes.size < 3) return;
   if (scene.nodeIsAway) return killDispatcher(scene);
   scene.nodeIsAway = true;
-  const leading = await scene.leader().catch(() => undefined);
-  const leader = leading !== undefined && nodes.has(leading) ? leading : undefined;
+  let leader: string | undefined;
+  // The cluster may be electing a leader, or be led by a node that is still joining.
+  await settles(async () => {
+    const leading = await scene.leader().catch(() => undefined);
+    leader = leading !== undefined && nodes.has(leading) ? leading : undefined;
+    return leader !== undefined || fault !== 'kill the leading node';
+  });
   const others = [...nodes].filter((name) => name !== leader);
   const name = (fault === 'kill the leading node' ? leader : undefined) ?? (pick(others, scene.random) as string);
   if (fault === 'pause a node') await pauseNode(cluster, name, scene);

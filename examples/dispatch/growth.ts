@@ -7,18 +7,17 @@ import type { Client } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
 import type { CityLines } from './lines.js';
 import { type Ring, ringOf } from './ring.js';
+import { retried } from './waiting.js';
 
 const RETRY_MS = 200;
-/** How long a new node may make no progress before it is healthy. It may have to wait for a node that is down. */
-const JOIN_STALL_MS = 60_000;
+/** How long a split or a join may make no progress. It may have to wait for a node that is down. */
+const STALL_MS = 60_000;
 
 export interface GrowthOptions {
   readonly cluster: LocalCluster;
   readonly client: Client;
   readonly lines: CityLines;
   readonly cells: readonly string[];
-  /** Failed steps are retried until this monotonic time, because nodes are being killed and the machine may be busy. */
-  readonly deadlineMs: number;
   readonly say: (line: string) => void;
   /** Called when a new node is ready. */
   readonly joined: (node: LocalMember) => void;
@@ -26,6 +25,8 @@ export interface GrowthOptions {
 
 export class Growth {
   readonly #options: GrowthOptions;
+  /** The keys that the current migration has moved. */
+  #keysMoved = 0;
 
   constructor(options: GrowthOptions) {
     this.#options = options;
@@ -33,7 +34,7 @@ export class Growth {
 
   /**
    * Adds `nodes` nodes and splits partitions, at least once. No further split starts after the monotonic time
-   * `untilMs`. Rejects if the deadline passes.
+   * `untilMs`. Rejects if a step makes no progress.
    */
   async run(nodes: number, untilMs: number): Promise<void> {
     // Splits first, so that each new node has a replica to take over.
@@ -58,7 +59,7 @@ export class Growth {
         const members = await client.cluster.members();
         if (!members.some(({ peerURLs }) => peerURLs.includes(peerUrl))) await client.cluster.add([peerUrl]);
       });
-    }, JOIN_STALL_MS);
+    }, STALL_MS);
     joined(node);
     say(`${node.name} joined the cluster`);
   }
@@ -96,21 +97,17 @@ export class Growth {
   #ring(): Promise<Ring> {
     const { client, cells } = this.#options;
     return this.#retry('waiting for key migration', async () => {
-      const { pending } = await client.call(RoutingService.list, {}, 'read');
+      const { pending, keysMoved } = await client.call(RoutingService.list, {}, 'read');
+      this.#keysMoved = keysMoved;
       if (pending) throw new Error('keys are still moving');
       return ringOf(client, cells);
     });
   }
 
-  async #retry<T>(what: string, action: () => Promise<T>): Promise<T> {
-    for (;;) {
-      try {
-        return await action();
-      } catch (error) {
-        if (performance.now() > this.#options.deadlineMs) throw new Error(`${what}: ${(error as Error).message}`);
-        await pause(RETRY_MS);
-      }
-    }
+  /** Steps fail while nodes are down or the cluster is busy with rides. */
+  #retry<T>(what: string, action: () => Promise<T>): Promise<T> {
+    const progress = (): number => this.#options.cluster.otherProgress() + this.#keysMoved;
+    return retried(what, action, { progress, stallMs: STALL_MS, pollMs: RETRY_MS });
   }
 }
 

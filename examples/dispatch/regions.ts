@@ -2,8 +2,9 @@
 
 import type { LocalCluster, LocalMember } from '../../cli/kvctl/cluster/local-cluster.js';
 import { type Client, textOf } from '../../src/client/index.js';
-import { type CityRun, SETTLE_MS } from './city-run.js';
+import type { CityRun } from './city-run.js';
 import type { CityLines } from './lines.js';
+import { STALL_MS } from './waiting.js';
 
 /** The delay between the regions in each direction. */
 const DELAY_MS = 40;
@@ -31,7 +32,7 @@ export class Regions {
   async place(client: Client, lines: CityLines, say: (line: string) => void): Promise<void> {
     for (const city of this.#cities) {
       const { name, region } = city.area;
-      await client.placement.set(city.prefix, { regions: [region], timeoutMs: SETTLE_MS });
+      await client.placement.set(city.prefix, { regions: [region], timeoutMs: STALL_MS });
       const near = this.nodesOf(city).map((node) => node.name);
       const far = this.#nodes.filter((node) => !near.includes(node.name));
       for (const from of [...near, ...city.fleet.names])

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
 import { ROOT } from '../harness/paths.js';
-import { sleep, until } from '../harness/wait.js';
+import { sleep } from '../harness/wait.js';
 
 interface Run {
   readonly child: ChildProcess;
@@ -42,6 +42,14 @@ function processesOf(folder: string): string[] {
       }
     })
     .filter((line) => line.includes(folder));
+}
+
+/** Has no deadline, because the demo exits when it makes no progress. */
+async function untilPrints({ child, output }: Run, text: string): Promise<void> {
+  while (!output().includes(text)) {
+    expect(child.exitCode ?? child.signalCode, output()).toBeNull();
+    await sleep(25);
+  }
 }
 
 async function untilSays({ body }: Response, text: string): Promise<void> {
@@ -83,14 +91,14 @@ it.concurrent.each(['SIGINT', 'SIGTERM'] as const)(
   { timeout: 60_000 },
   async (signal) => {
     const early = start('--seconds=60');
-    await until('the first line', () => early.output().includes('starting 3 nodes'));
+    await untilPrints(early, 'starting 3 nodes');
     await sleep(signal === 'SIGINT' ? 100 : 400);
     early.child.kill(signal);
     expect(await early.code).toBe(130);
     expectNothingLeft(early);
 
     const late = start('--seconds=60', '--cells=10');
-    await until('rides', () => late.output().includes('killed dispatcher'), 40_000);
+    await untilPrints(late, 'killed dispatcher');
     // The map reports takeovers, and a connected viewer does not delay the shutdown.
     const takeovers = await fetch(`${/the map: (\S+)/.exec(late.output())?.[1]}city`);
     await expect(untilSays(takeovers, 'event: takeover')).resolves.toBeUndefined();
