@@ -18,7 +18,7 @@ it('builds before `npm start` only if the build is missing, has failed, or is ol
   const at = (path: string): string => join(folder, path);
   for (const path of ['node_modules/typescript', 'src']) mkdirSync(at(path), { recursive: true });
   cpSync(join(ROOT, 'scripts', 'prepare.mjs'), at('scripts/prepare.mjs'));
-  const build = 'mkdir -p dist && touch built && test ! -e broken';
+  const build = 'mkdir -p dist && touch built && test ! -e broken && if test -e b.ts; then mv b.ts src; fi';
   writeFileSync(at('package.json'), JSON.stringify({ scripts: { build } }));
   writeFileSync(at('src/a.ts'), 'one');
   const run = (hook: keyof typeof scripts): string => {
@@ -37,6 +37,9 @@ it('builds before `npm start` only if the build is missing, has failed, or is ol
   writeFileSync(at('broken'), '');
   expect(run('postprepare')).toBe('failed');
   rmSync(at('broken'));
+  // The build moves this file into src/, which stands for an edit that the compiler has missed.
+  writeFileSync(at('b.ts'), 'three');
   expect(run('prestart')).toBe('built');
+  expect(run('prestart'), 'after an edit during the build').toBe('built');
   removeFolder(folder);
 });

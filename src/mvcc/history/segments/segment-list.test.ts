@@ -128,3 +128,16 @@ it('retries a file that could not be removed at the next purge', async () => {
   await list.purged;
   expect([files(), remove.mock.lastCall]).toEqual([[], [['1']]]);
 });
+
+it('retries a file until its removal succeeds', async () => {
+  const { state, list, segments, files } = await listOf(2);
+  const error = new Error('EPERM');
+  vi.spyOn(state.files, 'remove').mockRejectedValueOnce(error).mockRejectedValueOnce(error);
+  list.drop(segments);
+  await flush(list);
+  for (const left of [['1'], ['1'], []]) {
+    list.purge();
+    await list.purged;
+    expect(files()).toEqual(left);
+  }
+});
