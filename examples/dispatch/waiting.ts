@@ -1,11 +1,11 @@
-// The waits of the demo. Each gives up only after a time without progress, so a slow machine takes longer instead of failing.
+// The waits of both demos. Each gives up only after a time without progress, so a slow machine takes longer instead of failing.
 
 import { StallTimer } from '../../cli/kvctl/cluster/stall-timer.js';
 import { isTransient } from '../../src/client/connection/timing.js';
 import { pause } from '../../src/timer.js';
 
 export const POLL_MS = 100;
-export const STALL_MS = 30_000;
+const STALL_MS = 30_000;
 
 export interface WaitOptions {
   /** Returns a number that rises while the work advances. Default: a constant. */

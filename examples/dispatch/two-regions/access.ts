@@ -3,9 +3,21 @@
 import { readFileSync } from 'node:fs';
 import { MIRRORED_PREFIX, SHARED_COUNTER } from '../../../cli/kvctl/cluster/local-regions.js';
 import { Client, type PermissionKind, RegionalClient, type RegionalOptions } from '../../../src/client/index.js';
+import { errors } from '../../../src/errors.js';
+import { retried } from '../waiting.js';
 
 const DISPATCH_USER = 'dispatch';
 export const LINK_USER = 'link';
+
+/** The errors of a step whose earlier attempt took effect but timed out. The last means that authentication is enabled. */
+const ALREADY_DONE = [errors.roleExists, errors.userExists, errors.userEmpty];
+
+const step = (action: () => Promise<unknown>): Promise<unknown> =>
+  retried('setting up authentication', () =>
+    action().catch((error) => {
+      if (!ALREADY_DONE.some((kind) => kind.is(error))) throw error;
+    }),
+  );
 
 /** Creates the users of one region, and enables authentication. Only the `isHome` region lets applications write the fare. */
 export async function secure(region: string, endpoints: string[], isHome: boolean, password: string): Promise<void> {
@@ -22,12 +34,13 @@ export async function secure(region: string, endpoints: string[], isHome: boolea
   const client = new Client({ endpoints });
   try {
     for (const [name, granted] of Object.entries(permissions)) {
-      await client.roles.add(name);
-      for (const [prefix, kind] of Object.entries(granted)) await client.roles.grant(name, kind, { prefix });
-      await client.users.add(name, password);
-      await client.users.grantRole(name, name);
+      await step(() => client.roles.add(name));
+      for (const [prefix, kind] of Object.entries(granted))
+        await step(() => client.roles.grant(name, kind, { prefix }));
+      await step(() => client.users.add(name, password));
+      await step(() => client.users.grantRole(name, name));
     }
-    await client.users.enable();
+    await step(() => client.users.enable());
   } finally {
     client.close();
   }

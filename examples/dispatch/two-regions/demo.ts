@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LocalRegions } from '../../../cli/kvctl/cluster/local-regions.js';
 import { pause } from '../../../src/timer.js';
+import { settles } from '../waiting.js';
 import { LINK_USER, secure } from './access.js';
-import { FARE } from './keys.js';
-import { RegionRun, settles } from './region-run.js';
+import { RegionRun } from './region-run.js';
 import type { RegionReport, Shared } from './report.js';
 
 const REGIONS = ['eu', 'us'];
@@ -41,7 +41,7 @@ export class RegionsDemo {
 
     await this.#setLink(regions, 'cut');
     const cutAtMs = performance.now();
-    await home.client.kv.putJson(FARE, LATER_FARE);
+    await home.setFare(LATER_FARE);
     for (const run of runs) run.addDrivers(MORE_DRIVERS);
     this.#say(`${home.name} raises the fare to ${LATER_FARE}, and ${MORE_DRIVERS} more drivers start in each region`);
     await pause(this.#cutMs / 2);
@@ -79,7 +79,7 @@ export class RegionsDemo {
     regions.startLinks({ ...Object.fromEntries(inherited), KVCTL_USER: LINK_USER, KVCTL_PASSWORD: password });
     for (const name of REGIONS) this.#runs.push(new RegionRun(regions.layoutFile(name), password));
     const home = this.#runs[0] as RegionRun;
-    await home.client.kv.putJson(FARE, FIRST_FARE);
+    await home.setFare(FIRST_FARE);
     for (const run of this.#runs) run.addDrivers(DRIVERS);
     await Promise.all(this.#runs.map((run) => run.start()));
     this.#say(`both regions assign rides, with ${DRIVERS} drivers each and a fare of ${FIRST_FARE}`);
@@ -107,11 +107,13 @@ function perSecond(timesMs: readonly number[], startMs: number, durationMs: numb
 }
 
 async function converged(run: RegionRun, expected: Shared): Promise<Shared> {
-  let seen = expected;
-  const agrees = await settles(async () => {
+  let seen = await run.shared();
+  const differences = (): number => Math.abs(seen.drivers - expected.drivers) + (seen.fare === expected.fare ? 0 : 1);
+  const isEqual = async (): Promise<boolean> => {
     seen = await run.shared();
-    return seen.drivers === expected.drivers && seen.fare === expected.fare;
-  });
+    return differences() === 0;
+  };
+  const agrees = await settles(isEqual, { progress: () => -differences() });
   if (!agrees) run.problems.push(`expected ${expected.drivers} available drivers and a fare of ${expected.fare}`);
   return seen;
 }

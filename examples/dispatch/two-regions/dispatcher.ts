@@ -1,13 +1,14 @@
 // A dispatcher process of one region. Its arguments are its name and the region's layout file. It uses only the local cluster.
 
 import { jsonOf, type KeyValue, type OwnedResource, op, textOf, when } from '../../../src/client/index.js';
+import { retried } from '../waiting.js';
 import { connect } from './access.js';
 import { type Assignment, assignedOf, FARE, groupOf, ridesOf } from './keys.js';
 
 const [name = '', layoutFile = ''] = process.argv.slice(2);
 const regions = connect(layoutFile, process.env['DISPATCH_PASSWORD'] ?? '');
 const { local } = regions;
-const config = await local.cache(FARE);
+const config = await retried('reading the fare', () => local.cache(FARE));
 
 async function assign(cell: OwnedResource, waiting: KeyValue): Promise<void> {
   const ride = textOf(waiting.value);
@@ -27,7 +28,8 @@ async function serve(cell: OwnedResource): Promise<void> {
 
 // Every write has a guard, so the session need not end by the local clock. The grace period decides how soon a crash is noticed.
 const session = () => local.lease.session(10, { graceMs: 250, guarded: true });
-await local.ownership.group(groupOf(local.name)).join({ name, session }, serve);
+await retried('joining the group', () => local.ownership.group(groupOf(local.name)).join({ name, session }, serve));
 // Exits when the parent is gone, because nothing else would stop this process.
 process.on('disconnect', () => process.exit(0));
 if (!process.connected) process.exit(0);
+process.send?.('joined');

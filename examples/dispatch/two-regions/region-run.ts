@@ -2,10 +2,18 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import { LOADING_TIMEOUT_MS } from '../../../cli/kvctl/cluster/local-cluster.js';
 import { SHARED_COUNTER } from '../../../cli/kvctl/cluster/local-regions.js';
-import { StallTimer } from '../../../cli/kvctl/cluster/stall-timer.js';
-import { jsonOf, type MergeableCounter, type OwnershipGroup, type RegionalClient } from '../../../src/client/index.js';
+import {
+  jsonOf,
+  type MergeableCounter,
+  type OwnershipGroup,
+  op,
+  type RegionalClient,
+  when,
+} from '../../../src/client/index.js';
 import { pause, startTimer } from '../../../src/timer.js';
+import { retried, settles, waitFor } from '../waiting.js';
 import { connect } from './access.js';
 import { type Assignment, assignedOf, FARE, groupOf, ridesOf } from './keys.js';
 import type { Shared } from './report.js';
@@ -14,15 +22,8 @@ const CELLS = Array.from({ length: 12 }, (_, i) => `c${i}`);
 const DISPATCHERS = ['first', 'second'];
 const RIDE_EVERY_MS = 100;
 const TRIP_MS = 1_000;
-const SETTLE_MS = 30_000;
-const POLL_MS = 20;
-
-/** Resolves to true when `holds` does, or to false once `progress` has not risen for `SETTLE_MS`. */
-export async function settles(holds: () => boolean | Promise<boolean>, progress = (): number => 0): Promise<boolean> {
-  for (const stall = new StallTimer(); stall.poll(progress()) <= SETTLE_MS; await pause(POLL_MS))
-    if (await holds()) return true;
-  return false;
-}
+/** The precision of the reported takeover time. */
+const TAKEOVER_POLL_MS = 20;
 
 export class RegionRun {
   readonly name: string;
@@ -57,21 +58,28 @@ export class RegionRun {
 
   /** Resolves when both dispatchers own cells, and rides are being requested. */
   async start(): Promise<void> {
-    if (!(await settles(async () => (await this.shared()).fare !== undefined)))
+    // The fare arrives once the link's process has loaded, which shows no progress.
+    if (!(await settles(async () => (await this.shared()).fare !== undefined, { stallMs: LOADING_TIMEOUT_MS })))
       throw new Error(`the fare did not reach ${this.name}`);
-    await this.#group.add(CELLS);
-    const env = { ...process.env, DISPATCH_PASSWORD: this.#password };
-    for (const name of DISPATCHERS)
-      this.#dispatchers.push(fork(new URL('./dispatcher.js', import.meta.url), [name, this.#layoutFile], { env }));
-    let owners: (string | undefined)[] = [];
-    const owned = (): number => owners.filter((owner) => owner !== undefined).length;
-    const isShared = async (): Promise<boolean> => {
-      owners = await this.#owners();
-      return !owners.includes(undefined) && new Set(owners).size === DISPATCHERS.length;
-    };
-    if (!(await settles(isShared, owned))) throw new Error(`the dispatchers of ${this.name} did not share its cells`);
+    await retried(`adding the cells of ${this.name}`, () => this.#group.add(CELLS));
+    await Promise.all(DISPATCHERS.map((name) => this.#launch(name)));
+    await waitFor(`the dispatchers of ${this.name} share its cells`, async () => {
+      const owners = (await this.#owners()).filter((owner) => owner !== undefined);
+      return CELLS.length - owners.length + DISPATCHERS.length - new Set(owners).size;
+    });
     this.#observe().catch(this.#note);
     this.#requesting = this.#requestRides().catch(this.#note);
+  }
+
+  /** Resolves when the process has joined the group, and rejects if it exits before that. */
+  #launch(name: string): Promise<void> {
+    const env = { ...process.env, DISPATCH_PASSWORD: this.#password };
+    const child = fork(new URL('./dispatcher.js', import.meta.url), [name, this.#layoutFile], { env });
+    this.#dispatchers.push(child);
+    return new Promise((resolve, reject) => {
+      child.once('message', () => resolve());
+      child.once('exit', () => reject(new Error(`the ${name} dispatcher of ${this.name} exited`)));
+    });
   }
 
   #owners(): Promise<(string | undefined)[]> {
@@ -82,7 +90,10 @@ export class RegionRun {
     for (; this.#isRequesting; await pause(RIDE_EVERY_MS)) {
       const [ride, cell] = [`r${this.rides}`, CELLS[this.rides++ % CELLS.length] as string];
       const startMs = performance.now();
-      await this.client.kv.put(ridesOf(this.name, cell) + ride, ride);
+      // An attempt that timed out may have stored the ride, which must not return after its assignment.
+      const isNew = when.missing(assignedOf(this.name) + ride);
+      const put = op.put(ridesOf(this.name, cell) + ride, ride);
+      await retried('storing a ride', () => this.client.kv.txn().if(isNew).do(put).commit());
       this.writeMs[this.link].push(performance.now() - startMs);
     }
   }
@@ -113,13 +124,25 @@ export class RegionRun {
   async killDispatcher(): Promise<number> {
     const startMs = performance.now();
     this.#dispatchers[0]?.kill('SIGKILL');
-    if (!(await settles(async () => (await this.#owners()).every((owner) => owner === DISPATCHERS[1]))))
+    let taken = 0;
+    const isReplaced = async (): Promise<boolean> => {
+      taken = (await this.#owners()).filter((owner) => owner === DISPATCHERS[1]).length;
+      return taken === CELLS.length;
+    };
+    if (!(await settles(isReplaced, { progress: () => taken, pollMs: TAKEOVER_POLL_MS })))
       this.problems.push('the killed dispatcher was not replaced');
     return performance.now() - startMs;
   }
 
-  async shared(): Promise<Shared> {
-    return { drivers: await this.#available.flush(), fare: await this.client.kv.getJson<number>(FARE) };
+  shared(): Promise<Shared> {
+    return retried(`reading the drivers and the fare of ${this.name}`, async () => ({
+      drivers: await this.#available.flush(),
+      fare: await this.client.kv.getJson<number>(FARE),
+    }));
+  }
+
+  setFare(fare: number): Promise<unknown> {
+    return retried('setting the fare', () => this.client.kv.putJson(FARE, fare));
   }
 
   /** Stops requesting rides, and waits for the end of all trips. */
@@ -127,7 +150,7 @@ export class RegionRun {
     this.#isRequesting = false;
     await this.#requesting;
     const assigned = (): number => this.assignedAtMs.size;
-    if (!(await settles(() => assigned() === this.rides && this.#trips === 0, assigned)))
+    if (!(await settles(() => assigned() === this.rides && this.#trips === 0, { progress: assigned })))
       this.problems.push(`${this.rides - this.assignedAtMs.size} rides were not assigned`);
   }
 
