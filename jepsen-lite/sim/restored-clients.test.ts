@@ -118,6 +118,16 @@ describe.each([
     await until(() => values.at(-1) === 'later');
   });
 
+  it('a watch fails if its cluster stops right after the first event', async () => {
+    const admin = await start();
+    const restore = await saveForClients();
+    const { revision } = await wait(admin.kv.put('k', 'undone'));
+    const events = connect('reader').watch.key('k', { startRevision: revision })[Symbol.asyncIterator]();
+    await wait(events.next().then(() => cluster.names.map((name) => cluster.crash(name))));
+    await restore();
+    await expect(wait(events.next())).rejects.toThrow(WatchRestoredError);
+  });
+
   it('the guard of a paused owner fails although the next owner has the same token', async () => {
     await wait((await start()).ownership.group('cells').add(['north']));
     const restore = await saveForClients();

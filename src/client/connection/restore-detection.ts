@@ -126,6 +126,8 @@ class RestoreDetection implements Connection {
       isRefusal(error) ? void redirect(undefined) : handlers.onEnd(error);
     const metadata = asked.name === undefined ? undefined : { [INCARNATION]: asked.name };
     const stream = await this.#base.stream(method, { onMessage, onEnd }, signal, { metadata, route });
+    // Asked ahead of the stream's first request, because the cluster may stop right after its first response.
+    this.#learnId();
     const close = (): void => {
       isClosed = true;
       stream.close();
