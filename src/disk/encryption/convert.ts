@@ -54,7 +54,7 @@ export async function copyLog(path: string, { from, to, logger, what }: Conversi
       for (let batch = source.segments[0]?.first ?? next; batch < next; batch++) {
         await append(source.read(batch), batch === next - 1);
       }
-      logger.info({ path, batches: target.next - 1 }, `${what}: finished a log`);
+      logger.info({ path, batches: target.next - 1 }, `${what}: finished rewriting a Raft log`);
     } finally {
       await target.close();
     }
@@ -112,5 +112,5 @@ async function copy(source: OrderedStore, target: OrderedStore, path: string, co
     await rest.close();
   }
   await target.batch().write({ sync: true });
-  if (records > 0) logger.info({ path, records, bytes }, `${what}: finished a store`);
+  if (records > 0) logger.info({ path, records, bytes }, `${what}: finished rewriting a database`);
 }

@@ -195,7 +195,7 @@ function watchKeyChanges(
   let pending = Promise.resolve();
   const take = async (renews: boolean): Promise<void> => {
     const [key] = await encryption.keys();
-    if (key === undefined) throw new ConfigError('no key was given');
+    if (key === undefined) throw new ConfigError('the source of the encryption keys returned no key');
     if (!renews && nameOfKey(key) === keys.name) return;
     await keys.renew(key);
     await resealFiles().catch((error: Error) => {
