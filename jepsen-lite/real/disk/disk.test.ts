@@ -51,6 +51,18 @@ describe.runIf(shim.ok)('a disk that can fail', () => {
     expect(readFileSync(join(data, 'log'), 'utf8')).toBe('a'.repeat(1000));
   });
 
+  it('keeps what a sync has covered, even if an earlier sync of that file ends after it', async () => {
+    disk.slow(400);
+    await run(`const f = fs.openSync(data + '/log', 'w');
+      fs.writeSync(f, 'a'.repeat(100)); fs.fdatasync(f, () => {});
+      setTimeout(() => {
+        fs.writeSync(fs.openSync(process.env.JEPSEN_DISK_STATE, 'r+'), Buffer.alloc(4), 0, 4, ${FIELDS.syncDelayMs});
+        fs.writeSync(f, 'b'.repeat(100)); fs.fdatasyncSync(f); fs.writeSync(f, 'c'.repeat(100));
+      }, 100);`);
+    disk.loseUnsynced(() => 0);
+    expect(size('log')).toBeGreaterThanOrEqual(200);
+  });
+
   it('tears the last write at any place', async () => {
     await run(`const f = fs.openSync(data + '/log', 'w');
       fs.writeSync(f, 'a'.repeat(100)); fs.fsyncSync(f); fs.writeSync(f, 'b'.repeat(100));`);

@@ -154,6 +154,14 @@ static void set_synced(uint64_t inode, uint64_t length) {
   __atomic_store_n(&slot_of(inode)->synced, length, __ATOMIC_SEQ_CST);
 }
 
+/* Syncs of one file may overlap, and the one that began first, with a shorter length, may end last. */
+static void raise_synced(uint64_t inode, uint64_t length) {
+  uint64_t *synced = &slot_of(inode)->synced;
+  uint64_t seen = __atomic_load_n(synced, __ATOMIC_SEQ_CST);
+  while (seen < length && !__atomic_compare_exchange_n(synced, &seen, length, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)) {
+  }
+}
+
 static int is_tracked(const char *path) {
   return state != NULL && path != NULL && strncmp(path, folder, folder_length) == 0 && path[folder_length] == '/';
 }
@@ -378,7 +386,7 @@ static void extend(int fd, uint64_t at, uint64_t length) {
   struct stat info;
   if (fstat(fd, &info) != 0) return;
   uint64_t synced = slot_of(info.st_ino)->synced;
-  if (at <= synced && at + length > synced) set_synced(info.st_ino, at + length);
+  if (at <= synced) raise_synced(info.st_ino, at + length);
 }
 
 static size_t sum(const struct iovec *parts, int count) {
@@ -446,12 +454,12 @@ FFLUSH(fflush_unlocked)
 #define SYNC(name)                                                                      \
   int name(int fd) {                                                                    \
     if (!is_ours(fd)) return REAL(name)(fd);                                            \
-    if (fails_to_sync()) return -1;                                                     \
     struct stat info;                                                                   \
     int known = fstat(fd, &info) == 0;                                                  \
+    if (fails_to_sync()) return -1;                                                     \
     if (known && S_ISDIR(info.st_mode)) return sync_folder(fd, info.st_ino, REAL(name)); \
     int result = REAL(name)(fd);                                                        \
-    if (result == 0 && known) set_synced(info.st_ino, (uint64_t)info.st_size);          \
+    if (result == 0 && known) raise_synced(info.st_ino, (uint64_t)info.st_size);        \
     if (result == 0 && known) settle_all(info.st_ino);                                  \
     return result;                                                                      \
   }
