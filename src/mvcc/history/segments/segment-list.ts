@@ -6,6 +6,7 @@
 
 import { asBuffer, encodeDoubles } from '../../../bytes.js';
 import { getOrAdd } from '../../../collections.js';
+import { invariant } from '../../../errors.js';
 import type { StateBatch, StateGeneration } from '../../../storage/storage-types.js';
 import { batches } from '../../format/feed.js';
 import { only, Tag } from '../../format/state-records.js';
@@ -159,8 +160,11 @@ export class SegmentList {
    */
   purge(): void {
     const byReaders = new Map<number, Segment[]>([[0, []]]);
-    for (const segment of this.dropped.splice(0))
+    const recorded = new Set(this.dropped.length > 0 ? this.flushed : []);
+    for (const segment of this.dropped.splice(0)) {
+      invariant(!recorded.has(segment), `segment ${segment.id} is removed before its drop is flushed`);
       getOrAdd(byReaders, this.readers.count(segment.id), () => []).push(segment);
+    }
     for (const [readers, segments] of byReaders) {
       const purged = this.#purge(segments, this.#orphans.splice(0)).catch(() => {});
       if (readers === 0) this.purged = this.purged.then(() => purged);
