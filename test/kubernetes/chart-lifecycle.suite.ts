@@ -59,7 +59,16 @@ beforeAll(async () => {
   kubelet = await Kubelet.start(api, kubernetes.access.port, folder);
 });
 
-beforeEach(({ onTestFailed }) => onTestFailed(() => console.log(kubelet.log)));
+/** The releases in which a step has failed. Their later steps would only wait for their deadlines. */
+const broken = new Set<unknown>();
+
+beforeEach(({ task, onTestFailed }) => {
+  if (broken.has(task.suite)) throw new Error('an earlier step of this release has failed');
+  onTestFailed(() => {
+    broken.add(task.suite);
+    console.log(kubelet.log);
+  });
+});
 
 afterAll(async () => {
   await kubelet?.close();
@@ -205,9 +214,11 @@ describe('a release with the default values, under load', () => {
     await load.stop();
     // A linearizable read makes the survivor catch up.
     await pod(2).exec('kvctl', '--command-timeout=45s', 'get', '', '--from-key', '--limit=1');
+    const hasPrinted = kubelet.watchLog();
     await Promise.all([pod(0).kill(), pod(1).kill()]);
     await kubectl('delete', '--wait=false', ...[0, 1].flatMap((i) => [`pvc/data-hexkeep-${i}`, `pod/hexkeep-${i}`]));
-    await waitFor('the empty pods to wait', () => kubelet.log.includes('needs a quorum of members with data'));
+    const isWaiting = (name: string): boolean => hasPrinted(name, 'needs a quorum of members with data');
+    await waitFor('the empty pods to wait', () => ['hexkeep-0', 'hexkeep-1'].every(isWaiting));
     await helm.upgrade(namespace, { image, recoverFrom: 'hexkeep-2' });
     await restartAll();
     const status = await pod(2).exec('kvctl', '--command-timeout=45s', 'get', 'none', '--write-out=json');

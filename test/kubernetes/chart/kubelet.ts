@@ -60,6 +60,12 @@ export class Kubelet {
     return this.#lines.slice(-LOG_LINES).join('\n');
   }
 
+  /** Returns a function that tells whether a pod has printed a text since this call. */
+  watchLog(): (pod: string, text: string) => boolean {
+    const from = this.#lines.length;
+    return (pod, text) => this.#lines.slice(from).some((line) => line.includes(` ${pod} `) && line.includes(text));
+  }
+
   /** The pods of the namespace that have not been deleted, sorted by name. */
   workers(namespace: string): PodWorker[] {
     return [...this.#workers.values()]
