@@ -19,8 +19,17 @@ import { writeSbom } from './release/sbom.mjs';
 
 const { bin, exports } = JSON.parse(readFileSync('package.json', 'utf8'));
 // Node 20 loads ES modules on libuv's thread pool, which fixes the pool's size, so a CommonJS entry point sets the size
-// first. See src/disk/os/thread-pool.ts.
-const first = `#!/usr/bin/env node\nprocess.env.UV_THREADPOOL_SIZE ??= '16';\nimport('./kvd.js');\n`;
+// first. See src/disk/os/thread-pool.ts. It also handles signals until the server does: process 1 of a container would
+// ignore them, and its pod would be killed only after the grace period.
+const first = `#!/usr/bin/env node
+process.env.UV_THREADPOOL_SIZE ??= '16';
+for (const signal of ['SIGTERM', 'SIGINT']) {
+  process.on(signal, () => {
+    if (process.listenerCount(signal) === 1) process.exit(0);
+  });
+}
+import('./kvd.js');
+`;
 writeFileSync(join('dist', 'cli', 'kvd.cjs'), first);
 for (const file of [...Object.values(bin), join('dist', 'cli', 'kvd.js')]) if (existsSync(file)) chmodSync(file, 0o755);
 

@@ -116,3 +116,13 @@ it('replaces its sockets after a crash, and removes them when it stops', { timeo
   await stop('b', 'SIGTERM');
   expect(['b', 'b-tls', 'b-peer:0', 'b-metrics:0'].filter((name) => existsSync(at(name)))).toEqual([]);
 });
+
+// Process 1 of a container is not ended by a signal for which it has no handler.
+it.each(['SIGTERM', 'SIGINT'])('handles %s while it is still loading', (signal) => {
+  writeFileSync(at('signal.cjs'), `setImmediate(() => process.kill(process.pid, '${signal}'));`);
+  const flags = [`--data-dir=${at('early')}`, `--listen-client-urls=unix://${at('early-client')}`];
+  flags.push(`--advertise-client-urls=unix://${at('early-client')}`, `--listen-peer-urls=unix://${at('early-peer')}`);
+  const args = ['--require', at('signal.cjs'), join(ROOT, 'dist', 'cli', 'kvd.cjs'), ...flags];
+  const { status } = spawnSync(process.execPath, args, { timeout: 20_000, killSignal: 'SIGKILL' });
+  expect([status, existsSync(at('early'))]).toEqual([0, false]);
+});
