@@ -1,8 +1,11 @@
 // Scenarios in which members restart with their usual flags on empty volumes, older snapshots or clones.
 
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import type { Member } from '../harness/member.js';
-import { sleep } from '../harness/wait.js';
+import { sleep, until } from '../harness/wait.js';
 import { create, grow, namesOf, type Origin, subsetsOf } from './membership.js';
+import { COMMAND_MS } from './retry.js';
 import type { Procedure, Scenario } from './run.js';
 import { divergences, lostWrites, type View } from './safety.js';
 
@@ -25,11 +28,20 @@ interface Case {
   readonly others: Others;
 }
 
-/** Starts members that may refuse to run. Resolves when each has logged something or exited. */
+function acceptsPeers({ options }: Member): Promise<boolean> {
+  const socket = connect(options.peerPort, '127.0.0.1');
+  return once(socket, 'connect')
+    .then(Boolean, () => false)
+    .finally(() => socket.destroy());
+}
+
+/** Starts members that may refuse to run. Resolves when each listens for its peers or has exited. */
 async function launch(members: readonly Member[]): Promise<void> {
-  const before = members.map(({ log }) => log);
   for (const member of members) member.start();
-  while (members.some(({ pid, log }, i) => pid !== undefined && log === before[i])) await sleep(POLL_MS);
+  for (const member of members) {
+    const hasStarted = async (): Promise<boolean> => member.pid === undefined || acceptsPeers(member);
+    await until(`${member.name} to listen or exit`, hasStarted, COMMAND_MS, POLL_MS);
+  }
 }
 
 /**
@@ -159,9 +171,13 @@ async function rollBack(procedure: Procedure, member: Member, snapshot: string):
   const restart = async (): Promise<void> => {
     cluster.restoreVolume(member, snapshot);
     await launch([member]);
-    const views = await observe(procedure);
-    violations.push(...lostWrites(views), ...divergences(views));
-    serves = views.some((view) => view.member === member.name);
+    // The member can be checked only once a peer has reconnected, which takes long on a busy machine.
+    const deadline = performance.now() + COMMAND_MS;
+    do {
+      const views = await observe(procedure);
+      violations.push(...lostWrites(views), ...divergences(views));
+      serves = views.some((view) => view.member === member.name);
+    } while (!serves && member.pid !== undefined && performance.now() < deadline);
     if (!serves && member.pid !== undefined) violations.push(`${member.name} neither serves nor exits`);
     notes.push(`on the snapshot it ${serves ? 'serves' : member.pid === undefined ? 'exits' : 'waits'}`);
   };
