@@ -106,7 +106,7 @@ describe('replicas of partitions', () => {
     const move = (partition: number, from: bigint, to: bigint): Promise<Outcome> =>
       kvctl(`partition move ${partition} --from=${from.toString(16)} --to=${to.toString(16)}`);
     expect((await move(9, a, b)).stderr).toContain('there is no partition 9: partitions are numbered 1 to 6');
-    expect((await move(number, a, b)).stderr).toContain('votes in partition');
+    expect((await move(number, a, b)).stderr).toContain('is already a voter of partition');
     expect((await move(number, 7n, b)).stderr).toContain('is not a voter of partition');
     expect((await move(number, a, 7n)).stderr).toContain('etcdserver: member not found');
     expect((await kvctl('partition balance --replication-factor=6')).stderr).toContain(
