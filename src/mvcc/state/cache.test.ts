@@ -86,6 +86,21 @@ it('does not grow when keys are overwritten with values of about the same size',
   expect(hits(cache, names)).toBeGreaterThan(0.99 * names.length);
 });
 
+it('stays within four times a small state, or 4 MiB, however many keys come and go', () => {
+  let neededBytes = 0;
+  const cache = new CurrentCache(32 * KiB * KiB, undefined, () => neededBytes);
+  const miBAfterChurn = (needed: number): number => {
+    neededBytes = needed;
+    for (let i = 0; i < 4_000; i++) {
+      cache.set(`job/${i}`, version(`job/${i}`, 3, 10 * KiB));
+      expect(cache.has(`job/${i}`)).toBe(true);
+      cache.delete(`job/${i}`);
+    }
+    return Math.round(cache.bytes / KiB / KiB);
+  };
+  expect([10 * KiB, 3 * KiB * KiB, 20 * KiB * KiB, 10 * KiB].map(miBAfterChurn)).toEqual([4, 12, 32, 4]);
+});
+
 it('keeps keys that are read while many others pass through', () => {
   const cache = new CurrentCache(1024 * KiB);
   const read = namesOf(50);

@@ -25,6 +25,11 @@ const TABLE_SHARE_MAX = 1 / 4;
 const OLD_SHARE = 1 / 4;
 /** Allows for unused space in entries and chunks, and for the old share. */
 const NEEDED_MARGIN = 1.5;
+/**
+ * Replaced and deleted versions stay until their chunk is dropped. So that they do not fill the cache of a small state, it
+ * holds at most this multiple of the state, or else this many bytes.
+ */
+const USEFUL = { factor: 4, bytesMin: 4 * 1024 * 1024 };
 const NOWHERE = 0;
 
 /** Approximate cache size needed to hold `keyCount` keys whose names and values total `liveBytes`. */
@@ -71,10 +76,10 @@ export class CurrentCache {
   #displaced = 0;
 
   /**
-   * The cache holds `bytesMax`. It borrows more from `spare` while it is too small for the whole state, which takes
+   * The cache holds up to `bytesMax`. It borrows more from `spare` while it is too small for the whole state, which takes
    * `neededBytes`.
    */
-  constructor(bytesMax: number, spare?: SpareMemory, neededBytes = (): number => 0) {
+  constructor(bytesMax: number, spare?: SpareMemory, neededBytes = (): number => bytesMax) {
     this.#ownBytes = bytesMax;
     this.#spare = spare;
     this.#neededBytes = neededBytes;
@@ -189,9 +194,11 @@ export class CurrentCache {
   /** Evicts the oldest chunks until the new one fits, or is the only one. Returns its location. */
   #addChunk(bytes: number): number {
     const lacking = (): number => this.bytes + bytes - this.#ownBytes - this.#borrowedBytes;
-    const isTooSmall = this.bytes < this.#neededBytes() * NEEDED_MARGIN;
+    const neededBytes = this.#neededBytes();
+    const isTooSmall = this.bytes < neededBytes * NEEDED_MARGIN;
     if (lacking() > 0 && isTooSmall && this.#spare?.take(lacking()) === true) this.#borrowedBytes += lacking();
-    while (lacking() > 0 && this.#chunks.length > 0) {
+    const usefulBytes = Math.max(USEFUL.bytesMin, USEFUL.factor * neededBytes);
+    while ((lacking() > 0 || this.#chunksBytes + bytes > usefulBytes) && this.#chunks.length > 0) {
       this.#chunksBytes -= (this.#chunks.shift() as Buffer).length;
       this.#start += this.#chunkBytes;
       this.#oldBelow = this.#start + Math.floor(this.#chunks.length * OLD_SHARE) * this.#chunkBytes;
