@@ -120,6 +120,8 @@ export class Observer {
 // Consistency check: all members must have the same history and state.
 
 const CALL_MS = 5_000;
+/** A hash reads the whole history, which has over 100 MB in the power-failure rounds. */
+const HASH_MS = 30_000;
 
 /**
  * Describes how the members differ, or resolves to undefined if they agree. Rejects if a member does not respond in
@@ -131,7 +133,7 @@ export async function differences(observer: Observer, names: readonly string[]):
   const revision = Math.max(...(await Promise.all(reads)).map((r) => r.header?.revision ?? 0));
   let found: string[] = [];
   const compare = async (): Promise<boolean> => {
-    const options = { timeoutMs: CALL_MS };
+    const options = { timeoutMs: HASH_MS };
     const responses = await Promise.all(names.map((n) => observer.client(n).maintenance.hashKv(revision, options)));
     found = responses.map((a) => `${a.hash} above ${a.compactRevision}`);
     return new Set(found).size === 1;

@@ -19,7 +19,8 @@ const COMPACT_EVERY_MS = 400;
 /** The pause after a failed request. */
 const PAUSE_MS = 50;
 const LIGHT_PAUSE_MS = 250;
-const PAGE_KEYS = 200;
+/** A page has megabytes, so the client's own timeout, which suits status requests, is too short for it. */
+const PAGES = { pageKeys: 200, timeoutMs: 30_000 };
 
 /** Values are parts of this, so that they do not compress. */
 const NOISE = randomBytes(2 * Math.max(...VALUE_BYTES));
@@ -94,7 +95,7 @@ export class PowerLoad {
     const unseen = new Map(this.#keys);
     const wrong: string[] = [];
     // This read is linearizable, and is served from this member's own state.
-    for await (const { key, value, modRevision } of member.kv.scan('power/', { pageKeys: PAGE_KEYS })) {
+    for await (const { key, value, modRevision } of member.kv.scan('power/', PAGES)) {
       const name = Buffer.from(key).toString().trimEnd();
       const { acknowledged, unknown = [] } = unseen.get(name) ?? {};
       unseen.delete(name);

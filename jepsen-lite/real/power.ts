@@ -210,10 +210,16 @@ class PoweredCluster {
       }
       let anomaly: string | undefined;
       const verify = async (): Promise<boolean> => {
-        anomaly = await this.#anomaly(cluster, observer);
-        return true;
+        try {
+          anomaly = await this.#anomaly(cluster, observer);
+          return true;
+        } catch (error) {
+          anomaly = `the members do not serve reads: ${(error as Error).message}`;
+          return false;
+        }
       };
-      return (await becomes(verify, START_MS)) ? anomaly : 'the members do not serve reads';
+      await becomes(verify, START_MS);
+      return anomaly;
     } finally {
       await observer.close();
     }
