@@ -105,7 +105,8 @@ describe('the list of planted bugs', () => {
     }
   });
 
-  it('type-checks with every mutant applied', { timeout: 60_000 }, () => {
+  // It compiles the server several times, which takes over a minute on a busy machine.
+  it('type-checks with every mutant applied', { timeout: 240_000 }, () => {
     for (const mutants of compatible()) {
       const copy = folder();
       copyProject(copy);
