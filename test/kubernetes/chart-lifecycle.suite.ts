@@ -209,8 +209,12 @@ describe('a release with the default values, under load', () => {
     expect(await memberIds()).toEqual(before);
   });
 
+  it('grows again on the volumes of the removed members', () => expectScaling(5, { image: { tag: 'second' } }));
+
+  it('shrinks and is upgraded in one step', () => expectUpgrade({ image: { tag: 'third' } }));
+
   it('is recovered from its last pod after the loss of two volumes', async () => {
-    const image = { tag: 'second' };
+    const image = { tag: 'third' };
     await load.stop();
     // A linearizable read makes the survivor catch up.
     await pod(2).exec('kvctl', '--command-timeout=45s', 'get', '', '--from-key', '--limit=1');
@@ -227,9 +231,10 @@ describe('a release with the default values, under load', () => {
     await expectUpgrade({ image });
   });
 
-  it('grows again on the volumes of the removed members', () => expectScaling(5, { image: { tag: 'second' } }));
-
-  it('shrinks and is upgraded in one step', () => expectUpgrade({ image: { tag: 'third' } }));
+  it('grows after the recovery, once the claims of the former cluster are deleted', async () => {
+    await kubectl('delete', 'pvc/data-hexkeep-3', 'pvc/data-hexkeep-4');
+    await expectScaling(5, { image: { tag: 'third' } });
+  });
 
   it('shrinks to one member', () => expectScaling(1, { image: { tag: 'third' } }));
 
