@@ -49,10 +49,7 @@ export default defineConfig({
     testTimeout: 30_000,
     // Hooks start clusters and remove their data directories.
     hookTimeout: 30_000,
-    // One more than the two cores that the suite is sized for, because tests with real processes often wait.
-    maxWorkers: 3,
-    // The simulations produce much short-lived garbage.
-    execArgv: ['--max-semi-space-size=64'],
+    maxWorkers: 2,
     // To load the sources anew for each file would be a quarter of the work.
     isolate: false,
     setupFiles: ['test/harness/each-file.ts'],
