@@ -185,10 +185,13 @@ describe('a store with more than 64 MiB of tables', () => {
   }
 
   it('is verified in the first rounds after a member has opened it, and then before every start', async () => {
+    // The store has other timers, so only the scrub itself shows when a round has ended.
+    using started = vi.spyOn(LevelScrub.prototype, 'round');
     const store = await openAsMember();
     for (let round = 0; round < 2 && reported.length === 0; round++) {
       vi.advanceTimersByTime(round * limits.scrubRoundMs);
-      while (vi.getTimerCount() === 0) await new Promise(setImmediate);
+      expect(started).toHaveBeenCalledTimes(round + 1);
+      await Promise.allSettled([started.mock.results[round]?.value]);
     }
     expect(reported).toMatchObject([refusal()]);
     await store.close();
