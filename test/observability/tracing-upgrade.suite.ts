@@ -23,18 +23,24 @@ it.runIf(hasRelease(PREVIOUS_RELEASE))(
       flags,
       kvd: await buildRelease(PREVIOUS_RELEASE, folder),
     });
-    const [upgraded, released] = cluster.members as [Member, Member];
+    const [upgraded, released, third] = cluster.members as [Member, Member, Member];
     await upgraded.stop();
     upgraded.kvd = KVD;
     // The release refuses these flags. Only the member that starts next gets them.
     flags.push('--distributed-tracing-sampling-rate=1000000', ...collector.flags);
     await cluster.startAll();
 
-    // The upgraded member sends contexts as a follower with its requests, and as the leader with its entries.
-    for (const leader of [released, upgraded]) {
+    const moveLeaderTo = async (leader: Member): Promise<void> => {
       const targetID = (await cluster.status(leader)).header?.memberId;
       const current = await cluster.leader();
       if (current !== leader) await cluster.caller(current).unary(MaintenanceService.moveLeader, { targetID });
+    };
+    // A move takes along only the partitions that the same member leads, so it has to visit every member.
+    await moveLeaderTo(third);
+
+    // The upgraded member sends contexts as a follower with its requests, and as the leader with its entries.
+    for (const leader of [released, upgraded]) {
+      await moveLeaderTo(leader);
       for (let i = 0; i < 8; i++) {
         const key = Buffer.from(`${i}/${leader.name}`);
         await cluster.caller(upgraded).unary(KVService.put, { key, value: key });
