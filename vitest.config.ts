@@ -3,7 +3,6 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Take longest, the longest first: begun last, one of them would run alone in the end. */
 const LONG = [
-  'test/package/package.test.ts',
   'jepsen-lite/cli/cli.test.ts',
   'jepsen-lite/sim/run.test.ts',
   'test/kvctl/differential.test.ts',
@@ -15,7 +14,7 @@ const LONG = [
   'test/browser/dashboard.test.ts',
   'test/compat/etcdctl.test.ts',
   'test/cluster/placement.test.ts',
-  'test/cluster/upgrade.test.ts',
+  'test/cluster/rollback.test.ts',
   'test/compat/membership.test.ts',
   'test/cluster/snapshot.test.ts',
   'test/compat/raw.test.ts',

@@ -25,6 +25,7 @@ jobs:
       matrix:
         script:
           - test:workflows
+          - test:release
           - test:go
           - test:procedures
           - test:recovery

@@ -1,4 +1,4 @@
-// Checks that the package keeps every export, flag and command of the released commit. package.test.ts checks the types.
+// Checks that the package keeps every export, flag and command of the released commit. test/release/package.suite.ts checks the types.
 
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';

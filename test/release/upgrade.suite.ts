@@ -15,9 +15,6 @@ import type { Member } from '../harness/member.js';
 import { KVD, ROOT } from '../harness/paths.js';
 import { buildRelease, hasRelease, PREVIOUS_RELEASE, REMOVE_RELEASE_MS } from '../harness/release.js';
 import { until } from '../harness/wait.js';
-import { runScenario } from '../procedures/run.js';
-import { rollingUpgrade } from '../procedures/upgrades.js';
-import { problemsOf } from '../procedures/verdict.js';
 import { upgradeWithUsers } from './upgrade-with-users.js';
 
 /** The commit of the oldest supported release, which writes data format 1. */
@@ -144,11 +141,6 @@ describe.skipIf(!hasRelease(PREVIOUS_RELEASE))(`a default cluster of release ${P
     previous = await buildRelease(PREVIOUS_RELEASE, folder);
   }, 120_000);
   afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
-
-  it('is upgraded one member at a time under load, and can then be split', async () => {
-    const outcome = await runScenario(rollingUpgrade, 'hexkeep', previous);
-    expect(problemsOf(outcome), outcome.logs).toEqual([]);
-  }, 300_000);
 
   it('is upgraded with authentication enabled while permissions change', () => upgradeWithUsers(previous), 300_000);
 });

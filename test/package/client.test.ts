@@ -1,0 +1,57 @@
+// Tests the client package as users get it. test/release/package.suite.ts tests the package that also has the server.
+
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { VERSION } from '../../src/version.js';
+import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { ROOT } from '../harness/paths.js';
+import { expectDispatcherWorks } from './dispatcher.js';
+import { expectCompiles, install, output, RELEASED_IMPORTS } from './project.js';
+
+/** Prints what the two entry points of the client library export, as ES modules and as CommonJS. */
+const exportsOf = (name: string): string => `
+import { createRequire } from 'node:module';
+const require = createRequire(process.cwd() + '/');
+for (const entry of ['${name}', '${name}/grpc'])
+  for (const module of [await import(entry), require(entry)]) console.log(Object.keys(module).sort().join());
+`;
+
+const CLIENT_BYTES_MAX = 15_000_000;
+const BLOCK_BYTES = 4_096;
+
+let folder: string;
+beforeAll(() => {
+  folder = temporaryFolder('package');
+});
+afterAll(() => removeFolder(folder));
+
+describe('the client package', () => {
+  it('installs from a tarball, is small, has no native code, and exports the whole library', {
+    timeout: 300_000,
+  }, async () => {
+    await output(ROOT, process.execPath, 'scripts/release/pack-client.mjs', folder);
+    const project = join(folder, 'client');
+    expect(await install(project, join(folder, `hexkeep-client-${VERSION}.tgz`))).not.toMatch(/warn/i);
+    const modules = join(project, 'node_modules');
+    const paths = readdirSync(modules, { recursive: true, encoding: 'utf8' });
+    expect(paths.filter((path) => /\.(node|wasm|so|gyp)$|dist\/(cli|src\/(node|raft))\b/.test(path))).toEqual([]);
+    // Space on a usual file system, which is more than the sum of the sizes.
+    const blocks = paths.reduce((sum, path) => sum + Math.ceil(statSync(join(modules, path)).size / BLOCK_BYTES), 0);
+    expect(blocks * BLOCK_BYTES).toBeLessThan(CLIENT_BYTES_MAX);
+
+    const read = (path: string) => JSON.parse(readFileSync(join(project, path), 'utf8'));
+    const installed = Object.keys(read('package-lock.json').packages).map((path) => path.split('node_modules/').at(-1));
+    const { metadata, components } = read('node_modules/hexkeep-client/dist/sbom.cdx.json');
+    const listed = [metadata.component, ...components].map(({ name }) => name);
+    expect(new Set(listed)).toEqual(new Set(installed.slice(1)));
+
+    const exported = (cwd: string, name: string) =>
+      output(cwd, process.execPath, '--input-type=module', '-e', exportsOf(name));
+    expect(await exported(project, 'hexkeep-client')).toBe(await exported(ROOT, 'hexkeep'));
+    const imports = RELEASED_IMPORTS.filter((line) => /from 'hexkeep(\/grpc)?'/.test(line));
+    expect(imports).toHaveLength(2);
+    await expectCompiles(project, imports.join('').replaceAll("from 'hexkeep", "from 'hexkeep-client"));
+    await expectDispatcherWorks(project, 'hexkeep-client');
+  });
+});
