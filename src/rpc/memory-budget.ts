@@ -167,13 +167,13 @@ export class MemoryBudget {
       const part = Math.max(bytes, -this.#overdraftBytes);
       this.#overdraftBytes += part;
       rest -= part;
-      account.progress++;
+      hold.countProgress();
       if (this.#overdraftBytes === 0) this.#overdrawn = undefined;
     }
     const countedMax = Math.floor(this.bytesMax * COUNTED_PART);
     this.#countedBytes += Math.min(account.bytes + rest, countedMax) - Math.min(account.bytes, countedMax);
     account.bytes += rest;
-    if (bytes < -limits.smallCallBytes) account.progress++;
+    if (bytes < -limits.smallCallBytes) hold.countProgress();
     if (bytes < 0 && this.#waiting.size > 0) this.#wake();
   }
 
@@ -246,7 +246,7 @@ export class MemoryBudget {
   #serve(queue: Set<Waiter>, isArrival: boolean): boolean {
     for (const waiter of queue) {
       if (!this.#grant(waiter.hold, waiter.bytes, isArrival)) return false;
-      waiter.hold.account.progress++;
+      waiter.hold.countProgress();
       this.#remove(waiter);
       waiter.resolve();
     }
@@ -314,6 +314,8 @@ export class MemoryHold {
   /** Bytes charged to this call. Only MemoryBudget may change `bytes` and `waiters`. */
   bytes = 0;
   waiters: Set<Waiter> | undefined;
+  /** Whether the call keeps its request, and sends responses, until its client cancels it. */
+  isEndless = false;
   #references = 1;
   #isClosed = false;
 
@@ -385,7 +387,12 @@ export class MemoryHold {
    * the caller's requests that wait for memory are not rejected as stalled.
    */
   progressed(): void {
-    if (this.bytes > limits.smallCallBytes) this.account.progress++;
+    if (this.bytes > limits.smallCallBytes) this.countProgress();
+  }
+
+  /** The traffic of an endless stream is not progress: it never brings the release of the stream's request any closer. */
+  countProgress(): void {
+    if (!this.isEndless || this.#references === 0) this.account.progress++;
   }
 
   /** A large value was read synchronously for this call. */

@@ -33,7 +33,7 @@ export interface Traits<Req> {
   /** An ordinary KV read or write. Lease requests and cluster maintenance take priority over these. */
   readonly isBulk: boolean;
   /** How memory/metering.ts bounds the call. The default is to charge its `response` once that is known. */
-  readonly memory: 'response' | 'range' | 'put' | 'deletion' | 'txn' | 'login' | 'hash';
+  readonly memory: 'response' | 'range' | 'put' | 'deletion' | 'txn' | 'login' | 'hash' | 'endless';
   /** For quotas: the puts that the request may execute, and whether it creates a watch. */
   readonly adds: (request: Req) => Put | TxnRequest | undefined;
   readonly opensWatch: (request: Req) => boolean;
@@ -85,6 +85,7 @@ const CANDIDATE = { ...WAITS, adds: putOfCandidate };
 const REROUTING: Traits<unknown> = { ...WAITS, standby: 'refuses' };
 const AUTH: Traits<unknown> = { ...PLAIN, verb: 'auth' };
 const ON_LEARNER: Traits<unknown> = { ...PLAIN, learnerServes: always };
+const ENDLESS: Traits<unknown> = { ...PLAIN, memory: 'endless' };
 const REPAIR: Traits<unknown> = { ...PLAIN, isServedInQuarantine: true };
 const STATUS: Traits<unknown> = { ...REPAIR, isStatus: true };
 const USAGE: Traits<unknown> = { ...PLAIN, isStatus: true, asksAllMembers: true };
@@ -128,7 +129,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Election.proclaim': ['users', 'write', keyOfLeader, leaseOfLeader, 'election/proclaim',
     { ...PLAIN, adds: putOfProclaim }],
   'Election.leader': ['users', 'read', readsQueue, none, 'election/leader', PLAIN],
-  'Election.observe': ['users', 'read', readsQueue, none, 'election/observe', PLAIN],
+  'Election.observe': ['users', 'read', readsQueue, none, 'election/observe', ENDLESS],
   'Election.resign': ['users', 'write', keyOfLeader, none, 'election/resign',
     { ...PLAIN, releases: ({ leader }) => leader?.key ?? EMPTY }],
   'Cluster.memberList': ['users', 'read', none, none, 'cluster/member/list', { ...STATUS, isPublicStatus: always }],
@@ -148,7 +149,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Maintenance.moveLeader': ['root', 'write', none, none, 'maintenance/transfer-leadership', PLAIN],
   'Changes.status': ['root', 'read', none, none, [], PLAIN],
   'Changes.base': ['root', 'read', everything, none, [], PLAIN],
-  'Changes.follow': ['root', 'read', everything, none, [], PLAIN],
+  'Changes.follow': ['root', 'read', everything, none, [], ENDLESS],
   'Time.revisionAt': ['users', 'read', none, none, 'hexkeep/time/revisionat', PLAIN],
   'Time.timeOf': ['users', 'read', none, none, 'hexkeep/time/timeof', PLAIN],
   'Time.lastDeletion': ['users', 'read', readOf, none, 'hexkeep/time/lastdeletion', PLAIN],
@@ -211,7 +212,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Auth.roleGrantPermission': ['root', 'write', none, none, 'auth/role/grant', AUTH],
   'Auth.roleRevokePermission': ['root', 'write', none, none, 'auth/role/revoke', AUTH],
   'Health.check': ['everybody', 'read', none, none, [], STATUS],
-  'Health.watch': ['everybody', 'read', none, none, [], STATUS],
+  'Health.watch': ['everybody', 'read', none, none, [], { ...STATUS, memory: 'endless' }],
   'ServerReflection.serverReflectionInfo': ['everybody', 'read', none, none, [], REPAIR],
   // The stream is not intercepted: each call in it passes the request chain of its own method.
   'Pipeline.run': ['everybody', 'read', none, none, [], PLAIN],

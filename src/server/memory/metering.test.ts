@@ -1,11 +1,13 @@
-import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ChangesService } from '../../../proto/gen/changes.js';
 import { KVService, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
-import { FakeContext } from '../../../test/fakes/call.js';
+import { ElectionService } from '../../../proto/gen/v3election.js';
+import { FakeContext, FakeStream } from '../../../test/fakes/call.js';
 import { FakeNode } from '../../../test/fakes/node.js';
 import { fakeRouter } from '../../../test/fakes/router.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
-import type { RequestGate, ServerStream } from '../../rpc/handlers.js';
+import type { RequestGate, RpcMethod, ServerStream } from '../../rpc/handlers.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { realTimers } from '../../runtime/real.js';
 import { createApi } from '../api.js';
@@ -120,4 +122,33 @@ it.each([
   };
   for (let i = 0; i < 30; i++) put(0);
   expect(await Promise.race([put(1), new Promise((resolve) => setImmediate(resolve, 'blocked'))])).toEqual({});
+});
+
+it.each([
+  ['Changes/Follow', 2, ChangesService.follow],
+  ['Election/Observe', 2, ElectionService.observe],
+  ['Changes/Base', 0, ChangesService.base],
+])('while %s holds the memory and sends responses, %d waiting requests are refused', async (_, refused, rpc) => {
+  onTestFinished(() => void vi.useRealTimers());
+  const { services } = await FakeNode.create();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const budget = new MemoryBudget(256 * MiB, realTimers);
+  const bare = { kind: 'serverStream', ...rpc, handler: () => {} } as RpcMethod;
+  const method = new Metering(createApi(services), budget).meter(bare);
+  budget.forUser('a').add(160 * MiB);
+  const memory = budget.forUser('a');
+  expect(memory.grow(100 * MiB)).toBeUndefined();
+  const context = Object.assign(new FakeContext(key, {}), { memory });
+  if (method.kind === 'serverStream') method.handler({}, new FakeStream(method), context);
+  for (const user of ['a', 'b'])
+    void budget
+      .forUser(user)
+      .grow(100 * MiB)
+      ?.catch(() => {});
+  for (let ms = 0; ms <= limits.memoryTurnStallMs; ms += limits.memoryStallMs) {
+    memory.add(MiB);
+    memory.add(-MiB);
+    vi.advanceTimersByTime(limits.memoryStallMs);
+  }
+  expect([budget.delayed, budget.refused]).toEqual([2, refused]);
 });

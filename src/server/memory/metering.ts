@@ -40,8 +40,11 @@ export class Metering {
       case 'unary':
         return { ...method, gate, handler: this.#unary(method) as typeof method.handler };
       case 'serverStream': {
-        const handler: typeof method.handler = (request, out, context) =>
+        const isEndless = methodInfo(method).memory === 'endless';
+        const handler: typeof method.handler = (request, out, context) => {
+          if (context.memory !== undefined) context.memory.isEndless = isEndless;
           method.handler(request, ...metered(out, context));
+        };
         return { ...method, gate, handler };
       }
       case 'bidi': {
