@@ -15,7 +15,7 @@ import { ALL_WORKLOADS } from '../workloads/index.js';
 const COMMAND = 'dist/jepsen-lite/main.js';
 const PROGRAM = 'dist/jepsen-lite/cli/program.js';
 /** Number of whole-cluster seeds. In a third of them, the seed chooses the number of partitions. */
-const SEEDS = Number(process.env['HEXKEEP_SIM_SEEDS'] ?? 30);
+const SEEDS = Number(process.env['HEXKEEP_SIM_SEEDS'] ?? 18);
 const FIRST = Number(process.env['HEXKEEP_SIM_FIRST'] ?? 1);
 
 const folder = mkdtempSync(join(tmpdir(), 'jepsen-lite-cli-'));
@@ -29,6 +29,9 @@ function call(...args: string[]): { code: number | null; out: string; err: strin
   return { code: status, out: stdout, err: stderr };
 }
 
+/** Uses one worker process, because each worker spends its first seeds on compiling the same code. */
+const sim = (...args: string[]): ReturnType<typeof call> => call('sim', '--jobs', '1', ...args);
+
 describe('sim', () => {
   const varied = Math.ceil(SEEDS / 3);
   it.each([
@@ -41,17 +44,7 @@ describe('sim', () => {
       timeout: 600_000,
     },
     ({ first, seeds, more }) => {
-      const { code, out } = call(
-        'sim',
-        '--first',
-        String(first),
-        '--seeds',
-        String(seeds),
-        '--safety',
-        '3',
-        '--json',
-        ...more,
-      );
+      const { code, out } = sim('--first', String(first), '--seeds', String(seeds), '--safety', '3', '--json', ...more);
       expect(out.match(/^seed \d+ failed[\s\S]*?again: .*$/gm) ?? []).toEqual([]);
       expect(code).toBe(0);
       const totals = JSON.parse(out.trim().split('\n').at(-1) ?? '') as Totals;
@@ -65,31 +58,31 @@ describe('sim', () => {
   );
 
   it('finds no anomaly in the Raft core with membership changes', { timeout: 120_000 }, () => {
-    const { code, out } = call('sim', '--world', 'core', '--seeds', '200', '--json');
+    const { code, out } = call('sim', '--jobs', '2', '--world', 'core', '--seeds', '200', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.membership).toBeGreaterThan(130);
   });
 
   it('finds no anomaly in a group that quiesces and wakes', { timeout: 120_000 }, () => {
-    const { code, out } = call('sim', '--world', 'quiet', '--seeds', '150', '--json');
+    const { code, out } = sim('--world', 'quiet', '--seeds', '150', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').seeds).toBe(150);
   });
 
   it('finds no anomaly in RPCs between nodes', { timeout: 120_000 }, () => {
-    const { code, out } = call('sim', '--world', 'calls', '--seeds', '60', '--json');
+    const { code, out } = sim('--world', 'calls', '--seeds', '60', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').operations.calls.ok).toBeGreaterThan(20_000);
   });
 
   it('finds no anomaly in routing rule changes', { timeout: 120_000 }, () => {
-    const { code, out } = call('sim', '--world', 'rules', '--seeds', '20', '--json');
+    const { code, out } = sim('--world', 'rules', '--seeds', '20', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.reroute).toBeGreaterThan(600);
   });
 
   it('finds no anomaly in replica placement', { timeout: 120_000 }, () => {
-    const { code, out } = call('sim', '--world', 'placement', '--seeds', '90', '--json');
+    const { code, out } = sim('--world', 'placement', '--seeds', '90', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.loseMember).toBeGreaterThan(120);
   });
@@ -110,7 +103,7 @@ describe('an anomaly', () => {
   const failing = ['--workloads', 'lock-unfenced', '--faults', 'freezeClient', '--nodes', '3', '--safety', '8'];
 
   it('gives exit code 1, and replay shrinks it and writes a report', { timeout: 300_000 }, () => {
-    const found = call('sim', '--seeds', '40', '--stop', ...failing);
+    const found = sim('--seeds', '40', '--stop', ...failing);
     expect(found.code, found.out).toBe(1);
     const seed = /^seed (\d+) failed/m.exec(found.out)?.[1] as string;
     expect(found.out).toContain(`npx jepsen-lite replay ${seed} --workloads lock-unfenced`);

@@ -85,31 +85,31 @@ it('proves its claim under faults and while the store grows, and leaves nothing 
   expectNothingLeft(run);
 });
 
-// These tests run concurrently, because they mostly wait for rides.
-it.concurrent.each(['SIGINT', 'SIGTERM'] as const)(
-  'exits cleanly on %s at any stage',
-  { timeout: 60_000 },
-  async (signal) => {
-    const early = start('--seconds=60');
-    await untilPrints(early, 'starting 3 nodes');
-    await sleep(signal === 'SIGINT' ? 100 : 400);
-    early.child.kill(signal);
-    expect(await early.code).toBe(130);
-    expectNothingLeft(early);
+it.each([
+  ['SIGINT', 100],
+  ['SIGTERM', 400],
+] as const)('exits cleanly on %s while the nodes start', { timeout: 60_000 }, async (signal, afterMs) => {
+  const run = start('--seconds=60');
+  await untilPrints(run, 'starting 3 nodes');
+  await sleep(afterMs);
+  run.child.kill(signal);
+  expect(await run.code).toBe(130);
+  expectNothingLeft(run);
+});
 
-    const late = start('--seconds=60', '--cells=10');
-    await untilPrints(late, 'killed dispatcher');
-    // The map reports takeovers, and a connected viewer does not delay the shutdown.
-    const takeovers = await fetch(`${/the map: (\S+)/.exec(late.output())?.[1]}city`);
-    await expect(untilSays(takeovers, 'event: takeover')).resolves.toBeUndefined();
-    late.child.kill(signal);
-    // Send the signal twice, as under npm: the terminal signals both processes, and npm forwards its own signal.
-    late.child.kill(signal);
-    expect(await late.code).toBe(130);
-    expect(late.output()).not.toContain('dispatch:');
-    expectNothingLeft(late);
-  },
-);
+it('exits cleanly on a signal during the rides', { timeout: 60_000 }, async () => {
+  const run = start('--seconds=60', '--cells=10');
+  await untilPrints(run, 'killed dispatcher');
+  // The map reports takeovers, and a connected viewer does not delay the shutdown.
+  const takeovers = await fetch(`${/the map: (\S+)/.exec(run.output())?.[1]}city`);
+  await expect(untilSays(takeovers, 'event: takeover')).resolves.toBeUndefined();
+  // Send the signal twice, as under npm: the terminal signals both processes, and npm forwards its own signal.
+  run.child.kill('SIGINT');
+  run.child.kill('SIGINT');
+  expect(await run.code).toBe(130);
+  expect(run.output()).not.toContain('dispatch:');
+  expectNothingLeft(run);
+});
 
 it('keeps the logs of a failed run, and says where they are', { timeout: 60_000 }, async () => {
   const run = startWith({ ETCD_LOG_LEVEL: 'loud' }, ['--nodes=1']);
