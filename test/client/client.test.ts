@@ -1,7 +1,7 @@
 // Tests the client library against three-member clusters of Hexkeep and of etcd, including member failures.
 // Needs: etcd, etcdctl
 
-import { getEventListeners } from 'node:events';
+import { getEventListeners, once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import {
@@ -251,8 +251,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       const session = await client.lease.session(2);
       await sleep(3_500);
       expect(session.alive).toBe(true);
-      await client.lease.revoke(session.lease);
-      await new Promise((resolve) => session.signal.addEventListener('abort', resolve));
+      await Promise.all([once(session.signal, 'abort'), client.lease.revoke(session.lease)]);
       expect((session.signal.reason as RpcError).code).toBe(Code.notFound);
       expect(session.alive).toBe(false);
     });
@@ -369,14 +368,16 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
 
     test('a session ends before its TTL when no member responds', async () => {
       const own = new Client({ endpoints: cluster.endpoints });
-      const session = await own.lease.session(2);
+      // The TTL must outlast an election, which the previous test's pause can cause. etcd needs up to 2 s for one.
+      const session = await own.lease.session(5);
       const lock = await own.lock.acquire('lost', session);
-      await sleep(1_000);
+      await sleep(2_000);
+      expect(lock.held).toBe(true);
       const pausedMs = performance.now();
       for (const member of cluster.members) member.pause();
       try {
-        await new Promise((resolve) => lock.signal.addEventListener('abort', resolve));
-        expect(performance.now() - pausedMs).toBeLessThan(2_000);
+        await once(lock.signal, 'abort');
+        expect(performance.now() - pausedMs).toBeLessThan(5_000);
         expect([lock.held, session.alive]).toEqual([false, false]);
         expect((session.signal.reason as RpcError).message).toBe('the lease could not be renewed in time');
       } finally {

@@ -105,26 +105,28 @@ describe('unary calls', () => {
   });
 
   it('notifies the handler of a cancellation and of an expired deadline', async () => {
-    const cancelled: string[] = [];
+    const started = new Set<string>();
+    const cancelled = new Set<string>();
     const address = await serve([
       unary('/t.S/Hang', (request, context) => {
-        context.onCancel(() => cancelled.push(Buffer.from(request.key).toString()));
+        const name = Buffer.from(request.key).toString();
+        started.add(name);
+        context.onCancel(() => cancelled.add(name));
         return new Promise(() => {});
       }),
     ]);
     const to = client(address);
-    const late = await failure(call(to, '/t.S/Hang', KeyValue.encode(key('late')), { deadline: Date.now() + 150 }));
-    expect(late.code).toBe(status.DEADLINE_EXCEEDED);
-    const pending = failure(
-      new Promise((_resolve, reject) => {
-        const made = to.makeUnaryRequest('/t.S/Hang', raw, parse, KeyValue.encode(key('gone')), (error) =>
-          reject(error),
-        );
-        setTimeout(() => made.cancel(), 100);
-      }),
-    );
-    expect((await pending).code).toBe(status.CANCELLED);
-    await expect.poll(() => cancelled.sort().join()).toBe('gone,late');
+    const ended = vi.fn();
+    const made = to.makeUnaryRequest('/t.S/Hang', raw, parse, KeyValue.encode(key('gone')), ended);
+    await vi.waitFor(() => expect(started).toContain('gone'), 10_000);
+    made.cancel();
+    await vi.waitFor(() => expect(ended.mock.calls[0]?.[0]).toMatchObject({ code: status.CANCELLED }), 10_000);
+    // On a busy machine a short deadline can expire before the handler has started.
+    for (let ms = 150; !started.has('late'); ms *= 2) {
+      const late = await failure(call(to, '/t.S/Hang', KeyValue.encode(key('late')), { deadline: Date.now() + ms }));
+      expect(late.code).toBe(status.DEADLINE_EXCEEDED);
+    }
+    await vi.waitFor(() => expect([...cancelled]).toEqual(['gone', 'late']), 10_000);
   });
 
   it('serves a thousand calls on one connection', async () => {
