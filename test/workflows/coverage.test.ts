@@ -46,7 +46,7 @@ describe('the workflows', () => {
   });
 
   it('pack a release only after its tests', () => {
-    expect(commandsOn('release')).toEqual(['npm test', 'npm run packages']);
+    expect(commandsOn('release')).toEqual(['npm test', 'npm run test:release', 'npm run packages']);
   });
 
   it('fail on a skipped test, and fetch the history that the upgrade tests need', () => {
