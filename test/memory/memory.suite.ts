@@ -9,4 +9,4 @@ it.each(ROWS.map((row) => [row.name, row] as const))('1,000 times %s', async (na
   console.log(`${name}: ${await runRow(row, 10_000)}`);
 });
 
-it('a whole burst of 1,000 large puts is served by one leader', { timeout: 300_000 }, () => runBurst(1_000));
+it('a whole burst of 1,000 large puts is served by one leader', { timeout: 300_000 }, runBurst);

@@ -3,7 +3,7 @@ import { createApi } from '../../src/server/api.js';
 import { createMethods } from '../../src/server/methods.js';
 import { FakeNode } from '../fakes/node.js';
 import { ROWS } from './rows.js';
-import { runBurst, runRow } from './run.js';
+import { runRow } from './run.js';
 
 it('the table has a row for every RPC', async () => {
   const methods = createMethods(createApi((await FakeNode.create()).services));
@@ -19,7 +19,3 @@ it.runIf(process.platform === 'linux').each(['Auth/Authenticate', 'KV/Txn, readi
     await runRow(row, 2_000);
   },
 );
-
-// Waits for only 100 responses: the load is the same from the start, and the full burst in memory.suite.ts writes
-// gigabytes.
-it('a burst of 1,000 large puts does not cost the leader its leadership', { timeout: 120_000 }, () => runBurst(100));

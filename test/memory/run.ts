@@ -131,8 +131,8 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
   return `${served} served, ${failed} failed${reason}, ${refusals.length} refused, peak ${peak >> 20} MiB, other user ${Math.round(slowestMs)} ms`;
 }
 
-/** Sends 1,000 large puts to the leader of three members, and cancels the rest once `awaited` of them have finished. */
-export async function runBurst(awaited: number): Promise<void> {
+/** Sends 1,000 large puts to the leader of three members, which must serve them all and stay the leader. */
+export async function runBurst(): Promise<void> {
   await using cluster = await Cluster.start({ kind: 'hexkeep' });
   const leader = await cluster.leader();
   const { raftTerm } = await cluster.status(leader);
@@ -141,7 +141,7 @@ export async function runBurst(awaited: number): Promise<void> {
   const flood = new Flood(leader.endpoint, options);
   const follower = cluster.members.find((member) => member !== leader) ?? leader;
   try {
-    while (flood.outcomes.length < awaited) {
+    while (flood.outcomes.length < CALLS) {
       await work(cluster.caller(follower));
       await sleep(50);
     }
@@ -149,5 +149,6 @@ export async function runBurst(awaited: number): Promise<void> {
     flood.close();
   }
   expect(flood.outcomes.filter(({ code }) => code !== Code.ok).slice(0, 3)).toEqual([]);
-  for (const member of cluster.members) expect((await cluster.status(member, 5_000)).raftTerm).toBe(raftTerm);
+  for (const member of cluster.members)
+    expect((await cluster.status(member, 5_000)).raftTerm, cluster.logs()).toBe(raftTerm);
 }
