@@ -7,8 +7,6 @@ const LONG = [
   'jepsen-lite/sim/run.test.ts',
   'test/kvctl/differential.test.ts',
   'test/client/client.test.ts',
-  'jepsen-lite/sim/crash-points.test.ts',
-  'jepsen-lite/sim/move-crash-points.test.ts',
   'jepsen-lite/real/real.test.ts',
   'test/demo/demo.test.ts',
   'test/browser/dashboard.test.ts',

@@ -36,6 +36,7 @@ const SUITE_PACKAGES = {
 export const SUITES = {
   workflows: [],
   release: [],
+  crashes: ['cc'],
   go: ['etcd', 'go', GO_CLIENT, PYTHON_CLIENT],
   procedures: ['etcd', 'etcdctl'],
   recovery: ['etcd', 'etcdctl'],

@@ -26,6 +26,7 @@ jobs:
         script:
           - test:workflows
           - test:release
+          - test:crashes
           - test:go
           - test:procedures
           - test:recovery

@@ -2,6 +2,8 @@
 // back, and report which it did (section I of docs/design/rules.md).
 
 import { describe, expect, it } from 'vitest';
+import { CrashBench, type CrashPoint } from '../../jepsen-lite/sim/crash-points.js';
+import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import { SlotMap, SYSTEM_GROUP } from '../../proto/slots.js';
@@ -9,8 +11,6 @@ import type { Client } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { Numbering } from '../../src/mvcc/tables/routing-record.js';
 import { sleep } from '../../src/runtime/sleep.js';
-import { CrashBench, type CrashPoint } from './crash-points.js';
-import { withLimits } from './tight-limits.js';
 
 const WAIT_MS = 20_000;
 const PARTITIONS = 2;

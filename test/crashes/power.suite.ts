@@ -2,8 +2,8 @@
 // and the new log survives.
 
 import { expect, it } from 'vitest';
-import { diskShim } from './disk/shim.js';
-import { losePower, type PowerRound } from './power.js';
+import { diskShim } from '../../jepsen-lite/real/disk/shim.js';
+import { losePower, type PowerRound } from '../../jepsen-lite/real/power.js';
 
 const shim = await diskShim();
 

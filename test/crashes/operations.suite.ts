@@ -1,9 +1,9 @@
 // Crashes a member just before and just after each write of an operation that takes several. For key moves, see
-// move-crash-points.test.ts.
+// key-moves.suite.ts.
 
 import { describe, expect, it } from 'vitest';
+import { CrashBench, type CrashPoint } from '../../jepsen-lite/sim/crash-points.js';
 import { op } from '../../src/client/index.js';
-import { CrashBench, type CrashPoint } from './crash-points.js';
 
 const CRASHES = 20;
 const WAIT_MS = 20_000;

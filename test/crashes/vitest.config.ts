@@ -1,0 +1,3 @@
+import { suiteConfig } from '../harness/suite-config.js';
+
+export default suiteConfig('crashes');
