@@ -106,12 +106,12 @@ describe('unary calls', () => {
 
   it('notifies the handler of a cancellation and of an expired deadline', async () => {
     const started = new Set<string>();
-    const cancelled = new Set<string>();
+    const cancelled: string[] = [];
     const address = await serve([
       unary('/t.S/Hang', (request, context) => {
         const name = Buffer.from(request.key).toString();
         started.add(name);
-        context.onCancel(() => cancelled.add(name));
+        context.onCancel(() => cancelled.push(name));
         return new Promise(() => {});
       }),
     ]);
@@ -126,7 +126,7 @@ describe('unary calls', () => {
       const late = await failure(call(to, '/t.S/Hang', KeyValue.encode(key('late')), { deadline: Date.now() + ms }));
       expect(late.code).toBe(status.DEADLINE_EXCEEDED);
     }
-    await vi.waitFor(() => expect([...cancelled]).toEqual(['gone', 'late']), 10_000);
+    await vi.waitFor(() => expect(cancelled).toEqual(['gone', 'late']), 10_000);
   });
 
   it('serves a thousand calls on one connection', async () => {
