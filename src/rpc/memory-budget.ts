@@ -157,13 +157,16 @@ export class MemoryBudget {
     return held <= share * free;
   }
 
-  /** Adds `bytes`, which may be negative, to a call's charge without checking any limit. */
-  change(hold: MemoryHold, bytes: number): void {
+  /**
+   * Adds `bytes`, which may be negative, to a call's charge without checking any limit. Bytes that are within the
+   * account's share never join the overdraft: a stream may keep them, and would then keep the overdraft too.
+   */
+  change(hold: MemoryHold, bytes: number, isWithinShare = false): void {
     const { account } = hold;
     hold.bytes += bytes;
     this.bytes += bytes;
     let rest = bytes;
-    if (hold === this.#overdrawn) {
+    if (hold === this.#overdrawn && !isWithinShare) {
       const part = Math.max(bytes, -this.#overdraftBytes);
       this.#overdraftBytes += part;
       rest -= part;
@@ -351,7 +354,7 @@ export class MemoryHold {
 
   #take(bytes: number, share: number): boolean {
     if (this.#references === 0 || !this.budget.fits(this.account, bytes, share)) return false;
-    this.budget.change(this, bytes);
+    this.budget.change(this, bytes, true);
     return true;
   }
 
