@@ -153,29 +153,3 @@ it('a response waits for its turn while another caller slowly receives a larger 
   for (let i = 0; i < periods; i++) tick();
   await expect(refused).rejects.toMatchObject({ code: Code.resourceExhausted, retryAfterMs: 500 });
 });
-
-describe('watches that a stream creates while its response overdraws the budget', () => {
-  function overdrawn() {
-    const { budget } = setUp();
-    const [other, stream] = [budget.forUser('a'), budget.forUser('a')];
-    other.add(160 * MiB);
-    expect(stream.grow(100 * MiB)).toBeUndefined();
-    return { budget, other, stream };
-  }
-
-  it('do not keep the overdraft once that response is sent', () => {
-    const { budget, other, stream } = overdrawn();
-    expect(stream.take(limits.watchOverheadBytes)).toBe(true);
-    stream.add(-100 * MiB);
-    other.close();
-    expect(stream.account.bytes).toBe(limits.watchOverheadBytes);
-    expect(budget.forUser('b').grow(200 * MiB)).toBeUndefined();
-  });
-
-  it("are limited by the caller's share", () => {
-    const { stream } = overdrawn();
-    const granted = Array.from({ length: 300 }, () => stream.take(MiB)).filter(Boolean);
-    // The share is 7/8 of the 248 MiB that are not reserved.
-    expect(160 + granted.length).toBe(217);
-  });
-});

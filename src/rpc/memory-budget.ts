@@ -157,16 +157,13 @@ export class MemoryBudget {
     return held <= share * free;
   }
 
-  /**
-   * Adds `bytes`, which may be negative, to a call's charge without checking any limit. Bytes that are within the
-   * account's share never join the overdraft: a stream may keep them, and would then keep the overdraft too.
-   */
-  change(hold: MemoryHold, bytes: number, isWithinShare = false): void {
+  /** Adds `bytes`, which may be negative, to a call's charge without checking any limit. */
+  change(hold: MemoryHold, bytes: number): void {
     const { account } = hold;
     hold.bytes += bytes;
     this.bytes += bytes;
     let rest = bytes;
-    if (hold === this.#overdrawn && !isWithinShare) {
+    if (hold === this.#overdrawn) {
       const part = Math.max(bytes, -this.#overdraftBytes);
       this.#overdraftBytes += part;
       rest -= part;
@@ -327,7 +324,7 @@ export class MemoryHold {
     this.account = account;
   }
 
-  /** Opens another hold on the same account, for a part of the call whose memory is freed earlier. */
+  /** Opens another hold on the same account, for a part of the call whose memory has a different lifetime. */
   fork(): MemoryHold {
     this.account.holds++;
     return new MemoryHold(this.budget, this.account);
@@ -354,7 +351,7 @@ export class MemoryHold {
 
   #take(bytes: number, share: number): boolean {
     if (this.#references === 0 || !this.budget.fits(this.account, bytes, share)) return false;
-    this.budget.change(this, bytes, true);
+    this.budget.change(this, bytes);
     return true;
   }
 

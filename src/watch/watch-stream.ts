@@ -20,7 +20,7 @@ export interface WatchSink extends Sink {
   isEncoding?(): boolean;
   /** Ends the stream with this error. Called when the client keeps sending requests without reading the responses. */
   fail?(error: RpcError): void;
-  /** The stream's reservation in the member's memory budget, to which its watches are charged. */
+  /** The hold on the member's memory budget to which the stream's watches are charged. */
   readonly memory?: MemoryHold | undefined;
   readonly client?: Receiver['client'];
   readonly without?: Receiver['without'];

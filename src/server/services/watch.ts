@@ -22,20 +22,22 @@ export function createWatchMethods(api: Api): RpcMethod[] {
       const close = (): void => {
         sender.close();
         stream.close();
+        watchesMemory?.close();
         traffic?.watchClosed(client);
       };
       const fail = (error: unknown): void => {
         out.fail(error);
         close();
       };
-      const { memory } = context;
-      const sender = new WatchSender(api, out, memory, {
+      // Watches outlive responses. Charged together with one that overdraws the budget, they would keep the overdraft.
+      const watchesMemory = context.memory?.fork();
+      const sender = new WatchSender(api, out, context.memory, {
         sending: (events, bytes) => traffic?.eventsSent(client, events, bytes),
         drained: () => stream.drained(),
         failed: fail,
       });
       const stream = watch.open({
-        memory,
+        memory: watchesMemory,
         client,
         send: (response) => sender.send(response),
         isEncoding: () => sender.isEncoding,
