@@ -140,9 +140,24 @@ test('a lost quorum is reported although nobody can log in', async () => {
   const hasNoLeader = async () =>
     (await (await fetch(`http://${member(0).endpoint}/metrics`)).text()).includes('\netcd_server_has_leader 0');
   await until('the loss of the leader', hasNoLeader, 15_000, 200);
+  // A member accepts logins until its permit expires, a few election timeouts after it has lost the leader.
+  const logIn = () =>
+    cluster.caller(member(0)).unary(AuthService.authenticate, { name: 'root', password: SECRETS.password });
+  await until(
+    'the refusal of logins',
+    () =>
+      logIn().then(
+        () => false,
+        (error: unknown) => String(error).includes('no leader'),
+      ),
+    15_000,
+    200,
+  );
   const outcome = await kvctl(`doctor -w json --command-timeout=1s --bundle={folder}/lost.tgz ${ROOT}`);
   expect([outcome.code, findingsOf(outcome)[0]]).toEqual([7, 'quorum-lost n2 n3']);
-  expect([...unpack('lost.tgz').keys()].some((name) => name.endsWith('metrics.txt'))).toBe(true);
+  const files = unpack('lost.tgz');
+  expect(files.get('missing.txt')).toContain('no member accepts requests');
+  expect([...files].find(([name]) => name.endsWith('metrics.txt'))?.[1]).toContain('\netcd_server_has_leader 0');
 }, 30_000);
 
 test('without any member, the exit code is 2', async () => {
