@@ -49,7 +49,7 @@ export default defineConfig({
     maxWorkers: 2,
     // To load the sources anew for each file would be a quarter of the work.
     isolate: false,
-    setupFiles: ['test/harness/each-file.ts'],
+    setupFiles: ['test/support/harness/each-file.ts'],
     sequence: { sequencer: LongestFirst },
   },
 });

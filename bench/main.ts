@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { removeFolder, temporaryFolder } from '../test/harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../test/support/harness/cleanup.js';
 import { etcdCaption } from './clusters/etcd-version.js';
 import { type Server, serversFor } from './clusters/servers.js';
 import { removeCertificates, type Subject, start } from './clusters/subject.js';

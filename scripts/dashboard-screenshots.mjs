@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { chromium } from 'playwright-core';
 import { PartitionsService } from '../dist/proto/gen/hexkeep.js';
 import { Client } from '../dist/src/client/index.js';
-import { Cluster } from '../dist/test/harness/cluster.js';
+import { Cluster } from '../dist/test/support/harness/cluster.js';
 
 const { values: options } = parseArgs({
   options: { minutes: { type: 'string', default: '4.7' }, serve: { type: 'boolean', default: false } },

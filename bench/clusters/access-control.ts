@@ -4,7 +4,7 @@
 import { AuthService } from '../../proto/gen/auth.js';
 import { LimitEach, LimitsService } from '../../proto/gen/hexkeep.js';
 import { Type } from '../../proto/gen/permission.js';
-import type { Cluster } from '../../test/harness/cluster.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
 
 /** Flags that audit every request. All members write to one file, which stays below the rotation size. */
 export const auditFlags = (folder: string): string[] => [

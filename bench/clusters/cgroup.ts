@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sleep } from '../../test/harness/wait.js';
+import { sleep } from '../../test/support/harness/wait.js';
 
 /**
  * With the kernel's default period of 100 ms, a process would run for 8 ms and be throttled for 92 ms, which resembles

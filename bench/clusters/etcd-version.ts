@@ -1,7 +1,7 @@
 // Identifies the etcd that the benchmarks compare with.
 
 import { spawnSync } from 'node:child_process';
-import { ETCD_PROGRAM } from '../../test/harness/paths.js';
+import { ETCD_PROGRAM } from '../../test/support/harness/paths.js';
 import { note } from '../note.js';
 
 /** Returns a version such as `3.6.14`. Exits if the program cannot be run or is not etcd. */

@@ -2,8 +2,8 @@
 
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { KVService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../../test/harness/cluster.js';
-import { sleep, until } from '../../test/harness/wait.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
+import { sleep, until } from '../../test/support/harness/wait.js';
 import { Connection } from '../load/connection.js';
 import { measureCpu } from '../measure/cpu.js';
 import { percentiles } from '../measure/latencies.js';

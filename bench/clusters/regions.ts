@@ -3,9 +3,9 @@
 
 import { ConnectProxies } from '../../jepsen-lite/real/network/connect-proxies.js';
 import { Client } from '../../src/client/index.js';
-import { Cluster, type ClusterOptions } from '../../test/harness/cluster.js';
-import type { Member } from '../../test/harness/member.js';
-import { sleep } from '../../test/harness/wait.js';
+import { Cluster, type ClusterOptions } from '../../test/support/harness/cluster.js';
+import type { Member } from '../../test/support/harness/member.js';
+import { sleep } from '../../test/support/harness/wait.js';
 
 export const ROUND_TRIP_MS = 80;
 /** The region of each member. */

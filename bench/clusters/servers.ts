@@ -1,9 +1,9 @@
 // Derives the server configurations to compare from the command-line options.
 
 import { join } from 'node:path';
-import type { ClusterOptions } from '../../test/harness/cluster.js';
-import type { Kind } from '../../test/harness/member.js';
-import { ROOT } from '../../test/harness/paths.js';
+import type { ClusterOptions } from '../../test/support/harness/cluster.js';
+import type { Kind } from '../../test/support/harness/member.js';
+import { ROOT } from '../../test/support/harness/paths.js';
 import { OTHER_BUILD, OURS, OURS_ENCRYPTED, PEER } from '../measure/result-table.js';
 import type { BenchOptions } from '../options.js';
 import type { Row } from '../rows/row.js';

@@ -2,9 +2,9 @@
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { TestAuthority } from '../../test/fakes/certificates.js';
-import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
-import { Cluster, type ClusterOptions } from '../../test/harness/cluster.js';
+import { TestAuthority } from '../../test/support/fakes/certificates.js';
+import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
+import { Cluster, type ClusterOptions } from '../../test/support/harness/cluster.js';
 import { type Load, measure, warmUp } from '../measure/measure.js';
 import { profilingOptions } from '../measure/profile.js';
 import type { Measurement } from '../measure/result-table.js';

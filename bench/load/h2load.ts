@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { track } from '../../test/harness/cleanup.js';
+import { track } from '../../test/support/harness/cleanup.js';
 import { frame } from './grpc-frames.js';
 
 export interface LoadOptions {

@@ -10,7 +10,7 @@ import {
   type WatchCreateRequestInit,
   WatchService,
 } from '../../proto/gen/rpc.js';
-import { sleep, until } from '../../test/harness/wait.js';
+import { sleep, until } from '../../test/support/harness/wait.js';
 import { percentiles } from '../measure/latencies.js';
 import { Connection } from './connection.js';
 import { Keys, randomValue } from './data.js';

@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { sleep } from '../../test/harness/wait.js';
+import { sleep } from '../../test/support/harness/wait.js';
 import { processCpuUs, residentBytes, threadsCpuUs } from './cpu.js';
 
 /**

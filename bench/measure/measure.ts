@@ -1,8 +1,8 @@
 // Measures one workload (a row of the results table) on one cluster, and retries if other processes disturb the
 // measurement.
 
-import type { Cluster } from '../../test/harness/cluster.js';
-import { sleep } from '../../test/harness/wait.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
+import { sleep } from '../../test/support/harness/wait.js';
 import type { BenchOptions } from '../options.js';
 import type { Row, RowContext } from '../rows/row.js';
 import { untilIdle } from './cost.js';

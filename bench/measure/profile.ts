@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { ROOT } from '../../test/harness/paths.js';
+import { ROOT } from '../../test/support/harness/paths.js';
 
 /** Lines and columns count from 0. */
 interface CallFrame {

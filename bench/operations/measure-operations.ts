@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { KVService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../../test/harness/cluster.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
 import { clusterOptions, type Server } from '../clusters/servers.js';
 import { Connection } from '../load/connection.js';
 import { BLOCK_PROBE, type Cost, costOf } from '../measure/cost.js';

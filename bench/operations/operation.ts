@@ -1,6 +1,6 @@
 // Types of a one-shot operation, such as a range deletion, whose total cost is measured.
 
-import type { Cluster } from '../../test/harness/cluster.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
 import type { Connection } from '../load/connection.js';
 
 export interface Size {

@@ -2,8 +2,8 @@
 
 import { existsSync, statfsSync } from 'node:fs';
 import { KVService } from '../../proto/gen/rpc.js';
-import type { Cluster } from '../../test/harness/cluster.js';
-import type { Member } from '../../test/harness/member.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
+import type { Member } from '../../test/support/harness/member.js';
 import { BENCH_KEYS } from '../load/data.js';
 import { residentBytes } from '../measure/cpu.js';
 import { diskBytes } from '../measure/disk.js';

@@ -1,8 +1,8 @@
 // Measures the disk space that one member needs for compressible, Kubernetes-like objects.
 
 import { KVService } from '../../proto/gen/rpc.js';
-import type { Cluster } from '../../test/harness/cluster.js';
-import type { Member } from '../../test/harness/member.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
+import type { Member } from '../../test/support/harness/member.js';
 import { Connection } from '../load/connection.js';
 import { Keys, scatter } from '../load/data.js';
 import { inTransactions } from '../load/fill.js';

@@ -1,8 +1,8 @@
 // Measures how long writes wait while a large range is deleted, compacted and removed.
 
 import { KVService } from '../../proto/gen/rpc.js';
-import type { Cluster } from '../../test/harness/cluster.js';
-import { sleep } from '../../test/harness/wait.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
+import { sleep } from '../../test/support/harness/wait.js';
 import { Connection } from '../load/connection.js';
 import { Keys, randomBelow, randomValue } from '../load/data.js';
 import { fill } from '../load/fill.js';

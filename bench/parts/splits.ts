@@ -2,7 +2,7 @@
 
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { KVService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../../test/harness/cluster.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
 import { CpuShares } from '../clusters/cgroup.js';
 import { ELECTION_FLAGS } from '../clusters/limited-cluster.js';
 import { clusterOptions, HEXKEEP } from '../clusters/servers.js';

@@ -3,7 +3,7 @@
 
 import { parseArgs } from 'node:util';
 import { Client, type KeyValue, op, textOf, when } from '../../src/client/index.js';
-import { Cluster } from '../../test/harness/cluster.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 import { percentiles } from '../measure/latencies.js';

@@ -5,10 +5,10 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Client, type OwnedResource, type OwnershipWorker } from '../../src/client/index.js';
-import { track } from '../../test/harness/cleanup.js';
-import { Cluster } from '../../test/harness/cluster.js';
-import type { Kind } from '../../test/harness/member.js';
-import { sleep, until } from '../../test/harness/wait.js';
+import { track } from '../../test/support/harness/cleanup.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
+import type { Kind } from '../../test/support/harness/member.js';
+import { sleep, until } from '../../test/support/harness/wait.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 
 const WORKER = fileURLToPath(new URL('./ownership-worker.js', import.meta.url));

@@ -4,7 +4,7 @@
 import { parseArgs } from 'node:util';
 import type { RequestOpInit } from '../../proto/gen/rpc.js';
 import { Client, op, type Session, Txn, when } from '../../src/client/index.js';
-import { Cluster } from '../../test/harness/cluster.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 

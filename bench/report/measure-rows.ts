@@ -1,6 +1,6 @@
 // Measures the rows of the published comparison.
 
-import { Cluster } from '../../test/harness/cluster.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
 import { clusterOptions, type Server } from '../clusters/servers.js';
 import { type Load, measure, warmUp } from '../measure/measure.js';
 import { describeMeasurement, type Measurement, middle, OURS_ENCRYPTED, PREVIOUS } from '../measure/result-table.js';

@@ -1,6 +1,6 @@
 // The parts of the report, and how each is measured.
 
-import { Cluster, type ClusterOptions } from '../../test/harness/cluster.js';
+import { Cluster, type ClusterOptions } from '../../test/support/harness/cluster.js';
 import { etcdVersion } from '../clusters/etcd-version.js';
 import { clusterOptions, ENCRYPTED, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 import type { Load } from '../measure/measure.js';

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
-import { ROOT } from '../../test/harness/paths.js';
+import { ROOT } from '../../test/support/harness/paths.js';
 import { note } from '../note.js';
 import { chart } from './chart.js';
 import type { Comparison, Scaling } from './results.js';

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
-import { ROOT } from '../../test/harness/paths.js';
+import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
+import { ROOT } from '../../test/support/harness/paths.js';
 import { ETCD, HEXKEEP } from '../clusters/servers.js';
 import type { Cost } from '../measure/cost.js';
 import type { Measurement } from '../measure/result-table.js';

@@ -2,7 +2,7 @@
 
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { LockService } from '../../proto/gen/v3lock.js';
-import type { Cluster } from '../../test/harness/cluster.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
 import type { Connection } from '../load/connection.js';
 import { BENCH_KEYS, randomBelow, randomValue, VALUE_BYTES } from '../load/data.js';
 import { GuardedKeys } from '../load/guarded-keys.js';

@@ -1,8 +1,8 @@
 // Measures how long writes are unavailable after the leader is killed.
 
 import { KVService } from '../../proto/gen/rpc.js';
-import type { Cluster } from '../../test/harness/cluster.js';
-import { sleep } from '../../test/harness/wait.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
+import { sleep } from '../../test/support/harness/wait.js';
 import { WireClient } from '../load/wire-client.js';
 import { percentiles } from '../measure/latencies.js';
 import type { Row, RowContext, Sample } from './row.js';

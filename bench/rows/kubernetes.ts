@@ -2,8 +2,8 @@
 // compactions run beside them. The last two have a fixed pace, so that the faster product does not get more of them.
 
 import { KVService } from '../../proto/gen/rpc.js';
-import type { Cluster } from '../../test/harness/cluster.js';
-import { sleep } from '../../test/harness/wait.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
+import { sleep } from '../../test/support/harness/wait.js';
 import type { Connection } from '../load/connection.js';
 import { Keys } from '../load/data.js';
 import { GuardedKeys } from '../load/guarded-keys.js';

@@ -1,6 +1,6 @@
 // Types of a benchmark row: one workload in the results table.
 
-import type { Cluster } from '../../test/harness/cluster.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
 
 export interface RowContext {
   readonly cluster: Cluster;

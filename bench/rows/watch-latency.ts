@@ -1,7 +1,7 @@
 // Measures the time from sending a put until its watcher receives the event.
 
 import { KVService, type WatchResponse, WatchService } from '../../proto/gen/rpc.js';
-import { sleep, until } from '../../test/harness/wait.js';
+import { sleep, until } from '../../test/support/harness/wait.js';
 import type { Connection } from '../load/connection.js';
 import { BENCH_KEYS, randomBelow, randomValue } from '../load/data.js';
 import { percentiles } from '../measure/latencies.js';

@@ -5,9 +5,9 @@
 import { randomBytes } from 'node:crypto';
 import { Command } from 'commander';
 import { KVService, WatchService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../../test/harness/cluster.js';
-import type { Kind, Member } from '../../test/harness/member.js';
-import { sleep } from '../../test/harness/wait.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
+import type { Kind, Member } from '../../test/support/harness/member.js';
+import { sleep } from '../../test/support/harness/wait.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { WireClient } from '../load/wire-client.js';
 

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
 import { ClusterService, KVService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { Cluster } from '../../test/harness/cluster.js';
-import { Member } from '../../test/harness/member.js';
-import { ROOT } from '../../test/harness/paths.js';
-import { CallError, type Caller } from '../../test/harness/rpc.js';
-import { sleep, until } from '../../test/harness/wait.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
+import { Member } from '../../test/support/harness/member.js';
+import { ROOT } from '../../test/support/harness/paths.js';
+import { CallError, type Caller } from '../../test/support/harness/rpc.js';
+import { sleep, until } from '../../test/support/harness/wait.js';
 
 const PARTITIONS = 8;
 const KEYS = 2_000;

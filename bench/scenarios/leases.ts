@@ -4,8 +4,8 @@
 
 import { Command } from 'commander';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../../test/harness/cluster.js';
-import { sleep } from '../../test/harness/wait.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
+import { sleep } from '../../test/support/harness/wait.js';
 import { Connection } from '../load/connection.js';
 import { WireClient } from '../load/wire-client.js';
 import { measureCpu, residentBytes } from '../measure/cpu.js';

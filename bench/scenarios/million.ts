@@ -4,8 +4,8 @@
 
 import { Command } from 'commander';
 import { KVService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../../test/harness/cluster.js';
-import type { Kind, Member } from '../../test/harness/member.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
+import type { Kind, Member } from '../../test/support/harness/member.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { WireClient } from '../load/wire-client.js';
 import { residentBytes } from '../measure/cpu.js';

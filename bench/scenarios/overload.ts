@@ -5,10 +5,10 @@
 import { getPriority, setPriority } from 'node:os';
 import { Command } from 'commander';
 import { KVService, type LeaseKeepAliveResponse, LeaseService } from '../../proto/gen/rpc.js';
-import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
-import { Cluster } from '../../test/harness/cluster.js';
-import type { Kind } from '../../test/harness/member.js';
-import { sleep } from '../../test/harness/wait.js';
+import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
+import { Cluster } from '../../test/support/harness/cluster.js';
+import type { Kind } from '../../test/support/harness/member.js';
+import { sleep } from '../../test/support/harness/wait.js';
 import { CpuShares } from '../clusters/cgroup.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { Connection } from '../load/connection.js';

@@ -5,7 +5,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
 import { CpuShares } from '../clusters/cgroup.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { LimitedCluster, type Load, type Result, type Setup } from '../clusters/limited-cluster.js';

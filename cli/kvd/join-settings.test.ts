@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type Dns, unpinned } from '../../src/net/peer/seeds.js';
 import type { JoinSettings } from '../../src/placement/members/automatic/settings.js';
-import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
 import { toNodeConfig } from './config.js';
 import { joinSettingsOf, withInitialCluster } from './join-settings.js';
 

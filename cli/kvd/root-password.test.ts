@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
 import { rootPasswordOf } from './root-password.js';
 import { parseArguments } from './settings.js';
 

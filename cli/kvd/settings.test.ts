@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ConfigError } from '../../src/errors.js';
-import { EXAMPLE, RELEASES } from '../../test/fakes/etcd-flags.js';
+import { EXAMPLE, RELEASES } from '../../test/support/fakes/etcd-flags.js';
 import { toLogSettings, toNodeConfig } from './config.js';
 import { textOf } from './file-text.js';
 import { FLAGS, findFlag } from './flags.js';

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
-import { removeFolder, temporaryFolder } from '../../test/harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
 import { notifyReady } from './systemd.js';
 
 const folder = temporaryFolder('notify');

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ROOT } from '../../test/harness/paths.js';
+import { ROOT } from '../../test/support/harness/paths.js';
 import { helperNiceness, isPoolSizeSet } from './v8-helpers.js';
 
 it('the fewer cores there are, the lower is the priority of the helpers', () => {

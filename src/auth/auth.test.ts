@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { simScrypt } from '../../jepsen-lite/runtime/sim-node.js';
 import { UserTable as UserTableRecord } from '../../proto/gen/users.js';
-import { FakeNode } from '../../test/fakes/node.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
 import type { NodeConfig } from '../config.js';
 import { limits } from '../limits.js';
 import { UserAction, type UserTable } from '../mvcc/tables/user-table.js';

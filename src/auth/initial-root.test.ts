@@ -1,5 +1,5 @@
 import { beforeEach, expect, it, vi } from 'vitest';
-import { FakeNode } from '../../test/fakes/node.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { UserAction } from '../mvcc/tables/user-table.js';

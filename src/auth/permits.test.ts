@@ -2,9 +2,9 @@
 // lease (permit) expires.
 
 import { expect, it } from 'vitest';
-import { Scheduler } from '../../test/fakes/scheduler.js';
-import { track } from '../../test/fakes/txn-cluster.js';
-import { FakeTxnGroup } from '../../test/fakes/txn-group.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
+import { track } from '../../test/support/fakes/txn-cluster.js';
+import { FakeTxnGroup } from '../../test/support/fakes/txn-group.js';
 import type { NodeId } from '../raft/raft-types.js';
 import { Permits } from './permits.js';
 

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { LeaseRevokeRequest } from '../../proto/gen/rpc.js';
-import { Coordinated, track, type Watched } from '../../test/fakes/coordination.js';
-import type { FakeCluster } from '../../test/fakes/group.js';
-import { seeded } from '../../test/fakes/scheduler.js';
-import type { FakeStore } from '../../test/fakes/store.js';
+import { Coordinated, track, type Watched } from '../../test/support/fakes/coordination.js';
+import type { FakeCluster } from '../../test/support/fakes/group.js';
+import { seeded } from '../../test/support/fakes/scheduler.js';
+import type { FakeStore } from '../../test/support/fakes/store.js';
 import { Code, errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Coordinated, track } from '../../test/fakes/coordination.js';
+import { Coordinated, track } from '../../test/support/fakes/coordination.js';
 
 const never = new AbortController().signal;
 

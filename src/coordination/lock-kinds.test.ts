@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { Coordinated, track, type Watched } from '../../test/fakes/coordination.js';
+import { Coordinated, track, type Watched } from '../../test/support/fakes/coordination.js';
 import { type Admission, exclusive, permits, shared } from '../queue/candidate.js';
 import type { Locks } from './lock.js';
 

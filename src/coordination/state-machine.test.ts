@@ -9,8 +9,8 @@ import {
   PutRequest,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
-import { FakeNode } from '../../test/fakes/node.js';
-import { short, WatchClient } from '../../test/fakes/watch-client.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
+import { short, WatchClient } from '../../test/support/fakes/watch-client.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife } from '../mvcc/state-machine-types.js';
 import { createElectionService } from './election.js';

@@ -17,7 +17,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
-import { config as base } from '../../test/fakes/node.js';
+import { config as base } from '../../test/support/fakes/node.js';
 import type { NodeConfig } from '../config.js';
 import { RealDisk } from '../disk/real-disk.js';
 import { createRealRuntime } from '../node/real-runtime.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Frame, type MemberAnswerInit } from '../../proto/gen/peer.js';
-import { config as base } from '../../test/fakes/node.js';
+import { config as base } from '../../test/support/fakes/node.js';
 import type { NodeConfig } from '../config.js';
 import type { Runtime } from '../runtime/ports.js';
 import {

@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest';
 import type { StateHashResponse } from '../../proto/gen/divergence.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
-import { using } from '../../test/fakes/layouts.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
-import { Scheduler } from '../../test/fakes/scheduler.js';
+import { using } from '../../test/support/fakes/layouts.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { openMvcc } from '../mvcc/state-machine.js';

@@ -3,8 +3,8 @@
 import { beforeEach, expect, it } from 'vitest';
 import { type AddRequestInit, KVService, type RequestOpInit, TxnRequest, TxnResponse } from '../../proto/gen/rpc.js';
 import { INT64_MAX, INT64_MIN } from '../../proto/integers.js';
-import { FakeCaller } from '../../test/fakes/call.js';
-import { FakeNode } from '../../test/fakes/node.js';
+import { FakeCaller } from '../../test/support/fakes/call.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
 import { errors } from '../errors.js';
 import { hasAdd, hasPut } from '../mvcc/eval/request-checks.js';
 import { encodeGrant } from '../mvcc/format/command.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { PutRequest } from '../../proto/gen/rpc.js';
-import { FakeNode } from '../../test/fakes/node.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
 import type { AutoCompaction } from '../config.js';
 import { errors } from '../errors.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { fakeRouter } from '../../test/fakes/router.js';
+import { fakeRouter } from '../../test/support/fakes/router.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { compact } from './compaction.js';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { testJobs } from '../../test/fakes/jobs.js';
-import { Scheduler } from '../../test/fakes/scheduler.js';
+import { testJobs } from '../../test/support/fakes/jobs.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeRequest, RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
-import { FakeContext } from '../../test/fakes/call.js';
+import { FakeContext } from '../../test/support/fakes/call.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { shapeRange } from '../mvcc/eval/range-response.js';
 import { piecesOfRange } from '../mvcc/format/long-responses.js';

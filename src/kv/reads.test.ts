@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { RangeRequest, RangeResponse, TxnRequest } from '../../proto/gen/rpc.js';
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
-import { fakeRouter } from '../../test/fakes/router.js';
+import { fakeRouter } from '../../test/support/fakes/router.js';
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { CallContext } from '../rpc/handlers.js';

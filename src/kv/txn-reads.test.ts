@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { RangeResponse, TxnRequest } from '../../proto/gen/rpc.js';
-import { numberedKey } from '../../test/fakes/request-shapes.js';
+import { numberedKey } from '../../test/support/fakes/request-shapes.js';
 import { MiB } from '../limits/units.js';
 import { realTimers } from '../runtime/real.js';
 import type { NodeServices } from './node-services.js';

@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
 import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
-import { FakeCluster } from '../../test/fakes/group.js';
-import { testJobs } from '../../test/fakes/jobs.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
+import { FakeCluster } from '../../test/support/fakes/group.js';
+import { testJobs } from '../../test/support/fakes/jobs.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { errors } from '../errors.js';
 import { features } from '../features.js';
 import { limits } from '../limits.js';

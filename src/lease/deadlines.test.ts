@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../test/fakes/scheduler.js';
+import { seeded } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { DeadlineHeap, Deadlines, type HeapItem } from './deadlines.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { FakeCluster, type FakeMember } from '../../test/fakes/group.js';
-import { testJobs } from '../../test/fakes/jobs.js';
+import { FakeCluster, type FakeMember } from '../../test/support/fakes/group.js';
+import { testJobs } from '../../test/support/fakes/jobs.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';

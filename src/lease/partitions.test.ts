@@ -3,9 +3,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
-import type { FakeMember } from '../../test/fakes/group.js';
-import { testJobs } from '../../test/fakes/jobs.js';
-import { FakeLeaseGroups } from '../../test/fakes/lease-groups.js';
+import type { FakeMember } from '../../test/support/fakes/group.js';
+import { testJobs } from '../../test/support/fakes/jobs.js';
+import { FakeLeaseGroups } from '../../test/support/fakes/lease-groups.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Scheduler } from '../../test/fakes/scheduler.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { InvariantViolation } from '../errors.js';
 import { AGAIN } from '../runtime/retry.js';
 import type { GroupHandle, Leadership } from './group-handle.js';

@@ -10,10 +10,10 @@ import {
   type TxnRequestInit,
   type TxnResponse,
 } from '../../proto/gen/rpc.js';
-import { CountingState } from '../../test/fakes/counting-state.js';
-import { LAYOUTS, using } from '../../test/fakes/layouts.js';
-import { Replica } from '../../test/fakes/replica.js';
-import { numberedKey, RequestShapes } from '../../test/fakes/request-shapes.js';
+import { CountingState } from '../../test/support/fakes/counting-state.js';
+import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
+import { Replica } from '../../test/support/fakes/replica.js';
+import { numberedKey, RequestShapes } from '../../test/support/fakes/request-shapes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';

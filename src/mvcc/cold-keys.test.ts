@@ -3,9 +3,9 @@
 
 import { expect, it, vi } from 'vitest';
 import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.js';
-import { SlowState } from '../../test/fakes/memory-state.js';
-import { Replica } from '../../test/fakes/replica.js';
-import { NEVER, turn } from '../../test/fakes/scheduler.js';
+import { SlowState } from '../../test/support/fakes/memory-state.js';
+import { Replica } from '../../test/support/fakes/replica.js';
+import { NEVER, turn } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';

@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { DeleteRangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../test/fakes/layouts.js';
+import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
 import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
 import { RealDisk } from '../disk/real-disk.js';
 import { EntryType } from '../raft/raft-types.js';

@@ -10,7 +10,7 @@ import {
   TxnRequest,
 } from '../../proto/gen/rpc.js';
 import { EMPTY } from '../../proto/wire.js';
-import { Replica } from '../../test/fakes/replica.js';
+import { Replica } from '../../test/support/fakes/replica.js';
 import { encodeCheck } from './apply/authorization.js';
 import { encodeGrant, encodeLeaseIncarnations, encodeOwnedGrant } from './format/command.js';
 import { NO_END } from './format/key-range.js';

@@ -4,8 +4,8 @@
 import { describe, expect, it } from 'vitest';
 import { LeaseGrantRequest, LeaseRevokeRequest, PutRequest } from '../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome } from '../../proto/gen/txn.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
-import { Replica } from '../../test/fakes/replica.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { Replica } from '../../test/support/fakes/replica.js';
 import { encodeLeaseIncarnations } from './format/command.js';
 import { attachmentKey } from './format/state-records.js';
 import { CommandKind } from './state-machine-types.js';

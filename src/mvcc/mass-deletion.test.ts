@@ -4,10 +4,10 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, RangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
-import { LAYOUTS, layoutOfSeed, using } from '../../test/fakes/layouts.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
-import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/fakes/random-commands.js';
-import { NEVER } from '../../test/fakes/scheduler.js';
+import { LAYOUTS, layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/support/fakes/random-commands.js';
+import { NEVER } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { StateBatch } from '../storage/storage-types.js';

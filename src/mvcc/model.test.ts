@@ -12,9 +12,9 @@ import {
   RangeRequest,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
-import { layoutOfSeed, using } from '../../test/fakes/layouts.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
-import { NEVER } from '../../test/fakes/scheduler.js';
+import { layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { NEVER } from '../../test/support/fakes/scheduler.js';
 import type { RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';

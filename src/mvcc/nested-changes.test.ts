@@ -9,7 +9,7 @@ import {
   PutRequest,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
-import { Replica } from '../../test/fakes/replica.js';
+import { Replica } from '../../test/support/fakes/replica.js';
 import { CommandKind, type MvccEvent } from './state-machine-types.js';
 
 const KEY = Buffer.from('k');

@@ -8,7 +8,7 @@ import {
   type PutRequestInit,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
-import { Replica } from '../../test/fakes/replica.js';
+import { Replica } from '../../test/support/fakes/replica.js';
 import { CommandKind } from './state-machine-types.js';
 
 const LEASE = 7n;

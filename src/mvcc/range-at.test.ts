@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { PutRequest, RangeRequest, type RangeRequestInit, TxnRequest } from '../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../test/fakes/layouts.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
+import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
 import { encodeCommand, stamp } from './format/command.js';
 import { openMvcc } from './state-machine.js';

@@ -3,9 +3,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
-import { layoutOfSeed, using } from '../../test/fakes/layouts.js';
-import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
-import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/fakes/random-commands.js';
+import { layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
+import { MemoryState, SlowState } from '../../test/support/fakes/memory-state.js';
+import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/support/fakes/random-commands.js';
 import { limits } from '../limits.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
 import type { Timers } from '../runtime/ports.js';

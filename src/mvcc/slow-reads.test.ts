@@ -9,10 +9,10 @@ import {
   RangeRequest,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../test/fakes/layouts.js';
-import { MemoryState, SlowState } from '../../test/fakes/memory-state.js';
-import { Replica } from '../../test/fakes/replica.js';
-import { NEVER } from '../../test/fakes/scheduler.js';
+import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
+import { MemoryState, SlowState } from '../../test/support/fakes/memory-state.js';
+import { Replica } from '../../test/support/fakes/replica.js';
+import { NEVER } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';

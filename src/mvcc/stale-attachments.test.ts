@@ -3,7 +3,7 @@
 
 import { afterEach, expect, it } from 'vitest';
 import { LeaseGrantRequest, PutRequest } from '../../proto/gen/rpc.js';
-import { Replica } from '../../test/fakes/replica.js';
+import { Replica } from '../../test/support/fakes/replica.js';
 import { limits } from '../limits.js';
 import { encodeLeaseIds } from './format/command.js';
 import { attachmentKey } from './format/state-records.js';

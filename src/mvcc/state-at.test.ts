@@ -11,8 +11,8 @@ import {
   RangeRequest,
 } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
-import { LAYOUTS, layoutOfSeed, using } from '../../test/fakes/layouts.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
+import { LAYOUTS, layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
 import type { Layout } from './history/open-history.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { FakeNode } from '../../test/fakes/node.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
 import { createMetrics } from './metrics.js';
 
 it('reports the last success and the failures of each background job', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Scheduler } from '../../test/fakes/scheduler.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { errors } from '../errors.js';
 import { AGAIN, type Attempt, isRequestFailure, type RetryPolicy, retry } from './retry.js';
 import { Waiters } from './sleep.js';

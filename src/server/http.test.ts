@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { AlarmRequest, PutRequest } from '../../proto/gen/rpc.js';
-import { FakeCaller } from '../../test/fakes/call.js';
-import { FakeNode, MEMBER } from '../../test/fakes/node.js';
+import { FakeCaller } from '../../test/support/fakes/call.js';
+import { FakeNode, MEMBER } from '../../test/support/fakes/node.js';
 import { errors } from '../errors.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { createMetrics, type Metrics } from '../observability/metrics.js';

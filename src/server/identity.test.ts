@@ -1,7 +1,7 @@
 import { beforeEach, expect, it, type MockInstance, vi } from 'vitest';
 import { KVService, RangeRequest } from '../../proto/gen/rpc.js';
-import { FakeContext } from '../../test/fakes/call.js';
-import { FakeNode } from '../../test/fakes/node.js';
+import { FakeContext } from '../../test/support/fakes/call.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
 import { errors } from '../errors.js';
 import { UserAction } from '../mvcc/tables/user-table.js';
 import { CallRecord } from '../rpc/call-record.js';

@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { PutRequest } from '../../proto/gen/rpc.js';
-import { FakeCaller } from '../../test/fakes/call.js';
-import { FakeNode } from '../../test/fakes/node.js';
-import { REQUESTS } from '../../test/fakes/requests.js';
+import { FakeCaller } from '../../test/support/fakes/call.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
+import { REQUESTS } from '../../test/support/fakes/requests.js';
 import { errors } from '../errors.js';
 import { createMetrics } from '../observability/metrics.js';
 import type { HttpRequest, RpcMethod } from '../rpc/handlers.js';

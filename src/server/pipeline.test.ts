@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { PutRequest, RangeRequest, RangeResponse } from '../../proto/gen/rpc.js';
-import { eventually, FakeCaller, type FakeStream } from '../../test/fakes/call.js';
-import { FakeNode } from '../../test/fakes/node.js';
+import { eventually, FakeCaller, type FakeStream } from '../../test/support/fakes/call.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
 import { Code } from '../errors.js';
 import { limits } from '../limits.js';
 import { type CallContext, type CallObserver, LongMessage, type RpcMethod } from '../rpc/handlers.js';

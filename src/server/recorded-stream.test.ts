@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
-import { eventually, FakeCaller } from '../../test/fakes/call.js';
-import { FakeNode } from '../../test/fakes/node.js';
+import { eventually, FakeCaller } from '../../test/support/fakes/call.js';
+import { FakeNode } from '../../test/support/fakes/node.js';
 import { Code } from '../errors.js';
 import { limits } from '../limits.js';
 import { createMetrics } from '../observability/metrics.js';

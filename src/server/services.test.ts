@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { LeaseGrantRequest, Member } from '../../proto/gen/rpc.js';
-import { eventually, FakeCaller } from '../../test/fakes/call.js';
-import { CLUSTER, FakeNode, MEMBER } from '../../test/fakes/node.js';
+import { eventually, FakeCaller } from '../../test/support/fakes/call.js';
+import { CLUSTER, FakeNode, MEMBER } from '../../test/support/fakes/node.js';
 import { SNAPSHOT_MAGIC } from '../backup/snapshot-file.js';
 import { Code, errors } from '../errors.js';
 import { limits } from '../limits.js';

@@ -2,9 +2,9 @@
 
 import { Readable } from 'node:stream';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { FakeCaller } from '../../test/fakes/call.js';
-import { FakeNode, MEMBER } from '../../test/fakes/node.js';
-import { turn } from '../../test/fakes/scheduler.js';
+import { FakeCaller } from '../../test/support/fakes/call.js';
+import { FakeNode, MEMBER } from '../../test/support/fakes/node.js';
+import { turn } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { Exchange, httpHandlerFor } from '../net/listener/exchange.js';
 import { createMetrics } from '../observability/metrics.js';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
-import { config } from '../../test/fakes/node.js';
+import { config } from '../../test/support/fakes/node.js';
 import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
 import { STAMP_FILE } from '../runtime/ports.js';
 

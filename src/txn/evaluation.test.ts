@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { CompareResult, CompareTarget, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { checkTxn } from '../mvcc/eval/request-checks.js';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { OnceWrite } from '../../proto/gen/answers.js';
 import { LeaseGrantRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.js';
 import { TxnFrozen, TxnName } from '../../proto/gen/txn.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import type { PeerMethod } from '../multiraft/group-handle.js';
 import { encodeCommand, stamp } from '../mvcc/format/command.js';
 import { openMvcc } from '../mvcc/state-machine.js';

@@ -11,9 +11,9 @@ import {
 } from '../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { homeOfLease, SlotMap } from '../../proto/slots.js';
-import { setClusterVersion } from '../../test/fakes/cluster-version.js';
-import { MovingCluster, PARTITIONS } from '../../test/fakes/moving-cluster.js';
-import { track } from '../../test/fakes/txn-cluster.js';
+import { setClusterVersion } from '../../test/support/fakes/cluster-version.js';
+import { MovingCluster, PARTITIONS } from '../../test/support/fakes/moving-cluster.js';
+import { track } from '../../test/support/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';

@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { LeaseGrantRequest, LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { TxnMove, TxnName } from '../../proto/gen/txn.js';
-import { MovingCluster } from '../../test/fakes/moving-cluster.js';
+import { MovingCluster } from '../../test/support/fakes/moving-cluster.js';
 import { limits } from '../limits.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { LeavingKeys } from './leaving-keys.js';

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { RangePart } from '../../proto/gen/remote.js';
 import { CompactionRequest, PutRequest, RangeRequest } from '../../proto/gen/rpc.js';
-import { here } from '../../test/fakes/here.js';
-import { MemoryState } from '../../test/fakes/memory-state.js';
-import { turn } from '../../test/fakes/scheduler.js';
+import { here } from '../../test/support/fakes/here.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { turn } from '../../test/support/fakes/scheduler.js';
 import { errors } from '../errors.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { ClosedRevisionTracker } from '../multiraft/replica/closed-revision.js';

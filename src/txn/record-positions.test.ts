@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { OnceWrite } from '../../proto/gen/answers.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
 import { TxnMoving } from '../../proto/gen/txn.js';
-import { MovingCluster } from '../../test/fakes/moving-cluster.js';
+import { MovingCluster } from '../../test/support/fakes/moving-cluster.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 

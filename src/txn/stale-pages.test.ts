@@ -3,8 +3,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { type RoutingStamp, RoutingTable } from '../../proto/gen/routing.js';
 import { TxnDecision } from '../../proto/gen/txn.js';
-import { MovingCluster } from '../../test/fakes/moving-cluster.js';
-import { track } from '../../test/fakes/txn-cluster.js';
+import { MovingCluster } from '../../test/support/fakes/moving-cluster.js';
+import { track } from '../../test/support/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';

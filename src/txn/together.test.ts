@@ -3,7 +3,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { CompareResult, CompareTarget } from '../../proto/gen/rpc.js';
 import { TxnDecision } from '../../proto/gen/txn.js';
-import { TxnCluster } from '../../test/fakes/txn-cluster.js';
+import { TxnCluster } from '../../test/support/fakes/txn-cluster.js';
 import { limits } from '../limits.js';
 import { decodeCommand, decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';

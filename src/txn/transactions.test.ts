@@ -10,8 +10,8 @@ import {
   PutRequest,
 } from '../../proto/gen/rpc.js';
 import { TxnOutcome, TxnPrepare, TxnQuery, TxnState } from '../../proto/gen/txn.js';
-import { PLENTY_MS, TxnCluster, track } from '../../test/fakes/txn-cluster.js';
-import type { FakeTxnGroup } from '../../test/fakes/txn-group.js';
+import { PLENTY_MS, TxnCluster, track } from '../../test/support/fakes/txn-cluster.js';
+import type { FakeTxnGroup } from '../../test/support/fakes/txn-group.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';

@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
-import { FakeCluster } from '../../test/fakes/group.js';
-import { WatchClient } from '../../test/fakes/watch-client.js';
+import { FakeCluster } from '../../test/support/fakes/group.js';
+import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import { limits } from '../limits.js';
 import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { FeedSource, SourceListener } from './feed-source.js';

@@ -2,8 +2,8 @@
 
 import { beforeEach, expect, it } from 'vitest';
 import { RoutingTable } from '../../proto/gen/routing.js';
-import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.js';
-import { WatchClient } from '../../test/fakes/watch-client.js';
+import { type FakePartition, FakePartitions } from '../../test/support/fakes/partitions.js';
+import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
 import { createWatchHub } from './hub.js';
 

@@ -3,11 +3,11 @@
 
 import { describe, expect, it } from 'vitest';
 import { FilterType } from '../../proto/gen/rpc.js';
-import { FakeCluster } from '../../test/fakes/group.js';
-import { seeded, turn } from '../../test/fakes/scheduler.js';
-import type { FakeStore } from '../../test/fakes/store.js';
-import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/fakes/watch-check.js';
-import { WatchClient } from '../../test/fakes/watch-client.js';
+import { FakeCluster } from '../../test/support/fakes/group.js';
+import { seeded, turn } from '../../test/support/fakes/scheduler.js';
+import type { FakeStore } from '../../test/support/fakes/store.js';
+import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/support/fakes/watch-check.js';
+import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import type { Random } from '../runtime/ports.js';
 import { createWatchHub } from './hub.js';
 

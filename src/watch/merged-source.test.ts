@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.js';
-import { WatchClient } from '../../test/fakes/watch-client.js';
+import { type FakePartition, FakePartitions } from '../../test/support/fakes/partitions.js';
+import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import { limits } from '../limits.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { FeedSource, SourceListener } from './feed-source.js';

@@ -2,11 +2,11 @@
 // slow, cannot close revisions, move between nodes, get snapshots or are compacted, and clients read at any speed.
 
 import { describe, expect, it } from 'vitest';
-import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.js';
-import { seeded, turn } from '../../test/fakes/scheduler.js';
-import type { FakeChange } from '../../test/fakes/store.js';
-import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/fakes/watch-check.js';
-import { WatchClient } from '../../test/fakes/watch-client.js';
+import { type FakePartition, FakePartitions } from '../../test/support/fakes/partitions.js';
+import { seeded, turn } from '../../test/support/fakes/scheduler.js';
+import type { FakeChange } from '../../test/support/fakes/store.js';
+import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/support/fakes/watch-check.js';
+import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import type { Random } from '../runtime/ports.js';
 import { createWatchHub } from './hub.js';
 

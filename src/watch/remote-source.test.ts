@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Followed, type FollowedInit } from '../../proto/gen/remote.js';
-import { Scheduler } from '../../test/fakes/scheduler.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { RemoteSource } from './remote-source.js';
 

@@ -1,9 +1,9 @@
 // Watches whose keys move to another partition must have no gaps or duplicates.
 
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type FakePartition, FakePartitions } from '../../test/fakes/partitions.js';
-import { seeded } from '../../test/fakes/scheduler.js';
-import { WatchClient } from '../../test/fakes/watch-client.js';
+import { type FakePartition, FakePartitions } from '../../test/support/fakes/partitions.js';
+import { seeded } from '../../test/support/fakes/scheduler.js';
+import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import { limits } from '../limits.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import { createWatchHub, type WatchHub } from './hub.js';

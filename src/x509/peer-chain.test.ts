@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { expect, it, vi } from 'vitest';
-import { basic, bundle, INFINITY_KEY, keyPem, type Made, make } from '../../test/fakes/chains.js';
+import { basic, bundle, INFINITY_KEY, keyPem, type Made, make } from '../../test/support/fakes/chains.js';
 import { FullLists, verifyPeer } from './peer-chain.js';
 import { TrustStore } from './trust-store.js';
 

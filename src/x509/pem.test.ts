@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { TestAuthority } from '../../test/fakes/certificates.js';
+import { TestAuthority } from '../../test/support/fakes/certificates.js';
 import { createSecurer } from '../client/connection/tls.js';
 import { TlsIdentity } from '../net/tls/credentials.js';
 import type { Logger } from '../runtime/ports.js';

@@ -12,7 +12,7 @@ import {
   type Made,
   make,
   newKey,
-} from '../../test/fakes/chains.js';
+} from '../../test/support/fakes/chains.js';
 import { Certificate } from './certificate.js';
 import { isForHost } from './hosts.js';
 import { TrustStore } from './trust-store.js';

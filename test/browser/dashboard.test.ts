@@ -8,9 +8,9 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Client, type Session } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { sleep, until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { launch } from './browser.js';
 import { DashboardPage } from './dashboard-page.js';
 

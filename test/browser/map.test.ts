@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { cityCells } from '../../examples/dispatch/city.js';
 import { CityMap } from '../../examples/dispatch/map.js';
 import type { Cause } from '../../examples/dispatch/page/city.js';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 import { expectReadable, launch, load } from './browser.js';
 
 const PAGE = join(ROOT, 'dist', 'examples', 'dispatch', 'page');

@@ -4,8 +4,8 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
 import { createSample } from '../kvctl/recipe-sample.js';
+import { Cluster } from '../support/harness/cluster.js';
 import { launch } from './browser.js';
 import { DashboardPage } from './dashboard-page.js';
 

@@ -4,8 +4,8 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { TestAuthority } from '../fakes/certificates.js';
-import { Cluster } from '../harness/cluster.js';
+import { TestAuthority } from '../support/fakes/certificates.js';
+import { Cluster } from '../support/harness/cluster.js';
 import { launch, load } from './browser.js';
 
 let authority: TestAuthority;

@@ -14,11 +14,11 @@ import {
   WatchCompactedError,
   when,
 } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { requireProgram } from '../harness/programs.js';
-import { refusing } from '../harness/refusing.js';
-import { sleep, until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { requireProgram } from '../support/harness/programs.js';
+import { refusing } from '../support/harness/refusing.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { testGuards } from './guards.js';
 import { testKeys } from './keys.js';
 import { rejection, testLocks } from './locks.js';

@@ -5,9 +5,9 @@ import { spawnSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import { Cluster } from '../harness/cluster.js';
-import { requireProgram } from '../harness/programs.js';
-import { refusing } from '../harness/refusing.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { requireProgram } from '../support/harness/programs.js';
+import { refusing } from '../support/harness/refusing.js';
 
 const library = pathToFileURL(resolve(join(process.env['HEXKEEP_DIST'] ?? 'dist', 'src', 'client', 'index.js')));
 

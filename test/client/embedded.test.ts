@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { type EmbeddedCluster, startCluster } from '../../src/node/embedded.js';
-import { sleep } from '../harness/wait.js';
+import { sleep } from '../support/harness/wait.js';
 
 const folders = (): string[] => readdirSync(tmpdir()).filter((name) => /^hexkeep-\w{6}$/.test(name));
 

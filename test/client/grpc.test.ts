@@ -8,7 +8,7 @@ import { loadSync } from '@grpc/proto-loader';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import * as api from '../../src/client/grpc.js';
 import { type EmbeddedCluster, startCluster } from '../../src/node/embedded.js';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 
 const { grpc, KV, Watch, Maintenance, Partitions } = api;
 const insecure = grpc.credentials.createInsecure();

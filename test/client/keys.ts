@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { type Client, Code, jsonOf, op, textOf, when } from '../../src/client/index.js';
-import type { Cluster } from '../harness/cluster.js';
-import { until } from '../harness/wait.js';
+import type { Cluster } from '../support/harness/cluster.js';
+import { until } from '../support/harness/wait.js';
 import { rejection } from './locks.js';
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();

@@ -3,9 +3,9 @@
 import { spawnSync } from 'node:child_process';
 import { beforeAll, expect, test } from 'vitest';
 import { type Client, Code, type HeldLock, op, RpcError, type Session } from '../../src/client/index.js';
-import type { Cluster } from '../harness/cluster.js';
-import { cleanEnvironment } from '../harness/programs.js';
-import { sleep, until } from '../harness/wait.js';
+import type { Cluster } from '../support/harness/cluster.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
+import { sleep, until } from '../support/harness/wait.js';
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 

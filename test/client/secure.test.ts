@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, Code, type Credentials } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Kind } from '../harness/member.js';
-import { cleanEnvironment, requireProgram } from '../harness/programs.js';
 import { run } from '../kvctl/run.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Kind } from '../support/harness/member.js';
+import { cleanEnvironment, requireProgram } from '../support/harness/programs.js';
 import { rejection } from './locks.js';
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();

@@ -4,9 +4,9 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Client, type Session } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { sleep } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { sleep } from '../support/harness/wait.js';
 
 /** A TCP proxy between a client and a member. Both ends notice `cut`, and neither notices `stall`. */
 class TcpProxy {

@@ -8,10 +8,10 @@ import { get as getSecurely } from 'node:https';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { TestAuthority } from '../fakes/certificates.js';
-import { track } from '../harness/cleanup.js';
-import { KVD, ROOT } from '../harness/paths.js';
-import { until } from '../harness/wait.js';
+import { TestAuthority } from '../support/fakes/certificates.js';
+import { track } from '../support/harness/cleanup.js';
+import { KVD, ROOT } from '../support/harness/paths.js';
+import { until } from '../support/harness/wait.js';
 
 const authority = new TestAuthority();
 const { folder, caFile } = authority;

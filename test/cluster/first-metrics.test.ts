@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 
 const BUILT = pathToFileURL(join(ROOT, 'dist/src/observability/sources.js')).href;
 /** Runs in a fresh process, because in the test process some `value` property has already been reassigned. */

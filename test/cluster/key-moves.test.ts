@@ -3,10 +3,10 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type KeyMove, PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
 import { KVService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import type { Caller } from '../harness/rpc.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import type { Caller } from '../support/harness/rpc.js';
+import { until } from '../support/harness/wait.js';
 
 /** Enough keys that moving them to another partition takes dozens of batches, with pauses between them. */
 const KEYS = 2_000;

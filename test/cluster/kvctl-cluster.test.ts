@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { freePorts, reservePort } from '../../src/net/free-ports.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { ROOT } from '../harness/paths.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { ROOT } from '../support/harness/paths.js';
 
 const KVCTL = process.env['HEXKEEP_KVCTL'] ?? join(ROOT, 'dist', 'cli', 'kvctl.js');
 const folder = temporaryFolder('kvctl-cluster');

@@ -3,7 +3,7 @@ import { LimitEach, LimitsService } from '../../proto/gen/hexkeep.js';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Client } from '../../src/client/index.js';
 import { type EmbeddedCluster, startCluster } from '../../src/node/embedded.js';
-import { Caller } from '../harness/rpc.js';
+import { Caller } from '../support/harness/rpc.js';
 
 let cluster: EmbeddedCluster;
 let callers: Caller[];

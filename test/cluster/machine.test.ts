@@ -4,9 +4,9 @@ import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 
 /** Above Node's default queue of 511, and below the usual limit of 1,024 open files. */
 const CONNECTIONS = 700;

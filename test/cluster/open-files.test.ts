@@ -2,12 +2,12 @@ import { spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
 import { afterAll, expect, it } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
-import { track } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { KVD } from '../harness/paths.js';
-import { Caller } from '../harness/rpc.js';
-import { until } from '../harness/wait.js';
+import { track } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { KVD } from '../support/harness/paths.js';
+import { Caller } from '../support/harness/rpc.js';
+import { until } from '../support/harness/wait.js';
 
 const OPEN_FILES = 256;
 const CALLERS = 400;

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { Cluster } from '../harness/cluster.js';
-import { Member } from '../harness/member.js';
-import { sleep, until } from '../harness/wait.js';
 import { type Outcome, ResidentKvctl } from '../kvctl/run.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { Member } from '../support/harness/member.js';
+import { sleep, until } from '../support/harness/wait.js';
 
 const PARTITIONS = 6;
 const MEMBERS = 5;

@@ -10,12 +10,12 @@ import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { VERSION } from '../../src/version.js';
 import { expectWritesDurable } from '../faults/checks.js';
 import { Load } from '../faults/load.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { KVD } from '../harness/paths.js';
-import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../harness/release.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { KVD } from '../support/harness/paths.js';
+import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { until } from '../support/harness/wait.js';
 
 /** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 40;

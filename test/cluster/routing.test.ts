@@ -3,10 +3,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RoutingService } from '../../proto/gen/hexkeep.js';
 import { Client } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import { Member } from '../harness/member.js';
-import { sleep } from '../harness/wait.js';
 import { type Outcome, run } from '../kvctl/run.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { Member } from '../support/harness/member.js';
+import { sleep } from '../support/harness/wait.js';
 
 let cluster: Cluster;
 

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LimitsService } from '../../proto/gen/hexkeep.js';
 import { Client, type Event, type KeyValue, op, when } from '../../src/client/index.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
 import { type Outcome, ResidentKvctl, run, type Tool } from '../kvctl/run.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 
 const PARTITIONS = 8;
 const ACCOUNTS = Array.from({ length: 10 }, (_, i) => `account-${i}`);

@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { until } from '../support/harness/wait.js';
 
 it("responds to probes at once, and holds a client's request until it has joined", { timeout: 60_000 }, async () => {
   await using cluster = await Cluster.create({ kind: 'hexkeep' });

@@ -7,12 +7,12 @@ import { BasicTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-tra
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Client } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import { type CollectedSpan, Collector } from '../harness/collector.js';
-import type { Member } from '../harness/member.js';
-import { ROOT } from '../harness/paths.js';
-import { loadsSdk } from '../harness/sdk-loading.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { type CollectedSpan, Collector } from '../support/harness/collector.js';
+import type { Member } from '../support/harness/member.js';
+import { ROOT } from '../support/harness/paths.js';
+import { loadsSdk } from '../support/harness/sdk-loading.js';
+import { until } from '../support/harness/wait.js';
 
 const memberOf = (span: CollectedSpan | undefined): unknown => span?.attributes['service.instance.id'];
 

@@ -2,7 +2,7 @@
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { sleep, until } from '../harness/wait.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { type Answer, ctl, etcdctl, Running } from './etcdctl.js';
 import type { Session, Step } from './session.js';
 

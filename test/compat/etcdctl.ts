@@ -1,8 +1,8 @@
 // Runs Debian's etcdctl against one of the two clusters of a session.
 
 import { spawn } from 'node:child_process';
-import { track } from '../harness/cleanup.js';
-import { until } from '../harness/wait.js';
+import { track } from '../support/harness/cleanup.js';
+import { until } from '../support/harness/wait.js';
 import type { Session, Step } from './session.js';
 
 export interface RunOptions {

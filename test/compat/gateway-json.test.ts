@@ -4,7 +4,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type FieldType, type MessageType, messagesOf } from '../../src/server/gateway/message-types.js';
-import { Cluster } from '../harness/cluster.js';
+import { Cluster } from '../support/harness/cluster.js';
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64');
 

@@ -5,10 +5,10 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
-import { Cluster } from '../harness/cluster.js';
-import { type Kind, Member } from '../harness/member.js';
-import { sleep, until } from '../harness/wait.js';
 import { type Outcome, run, type Tool } from '../kvctl/run.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { type Kind, Member } from '../support/harness/member.js';
+import { sleep, until } from '../support/harness/wait.js';
 
 /** A member counts as healthy when it has been connected for five seconds. */
 const HEALTHY_MS = 6_000;

@@ -4,9 +4,9 @@
 import { afterEach, expect, it } from 'vitest';
 import { AlarmAction, AlarmType, KVService, LeaseService, MaintenanceService } from '../../proto/gen/rpc.js';
 import { LockService } from '../../proto/gen/v3lock.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { CallError } from '../harness/rpc.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { CallError } from '../support/harness/rpc.js';
 
 const QUOTA_BYTES = 4 * 1024 * 1024;
 const VALUE = Buffer.alloc(64 * 1024, 'v');

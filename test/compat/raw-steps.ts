@@ -18,7 +18,7 @@ import {
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
-import { CallError, type Caller } from '../harness/rpc.js';
+import { CallError, type Caller } from '../support/harness/rpc.js';
 import type { Session, Step } from './session.js';
 
 const b = (text: string): Buffer => Buffer.from(text);

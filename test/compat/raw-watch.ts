@@ -9,8 +9,8 @@ import {
   type WatchResponse,
   WatchService,
 } from '../../proto/gen/rpc.js';
-import type { Stream } from '../harness/rpc.js';
-import { sleep } from '../harness/wait.js';
+import type { Stream } from '../support/harness/rpc.js';
+import { sleep } from '../support/harness/wait.js';
 import type { Session, Step } from './session.js';
 
 type WatchStream = Stream<WatchRequestInit, WatchResponse>;

@@ -2,9 +2,9 @@
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ClusterService, KVService } from '../../proto/gen/rpc.js';
-import { Cluster, type ClusterOptions } from '../harness/cluster.js';
-import type { Kind, Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
+import { Cluster, type ClusterOptions } from '../support/harness/cluster.js';
+import type { Kind, Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 import { Aliases } from './normalize.js';
 import { ranked } from './revisions.js';
 

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { seededValue } from '../../jepsen-lite/workloads/seeded-value.js';
 import { CompareResult, CompareTarget, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
-import { ETCD_PROGRAM } from '../harness/paths.js';
+import { ETCD_PROGRAM } from '../support/harness/paths.js';
 import type { Step } from './session.js';
 import { between, type Keys, one, Transcript, under } from './transcript.js';
 

@@ -19,8 +19,8 @@ import {
 } from '../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { prefixEnd } from '../../src/client/index.js';
-import { CallError, type Caller } from '../harness/rpc.js';
-import { until } from '../harness/wait.js';
+import { CallError, type Caller } from '../support/harness/rpc.js';
+import { until } from '../support/harness/wait.js';
 import type { Session } from './session.js';
 
 /** A longer list is written as one checksum for each group of GROUP_ITEMS. */

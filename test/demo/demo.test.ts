@@ -4,9 +4,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { ROOT } from '../harness/paths.js';
-import { sleep } from '../harness/wait.js';
+import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { ROOT } from '../support/harness/paths.js';
+import { sleep } from '../support/harness/wait.js';
 
 interface Run {
   readonly child: ChildProcess;

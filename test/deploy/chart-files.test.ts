@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const rulesIn = (folder: string): string[][] =>

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { KVD } from '../harness/paths.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { KVD } from '../support/harness/paths.js';
+import { until } from '../support/harness/wait.js';
 import { compose, read, type Service, services } from './compose-file.js';
 
 interface Member {

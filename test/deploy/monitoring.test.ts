@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ROOT } from '../harness/paths.js';
 import { allMetrics, recipeMetrics } from '../observability/all-metrics.js';
+import { ROOT } from '../support/harness/paths.js';
 import { DASHBOARD_QUERIES, RULE_TEST_FILES, RULES } from './monitoring-files.js';
 
 interface RuleTests {

@@ -3,8 +3,8 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, Code } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
 import { run } from '../kvctl/run.js';
+import { Cluster } from '../support/harness/cluster.js';
 
 const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 const WITHIN = { timeout: 15_000 };

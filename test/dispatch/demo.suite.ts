@@ -5,9 +5,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { track } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import { ROOT } from '../harness/paths.js';
+import { track } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { ROOT } from '../support/harness/paths.js';
 
 /** Resolves to the output of a small run, which must succeed. */
 async function demo(...flags: string[]): Promise<string> {

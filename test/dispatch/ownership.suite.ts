@@ -5,10 +5,10 @@ import { join as joinPath } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, type OwnedResource, op } from '../../src/client/index.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../harness/release.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { until } from '../support/harness/wait.js';
 
 /** More than fit into one transaction, so that every kind of batch reaches its largest size. */
 const CELLS = Array.from({ length: 300 }, (_, i) => `c${i}`);

@@ -3,7 +3,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, Code, type Job, textOf } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
+import { Cluster } from '../support/harness/cluster.js';
 
 describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
   let cluster: Cluster;

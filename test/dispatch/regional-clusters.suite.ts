@@ -4,9 +4,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RegionalClient } from '../../src/client/index.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { sleep, until } from '../harness/wait.js';
 import { run } from '../kvctl/run.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { sleep, until } from '../support/harness/wait.js';
 
 const WAIT_MS = 30_000;
 

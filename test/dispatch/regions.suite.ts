@@ -8,8 +8,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { latenciesOf, RegionalCluster, ROUND_TRIP_MS } from '../../bench/clusters/regions.js';
 import { median } from '../../bench/measure/latencies.js';
 import { op } from '../../src/client/index.js';
-import { sleep } from '../harness/wait.js';
 import { run } from '../kvctl/run.js';
+import { sleep } from '../support/harness/wait.js';
 
 const VIENNA = 'cells/vienna/';
 /** Random, so that compression leaves them as they are. */

@@ -4,9 +4,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import { ROOT } from '../harness/paths.js';
+import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { ROOT } from '../support/harness/paths.js';
 
 interface Example {
   /** Page and line. */

@@ -6,9 +6,9 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../harness/cluster.js';
-import { Member, type MemberOptions } from '../harness/member.js';
-import { sleep } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { Member, type MemberOptions } from '../support/harness/member.js';
+import { sleep } from '../support/harness/wait.js';
 
 const clusters: Cluster[] = [];
 const started: Member[] = [];

@@ -3,9 +3,9 @@
 import { expect } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { KVService, MaintenanceService, WatchService } from '../../proto/gen/rpc.js';
-import type { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
+import type { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 import { type Ack, type Load, PREFIX, PREFIX_END } from './load.js';
 
 const range = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from(PREFIX_END) };

@@ -7,9 +7,9 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { AlarmType, KVService, MaintenanceService } from '../../proto/gen/rpc.js';
 import { limits } from '../../src/limits.js';
 import { pause } from '../../src/timer.js';
-import { Cluster } from '../harness/cluster.js';
-import { canMountVolumes, Volume } from '../harness/volume.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { canMountVolumes, Volume } from '../support/harness/volume.js';
+import { until } from '../support/harness/wait.js';
 
 const NO_SPACE = /database space exceeded/;
 let close: (() => Promise<void>) | undefined;

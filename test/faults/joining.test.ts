@@ -6,10 +6,10 @@ import { afterAll, expect, it } from 'vitest';
 import { diagnoseEndpoint } from '../../cli/kvctl/reach.js';
 import { Client } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { TestAuthority } from '../fakes/certificates.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
+import { TestAuthority } from '../support/fakes/certificates.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 
 const folder = temporaryFolder('joining');
 const authority = new TestAuthority();

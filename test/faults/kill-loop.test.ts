@@ -2,8 +2,8 @@
 // rounds; long runs find bugs that short ones miss.
 
 import { describe, expect, it } from 'vitest';
-import { Cluster } from '../harness/cluster.js';
-import { sleep, until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { expectWritesDurable } from './checks.js';
 import { Load } from './load.js';
 

@@ -1,10 +1,10 @@
 // Writers that keep going through failures and record their acknowledged writes.
 
 import { KVService } from '../../proto/gen/rpc.js';
-import type { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { Caller } from '../harness/rpc.js';
-import { sleep } from '../harness/wait.js';
+import type { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { Caller } from '../support/harness/rpc.js';
+import { sleep } from '../support/harness/wait.js';
 
 /** Each writer's keys have a different first segment, so the keys spread over all partitions. */
 export const PREFIX = 'load-';

@@ -24,10 +24,10 @@ import { openMvcc } from '../../src/mvcc/state-machine.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { openLogStore } from '../../src/storage/shared-log.js';
 import { openStateStore } from '../../src/storage/shared-state.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Member } from '../harness/member.js';
-import { ROOT } from '../harness/paths.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Member } from '../support/harness/member.js';
+import { ROOT } from '../support/harness/paths.js';
+import { until } from '../support/harness/wait.js';
 
 const folder = temporaryFolder('formats');
 afterAll(() => removeFolder(folder));

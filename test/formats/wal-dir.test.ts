@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Member } from '../harness/member.js';
-import { ROOT } from '../harness/paths.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Member } from '../support/harness/member.js';
+import { ROOT } from '../support/harness/paths.js';
 
 const folder = temporaryFolder('wal-dir');
 afterAll(() => removeFolder(folder));

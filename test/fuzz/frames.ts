@@ -5,7 +5,7 @@ import { KeyValue } from '../../proto/gen/kv.js';
 import { Flag, FrameType, frame, H2Code, settings, uint32 } from '../../src/net/http2/frames.js';
 import type { RpcMethod } from '../../src/rpc/handlers.js';
 import type { Random } from '../../src/runtime/ports.js';
-import { block, H2Caller } from '../fakes/h2-caller.js';
+import { block, H2Caller } from '../support/fakes/h2-caller.js';
 
 const codecs = { request: KeyValue, response: KeyValue };
 const METHODS: readonly RpcMethod[] = [

@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import type { Random } from '../../src/runtime/ports.js';
-import { seeded } from '../fakes/scheduler.js';
+import { seeded } from '../support/fakes/scheduler.js';
 import { readEtcdFile } from './etcd-file.js';
 import { converse } from './frames.js';
 import { readBlocks } from './header-blocks.js';

@@ -14,7 +14,7 @@ import { jsonOf } from '../../src/server/gateway/message-writer.js';
 import { createGatewayRoutes } from '../../src/server/gateway/routes.js';
 import { METHODS } from '../../src/server/method-info.js';
 import { createMethods } from '../../src/server/methods.js';
-import { FakeNode } from '../fakes/node.js';
+import { FakeNode } from '../support/fakes/node.js';
 
 const DEPTH_MAX = 4;
 const ODD = [

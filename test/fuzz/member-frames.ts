@@ -3,8 +3,8 @@
 import { expect } from 'vitest';
 import { Flag, FrameType, frame, settings, uint32 } from '../../src/net/http2/frames.js';
 import type { Random } from '../../src/runtime/ports.js';
-import { block } from '../fakes/h2-caller.js';
-import { PeerLine } from '../fakes/peer-line.js';
+import { block } from '../support/fakes/h2-caller.js';
+import { PeerLine } from '../support/fakes/peer-line.js';
 
 function anyFrame(random: Random): Buffer {
   const stream = random.below(4) === 0 ? random.below(5) : 1;

@@ -11,12 +11,12 @@ import { checkOwnership, type GroupState, problemsOf } from '../../jepsen-lite/c
 import { Recorder } from '../../jepsen-lite/history/recorder.js';
 import type { Json } from '../../jepsen-lite/history/types.js';
 import { Client, textOf } from '../../src/client/index.js';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import { ROOT } from '../harness/paths.js';
-import { cleanEnvironment } from '../harness/programs.js';
-import { until } from '../harness/wait.js';
 import { KVCTL, run } from '../kvctl/run.js';
+import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { ROOT } from '../support/harness/paths.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
+import { until } from '../support/harness/wait.js';
 
 const EXAMPLES = join(ROOT, 'examples', 'languages');
 /** The interpreter that finds Debian's packages. */

@@ -4,9 +4,9 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
 import { ControlPlane } from '../recovery/control-plane.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
 import { ApiClient } from './api-client.js';
 import { Helm } from './chart/helm.js';
 import { createNamespace, defineOperatorKinds, read, type StatefulSet, statefulSetPath } from './chart/objects.js';

@@ -8,11 +8,11 @@ import { dirname, join, posix } from 'node:path';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { instructionsOf } from '../deploy/dockerfile.js';
-import { track } from '../harness/cleanup.js';
-import { ROOT } from '../harness/paths.js';
-import { until } from '../harness/wait.js';
 import { Program } from '../recovery/control-plane.js';
 import { programPath } from '../recovery/programs.js';
+import { track } from '../support/harness/cleanup.js';
+import { ROOT } from '../support/harness/paths.js';
+import { until } from '../support/harness/wait.js';
 
 const PROBES = ['startupProbe', 'livenessProbe', 'readinessProbe'] as const;
 const COMMAND_MS = 240_000;

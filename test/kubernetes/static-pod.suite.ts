@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { VERSION } from '../../src/version.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { until } from '../harness/wait.js';
 import type { Program } from '../recovery/control-plane.js';
 import { programPath } from '../recovery/programs.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { until } from '../support/harness/wait.js';
 import { Host, layOutImage } from './static-pod-host.js';
 
 const START_MS = 180_000;

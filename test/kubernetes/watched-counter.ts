@@ -1,7 +1,7 @@
 // A counter in one Kubernetes object, incremented in a loop and watched. It shows lost writes and lost events.
 
 import { expect } from 'vitest';
-import { sleep, until } from '../harness/wait.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { type ApiClient, ApiError, type KubeObject } from './api-client.js';
 
 const PAUSE_MS = 25;

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
+import { Cluster } from '../support/harness/cluster.js';
 import { type Outcome, type RunOptions, requireKvctl, run } from './run.js';
 
 let cluster: Cluster;

@@ -2,9 +2,9 @@
 // Needs: etcd, etcdctl
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Cluster } from '../harness/cluster.js';
-import { requireProgram } from '../harness/programs.js';
-import { type Refusing, refusing } from '../harness/refusing.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { requireProgram } from '../support/harness/programs.js';
+import { type Refusing, refusing } from '../support/harness/refusing.js';
 import { comparable, messages, type Outcome, ResidentKvctl, requireKvctl, run, type Tool } from './run.js';
 import type { Step } from './step.js';
 import { SAME_BYTES, STEPS, UNREACHABLE } from './steps.js';

@@ -6,10 +6,10 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { AuthService } from '../../proto/gen/auth.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 import { type Outcome, ResidentKvctl, requireKvctl } from './run.js';
 
 const planted = (): string => randomBytes(32).toString('hex');

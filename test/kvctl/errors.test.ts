@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer as createWebServer } from 'node:http';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Refusing, refusing } from '../harness/refusing.js';
+import { type Refusing, refusing } from '../support/harness/refusing.js';
 import { ResidentKvctl, requireKvctl, run } from './run.js';
 
 const servers: Server[] = [];

@@ -4,8 +4,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { COMMANDS } from '../../cli/kvctl/commands.js';
 import { Client } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import { type Refusing, refusing } from '../harness/refusing.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { type Refusing, refusing } from '../support/harness/refusing.js';
 import { type Outcome, ResidentKvctl, type RunOptions, requireKvctl, run } from './run.js';
 
 let cluster: Cluster;

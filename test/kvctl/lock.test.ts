@@ -4,9 +4,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { until } from '../support/harness/wait.js';
 import { type Outcome, type RunOptions, requireKvctl, run } from './run.js';
 
 const folder = temporaryFolder('kvctl-lock');

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Cluster } from '../harness/cluster.js';
-import { sleep, until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { KVCTL, type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
 
 let cluster: Cluster;

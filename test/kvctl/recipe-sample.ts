@@ -1,7 +1,7 @@
 // One recipe of each kind, each with something that needs an operator.
 
 import type { Client } from '../../src/client/index.js';
-import { until } from '../harness/wait.js';
+import { until } from '../support/harness/wait.js';
 
 /**
  * Creates, under `app/`: the group `cells`, with two workers and a blocked resource; the queue `receipts`, with three dead

@@ -3,8 +3,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { Cluster } from '../harness/cluster.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { until } from '../support/harness/wait.js';
 import { createSample } from './recipe-sample.js';
 import { type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
 

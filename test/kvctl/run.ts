@@ -4,7 +4,7 @@ import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { cleanEnvironment } from '../harness/programs.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
 
 /** Path of the compiled kvctl, in `dist` or in HEXKEEP_DIST. */
 export const KVCTL = resolve(join(process.env['HEXKEEP_DIST'] ?? 'dist', 'cli', 'kvctl.js'));

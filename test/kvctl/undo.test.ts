@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client, textOf } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import { sleep } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { sleep } from '../support/harness/wait.js';
 import { type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
 
 describe.each(['hexkeep', 'etcd'] as const)('undo on %s', { timeout: 30_000 }, (kind) => {

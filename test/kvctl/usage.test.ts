@@ -4,7 +4,7 @@ import { credentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KV } from '../../src/client/grpc.js';
 import { Client } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
+import { Cluster } from '../support/harness/cluster.js';
 import { type Outcome, ResidentKvctl, requireKvctl } from './run.js';
 
 let cluster: Cluster;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createApi } from '../../src/server/api.js';
 import { createMethods } from '../../src/server/methods.js';
-import { FakeNode } from '../fakes/node.js';
+import { FakeNode } from '../support/fakes/node.js';
 import { ROWS } from './rows.js';
 import { runRow } from './run.js';
 

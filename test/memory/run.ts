@@ -7,10 +7,10 @@ import { AuthService } from '../../proto/gen/auth.js';
 import { KVService, LeaseService, PutRequest } from '../../proto/gen/rpc.js';
 import { Code, errors, retryAfterMs } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { Caller } from '../harness/rpc.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { Caller } from '../support/harness/rpc.js';
+import { until } from '../support/harness/wait.js';
 import { Flood } from './flood.js';
 import { DATA_KEYS, LEASE, type Row, VALUE_BYTES } from './rows.js';
 

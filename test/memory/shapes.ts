@@ -7,10 +7,10 @@ import { IDEMPOTENCY_KEY } from '../../proto/metadata.js';
 import { Code } from '../../src/errors.js';
 import { isReadOnly } from '../../src/kv/read-txn.js';
 import { decodeDeletion, decodeTxn, encodeDeletion, encodeTxn } from '../../src/mvcc/format/long-responses.js';
-import { numberedKey, RequestShapes } from '../fakes/request-shapes.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { CallError } from '../harness/rpc.js';
+import { numberedKey, RequestShapes } from '../support/fakes/request-shapes.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { CallError } from '../support/harness/rpc.js';
 
 const FILL_KEYS_PER_TXN = 2_000;
 const TIMEOUT_MS = 300_000;

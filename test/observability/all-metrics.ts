@@ -7,7 +7,7 @@ import { BackupStats } from '../../src/backup/continuous/settings.js';
 import { createMetrics, type Metrics, type MetricsOptions } from '../../src/observability/metrics.js';
 import type { RequestCounters } from '../../src/observability/requests/request-metrics.js';
 import { type Definition, Sources } from '../../src/observability/sources.js';
-import { FakeNode } from '../fakes/node.js';
+import { FakeNode } from '../support/fakes/node.js';
 
 export async function allMetrics(): Promise<Metrics> {
   const node = await FakeNode.create();

@@ -8,8 +8,8 @@ import { diskShim, ShimDisk } from '../../jepsen-lite/real/disk/shim.js';
 import { WatchRequest, WatchService } from '../../proto/gen/rpc.js';
 import { prefixEnd } from '../../proto/slots.js';
 import { Client } from '../../src/client/index.js';
-import { sleep, until } from '../harness/wait.js';
 import { type Outcome, run } from '../kvctl/run.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { Prometheus } from './prometheus.js';
 
 interface Finding {

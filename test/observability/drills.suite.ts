@@ -4,7 +4,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { sleep } from '../harness/wait.js';
+import { sleep } from '../support/harness/wait.js';
 import { Drill } from './drills-support.js';
 
 const KiB = 1_024;

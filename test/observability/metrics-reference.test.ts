@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 import { allMetrics, recipeMetrics } from './all-metrics.js';
 import { metricsReference } from './metrics-reference.js';
 

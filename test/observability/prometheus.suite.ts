@@ -9,11 +9,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { KVService, LeaseService, WatchService } from '../../proto/gen/rpc.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import { DASHBOARD_QUERIES, RULE_FILES, RULE_TEST_FILES } from '../deploy/monitoring-files.js';
-import { TestAuthority } from '../fakes/certificates.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { ROOT } from '../harness/paths.js';
-import { sleep, until } from '../harness/wait.js';
+import { TestAuthority } from '../support/fakes/certificates.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { ROOT } from '../support/harness/paths.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { allMetrics } from './all-metrics.js';
 import { JOB, Prometheus } from './prometheus.js';
 

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { freePorts } from '../../src/net/free-ports.js';
 import { RULE_FILES } from '../deploy/monitoring-files.js';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { until } from '../support/harness/wait.js';
 
 export const JOB = 'hexkeep';
 

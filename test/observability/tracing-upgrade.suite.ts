@@ -2,13 +2,13 @@
 
 import { expect, it } from 'vitest';
 import { KVService, MaintenanceService } from '../../proto/gen/rpc.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import { Collector } from '../harness/collector.js';
-import type { Member } from '../harness/member.js';
-import { KVD } from '../harness/paths.js';
-import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../harness/release.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { Collector } from '../support/harness/collector.js';
+import type { Member } from '../support/harness/member.js';
+import { KVD } from '../support/harness/paths.js';
+import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../support/harness/release.js';
+import { until } from '../support/harness/wait.js';
 
 it.runIf(hasRelease(PREVIOUS_RELEASE))(
   'traces requests in a cluster with released members',

@@ -17,8 +17,8 @@ import {
   startNode,
 } from '../../src/node/index.js';
 import type { Disk, OrderedStore } from '../../src/runtime/ports.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { until } from '../support/harness/wait.js';
 
 const folder = temporaryFolder('basic-runtime');
 afterAll(() => removeFolder(folder));

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../src/version.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { ROOT } from '../harness/paths.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { ROOT } from '../support/harness/paths.js';
 import { expectDispatcherWorks } from './dispatcher.js';
 import { expectCompiles, install, output, RELEASED_IMPORTS } from './project.js';
 

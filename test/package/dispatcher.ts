@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { track } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import { ROOT } from '../harness/paths.js';
+import { track } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { ROOT } from '../support/harness/paths.js';
 
 /** Compiles files of the project in strict mode, and resolves to the compiler's errors. */
 export async function compile(project: string, ...args: string[]): Promise<string> {

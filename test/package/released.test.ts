@@ -8,7 +8,7 @@ import { COMMANDS, GROUPS } from '../../cli/kvctl/commands.js';
 import { type Flag, GLOBAL_FLAGS } from '../../cli/kvctl/flag.js';
 import { findFlag } from '../../cli/kvd/flags.js';
 import { OBSOLETE } from '../../cli/kvd/no-op-flags.js';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 import { namesIn, RELEASED } from './released.js';
 
 const missing = (released: string, current: readonly string[]): string[] =>

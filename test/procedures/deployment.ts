@@ -5,11 +5,11 @@ import { cpSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ClusterService, type Member as Listed, MaintenanceService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { type Kind, Member, type MemberOptions } from '../harness/member.js';
-import { KVD } from '../harness/paths.js';
-import { Caller } from '../harness/rpc.js';
-import { Volume } from '../harness/volume.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { type Kind, Member, type MemberOptions } from '../support/harness/member.js';
+import { KVD } from '../support/harness/paths.js';
+import { Caller } from '../support/harness/rpc.js';
+import { Volume } from '../support/harness/volume.js';
 import { COMMAND_MS, retry } from './retry.js';
 
 type Address = Pick<MemberOptions, 'name' | 'clientPort' | 'peerPort'>;

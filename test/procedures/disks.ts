@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
-import type { Member } from '../harness/member.js';
-import { canMountVolumes } from '../harness/volume.js';
-import { sleep } from '../harness/wait.js';
+import type { Member } from '../support/harness/member.js';
+import { canMountVolumes } from '../support/harness/volume.js';
+import { sleep } from '../support/harness/wait.js';
 import { retry } from './retry.js';
 import type { Procedure, Scenario } from './run.js';
 

@@ -1,6 +1,6 @@
 // Scenarios that grow, shrink and repair a cluster, and the steps that they are made of.
 
-import type { Member } from '../harness/member.js';
+import type { Member } from '../support/harness/member.js';
 import type { Procedure, Scenario } from './run.js';
 
 const ROUNDS = 3;

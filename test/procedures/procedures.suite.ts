@@ -2,9 +2,9 @@
 // Each scenario runs on etcd and on Hexkeep at the same time, both with default settings.
 
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { requireProgram } from '../harness/programs.js';
-import { buildRelease, hasRelease, PREVIOUS_RELEASE, REMOVE_RELEASE_MS } from '../harness/release.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { requireProgram } from '../support/harness/programs.js';
+import { buildRelease, hasRelease, PREVIOUS_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
 import { DISK_SCENARIOS } from './disks.js';
 import { MEMBERSHIP_SCENARIOS } from './membership.js';
 import { runScenario } from './run.js';

@@ -1,7 +1,7 @@
 // Retries a rejected command, as an operator would. Both products reject membership changes until every member has been
 // connected for five seconds, and requests fail during an election.
 
-import { sleep } from '../harness/wait.js';
+import { sleep } from '../support/harness/wait.js';
 
 /** Deadline for a command, including its retries. It is the same for both products. */
 export const COMMAND_MS = 45_000;

@@ -1,6 +1,6 @@
 // Runs one scenario on one product and records the outcome of each step.
 
-import type { Kind, Member } from '../harness/member.js';
+import type { Kind, Member } from '../support/harness/member.js';
 import { Deployment } from './deployment.js';
 import { divergences, lostWrites } from './safety.js';
 import { type Pace, Workload } from './workload.js';

@@ -2,8 +2,8 @@
 
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
-import type { Member } from '../harness/member.js';
-import { KVD } from '../harness/paths.js';
+import type { Member } from '../support/harness/member.js';
+import { KVD } from '../support/harness/paths.js';
 import { create, grow, loseEveryMinority } from './membership.js';
 import { retry } from './retry.js';
 import type { Procedure, Scenario } from './run.js';

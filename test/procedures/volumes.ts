@@ -2,8 +2,8 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import type { Member } from '../harness/member.js';
-import { sleep, until } from '../harness/wait.js';
+import type { Member } from '../support/harness/member.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { create, grow, namesOf, type Origin, subsetsOf } from './membership.js';
 import { COMMAND_MS } from './retry.js';
 import type { Procedure, Scenario } from './run.js';

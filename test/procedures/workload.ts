@@ -1,8 +1,8 @@
 // Writes keys throughout a scenario, each key once, and reads them back from every member.
 
 import { KVService } from '../../proto/gen/rpc.js';
-import type { Member } from '../harness/member.js';
-import { sleep } from '../harness/wait.js';
+import type { Member } from '../support/harness/member.js';
+import { sleep } from '../support/harness/wait.js';
 import type { Deployment } from './deployment.js';
 import { retry } from './retry.js';
 import type { View } from './safety.js';

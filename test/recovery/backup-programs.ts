@@ -3,9 +3,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { track } from '../harness/cleanup.js';
-import { NO_AWS } from '../harness/no-aws.js';
-import { ROOT } from '../harness/paths.js';
+import { track } from '../support/harness/cleanup.js';
+import { NO_AWS } from '../support/harness/no-aws.js';
+import { ROOT } from '../support/harness/paths.js';
 
 export interface Outcome {
   readonly code: number | null;

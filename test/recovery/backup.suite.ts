@@ -7,10 +7,10 @@ import type { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { issue } from '../../src/net/tls/issue.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 import { failingKvctl, kvctl, metricAt, startKvctl } from './backup-programs.js';
 
 it('survives the loss of its writer, and restores three members to a time before a mistake', async () => {

@@ -8,8 +8,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freePorts } from '../../src/net/free-ports.js';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { until } from '../support/harness/wait.js';
 import { programPath } from './programs.js';
 
 const START_MS = 120_000;

@@ -7,11 +7,11 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Kind, Member } from '../harness/member.js';
-import { ROOT } from '../harness/paths.js';
-import { cleanEnvironment } from '../harness/programs.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Kind, Member } from '../support/harness/member.js';
+import { ROOT } from '../support/harness/paths.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
 
 const AS_ROOT = '--user=root:secret';
 let folder: string;

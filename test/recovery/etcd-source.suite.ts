@@ -12,8 +12,8 @@ import type { ChangeSource } from '../../src/backup/changes/source.js';
 import { historyOf } from '../../src/backup/etcd/fixture.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import { realVerifyBcrypt } from '../../src/runtime/real.js';
-import { Cluster } from '../harness/cluster.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { until } from '../support/harness/wait.js';
 
 const { signal } = new AbortController();
 const cleanups: (() => unknown)[] = [];

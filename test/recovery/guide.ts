@@ -7,10 +7,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { KVD, ROOT } from '../harness/paths.js';
-import { cleanEnvironment } from '../harness/programs.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { KVD, ROOT } from '../support/harness/paths.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
+import { until } from '../support/harness/wait.js';
 
 const WAIT_MS = 60_000;
 const ADDRESS = /\b(?:127\.0\.0\.1|10\.0\.0\.\d):\d+/g;

@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
-import { Caller } from '../harness/rpc.js';
-import { sleep, until } from '../harness/wait.js';
+import { Caller } from '../support/harness/rpc.js';
+import { sleep, until } from '../support/harness/wait.js';
 import { Guide, type Job, Shell } from './guide.js';
 
 const GET = 'kvctl get config/limit --print-value-only';

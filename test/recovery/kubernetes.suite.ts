@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
-import { Cluster } from '../harness/cluster.js';
-import { ROOT } from '../harness/paths.js';
-import { cleanEnvironment } from '../harness/programs.js';
-import { until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { ROOT } from '../support/harness/paths.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
+import { until } from '../support/harness/wait.js';
 import { ControlPlane } from './control-plane.js';
 
 const CONTROLLERS_MS = 120_000;

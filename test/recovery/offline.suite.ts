@@ -11,12 +11,12 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { SnapshotBlock, SnapshotChange, SnapshotHead } from '../../proto/gen/snapshot.js';
 import { encodeSnapshot } from '../../src/backup/snapshot-file.js';
-import { temporaryFolder, track } from '../harness/cleanup.js';
-import { Cluster, type ClusterOptions } from '../harness/cluster.js';
-import { Member } from '../harness/member.js';
-import { ROOT } from '../harness/paths.js';
-import { until } from '../harness/wait.js';
 import { run } from '../kvctl/run.js';
+import { temporaryFolder, track } from '../support/harness/cleanup.js';
+import { Cluster, type ClusterOptions } from '../support/harness/cluster.js';
+import { Member } from '../support/harness/member.js';
+import { ROOT } from '../support/harness/paths.js';
+import { until } from '../support/harness/wait.js';
 
 const KVCTL = join(ROOT, JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).bin.kvctl);
 

@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
-import { Cluster } from '../harness/cluster.js';
-import { until } from '../harness/wait.js';
 import { type Outcome, run } from '../kvctl/run.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { until } from '../support/harness/wait.js';
 
 const WAIT_MS = 90_000;
 const eventually = <T>(what: string, probe: () => Promise<T | undefined>): Promise<T> =>

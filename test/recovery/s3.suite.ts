@@ -12,11 +12,11 @@ import { elements, S3Client, type S3Options } from '../../src/net/s3/s3-client.j
 import { S3Store } from '../../src/net/s3/s3-store.js';
 import { Transport } from '../../src/net/s3/transport.js';
 import { realTimers } from '../../src/runtime/real.js';
-import { removeFolder, temporaryFolder, track } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
 import { objectStoreCompliance } from '../support/compliance/object-store.js';
+import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 import { failingKvctl, kvctl, metricAt, startKvctl } from './backup-programs.js';
 import { programPath } from './programs.js';
 

@@ -7,10 +7,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { Client } from '../../src/client/index.js';
-import { TestAuthority } from '../fakes/certificates.js';
-import { Cluster } from '../harness/cluster.js';
-import { ROOT } from '../harness/paths.js';
-import { cleanEnvironment } from '../harness/programs.js';
+import { TestAuthority } from '../support/fakes/certificates.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { ROOT } from '../support/harness/paths.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
 
 const ALL = Buffer.of(0);
 const POLL = { timeout: 30_000, interval: 200 };

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { type Outcome, PASSED, runScript, writeFiles } from './checks.js';
 
 const folder = temporaryFolder('api');

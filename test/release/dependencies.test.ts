@@ -3,8 +3,8 @@
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { ROOT } from '../harness/paths.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { ROOT } from '../support/harness/paths.js';
 import { type Outcome, PASSED, runScript, writeFiles } from './checks.js';
 
 interface Component {

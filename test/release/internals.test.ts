@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { ROOT } from '../harness/paths.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { ROOT } from '../support/harness/paths.js';
 import { type Outcome, PASSED, runScript, writeFiles } from './checks.js';
 
 const folder = temporaryFolder('internals');

@@ -5,12 +5,12 @@ import { cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../src/version.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Collector } from '../harness/collector.js';
-import { ROOT } from '../harness/paths.js';
-import { loadsSdk } from '../harness/sdk-loading.js';
 import { expectDispatcherWorks } from '../package/dispatcher.js';
 import { expectCompiles, install, output, RELEASED_IMPORTS } from '../package/project.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Collector } from '../support/harness/collector.js';
+import { ROOT } from '../support/harness/paths.js';
+import { loadsSdk } from '../support/harness/sdk-loading.js';
 
 const USE = `
 async function use({ Client, RpcError }, { startCluster }, { KV, grpc }) {

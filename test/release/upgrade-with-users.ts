@@ -3,9 +3,9 @@
 import { expect } from 'vitest';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
-import { Cluster } from '../harness/cluster.js';
-import { KVD } from '../harness/paths.js';
-import { sleep, until } from '../harness/wait.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { KVD } from '../support/harness/paths.js';
+import { sleep, until } from '../support/harness/wait.js';
 
 /** Number of rounds of the write load to wait for with each mix of old and new members. */
 const PROGRESS = 5;

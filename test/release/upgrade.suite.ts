@@ -9,12 +9,12 @@ import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client } from '../../src/client/index.js';
 import { expectWritesDurable } from '../faults/checks.js';
 import { Load } from '../faults/load.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
-import { KVD, ROOT } from '../harness/paths.js';
-import { buildRelease, hasRelease, PREVIOUS_RELEASE, REMOVE_RELEASE_MS } from '../harness/release.js';
-import { until } from '../harness/wait.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { KVD, ROOT } from '../support/harness/paths.js';
+import { buildRelease, hasRelease, PREVIOUS_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { until } from '../support/harness/wait.js';
 import { upgradeWithUsers } from './upgrade-with-users.js';
 
 /** The commit of the oldest supported release, which writes data format 1. */

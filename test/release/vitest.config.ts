@@ -1,3 +1,3 @@
-import { suiteConfig } from '../harness/suite-config.js';
+import { suiteConfig } from '../support/harness/suite-config.js';
 
 export default suiteConfig('release');

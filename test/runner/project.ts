@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 
 export interface Run {
   readonly status: number | null;

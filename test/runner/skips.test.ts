@@ -3,9 +3,9 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { ROOT } from '../harness/paths.js';
 import { writeFiles } from '../release/checks.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { ROOT } from '../support/harness/paths.js';
 import { type Run, runIn } from './project.js';
 
 const project = temporaryFolder('skips');

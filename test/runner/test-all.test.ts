@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
 import { writeFiles } from '../release/checks.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { type Run, runIn } from './project.js';
 
 let project: string;

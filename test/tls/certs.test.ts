@@ -9,10 +9,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { KV, tlsCredentials } from '../../src/client/grpc.js';
 import { Client } from '../../src/client/index.js';
 import { Revocations } from '../../src/net/tls/revocations.js';
-import { removeFolder, temporaryFolder } from '../harness/cleanup.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Member } from '../harness/member.js';
 import { type Outcome, run } from '../kvctl/run.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
 
 let folder: string;
 let cluster: Cluster;

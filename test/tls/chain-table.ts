@@ -14,7 +14,7 @@ import {
   newKey,
   purposes,
   type Spec,
-} from '../fakes/chains.js';
+} from '../support/fakes/chains.js';
 
 type Accepted = 'both' | 'client' | 'server' | 'neither';
 /** Go refuses the chain. Hexkeep accepts it from both sides, because OpenSSL and earlier releases do. */

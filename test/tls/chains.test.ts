@@ -11,11 +11,11 @@ import { Client } from '../../src/client/index.js';
 import { GrpcNetwork } from '../../src/net/peer/network.js';
 import { TlsIdentity } from '../../src/net/tls/credentials.js';
 import type { Logger } from '../../src/runtime/ports.js';
-import { type CertificateFiles, TestAuthority } from '../fakes/certificates.js';
-import { bundle, keyPem } from '../fakes/chains.js';
-import { Cluster } from '../harness/cluster.js';
-import { cleanEnvironment } from '../harness/programs.js';
 import { KVCTL } from '../kvctl/run.js';
+import { type CertificateFiles, TestAuthority } from '../support/fakes/certificates.js';
+import { bundle, keyPem } from '../support/fakes/chains.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
 import { CHAINS, type Chain } from './chain-table.js';
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };

@@ -7,11 +7,11 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { type CertificateFiles, TestAuthority } from '../fakes/certificates.js';
-import { Cluster } from '../harness/cluster.js';
-import { type Kind, Member } from '../harness/member.js';
-import { requireProgram } from '../harness/programs.js';
 import { comparable, messages, run, type Tool } from '../kvctl/run.js';
+import { type CertificateFiles, TestAuthority } from '../support/fakes/certificates.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { type Kind, Member } from '../support/harness/member.js';
+import { requireProgram } from '../support/harness/programs.js';
 
 let authority: TestAuthority;
 let alice: CertificateFiles;

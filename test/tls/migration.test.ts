@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { TestAuthority } from '../fakes/certificates.js';
-import { Cluster } from '../harness/cluster.js';
-import { Member } from '../harness/member.js';
-import { until } from '../harness/wait.js';
+import { TestAuthority } from '../support/fakes/certificates.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { Member } from '../support/harness/member.js';
+import { until } from '../support/harness/wait.js';
 
 const NAME = 'name-of-a-key';
 const VALUE = 'what-a-user-stored';

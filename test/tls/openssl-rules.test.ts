@@ -11,8 +11,8 @@ import { verifyCaller } from '../../src/net/tls/client-certificates.js';
 import { TlsIdentity } from '../../src/net/tls/credentials.js';
 import { revoke } from '../../src/net/tls/issue.js';
 import type { Logger } from '../../src/runtime/ports.js';
-import { day, TestAuthority } from '../fakes/certificates.js';
-import { altNames, basic, bundle, constraints, keyPem, type Made, make } from '../fakes/chains.js';
+import { day, TestAuthority } from '../support/fakes/certificates.js';
+import { altNames, basic, bundle, constraints, keyPem, type Made, make } from '../support/fakes/chains.js';
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
 const files = new TestAuthority();

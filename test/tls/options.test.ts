@@ -5,10 +5,10 @@
 import { execFile } from 'node:child_process';
 import { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type CertificateFiles, day, TestAuthority } from '../fakes/certificates.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Kind } from '../harness/member.js';
 import { comparable, messages, run } from '../kvctl/run.js';
+import { type CertificateFiles, day, TestAuthority } from '../support/fakes/certificates.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Kind } from '../support/harness/member.js';
 
 const KINDS: readonly Kind[] = ['etcd', 'hexkeep'];
 /**

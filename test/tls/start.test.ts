@@ -3,10 +3,10 @@
 
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type CertificateFiles, TestAuthority } from '../fakes/certificates.js';
-import { Cluster } from '../harness/cluster.js';
-import type { Kind } from '../harness/member.js';
 import { run } from '../kvctl/run.js';
+import { type CertificateFiles, TestAuthority } from '../support/fakes/certificates.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Kind } from '../support/harness/member.js';
 
 let authority: TestAuthority;
 let good: CertificateFiles;

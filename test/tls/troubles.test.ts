@@ -7,8 +7,8 @@ import { Client, type TlsOptions } from '../../src/client/index.js';
 import type { TlsConfig } from '../../src/config.js';
 import type { Logger } from '../../src/runtime/ports.js';
 import { rejection } from '../client/locks.js';
-import { type CertificateFiles, day, TestAuthority } from '../fakes/certificates.js';
 import { run } from '../kvctl/run.js';
+import { type CertificateFiles, day, TestAuthority } from '../support/fakes/certificates.js';
 import { serve } from '../support/listener.js';
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };

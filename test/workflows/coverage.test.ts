@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 import { WORKFLOW_FILES } from './workflows.js';
 
 const { SUITES } = await import(new URL('../../scripts/test-programs.mjs', import.meta.url).href);

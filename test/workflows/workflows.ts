@@ -2,7 +2,7 @@
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../harness/paths.js';
+import { ROOT } from '../support/harness/paths.js';
 
 const FOLDER = join(ROOT, '.github', 'workflows');
 

@@ -5,7 +5,7 @@ import { appendFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { pause } from '../../../src/timer.js';
-import { removeFolder, temporaryFolder } from '../../../test/harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../../../test/support/harness/cleanup.js';
 import { LocalCluster, type LocalMember } from './local-cluster.js';
 
 vi.mock('./background.js', async (original) => ({ ...(await original()), isRunning: () => true }));

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type KeyValue, Kv, Leases, Users } from '../../../src/client/index.js';
-import { removeFolder, temporaryFolder } from '../../../test/harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../../../test/support/harness/cleanup.js';
 import { RealCluster } from '../cluster.js';
 import { SoakBackup } from './backup.js';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { Code, RpcError } from '../../errors.js';
 import { Endpoint } from './endpoints.js';
 import type { Channel, ChannelSettings, ClientEnvironment } from './environment.js';

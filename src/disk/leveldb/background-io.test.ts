@@ -2,7 +2,7 @@ import { appendFileSync, readdirSync, readlinkSync, rmSync, writeFileSync } from
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { removeFolder, temporaryFolder } from '../../../test/harness/cleanup.js';
+import { removeFolder, temporaryFolder } from '../../../test/support/harness/cleanup.js';
 import { backgroundWrites } from '../os/thread-pool.js';
 import { LevelFiles } from './background-io.js';
 import { openLevel } from './level-store.js';

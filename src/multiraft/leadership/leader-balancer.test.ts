@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { BEATS_PER_ELECTION, HEALTHY_BEATS, Nodes, type TestGroup } from '../../../test/fakes/leading-nodes.js';
+import { BEATS_PER_ELECTION, HEALTHY_BEATS, Nodes, type TestGroup } from '../../../test/support/fakes/leading-nodes.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { planHandOver } from './leader-balancer.js';
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { goldenDialogues } from '../../../test/fakes/golden.js';
+import { goldenDialogues } from '../../../test/support/fakes/golden.js';
 import { play } from '../../../test/support/quiescence-dialogue.js';
 
 goldenDialogues('quiescence dialogues', join(import.meta.dirname, 'dialogues'), 10, play);

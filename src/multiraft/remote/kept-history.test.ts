@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { CompactionRequest, PutRequest } from '../../../proto/gen/rpc.js';
-import { Replica } from '../../../test/fakes/replica.js';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { KeptHistory } from './kept-history.js';

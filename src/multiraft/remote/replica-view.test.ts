@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { PutRequest } from '../../../proto/gen/rpc.js';
-import { Replica } from '../../../test/fakes/replica.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
 import { errors } from '../../errors.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { atLeader, localOrRemote, ReplicaView } from './replica-view.js';

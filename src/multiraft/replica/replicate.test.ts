@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { turn } from '../../../test/fakes/scheduler.js';
+import { turn } from '../../../test/support/fakes/scheduler.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import { type Entry, EntryType, type RaftCore } from '../../raft/raft-types.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { decodeCommand, encodeCommand } from '../../mvcc/format/command.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { PeerLineage } from '../../../proto/gen/peer.js';
-import { Scheduler, turn } from '../../../test/fakes/scheduler.js';
+import { Scheduler, turn } from '../../../test/support/fakes/scheduler.js';
 import { Admission } from './admission.js';
 import type { Lineage } from './lineage.js';
 

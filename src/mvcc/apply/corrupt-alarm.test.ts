@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { AlarmAction, AlarmType } from '../../../proto/gen/rpc.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { Registry } from '../tables/registry.js';
 import { corruptionStopsWrites, WHOLE_CLUSTER } from './corrupt-alarm.js';
 

@@ -3,7 +3,7 @@ import type { ChangeBatchInit } from '../../../proto/gen/changes.js';
 import { EventType } from '../../../proto/gen/kv.js';
 import { CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest } from '../../../proto/gen/rpc.js';
 import { UserTable } from '../../../proto/gen/users.js';
-import { Replica } from '../../../test/fakes/replica.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
 import { encodePieces, encodeSource, encodeStep } from '../format/standby-commands.js';
 import { CommandKind } from '../state-machine-types.js';
 

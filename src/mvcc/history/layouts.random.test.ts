@@ -4,15 +4,15 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
-import { MemoryState, SlowState } from '../../../test/fakes/memory-state.js';
+import { MemoryState, SlowState } from '../../../test/support/fakes/memory-state.js';
 import {
   FAR_LEASES,
   HOME_LEASES,
   KEYS,
   type RandomCommand,
   RandomCommands,
-} from '../../../test/fakes/random-commands.js';
-import { NEVER, turn } from '../../../test/fakes/scheduler.js';
+} from '../../../test/support/fakes/random-commands.js';
+import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { type Entry, EntryType } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';

@@ -9,8 +9,8 @@ import {
   type TxnRequestInit,
   type TxnResponse,
 } from '../../../proto/gen/rpc.js';
-import { CountingState } from '../../../test/fakes/counting-state.js';
-import { Replica } from '../../../test/fakes/replica.js';
+import { CountingState } from '../../../test/support/fakes/counting-state.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
 import { limits } from '../../limits.js';
 import { WriteTxn } from '../eval/write-txn.js';
 import { CommandKind } from '../state-machine-types.js';

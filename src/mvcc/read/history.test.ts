@@ -1,8 +1,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { CompactionRequest, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
-import { CountingState } from '../../../test/fakes/counting-state.js';
-import { LAYOUTS, using } from '../../../test/fakes/layouts.js';
-import { Replica } from '../../../test/fakes/replica.js';
+import { CountingState } from '../../../test/support/fakes/counting-state.js';
+import { LAYOUTS, using } from '../../../test/support/fakes/layouts.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
 import { limits } from '../../limits.js';
 import type { StoreIterator } from '../../runtime/ports.js';
 import { Block } from '../history/segments/block.js';

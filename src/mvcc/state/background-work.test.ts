@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../../test/fakes/layouts.js';
-import { SlowState } from '../../../test/fakes/memory-state.js';
-import { NEVER } from '../../../test/fakes/scheduler.js';
+import { LAYOUTS, using } from '../../../test/support/fakes/layouts.js';
+import { SlowState } from '../../../test/support/fakes/memory-state.js';
+import { NEVER } from '../../../test/support/fakes/scheduler.js';
 import { EntryType } from '../../raft/raft-types.js';
 import { encodeCommand } from '../format/command.js';
 import { openMvcc } from '../state-machine.js';

@@ -8,10 +8,10 @@ import {
   PutRequest,
   RangeRequest,
 } from '../../../proto/gen/rpc.js';
-import { using } from '../../../test/fakes/layouts.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
-import { Replica } from '../../../test/fakes/replica.js';
-import { NEVER, turn } from '../../../test/fakes/scheduler.js';
+import { using } from '../../../test/support/fakes/layouts.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
+import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { encodeCheck } from '../apply/authorization.js';
 import { encodeLeaseIds } from '../format/command.js';

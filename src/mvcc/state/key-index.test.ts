@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
-import { using } from '../../../test/fakes/layouts.js';
-import { MemoryState, SlowState } from '../../../test/fakes/memory-state.js';
+import { using } from '../../../test/support/fakes/layouts.js';
+import { MemoryState, SlowState } from '../../../test/support/fakes/memory-state.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { EntryType } from '../../raft/raft-types.js';

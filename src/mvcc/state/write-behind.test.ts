@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
-import { using } from '../../../test/fakes/layouts.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
-import { NEVER, turn } from '../../../test/fakes/scheduler.js';
+import { using } from '../../../test/support/fakes/layouts.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
+import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
 import { EntryType } from '../../raft/raft-types.js';
 import type { Timers } from '../../runtime/ports.js';
 import { encodeCommand } from '../format/command.js';

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { OnceWrite, type WriteId } from '../../../proto/gen/answers.js';
 import { PutRequest } from '../../../proto/gen/rpc.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
-import { Replica } from '../../../test/fakes/replica.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { CommandKind } from '../state-machine-types.js';

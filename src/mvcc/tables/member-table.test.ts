@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { MemberChange } from '../../../proto/gen/placement.js';
 import { Member } from '../../../proto/gen/rpc.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { encodeMemberChange, MemberAction, MemberTable } from './member-table.js';
 
 type Change = readonly [action: MemberAction, id: number, more?: Partial<Member> & { zone?: string }];

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { RoutingTable } from '../../../proto/gen/routing.js';
 import { DeleteRangeRequest, PutRequest, type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { errors } from '../../errors.js';
 import { EntryType } from '../../raft/raft-types.js';
 import { encodeCommand } from '../format/command.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { StandbyPhase, StandbyTable } from './standby-table.js';
 
 it('remembers after a restart which history a promotion continues', async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { PutRequest } from '../../../proto/gen/rpc.js';
 import { TxnChange, TxnDecision, TxnName, TxnOutcome, TxnState } from '../../../proto/gen/txn.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
-import { Replica } from '../../../test/fakes/replica.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
 import { txnKey } from '../format/state-records.js';
 import { CommandKind } from '../state-machine-types.js';
 import { TxnTable } from './txn-table.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../../test/fakes/scheduler.js';
+import { seeded } from '../../../test/support/fakes/scheduler.js';
 import type { Random } from '../../runtime/ports.js';
 import { type Header, HpackDecoder, HpackError, TABLE_BYTES_DEFAULT } from './hpack.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
-import { block, H2Caller } from '../../../test/fakes/h2-caller.js';
+import { block, H2Caller } from '../../../test/support/fakes/h2-caller.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { type BidiHandler, type CallContext, LongMessage, type RpcMethod } from '../../rpc/handlers.js';

@@ -6,7 +6,7 @@ import { connect } from 'node:tls';
 import { promisify } from 'node:util';
 import { type Client, credentials, Metadata } from '@grpc/grpc-js';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type CertificateFiles, day, TestAuthority } from '../../../test/fakes/certificates.js';
+import { type CertificateFiles, day, TestAuthority } from '../../../test/support/fakes/certificates.js';
 import { call, client, failure, raw, serve, served, unary } from '../../../test/support/listener.js';
 import type { TlsConfig } from '../../config.js';
 import type { CallContext, ClientStream, RpcMethod, ServerStream } from '../../rpc/handlers.js';

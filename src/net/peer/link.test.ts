@@ -1,7 +1,7 @@
 // Invalid data from a broken or hostile member closes its own stream and affects nothing else.
 
 import { expect, it } from 'vitest';
-import { PeerLine } from '../../../test/fakes/peer-line.js';
+import { PeerLine } from '../../../test/support/fakes/peer-line.js';
 import { Flag, FrameType, frame, settings, uint32 } from '../http2/frames.js';
 
 const SIDES = ['caller', 'server'] as const;

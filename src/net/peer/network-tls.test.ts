@@ -1,7 +1,7 @@
 import { copyFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { type CertificateFiles, day, TestAuthority } from '../../../test/fakes/certificates.js';
+import { type CertificateFiles, day, TestAuthority } from '../../../test/support/fakes/certificates.js';
 import type { TlsConfig } from '../../config.js';
 import type { Link, Listener, Logger } from '../../runtime/ports.js';
 import { freePorts } from '../free-ports.js';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { ROOT } from '../../../test/harness/paths.js';
+import { ROOT } from '../../../test/support/harness/paths.js';
 import { ConfigError } from '../../errors.js';
 import { StoreError } from '../../runtime/object-store.js';
 import { credentialSource } from './credentials.js';

@@ -1,5 +1,5 @@
 import { afterAll, expect, it } from 'vitest';
-import { day, TestAuthority } from '../../../test/fakes/certificates.js';
+import { day, TestAuthority } from '../../../test/support/fakes/certificates.js';
 import type { TlsConfig } from '../../config.js';
 import { followExpiry } from './expiry.js';
 import { issue } from './issue.js';

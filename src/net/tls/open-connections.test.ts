@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import type { TLSSocket } from 'node:tls';
 import { expect, it } from 'vitest';
-import { day } from '../../../test/fakes/certificates.js';
+import { day } from '../../../test/support/fakes/certificates.js';
 import type { Logger } from '../../runtime/ports.js';
 import { Certificate } from '../../x509/certificate.js';
 import type { TlsIdentity } from './credentials.js';

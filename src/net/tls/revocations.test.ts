@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { day } from '../../../test/fakes/certificates.js';
-import { basic, bundle, certificateOf, keyPem, type Made, make } from '../../../test/fakes/chains.js';
+import { day } from '../../../test/support/fakes/certificates.js';
+import { basic, bundle, certificateOf, keyPem, type Made, make } from '../../../test/support/fakes/chains.js';
 import { TrustStore } from '../../x509/trust-store.js';
 import { revoke } from './issue.js';
 import { Revocations, revocablesOf } from './revocations.js';

@@ -6,7 +6,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, connect as connectPlain, createServer, type Socket } from 'node:net';
 import { connect } from 'node:tls';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { day, TestAuthority } from '../../../test/fakes/certificates.js';
+import { day, TestAuthority } from '../../../test/support/fakes/certificates.js';
 import type { Logger } from '../../runtime/ports.js';
 import { TlsIdentity } from './credentials.js';
 import { createTlsAcceptor } from './tls-acceptor.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Collector } from '../../../test/harness/collector.js';
-import { until } from '../../../test/harness/wait.js';
+import { Collector } from '../../../test/support/harness/collector.js';
+import { until } from '../../../test/support/harness/wait.js';
 import type { Logger, Timers } from '../../runtime/ports.js';
 import { realClock, realRandom, realTimers } from '../../runtime/real.js';
 import { FLUSH_MS_MAX, type OpenTracer, openTracer, SPANS_QUEUED_MAX } from './otlp-tracer.js';

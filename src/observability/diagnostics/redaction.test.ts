@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { config } from '../../../test/fakes/node.js';
+import { config } from '../../../test/support/fakes/node.js';
 import { redactLogLine } from './redaction.js';
 import { settingsOf } from './settings.js';
 

@@ -1,7 +1,7 @@
 import { Registry } from 'prom-client';
 import { expect, it } from 'vitest';
-import { FakeCluster } from '../../../test/fakes/group.js';
-import { testJobs } from '../../../test/fakes/jobs.js';
+import { FakeCluster } from '../../../test/support/fakes/group.js';
+import { testJobs } from '../../../test/support/fakes/jobs.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { createLessor } from '../../lease/lessor.js';
 import { Sources } from '../sources.js';

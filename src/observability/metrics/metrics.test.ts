@@ -8,9 +8,9 @@ import {
   PutRequest,
   WatchService,
 } from '../../../proto/gen/rpc.js';
-import { FakeCaller } from '../../../test/fakes/call.js';
-import { FakeNode, MEMBER } from '../../../test/fakes/node.js';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { FakeCaller } from '../../../test/support/fakes/call.js';
+import { FakeNode, MEMBER } from '../../../test/support/fakes/node.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { createApi } from '../../server/api.js';

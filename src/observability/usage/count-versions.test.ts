@@ -1,10 +1,10 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { PutRequest } from '../../../proto/gen/rpc.js';
-import { LAYOUTS, layoutOfSeed, using } from '../../../test/fakes/layouts.js';
-import { MemoryState } from '../../../test/fakes/memory-state.js';
-import { RandomCommands } from '../../../test/fakes/random-commands.js';
-import { NEVER } from '../../../test/fakes/scheduler.js';
+import { LAYOUTS, layoutOfSeed, using } from '../../../test/support/fakes/layouts.js';
+import { MemoryState } from '../../../test/support/fakes/memory-state.js';
+import { RandomCommands } from '../../../test/support/fakes/random-commands.js';
+import { NEVER } from '../../../test/support/fakes/scheduler.js';
 import { fromName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, stamp, takesRevision } from '../../mvcc/format/command.js';

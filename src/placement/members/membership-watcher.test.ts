@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Member } from '../../../proto/gen/rpc.js';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { PeerAddress, Transport } from '../../multiraft/transport/transport.js';
 import { RoutingRecord } from '../../mvcc/tables/routing-record.js';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { RoutingFollow, RoutingFollowed, RoutingTable } from '../../../proto/gen/routing.js';
 import { SlotMap } from '../../../proto/slots.js';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';

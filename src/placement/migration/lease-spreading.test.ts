@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { RecoveryPhase } from '../../../proto/gen/hexkeep.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
-import { testJobs } from '../../../test/fakes/jobs.js';
+import { testJobs } from '../../../test/support/fakes/jobs.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { Runtime } from '../../runtime/ports.js';

@@ -11,11 +11,11 @@ import {
 } from '../../../proto/gen/routing.js';
 import { AlarmAction, AlarmRequest, AlarmType, DeleteRangeRequest, PutRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
-import { setClusterVersion } from '../../../test/fakes/cluster-version.js';
-import { testJobs } from '../../../test/fakes/jobs.js';
-import { MovingCluster } from '../../../test/fakes/moving-cluster.js';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
-import { FakeTxnGroup } from '../../../test/fakes/txn-group.js';
+import { setClusterVersion } from '../../../test/support/fakes/cluster-version.js';
+import { testJobs } from '../../../test/support/fakes/jobs.js';
+import { MovingCluster } from '../../../test/support/fakes/moving-cluster.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
+import { FakeTxnGroup } from '../../../test/support/fakes/txn-group.js';
 import { errors } from '../../errors.js';
 import { features } from '../../features.js';
 import { limits } from '../../limits.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { FactorSource, Placement } from '../../../proto/gen/placement.js';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { CommandKind } from '../../mvcc/state-machine-types.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { RoutingTable, type RoutingTableInit, type SlotMove } from '../../../proto/gen/routing.js';
 import { SLOTS, SlotMap } from '../../../proto/slots.js';
-import { seeded } from '../../../test/fakes/scheduler.js';
+import { seeded } from '../../../test/support/fakes/scheduler.js';
 import { rangeContains } from '../../mvcc/format/key-range.js';
 import { movedSlots, pastOf, sourcePartitions, tableAfterChange } from '../migration/key-move.js';
 import { parseRules } from './routing-rules.js';

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Type as PermissionType } from '../../../proto/gen/permission.js';
-import { FakeCaller } from '../../../test/fakes/call.js';
-import { FakeNode } from '../../../test/fakes/node.js';
-import { REQUESTS } from '../../../test/fakes/requests.js';
+import { FakeCaller } from '../../../test/support/fakes/call.js';
+import { FakeNode } from '../../../test/support/fakes/node.js';
+import { REQUESTS } from '../../../test/support/fakes/requests.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { UserAction } from '../../mvcc/tables/user-table.js';

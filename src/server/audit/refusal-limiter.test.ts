@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { Code } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { Refusals } from './refusal-limiter.js';

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { LimitInit } from '../../../proto/gen/hexkeep.js';
 import { LeaseGrantRequest, type RequestOpInit } from '../../../proto/gen/rpc.js';
-import { FakeCaller } from '../../../test/fakes/call.js';
-import { FakeNode } from '../../../test/fakes/node.js';
+import { FakeCaller } from '../../../test/support/fakes/call.js';
+import { FakeNode } from '../../../test/support/fakes/node.js';
 import { limits } from '../../limits.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeIncarnation } from '../../mvcc/tables/member-table.js';

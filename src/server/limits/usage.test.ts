@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
-import { MovingCluster } from '../../../test/fakes/moving-cluster.js';
+import { MovingCluster } from '../../../test/support/fakes/moving-cluster.js';
 import { limits } from '../../limits.js';
 import { packNumbers } from '../../multiraft/transport/wire.js';
 import type { MvccEvent, RevisionEvents } from '../../mvcc/state-machine-types.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Type as PermissionType } from '../../../proto/gen/permission.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
-import { FakeCaller } from '../../../test/fakes/call.js';
-import { FakeNode } from '../../../test/fakes/node.js';
+import { FakeCaller } from '../../../test/support/fakes/call.js';
+import { FakeNode } from '../../../test/support/fakes/node.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeIncarnation } from '../../mvcc/tables/member-table.js';
 import { UserAction } from '../../mvcc/tables/user-table.js';

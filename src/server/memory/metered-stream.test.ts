@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { FakeContext } from '../../../test/fakes/call.js';
+import { FakeContext } from '../../../test/support/fakes/call.js';
 import { limits } from '../../limits.js';
 import type { ServerStream } from '../../rpc/handlers.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';

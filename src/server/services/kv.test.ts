@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { FakeCaller } from '../../../test/fakes/call.js';
-import { CLUSTER, FakeNode, MEMBER } from '../../../test/fakes/node.js';
+import { FakeCaller } from '../../../test/support/fakes/call.js';
+import { CLUSTER, FakeNode, MEMBER } from '../../../test/support/fakes/node.js';
 import { errors } from '../../errors.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { createApi } from '../api.js';

@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib';
 import { expect, it, vi } from 'vitest';
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
-import { FakeCaller } from '../../../test/fakes/call.js';
-import { FakeNode } from '../../../test/fakes/node.js';
+import { FakeCaller } from '../../../test/support/fakes/call.js';
+import { FakeNode } from '../../../test/support/fakes/node.js';
 import { createApi } from '../api.js';
 import { createMethods } from '../methods.js';
 import { hashOfAll } from './maintenance.js';

@@ -1,9 +1,9 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { RangeResponse } from '../../../proto/gen/rpc.js';
 import { KVService, SortOrder, SortTarget } from '../../../proto/gen/rpc.js';
-import { FakeCaller, type FakeStream } from '../../../test/fakes/call.js';
-import { FakeNode } from '../../../test/fakes/node.js';
-import { turn } from '../../../test/fakes/scheduler.js';
+import { FakeCaller, type FakeStream } from '../../../test/support/fakes/call.js';
+import { FakeNode } from '../../../test/support/fakes/node.js';
+import { turn } from '../../../test/support/fakes/scheduler.js';
 import { Code } from '../../errors.js';
 import { createApi } from '../api.js';
 import { createMethods } from '../methods.js';

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { RoutingEditInit } from '../../../proto/gen/routing.js';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
-import { FakeContext } from '../../../test/fakes/call.js';
-import { MovingCluster } from '../../../test/fakes/moving-cluster.js';
-import { Scheduler } from '../../../test/fakes/scheduler.js';
-import { track } from '../../../test/fakes/txn-cluster.js';
+import { FakeContext } from '../../../test/support/fakes/call.js';
+import { MovingCluster } from '../../../test/support/fakes/moving-cluster.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
+import { track } from '../../../test/support/fakes/txn-cluster.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';

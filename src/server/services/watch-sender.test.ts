@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Event, KeyValue } from '../../../proto/gen/kv.js';
 import { WatchResponse } from '../../../proto/gen/rpc.js';
-import { FakeNode } from '../../../test/fakes/node.js';
+import { FakeNode } from '../../../test/support/fakes/node.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { eventually, FakeContext, FakeStream } from '../../../test/fakes/call.js';
-import { FakeNode } from '../../../test/fakes/node.js';
+import { eventually, FakeContext, FakeStream } from '../../../test/support/fakes/call.js';
+import { FakeNode } from '../../../test/support/fakes/node.js';
 import { limits } from '../../limits.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { realTimers } from '../../runtime/real.js';

@@ -4,9 +4,9 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ROOT } from '../../harness/paths.js';
 import type { ControlPlane } from '../../recovery/control-plane.js';
 import { programPath } from '../../recovery/programs.js';
+import { ROOT } from '../../support/harness/paths.js';
 
 const CHART = join(ROOT, 'deploy/helm/hexkeep');
 

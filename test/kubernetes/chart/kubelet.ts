@@ -3,7 +3,7 @@
 
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sleep } from '../../harness/wait.js';
+import { sleep } from '../../support/harness/wait.js';
 import type { ApiClient } from '../api-client.js';
 import { layOutImage } from '../static-pod-host.js';
 import { type Metadata, type Pod, readAll } from './objects.js';

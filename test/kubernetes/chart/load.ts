@@ -1,7 +1,7 @@
 // Writers that each put new keys one after another, and remember which writes were acknowledged.
 
 import type { Client } from '../../../src/client/index.js';
-import { sleep } from '../../harness/wait.js';
+import { sleep } from '../../support/harness/wait.js';
 
 const WRITERS = 8;
 const PAUSE_MS = 50;

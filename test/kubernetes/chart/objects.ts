@@ -1,6 +1,6 @@
 // The parts of Kubernetes' objects that the chart's tests use, and the objects that they create before an installation.
 
-import { until } from '../../harness/wait.js';
+import { until } from '../../support/harness/wait.js';
 import type { ApiClient } from '../api-client.js';
 
 export interface Metadata {

@@ -5,7 +5,7 @@ import { EventEmitter, once } from 'node:events';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { track } from '../../harness/cleanup.js';
+import { track } from '../../support/harness/cleanup.js';
 
 const CONNECTOR = fileURLToPath(new URL('connector.mjs', import.meta.url));
 

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import { sleep, until } from '../../harness/wait.js';
+import { sleep, until } from '../../support/harness/wait.js';
 import { type ApiClient, ApiError } from '../api-client.js';
 import { ContainerProcess, processArguments } from './container.js';
 import type { Container, Pod, Probe } from './objects.js';

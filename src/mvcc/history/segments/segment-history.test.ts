@@ -3,9 +3,9 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
 import { PutRequest, RangeRequest } from '../../../../proto/gen/rpc.js';
-import { CountingState } from '../../../../test/fakes/counting-state.js';
-import { Replica } from '../../../../test/fakes/replica.js';
-import { NEVER, turn } from '../../../../test/fakes/scheduler.js';
+import { CountingState } from '../../../../test/support/fakes/counting-state.js';
+import { Replica } from '../../../../test/support/fakes/replica.js';
+import { NEVER, turn } from '../../../../test/support/fakes/scheduler.js';
 import { CorruptionError } from '../../../errors.js';
 import { limits } from '../../../limits.js';
 import { BATCH_BYTES } from '../../format/feed.js';

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { KeyValue } from '../../../../proto/gen/kv.js';
-import { MemoryState } from '../../../../test/fakes/memory-state.js';
-import { turn } from '../../../../test/fakes/scheduler.js';
+import { MemoryState } from '../../../../test/support/fakes/memory-state.js';
+import { turn } from '../../../../test/support/fakes/scheduler.js';
 import type { Segment } from './segment.js';
 import { SEGMENTS_KEY, SegmentList } from './segment-list.js';
 

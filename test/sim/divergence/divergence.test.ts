@@ -1,0 +1,205 @@
+// A replica whose state was modified outside the log is detected, stops serving and leading, and can be replaced.
+
+import { describe, expect, it } from 'vitest';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { AlarmType } from '../../../proto/gen/rpc.js';
+import type { NodeConfig } from '../../../src/config.js';
+import type { NodeServices } from '../../../src/kv/node-services.js';
+import { currentKey, decodeCurrent, encodeCurrent, Tag } from '../../../src/mvcc/format/state-records.js';
+import { Health } from '../../../src/server/health.js';
+import type { GroupState } from '../../../src/storage/storage-types.js';
+
+const KEY = Buffer.from('victim');
+const ONLY_AT_START = { corruptCheckMs: 0, compactHashCheckMs: 0 };
+
+class Scenario extends SimCluster {
+  static async begin(config: Partial<NodeConfig>, size = 3): Promise<Scenario> {
+    const cluster = new Scenario(7, size, config);
+    await cluster.startAll();
+    await cluster.wait(cluster.via('n1').kv.put(KEY, 'good'));
+    await cluster.world.advance(10_000);
+    return cluster;
+  }
+
+  wait<T>(promise: Promise<T>): Promise<T> {
+    return this.world.wait(promise, 15_000);
+  }
+
+  via(...names: string[]): ReturnType<SimCluster['client']> {
+    return this.client('c', { endpoints: names.map((name) => `${name}:2379`) });
+  }
+
+  servicesOf(name: string): NodeServices {
+    return this.node(name)?.services ?? expect.fail(`${name} does not run`);
+  }
+
+  get keyLeader(): string {
+    const leads = (name: string): boolean => this.servicesOf(name).router.forKey(KEY).leadership.isLeader;
+    return this.names.find(leads) ?? expect.fail('nobody leads');
+  }
+
+  leadsAnything(name: string): boolean {
+    const { system, groups } = this.servicesOf(name).router;
+    return [system, ...groups].some(({ leadership }) => leadership.isLeader);
+  }
+
+  /** Members with a CORRUPT alarm, according to member `name`. */
+  alarmsAt(name: string): bigint[] {
+    const { alarms } = this.servicesOf(name).router.system.store;
+    return alarms.filter(({ alarm }) => alarm === AlarmType.CORRUPT).map(({ memberID }) => memberID);
+  }
+
+  /** Rewrites the record of KEY on one member's disk, with a valid checksum. */
+  async setOnDisk(name: string, value: string): Promise<void> {
+    const { state } = this.servicesOf(name).router.forKey(KEY).store as unknown as { state: GroupState };
+    const current = decodeCurrent(
+      KEY,
+      state.getSync(currentKey(Tag.current, KEY)) ?? expect.fail('the key is not on disk'),
+    );
+    const batch = state.batch();
+    batch.put(
+      currentKey(Tag.current, KEY),
+      encodeCurrent({ ...current, kv: { ...current.kv, value: Buffer.from(value) } }),
+    );
+    await this.wait(state.write(batch).then(() => state.sync()));
+  }
+
+  async restart(name: string): Promise<void> {
+    this.crash(name, false);
+    void this.start(name);
+    await this.world.until(`${name} serves`, 20_000, () => this.serves(name), 1);
+  }
+
+  untilAlarm(name: string, withinMs: number): Promise<unknown> {
+    return this.world.until('the alarm is raised', withinMs, () => this.alarmsAt(name).length > 0, 50);
+  }
+}
+
+describe.each<[string, Partial<NodeConfig>]>([
+  ['one partition', { partitions: 1 }],
+  ['the default layout', { partitions: 0, grows: true }],
+  ['four partitions', { partitions: 4 }],
+])('a corrupt leader with %s', (_, layout) => {
+  it('is quarantined while the others serve, until it is repaired and disarmed', async () => {
+    const cluster = await Scenario.begin({ ...layout, corruptCheckMs: 5_000 });
+    const bad = cluster.keyLeader;
+    const [good = '', other = ''] = cluster.names.filter((name) => name !== bad);
+    const badId = cluster.servicesOf(bad).memberId;
+    await cluster.setOnDisk(bad, 'evil');
+    await cluster.untilAlarm(good, 8_000);
+    await cluster.world.advance(500);
+    expect(cluster.alarmsAt(good)).toEqual([badId]);
+    expect(cluster.leadsAnything(bad)).toBe(false);
+    await expect(cluster.wait(cluster.via(bad).kv.get(KEY))).rejects.toThrow('corrupt cluster member');
+    expect([bad, good].map((name) => new Health(cluster.servicesOf(name)).isCorrupt)).toEqual([true, false]);
+
+    // Clients that have all endpoints keep working. The corrupt member still votes, but cannot win an election.
+    const { kv } = cluster.via(...cluster.names);
+    for (let i = 0; i < 6; i++) await cluster.wait(kv.put(`k${i}`, 'x'));
+    cluster.crash(other);
+    await cluster.world.advance(15_000);
+    expect(cluster.leadsAnything(bad)).toBe(false);
+    await cluster.wait(cluster.via(good).kv.put('later', 'x'));
+    void cluster.start(other);
+    await cluster.world.advance(5_000);
+
+    const disarm = (): Promise<unknown> =>
+      cluster.wait(cluster.via(good).maintenance.disarm({ memberID: badId, alarm: AlarmType.CORRUPT }));
+    await disarm();
+    await cluster.untilAlarm(good, 3_000);
+    await cluster.setOnDisk(bad, 'good');
+    await disarm();
+    await cluster.world.advance(12_000);
+    expect(cluster.alarmsAt(good)).toEqual([]);
+    await cluster.wait(cluster.via(bad).kv.put('again', 'x'));
+    expect(cluster.failures).toEqual([]);
+    cluster.closeClients();
+  });
+});
+
+describe('a corrupt follower', () => {
+  const followerOf = (cluster: Scenario): string => cluster.names.find((name) => name !== cluster.keyLeader) ?? '';
+
+  it('is detected after a restart, by default', async () => {
+    const cluster = await Scenario.begin({});
+    const bad = followerOf(cluster);
+    await cluster.setOnDisk(bad, 'evil');
+    await cluster.restart(bad);
+    await cluster.untilAlarm(bad, 3_000);
+    expect(cluster.alarmsAt(bad)).toEqual([cluster.servicesOf(bad).memberId]);
+  });
+
+  it('is replaced by a healthy member while the alarm is active', async () => {
+    const cluster = await Scenario.begin({ partitions: 0, grows: true, corruptCheckMs: 2_000 });
+    const [good, bad] = [cluster.keyLeader, followerOf(cluster)];
+    const badId = cluster.servicesOf(bad).memberId;
+    await cluster.setOnDisk(bad, 'evil');
+    await cluster.untilAlarm(good, 5_000);
+    const client = cluster.via(good);
+    cluster.forget(bad);
+    await cluster.wait(client.cluster.remove(badId));
+    await cluster.world.advance(10_000);
+    await cluster.wait(client.cluster.add(['http://n4:2380']));
+    cluster.addNode('n4');
+    await cluster.restart('n4');
+    await cluster.wait(client.maintenance.disarm({ memberID: badId, alarm: AlarmType.CORRUPT }));
+    await cluster.world.advance(15_000);
+    expect(cluster.alarmsAt(good)).toEqual([]);
+    expect(String((await cluster.wait(cluster.via('n4').kv.get(KEY)))?.value)).toBe('good');
+    cluster.closeClients();
+  });
+
+  it('never serves when the initial check is enabled', async () => {
+    const cluster = await Scenario.begin({ ...ONLY_AT_START, initialCorruptCheck: true });
+    const bad = followerOf(cluster);
+    await cluster.setOnDisk(bad, 'evil');
+    await cluster.restart(bad);
+    expect(cluster.alarmsAt(bad)).toEqual([cluster.servicesOf(bad).memberId]);
+  });
+
+  it.each([
+    [undefined, 1],
+    [0, 0],
+  ])('after a compaction, with an interval of %s, causes %i alarms', async (compactHashCheckMs, alarms) => {
+    const cluster = await Scenario.begin({ initialCorruptCheck: false, corruptCheckMs: 0, compactHashCheckMs });
+    const bad = followerOf(cluster);
+    await cluster.setOnDisk(bad, 'evil');
+    await cluster.restart(bad);
+    await cluster.world.advance(70_000);
+    expect(cluster.alarmsAt(bad)).toEqual([]);
+    await cluster.wait(cluster.via('n1').kv.compact(2));
+    await cluster.world.advance(3_000);
+    expect(cluster.alarmsAt(bad)).toHaveLength(alarms);
+    cluster.closeClients();
+  });
+
+  it('replicates its longer log when the leader is lost, but does not stay the leader', async () => {
+    const cluster = await Scenario.begin({ corruptCheckMs: 2_000 });
+    const [leader, bad] = [cluster.keyLeader, followerOf(cluster)];
+    const behind = cluster.names.find((name) => name !== leader && name !== bad) ?? '';
+    await cluster.setOnDisk(bad, 'evil');
+    await cluster.untilAlarm(bad, 5_000);
+    cluster.crash(behind);
+    await cluster.wait(cluster.via(leader).kv.put('missed', 'x'));
+    cluster.crash(leader);
+    await cluster.restart(behind);
+    await cluster.wait(cluster.via(behind).kv.put('later', 'x'));
+    expect([cluster.leadsAnything(behind), cluster.leadsAnything(bad)]).toEqual([true, false]);
+    cluster.closeClients();
+  });
+});
+
+describe('without a majority of equal hashes', () => {
+  it.each([
+    ['two members', 2, 5_000],
+    ['three members, of which one is down', 3, 45_000],
+  ])('all writes stop with %s', async (_, size, withinMs) => {
+    const cluster = await Scenario.begin({ corruptCheckMs: 2_000 }, size);
+    if (size === 3) cluster.crash('n3');
+    await cluster.setOnDisk('n2', 'evil');
+    await cluster.untilAlarm('n1', withinMs);
+    expect(cluster.alarmsAt('n1')).toEqual([0n]);
+    await expect(cluster.wait(cluster.via('n1').kv.put('k', 'x'))).rejects.toThrow('etcdserver: corrupt cluster');
+    cluster.closeClients();
+  });
+});

@@ -1,0 +1,78 @@
+// Clients that a mass deletion does not concern, while its sweep is slow.
+
+import { afterEach, expect, it, vi } from 'vitest';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { CompactionRequest, KVService, LeaseService, PutRequest } from '../../../proto/gen/rpc.js';
+import { limits } from '../../../src/limits.js';
+import type { WriteBehind } from '../../../src/mvcc/state/write-behind.js';
+import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
+import { WatchClient } from '../../support/fakes/watch-client.js';
+
+const WAIT_MS = 120_000;
+const KEYS = 20;
+const JOBS = { key: Buffer.from('jobs/'), rangeEnd: Buffer.from('jobs0') };
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
+
+async function scene() {
+  Object.assign(limits, { massDeletionKeys: 5, massDeletionSliceKeys: 1 });
+  const cluster = new SimCluster(1, 3, { partitions: 1, replicationFactor: 3 });
+  await cluster.startAll();
+  const { world } = cluster;
+  await world.until('replicas are placed', WAIT_MS, () => cluster.isPlaced);
+  const wait = <T>(promise: Promise<T>): Promise<T> => world.wait(promise, WAIT_MS);
+  const client = cluster.client('writer', { retryWrites: true, callTimeoutMs: 20_000 });
+  const grant = async (TTL: number) => (await wait(client.call(LeaseService.leaseGrant, { TTL }, 'once'))).ID;
+  const put = (key: string, lease = 0n) => client.call(KVService.put, { key: Buffer.from(key), lease }, 'once');
+  const jobs = await grant(600);
+  for (let i = 0; i < KEYS; i++) await wait(put(`jobs/${i}`, jobs));
+  const members = ['n1', 'n2', 'n3'].map((name) => (cluster.node(name) ?? expect.unreachable()).services);
+  const leader = members.find(({ router }) => router.system.leadership.isLeader) ?? expect.unreachable();
+  const { store } = leader.router.system;
+  // Each slice takes a second on the leader. The followers finish at once.
+  const { writes } = store as unknown as { writes: WriteBehind };
+  vi.spyOn(writes, 'pause').mockImplementation(() => new Promise((resolve) => world.after(1_000, resolve)));
+  const follower = members.find((member) => member !== leader) ?? expect.unreachable();
+  return { world, wait, client, grant, jobs, leader, follower, store };
+}
+
+it('acknowledges keep-alives, except those of leases that the held-up entries change', async () => {
+  const { world, wait, client, grant, jobs, leader, follower, store } = await scene();
+  const [kept, revoked] = [await grant(5), await grant(600)];
+  await wait(client.call(LeaseService.leaseRevoke, { ID: jobs }, 'once'));
+  // A grant of the same ID waits for the sweep, and holds up the entries behind it.
+  await wait(follower.lessor.grant(jobs, 600));
+  await wait(follower.lessor.revoke(revoked));
+  const { id: granted } = await wait(follower.lessor.grant(0n, 600));
+  expect([store.lease(revoked)?.id, store.lease(granted)]).toEqual([revoked, undefined]);
+  const heldUp = Promise.allSettled([leader.lessor.keepAlive(revoked), leader.lessor.keepAlive(granted)]);
+  let renewals = 0;
+  for (; store.massDeletion !== undefined; renewals++) {
+    expect(await wait(leader.lessor.keepAlive(kept))).toBe(5);
+    await world.advance(2_000);
+  }
+  expect(renewals).toBeGreaterThan(5);
+  expect((await wait(heldUp)).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+  const after = Promise.all([kept, revoked, granted].map((id) => leader.lessor.keepAlive(id)));
+  expect(await wait(after)).toEqual([5, 0, 600]);
+});
+
+it.each(['range', 'lease'])('keeps the watchers of other keys live through a compaction (%s)', async (kind) => {
+  const { world, wait, client, jobs, leader, follower, store } = await scene();
+  const watcher = new WatchClient(leader.watch);
+  watcher.create('config/', { end: 'config0' });
+  watcher.create('jobs');
+  await world.advance(100);
+  if (kind === 'lease') await wait(client.call(LeaseService.leaseRevoke, { ID: jobs }, 'once'));
+  else await wait(client.call(KVService.deleteRange, JOBS, 'once'));
+  const group = follower.router.system;
+  const put = (key: string) => wait(group.propose(CommandKind.put, PutRequest.encode({ key: Buffer.from(key) })));
+  await put('config/a');
+  const { revision } = await put('jobs');
+  await wait(group.propose(CommandKind.compact, CompactionRequest.encode({ revision })));
+  expect(store.massDeletion).toBeDefined();
+  await world.until('the leader compacted', WAIT_MS, () => store.compactRevision === revision);
+  await world.advance(100);
+  const lines = watcher.take().filter((line) => !line.endsWith('created'));
+  expect(lines.map((line) => line.replace(/@\d+/, ''))).toEqual(['0 +config/a=', '1 +jobs=']);
+});

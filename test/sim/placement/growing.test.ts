@@ -1,0 +1,155 @@
+// A cluster that started with one partition splits it when one member is busy and another idle, and merges idle
+// partitions.
+
+import { expect, it } from 'vitest';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
+import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
+import { SNAPSHOT_MAGIC, SnapshotFormat, SnapshotReader } from '../../../src/backup/snapshot-file.js';
+import { errors } from '../../../src/errors.js';
+import { PeerMethod } from '../../../src/multiraft/group-handle.js';
+import { sleep } from '../../../src/runtime/sleep.js';
+
+const CALL_MS = 20_000;
+const NAMES = Array.from({ length: 60 }, (_, i) => `cell${i}/state`);
+
+/** Simulates the loss of quorum in the partitions that own no keys. */
+function loseReserve(cluster: SimCluster): void {
+  for (const name of cluster.names) {
+    const { router } = cluster.node(name)?.services ?? {};
+    for (const group of router?.groups ?? []) {
+      if (router?.routes.view.owners.includes(group.id) !== false) continue;
+      const lost = () => Promise.reject(errors.noLeader());
+      Object.assign(group, { readIndex: lost, callLeader: lost, propose: lost });
+    }
+  }
+}
+
+it('splits under load and merges again, without affecting clients', { timeout: 120_000 }, async () => {
+  await withLimits({ partitionsGrownMax: 3, partitionSplitWrites: 10, growthSamplesToMerge: 6 }, async () => {
+    const cluster = new SimCluster(1, 6, { partitions: 0, grows: true, replicationFactor: 3 });
+    await cluster.startAll();
+    const { world } = cluster;
+    const { kv, lease, watch } = cluster.client('c', { callTimeoutMs: CALL_MS });
+    const routing = () => cluster.node('n1')?.services.router.system.store.routing.table;
+    const working = () => new Set(routing()?.slots.map(({ partition }) => partition)).size;
+
+    const seen: string[] = [];
+    const watching = (async () => {
+      for await (const { events } of watch.prefix('cell')) {
+        for (const { kv: now } of events) seen.push(`${now?.key}@${now?.modRevision}`);
+      }
+    })();
+    const { lease: holder } = await world.wait(lease.session(30), CALL_MS);
+    const told: string[] = [];
+    const put = async (name: string, value: string) => {
+      const { revision } = await world.wait(kv.put(name, value, { lease: holder }), CALL_MS);
+      told.push(`${Buffer.from(name)}@${revision}`);
+      return revision;
+    };
+    const dense: number[] = [];
+    for (const name of NAMES) dense.push(await put(name, 'before'));
+    expect(dense).toEqual(dense.map((_, i) => (dense[0] as number) + i));
+
+    const stop = new AbortController();
+    const writing = (async () => {
+      for (let i = 0; !stop.signal.aborted; i++) {
+        await put(NAMES[i % NAMES.length] as string, `${i}`);
+        await sleep(world, 20);
+      }
+    })();
+    await world.until('the partition is split', 60_000, () => {
+      for (const name of cluster.names) {
+        const leads = cluster.node(name)?.services.router.groups[0]?.leadership.isLeader;
+        cluster.machine(name).workload.busy = leads === true ? 0.9 : 0;
+      }
+      return working() === 2 && routing()?.pending === false;
+    });
+    for (const name of cluster.names) cluster.machine(name).workload.busy = 0;
+    loseReserve(cluster);
+    stop.abort();
+    await world.wait(writing, CALL_MS);
+    const all = await world.wait(kv.prefix('cell'), CALL_MS);
+    expect(all.kvs.map(({ key }) => Buffer.from(key).toString())).toEqual([...NAMES].sort());
+
+    await world.until('the partitions are merged', 120_000, () => working() === 1 && routing()?.pending === false);
+    await put(NAMES[0] as string, 'after');
+    const count = await world.wait(kv.prefix('cell', { countOnly: true }), CALL_MS);
+    await world.wait(kv.compact(count.header?.revision ?? 0), CALL_MS);
+    expect(count.count).toBe(NAMES.length);
+    await world.until('the watch has caught up', 20_000, () => seen.length >= told.length);
+    expect(seen).toEqual(told);
+    cluster.closeClients();
+    await watching.catch(() => {});
+    expect(cluster.failures).toEqual([]);
+  });
+});
+
+it('does not split if that would not divide the load, and its revisions stay gapless', async () => {
+  await withLimits({ partitionsGrownMax: 2, partitionSplitWrites: 1 }, async () => {
+    const cluster = new SimCluster(1, 6, { partitions: 0, grows: true, replicationFactor: 3 });
+    await cluster.startAll();
+    const { world } = cluster;
+    const { kv } = cluster.client('c', { callTimeoutMs: CALL_MS });
+    const table = () => cluster.node('n1')?.services.router.system.store.routing.table;
+    for (let i = 0; i < 70; i++) {
+      for (const name of cluster.names) {
+        const leads = cluster.node(name)?.services.router.groups[0]?.leadership.isLeader;
+        cluster.machine(name).workload.busy = leads === true ? 0.9 : 0;
+      }
+      await world.wait(kv.put('registry/pods/one', 'x'), CALL_MS);
+      await world.advance(500);
+    }
+    expect(table()).toMatchObject({ version: 1, numbering: 1 });
+    cluster.closeClients();
+    expect(cluster.failures).toEqual([]);
+  });
+});
+
+it('a leaderless member serves all its keys, while a partition gets its first keys and after it has lost them', async () => {
+  await withLimits({ partitionsGrownMax: 2 }, async () => {
+    const cluster = new SimCluster(1, 3, { partitions: 0, grows: true });
+    await cluster.startAll();
+    const { world } = cluster;
+    const { kv } = cluster.client('c');
+    for (const name of ['cell1', 'cell2']) await world.wait(kv.put(name, 'x'), CALL_MS);
+    const edit = async (change: RoutingEditInit): Promise<void> => {
+      const system = cluster.node('n1')?.services.router.system;
+      const call = system?.callLeader(PeerMethod.routingChange, RoutingEdit.encode(change));
+      await world.wait(call ?? Promise.reject(new Error('n1 is down')), CALL_MS);
+    };
+    await edit({ settle: true });
+    const counts = new Set<number>();
+    let isOver = false;
+    const reading = cluster.names.map(async (name) => {
+      const { kv: near } = cluster.client(name, { endpoints: [`${name}:2379`] });
+      while (!isOver) {
+        counts.add((await near.prefix('cell', { serializable: true, countOnly: true })).count);
+        await sleep(world, 1);
+      }
+    });
+    await edit({ slots: { from: 1, to: 2, all: false } });
+    isOver = true;
+    await world.wait(Promise.all(reading), CALL_MS);
+    expect([...counts]).toEqual([2]);
+
+    const isDone = () => cluster.node('n1')?.services.router.routes.view.table.pending === false;
+    await world.until('the partition has keys', CALL_MS, isDone);
+    await edit({ slots: { from: 2, to: 1, all: true } });
+    await world.until('the partition is empty again', CALL_MS, isDone);
+    const { revision } = await world.wait(kv.put('cell1', 'after'), CALL_MS);
+    await world.wait(sleep(world, 1_000), CALL_MS);
+    // The snapshot needs the newer format, because older releases would misread moved keys.
+    const pieces = cluster.client('backup').maintenance.snapshot()[Symbol.asyncIterator]();
+    const { value: piece } = await world.wait(pieces.next(), CALL_MS);
+    expect(Buffer.from(piece ?? []).readUInt32LE(SNAPSHOT_MAGIC.length)).toBe(SnapshotFormat.withMovedKeys);
+    await world.wait(Promise.resolve(pieces.return?.(undefined)), CALL_MS);
+    for (const name of ['n2', 'n3']) cluster.crash(name);
+    const { maintenance } = cluster.client('n1', { endpoints: ['n1:2379'], callTimeoutMs: 10 * CALL_MS });
+    const alone = new SnapshotReader('alone', maintenance.snapshot()).blocks().next();
+    const { value } = await world.wait(alone, 10 * CALL_MS);
+    expect([value?.head?.unconfirmed, value?.head?.revision]).toEqual([true, revision]);
+    cluster.closeClients();
+    expect(cluster.failures).toEqual([]);
+  });
+});

@@ -1,0 +1,182 @@
+// Models group leadership without Raft or messages: only which node leads which group, and the node heartbeats that
+// report it.
+
+import { seeded } from '../../../jepsen-lite/raft/cluster.js';
+import { Beat } from '../../../proto/gen/peer.js';
+import { type BalancedGroup, LeaderBalancer } from '../../../src/multiraft/leadership/leader-balancer.js';
+import { Liveness } from '../../../src/multiraft/quiescence/liveness.js';
+import { NO_NODE, type NodeId, type Progress, type RaftStatus } from '../../../src/raft/raft-types.js';
+
+export const BEATS_PER_ELECTION = 10;
+const TICKS_PER_BEAT = 4;
+const ELECTION_TICKS = BEATS_PER_ELECTION * TICKS_PER_BEAT;
+export const HEALTHY_BEATS = 50;
+const MATCH = 5;
+
+export interface TestGroup {
+  readonly id: number;
+  readonly voters: readonly NodeId[];
+  leader: NodeId;
+  term: number;
+  isJoint: boolean;
+  isQuiet: boolean;
+  transferee: NodeId;
+  /** Voters whose log is behind. */
+  readonly behind: Set<NodeId>;
+  /** Voters that have not acknowledged the latest entries yet. */
+  readonly probed: Set<NodeId>;
+}
+
+/**
+ * Simulated nodes whose heartbeats only report which groups they lead. Leadership transfers between them complete at
+ * once.
+ */
+export class Nodes {
+  readonly ids: readonly NodeId[];
+  readonly groups: TestGroup[] = [];
+  readonly moves: string[] = [];
+  readonly leaving = new Set<NodeId>();
+  readonly down = new Set<NodeId>();
+  /** Each node's load. Undefined simulates members of a release that does not report load. */
+  busy: ((node: NodeId) => number) | undefined;
+  readonly #liveness = new Map<string, Liveness>();
+  readonly #spreads = new Map<NodeId, LeaderBalancer>();
+  /** While true, leadership transfers fail. */
+  broken = false;
+  /** While true, elections take longer than a heartbeat, and the group has no leader meanwhile. */
+  isSlow = false;
+  readonly #elected: (() => void)[] = [];
+  isSinglePartition = false;
+  isChangingRouting = false;
+
+  constructor(count: number, seed = 1) {
+    const random = seeded(seed);
+    this.ids = Array.from({ length: count }, (_, i) => BigInt(i + 1));
+    for (const self of this.ids) {
+      for (const other of this.ids)
+        if (other !== self) this.#liveness.set(`${self} ${other}`, new Liveness(ELECTION_TICKS));
+      this.#spreads.set(self, new LeaderBalancer(this.hostOf(self, (bound) => random.below(bound))));
+    }
+  }
+
+  hostOf(self: NodeId, below: (bound: number) => number = () => 0): ConstructorParameters<typeof LeaderBalancer>[0] {
+    const nodes = this;
+    return {
+      self,
+      beatsPerElection: BEATS_PER_ELECTION,
+      electionTicks: ELECTION_TICKS,
+      healthyTicks: HEALTHY_BEATS * TICKS_PER_BEAT,
+      random: { below, float: () => 0, uint64: () => 0n },
+      get leaving() {
+        return nodes.leaving.has(self);
+      },
+      get isSinglePartition() {
+        return nodes.isSinglePartition;
+      },
+      get isChangingRouting() {
+        return nodes.isChangingRouting;
+      },
+      get busy() {
+        return nodes.busy?.(self);
+      },
+      get groups() {
+        return nodes.groups.map((group) => nodes.#seenBy(self, group));
+      },
+      get livenesses() {
+        return nodes.ids.filter((id) => id !== self).map((id) => nodes.liveness(self, id));
+      },
+      liveness: (node) => (this.down.has(node) ? undefined : this.liveness(self, node)),
+      moved: () => {},
+    };
+  }
+
+  liveness(self: NodeId, other: NodeId): Liveness {
+    return this.#liveness.get(`${self} ${other}`) as Liveness;
+  }
+
+  /** Adds `counts[i]` groups led by node i, with all nodes as voters. */
+  lead(...counts: number[]): void {
+    counts.forEach((count, i) => {
+      for (let n = 0; n < count; n++) this.add(this.ids[i] as NodeId, this.ids);
+    });
+  }
+
+  add(leader: NodeId, voters: readonly NodeId[]): TestGroup {
+    const group: TestGroup = {
+      id: this.groups.length,
+      voters,
+      leader,
+      term: 1,
+      isJoint: false,
+      isQuiet: true,
+      transferee: NO_NODE,
+      behind: new Set(),
+      probed: new Set(),
+    };
+    this.groups.push(group);
+    return group;
+  }
+
+  #seenBy(self: NodeId, group: TestGroup): BalancedGroup {
+    const isLeader = group.leader === self;
+    const progress = (id: NodeId): Progress => ({
+      match: group.behind.has(id) ? MATCH - 1 : MATCH,
+      next: MATCH + 1,
+      state: group.probed.has(id) ? 'probe' : 'replicate',
+      recentlyActive: true,
+      learner: false,
+      inflight: 0,
+      pendingSnapshot: 0,
+    });
+    const status = (): RaftStatus =>
+      ({
+        transferee: group.transferee,
+        commit: MATCH,
+        conf: { voters: group.voters, votersOutgoing: group.isJoint ? group.voters : [] },
+        progress: new Map(group.voters.filter((id) => id !== self).map((id) => [id, progress(id)])),
+      }) as unknown as RaftStatus;
+    return {
+      id: group.id,
+      leadership: { term: group.term, leader: group.leader, isLeader, ready: isLeader },
+      isQuiet: group.isQuiet,
+      voters: group.voters,
+      status,
+      transferLeadership: async (to) => {
+        this.moves.push(`${group.id}: ${self} -> ${to}`);
+        if (this.broken) throw new Error('no');
+        group.term++;
+        group.leader = this.isSlow ? NO_NODE : to;
+        if (this.isSlow) this.#elected.push(() => Object.assign(group, { leader: to }));
+      },
+    };
+  }
+
+  get counts(): number[] {
+    return this.ids.map((id) => this.groups.filter((group) => group.leader === id).length);
+  }
+
+  async beats(count: number): Promise<void> {
+    for (let i = 0; i < count; i++) {
+      const elected = this.#elected.splice(0);
+      for (const self of this.ids) {
+        if (this.down.has(self)) continue;
+        this.#spreads.get(self)?.beat();
+        this.#tellOthers(self);
+      }
+      await new Promise<void>((resolve) => setImmediate(resolve));
+      for (const begin of elected) begin();
+    }
+  }
+
+  #tellOthers(from: NodeId): void {
+    const leading = this.groups.filter((group) => group.leader === from).length;
+    const busy = this.busy === undefined ? 0 : 1 + Math.round(100 * this.busy(from));
+    const beat = Beat.decode(Beat.encode({ leading, leaving: this.leaving.has(from), busy }));
+    for (const to of this.ids) {
+      if (to === from) continue;
+      const liveness = this.liveness(to, from);
+      for (let tick = 0; tick < TICKS_PER_BEAT; tick++) liveness.tick();
+      liveness.heard(beat);
+    }
+  }
+}
