@@ -63,6 +63,18 @@ declare interface AnyCodec {
         Field
     ]>>;
 }
+declare type AnyGroupKey = GroupKey | {
+    readonly kind: "loads";
+    readonly worker: string;
+} | {
+    readonly kind: "home";
+    readonly resource: string;
+} | {
+    readonly kind: "drained";
+    readonly name: string;
+} | {
+    readonly kind: "plan";
+};
 export declare interface Attempt {
     readonly method: string;
     readonly endpoint: string;
@@ -121,6 +133,7 @@ declare class Claim {
     outcome: "acknowledged" | "returned" | undefined;
     constructor(space: Space, session: Session, job: Claimed);
     guard(): CompareInit;
+    isHeld(): Promise<boolean>;
     ackOp(): RequestOpInit;
     ack(options: CallOptions): Promise<void>;
     fail(error: unknown, delayMs: number, options: CallOptions): Promise<void>;
@@ -179,6 +192,7 @@ declare interface ClientStream<ReqInit> {
     close(): void;
     distrust(): void;
     readonly isFar?: () => boolean;
+    readonly isOutdated?: (error: RpcError) => boolean;
 }
 export declare interface ClientTimer {
     cancel(): void;
@@ -275,6 +289,7 @@ export declare interface ConnectionOptions {
     readonly pipelining?: boolean;
     readonly routing?: boolean;
     readonly nearest?: boolean;
+    readonly detectRestores?: boolean;
     readonly onAttempt?: (attempt: Attempt) => ((error: RpcError | undefined) => void) | undefined;
     readonly tracer?: ClientTracer;
     readonly environment?: ClientEnvironment;
@@ -443,6 +458,12 @@ declare type GroupKey = {
     readonly worker: string;
     readonly resource: string;
 };
+export declare interface GroupStatus {
+    readonly workers: readonly WorkerStatus[];
+    readonly resources: readonly ResourceStatus[];
+    readonly unowned: readonly string[];
+    readonly drained: readonly string[];
+}
 declare interface Handling {
     readonly name: string;
     readonly run: (resource: OwnedResource) => unknown;
@@ -517,6 +538,11 @@ export declare interface JoinOptions {
     readonly session: () => Promise<Session>;
     readonly weight?: number;
     readonly zone?: string;
+    readonly address?: string;
+    readonly resourcesMax?: number;
+    readonly restartDelayMs?: number;
+    readonly joinDelayMs?: number;
+    readonly loadEveryMs?: number;
     readonly handoverTimeoutMs?: number;
     readonly onError?: (error: unknown) => void;
 }
@@ -634,13 +660,18 @@ declare class Layout {
     readonly group: string;
     readonly workers: string;
     readonly resources: string;
+    readonly assignments: string;
     readonly plan: string;
     constructor(name: string);
     worker(worker: string): string;
     resource(resource: string): string;
     assignment(worker: string, resource?: string): string;
     owner(resource: string): string;
+    loads(worker: string): string;
+    home(resource: string): string;
+    drained(name: string): string;
     parse(key: Uint8Array): GroupKey | undefined;
+    parseAny(key: Uint8Array): AnyGroupKey | undefined;
 }
 export declare class Leadership extends Held {
     #private;
@@ -681,8 +712,17 @@ export declare class Leases {
     list(options?: CallOptions): Promise<bigint[]>;
     keepAliveOnce(id: bigint, timeoutMs?: number): Promise<number>;
     renew(id: bigint, timeoutMs?: number): Promise<LeaseKeepAliveResponse>;
-    session(ttlSeconds: number, options?: SessionOptions): Promise<Session>;
+    session(ttlSeconds?: number, options?: SessionOptions): Promise<Session>;
     close(): void;
+}
+export declare interface LinkedKeys {
+    readonly region: string;
+    readonly name: string;
+}
+export declare interface LinkOptions {
+    readonly syncMs?: number;
+    readonly onError?: (error: unknown, keys: LinkedKeys) => void;
+    readonly onSynced?: (keys: LinkedKeys) => void;
 }
 export declare interface LockOptions extends WaitOptions {
     readonly shared?: boolean;
@@ -721,6 +761,10 @@ declare interface MemberInit {
     clientURLs?: readonly string[] | undefined;
     isLearner?: boolean | undefined;
 }
+declare interface MemberSettings extends Handling, Offer {
+    readonly joinDelayMs: number;
+    readonly loadEveryMs: number;
+}
 export declare class MergeableCounter implements AsyncDisposable {
     #private;
     constructor(connection: Connection, prefix: Uint8Array, options: MergeableCounterOptions, onClosed: () => void);
@@ -735,6 +779,19 @@ export declare interface MergeableCounterOptions {
     readonly syncMs?: number;
     readonly foldAfterMs?: number;
     readonly onError?: (error: unknown) => void;
+}
+declare class Meter {
+    #private;
+    isUsed: boolean;
+    counted: number;
+    squares: number;
+    constructor(nowMs: number);
+    count(amount: number): void;
+    set(level: number): void;
+    sample(nowMs: number, leastMs: number, kept: number): {
+        load: number;
+        variance: number;
+    } | undefined;
 }
 declare interface MethodDescriptor<Req, ReqInit, Res, ResInit> {
     readonly path: string;
@@ -757,6 +814,12 @@ export declare class NearCache implements Disposable {
     close(): void;
     [Symbol.dispose](): void;
 }
+declare interface Offer extends Traits {
+    readonly name: string;
+    readonly address: string;
+    readonly resourcesMax: number | undefined;
+    readonly restartDelayMs: number;
+}
 export declare const op: {
     get: typeof getOp;
     range: (key: Bytes, rangeEnd: Bytes, options?: RangeSelection) => RequestOpInit;
@@ -776,6 +839,7 @@ export declare class Outbox<T = unknown> {
     addIn(attempt: StmAttempt, value: T): void;
     add(value: T, options?: CallOptions): Promise<void>;
     count(options?: CallOptions): Promise<number>;
+    status(options?: CallOptions): Promise<OutboxStatus>;
     discard(id: string, options?: CallOptions): Promise<boolean>;
     consume(session: Session, handler: (message: OutboxMessage<T>) => unknown, options?: {
         readonly signal?: AbortSignal;
@@ -796,15 +860,39 @@ export declare interface OutboxMessage<T = unknown> {
     ackOp(): RequestOpInit;
     ackIn(attempt: StmAttempt): void;
 }
+export declare interface OutboxStatus {
+    readonly messages: number;
+    readonly lagMs: number | undefined;
+    readonly consumers: number;
+    readonly oldest: string | undefined;
+}
 export declare class OwnedResource {
     #private;
     readonly id: string;
     readonly key: Uint8Array;
     readonly token: number;
     readonly signal: AbortSignal;
-    constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session);
+    constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session, meter?: Meter);
     get held(): boolean;
     guard(): CompareInit;
+    countLoad(amount?: number): void;
+    reportLoad(load: number): void;
+}
+export declare interface Owner {
+    readonly name: string;
+    readonly address: string;
+    readonly token: number;
+}
+export declare class OwnerDirectory implements Disposable {
+    #private;
+    private constructor();
+    static open(access: GroupAccess, options: CacheOptions, closed: AbortSignal): Promise<OwnerDirectory>;
+    get size(): number;
+    lookup(id: string): Owner | undefined;
+    waitFor(id: string, options?: OwnerWaitOptions): Promise<Owner>;
+    onChange(fn: (ids: readonly string[]) => void): () => void;
+    close(): void;
+    [Symbol.dispose](): void;
 }
 export declare class Ownership {
     #private;
@@ -818,6 +906,10 @@ export declare class OwnershipGroup {
     add(resources: readonly (string | ResourceSpec)[], options?: CallOptions): Promise<void>;
     remove(ids: readonly string[], options?: CallOptions): Promise<void>;
     join(options: JoinOptions, run: (resource: OwnedResource) => unknown): Promise<OwnershipWorker>;
+    drain(name: string, options?: CallOptions): Promise<void>;
+    undrain(name: string, options?: CallOptions): Promise<void>;
+    status(options?: CallOptions): Promise<GroupStatus>;
+    directory(options?: CacheOptions): Promise<OwnerDirectory>;
     ownerOf(id: string, options?: CallOptions): Promise<{
         name: string;
         token: number;
@@ -835,8 +927,13 @@ export declare class OwnershipWorker {
     private constructor();
     static start(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal): Promise<OwnershipWorker>;
     get owned(): string[];
+    get(id: string): OwnedResource | undefined;
+    drain(options?: CallOptions): Promise<void>;
     leave(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
+}
+export declare interface OwnerWaitOptions extends CallOptions {
+    readonly afterToken?: number;
 }
 export declare interface Permission {
     permType: Type;
@@ -867,6 +964,8 @@ export declare class Placements {
     set(prefixes: Bytes | readonly Bytes[], options: PlacementOptions): Promise<void>;
     remove(prefix: Bytes, options?: CallOptions): Promise<void>;
     list(options?: CallOptions): Promise<PlacementStatus[]>;
+    pinSequencer(region: string, options?: CallOptions): Promise<void>;
+    sequencer(options?: CallOptions): Promise<SequencerStatus>;
 }
 export declare interface PlacementStatus {
     readonly prefix: Uint8Array;
@@ -917,7 +1016,7 @@ declare interface PutResponseInit {
 }
 export declare class Queue<T = unknown> {
     #private;
-    constructor(space: Space);
+    constructor(space: Space, attemptsMax?: number);
     enqueue(value: T, options?: EnqueueOptions): Promise<string>;
     enqueueOp(value: T, options?: EnqueueOptions): Promise<RequestOpInit>;
     enqueueIn(attempt: StmAttempt, value: T, options?: Omit<EnqueueOptions, keyof CallOptions>): void;
@@ -925,6 +1024,7 @@ export declare class Queue<T = unknown> {
     tryClaim(session: Session, options?: CallOptions): Promise<Job<T> | undefined>;
     work(session: Session, handler: (job: Job<T>) => unknown, options?: WorkOptions<T>): Promise<void>;
     counts(options?: CallOptions): Promise<QueueCounts>;
+    status(options?: CallOptions): Promise<QueueStatus>;
     deadLetters(options?: CallOptions): AsyncGenerator<DeadLetter<T>>;
     requeue(id: string, options?: CallOptions): Promise<boolean>;
     discard(id: string, options?: CallOptions): Promise<boolean>;
@@ -939,6 +1039,10 @@ export declare class Queues {
     #private;
     constructor(connection: Connection, watch: Watches);
     open<T = unknown>(name: string): Queue<T>;
+}
+export declare interface QueueStatus extends QueueCounts {
+    readonly idleWorkers: number;
+    readonly ageMs: number | undefined;
 }
 export declare interface RangeOptions extends GetOptions {
     readonly limit?: number;
@@ -993,6 +1097,44 @@ declare const Reader: typeof protobuf_2.Reader;
 declare type Reader = protobuf_2.Reader;
 export declare interface ReadOptions extends CallOptions {
     readonly maxStalenessMs?: number;
+}
+export declare class Region extends Keys {
+    #private;
+    readonly name: string;
+    readonly lease: Leases;
+    constructor(name: string, connection: Connection, failover: {
+        readonly hasFailedOver: boolean;
+    });
+    get hasFailedOver(): boolean;
+    close(): void;
+}
+export declare class RegionalClient implements Disposable {
+    #private;
+    readonly kv: Kv;
+    readonly watch: Pick<Watches, "key" | "prefix" | "range">;
+    readonly local: Region;
+    constructor(options: RegionalOptions);
+    region(name: string): Region;
+    regionOf(key: Bytes): Region;
+    link(options?: LinkOptions): RegionLink;
+    close(): void;
+    [Symbol.dispose](): void;
+}
+export declare interface RegionalOptions {
+    readonly local: string;
+    readonly regions: Readonly<Record<string, RegionOptions>>;
+    readonly mirrored?: Readonly<Record<string, string>>;
+    readonly counters?: readonly string[];
+}
+export declare class RegionLink implements Disposable {
+    #private;
+    constructor(layout: RegionalOptions, connectionOf: (region: string) => Connection, options: LinkOptions);
+    close(): void;
+    [Symbol.dispose](): void;
+}
+export declare interface RegionOptions extends ConnectionOptions {
+    readonly prefixes: readonly string[];
+    readonly standby?: readonly string[];
 }
 export declare interface RegisterOptions {
     readonly ttlSeconds?: number;
@@ -1049,6 +1191,17 @@ export declare interface ResourceSpec {
     readonly weight?: number;
     readonly zone?: string;
 }
+export declare type ResourceState = "owned" | "acquiring" | "failing" | "blocked" | "reserved" | "unassigned";
+export declare interface ResourceStatus {
+    readonly id: string;
+    readonly weight: number;
+    readonly zone: string;
+    readonly state: ResourceState;
+    readonly owner: Owner | undefined;
+    readonly worker: string | undefined;
+    readonly load: number | undefined;
+    readonly error: string | undefined;
+}
 declare interface ResponseHeader {
     clusterId: bigint;
     memberId: bigint;
@@ -1092,18 +1245,13 @@ export declare class RpcError extends Error {
     constructor(code: Code, message: string, retryable?: boolean, options?: ErrorOptions);
     get retryAfterMs(): number | undefined;
 }
-export declare class Saga<Input = unknown> {
+export declare class Saga<Input = unknown> extends SagaRecords<Input> {
     #private;
     constructor(space: Space, definition: Definition<Input>);
     start(id: string, input: Input, options?: CallOptions): Promise<boolean>;
     startOp(id: string, input: Input, options?: CallOptions): Promise<RequestOpInit>;
     startIn(attempt: StmAttempt, id: string, input: Input): void;
     work(session: Session, options?: SagaWorkOptions): Promise<void>;
-    status(id: string, options?: CallOptions): Promise<SagaStatus<Input> | undefined>;
-    wait(id: string, options?: CallOptions): Promise<SagaStatus<Input>>;
-    list(options?: CallOptions): AsyncGenerator<SagaStatus<Input>>;
-    retry(id: string, options?: CallOptions): Promise<boolean>;
-    forget(id: string, options?: CallOptions): Promise<boolean>;
 }
 export declare interface SagaContext<Input = unknown> {
     readonly id: string;
@@ -1119,10 +1267,23 @@ export declare interface SagaOptions {
     readonly attemptsMax?: number;
     readonly retryDelayMs?: number;
 }
+export declare class SagaRecords<Input = unknown> {
+    #private;
+    constructor(space: Space);
+    status(id: string, options?: CallOptions): Promise<SagaStatus<Input> | undefined>;
+    wait(id: string, options?: CallOptions): Promise<SagaStatus<Input>>;
+    list(options?: CallOptions): AsyncGenerator<SagaStatus<Input>>;
+    summary(options?: CallOptions): Promise<SagaSummary<Input>>;
+    retry(id: string, options?: CallOptions): Promise<boolean>;
+    forget(id: string, options?: CallOptions & {
+        readonly state?: SagaState | undefined;
+    }): Promise<boolean>;
+}
 export declare class Sagas {
     #private;
     constructor(connection: Connection, watch: Watches);
     define<Input = unknown>(name: string, steps: readonly SagaStep<Input>[], options?: SagaOptions): Saga<Input>;
+    open<Input = unknown>(name: string): SagaRecords<Input>;
 }
 export declare type SagaState = "running" | "compensating" | "completed" | "compensated" | "stuck";
 export declare interface SagaStatus<Input = unknown> {
@@ -1139,6 +1300,14 @@ export declare interface SagaStep<Input = unknown> {
     readonly run: (step: SagaContext<Input>) => unknown;
     readonly compensate?: (step: SagaContext<Input>) => unknown;
     readonly compensateOnFailure?: boolean;
+}
+export declare interface SagaSummary<Input = unknown> {
+    readonly inProgress: number;
+    readonly stuck: number;
+    readonly finished: number;
+    readonly idleWorkers: number;
+    readonly ageMs: number | undefined;
+    readonly firstStuck: readonly SagaStatus<Input>[];
 }
 export declare interface SagaWorkOptions {
     readonly signal?: AbortSignal;
@@ -1157,6 +1326,13 @@ export declare class Sequence {
 }
 export declare interface SequenceOptions {
     readonly blockSize?: number;
+}
+export declare interface SequencerStatus {
+    readonly pinnedRegion: string;
+    readonly member: {
+        readonly name: string;
+        readonly region: string;
+    } | undefined;
 }
 export declare class Session {
     #private;
@@ -1206,6 +1382,17 @@ declare class Space {
     unique(): string;
     newId(options: CallOptions): Promise<string>;
 }
+declare interface StatusDetails {
+    release: string;
+    clusterVersion: number;
+    newestClusterVersion: number;
+}
+declare const StatusDetails: Codec<StatusDetails, StatusDetailsInit>;
+declare interface StatusDetailsInit {
+    release?: string | undefined;
+    clusterVersion?: number | undefined;
+    newestClusterVersion?: number | undefined;
+}
 declare interface StatusResponse {
     header: ResponseHeader | undefined;
     version: string;
@@ -1220,6 +1407,7 @@ declare interface StatusResponse {
     storageVersion: string;
     dbSizeQuota: number;
     downgradeInfo: DowngradeInfo | undefined;
+    details: StatusDetails | undefined;
 }
 declare const StatusResponse: Codec<StatusResponse, StatusResponseInit>;
 declare interface StatusResponseInit {
@@ -1236,6 +1424,7 @@ declare interface StatusResponseInit {
     storageVersion?: string | undefined;
     dbSizeQuota?: number | undefined;
     downgradeInfo?: DowngradeInfoInit | undefined;
+    details?: StatusDetailsInit | undefined;
 }
 export declare class StmAttempt {
     #private;
@@ -1427,6 +1616,9 @@ declare interface WatchResponseInit {
     fragment?: boolean | undefined;
     events?: readonly EventInit[] | undefined;
 }
+export declare class WatchRestoredError extends WatchCompactedError {
+    constructor();
+}
 export declare const when: {
     value: (key: Bytes, operator: Operator, value: Bytes) => CompareInit;
     version: (key: Bytes, operator: Operator, version: number) => CompareInit;
@@ -1447,9 +1639,23 @@ declare interface Wish {
     readonly session: Session;
     readonly admission: Admission;
 }
-declare interface WorkerSettings extends Handling, Traits {
+declare interface WorkerSettings extends Handling, Traits, Partial<Omit<MemberSettings, keyof Handling | keyof Traits>> {
     readonly session: () => Promise<Session>;
     readonly onError: ((error: unknown) => void) | undefined;
+}
+export declare type WorkerState = "active" | "joining" | "draining" | "failing";
+export declare interface WorkerStatus {
+    readonly name: string;
+    readonly lease: bigint;
+    readonly address: string;
+    readonly zone: string;
+    readonly weight: number;
+    readonly resourcesMax: number | undefined;
+    readonly state: WorkerState;
+    readonly isCoordinator: boolean;
+    readonly isLegacy: boolean;
+    readonly resources: number;
+    readonly load: number | undefined;
 }
 export declare interface WorkOptions<T = unknown> {
     readonly signal?: AbortSignal;

@@ -490,6 +490,7 @@ declare interface BackupReport {
     lastFullMs: number;
     failures: number;
     fullIntervalMs: number;
+    lastDivergenceMs: number;
 }
 declare const BackupReport: Codec<BackupReport, BackupReportInit>;
 declare interface BackupReportInit {
@@ -498,6 +499,7 @@ declare interface BackupReportInit {
     lastFullMs?: number | undefined;
     failures?: number | undefined;
     fullIntervalMs?: number | undefined;
+    lastDivergenceMs?: number | undefined;
 }
 export declare interface BidiMethod<Req, Res> {
     (options?: Partial<grpc.CallOptions>): grpc.ClientDuplexStream<Req, Res>;
@@ -591,12 +593,14 @@ declare interface ChangesRequest {
     clusterId: bigint;
     incarnationId: bigint;
     after: number;
+    skipsUnreachable: boolean;
 }
 declare const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit>;
 declare interface ChangesRequestInit {
     clusterId?: bigint | undefined;
     incarnationId?: bigint | undefined;
     after?: number | undefined;
+    skipsUnreachable?: boolean | undefined;
 }
 declare interface ChangesStatus {
     clusterId: bigint;
@@ -724,6 +728,21 @@ declare const CompareTarget: {
     readonly LEASE: 4;
 };
 declare type CompareTarget = (typeof CompareTarget)[keyof typeof CompareTarget];
+declare interface ConversionStatus {
+    isPending: boolean;
+    isWaiting: boolean;
+    isConverting: boolean;
+    remainingBytes: number;
+    problem: string;
+}
+declare const ConversionStatus: Codec<ConversionStatus, ConversionStatusInit>;
+declare interface ConversionStatusInit {
+    isPending?: boolean | undefined;
+    isWaiting?: boolean | undefined;
+    isConverting?: boolean | undefined;
+    remainingBytes?: number | undefined;
+    problem?: string | undefined;
+}
 declare interface DefragmentRequest {
 }
 declare const DefragmentRequest: Codec<DefragmentRequest, DefragmentRequestInit>;
@@ -767,12 +786,24 @@ declare interface DescribeResponse {
     version: string;
     capabilities: string[];
     region: string;
+    promoted: boolean;
+    clusterId: bigint;
+    incarnationId: bigint;
+    isStandby: boolean;
+    sourceClusterId: bigint;
+    sourceIncarnationId: bigint;
 }
 declare const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit>;
 declare interface DescribeResponseInit {
     version?: string | undefined;
     capabilities?: readonly string[] | undefined;
     region?: string | undefined;
+    promoted?: boolean | undefined;
+    clusterId?: bigint | undefined;
+    incarnationId?: bigint | undefined;
+    isStandby?: boolean | undefined;
+    sourceClusterId?: bigint | undefined;
+    sourceIncarnationId?: bigint | undefined;
 }
 export declare const Diagnostics: ServiceClientConstructor<{
     readonly doctor: {
@@ -1776,6 +1807,23 @@ declare interface MemberPromoteResponseInit {
     header?: ResponseHeaderInit | undefined;
     members?: readonly MemberInit[] | undefined;
 }
+declare interface MemberRelease {
+    memberId: bigint;
+    name: string;
+    connected: boolean;
+    release: string;
+    newestClusterVersion: number;
+    conversion: ConversionStatus | undefined;
+}
+declare const MemberRelease: Codec<MemberRelease, MemberReleaseInit>;
+declare interface MemberReleaseInit {
+    memberId?: bigint | undefined;
+    name?: string | undefined;
+    connected?: boolean | undefined;
+    release?: string | undefined;
+    newestClusterVersion?: number | undefined;
+    conversion?: ConversionStatusInit | undefined;
+}
 declare interface MemberRemoveRequest {
     ID: bigint;
 }
@@ -1813,6 +1861,11 @@ declare interface MemberReport {
     elections: number;
     disks: DiskReport[];
     syncPendingMs: number;
+    clusterVersion: number;
+    newestClusterVersion: number;
+    diskStall: string;
+    isDiskFull: boolean;
+    conversionProblem: string;
 }
 declare const MemberReport: Codec<MemberReport, MemberReportInit>;
 declare interface MemberReportInit {
@@ -1836,6 +1889,11 @@ declare interface MemberReportInit {
     elections?: number | undefined;
     disks?: readonly DiskReportInit[] | undefined;
     syncPendingMs?: number | undefined;
+    clusterVersion?: number | undefined;
+    newestClusterVersion?: number | undefined;
+    diskStall?: string | undefined;
+    isDiskFull?: boolean | undefined;
+    conversionProblem?: string | undefined;
 }
 declare interface MemberSamples {
     memberId: bigint;
@@ -2022,11 +2080,15 @@ declare interface PartitionMoveResponseInit {
 declare interface PartitionRecoverRequest {
     lost: string[];
     confirm: string;
+    restores: boolean;
+    keys: RestoredKeys | undefined;
 }
 declare const PartitionRecoverRequest: Codec<PartitionRecoverRequest, PartitionRecoverRequestInit>;
 declare interface PartitionRecoverRequestInit {
     lost?: readonly string[] | undefined;
     confirm?: string | undefined;
+    restores?: boolean | undefined;
+    keys?: RestoredKeysInit | undefined;
 }
 declare interface PartitionRecoverResponse {
     header: ResponseHeader | undefined;
@@ -2036,6 +2098,8 @@ declare interface PartitionRecoverResponse {
     partitions: RecoveredPartition[];
     revision: number;
     waitingFor: string;
+    routing: Uint8Array;
+    partitionCount: number;
 }
 declare const PartitionRecoverResponse: Codec<PartitionRecoverResponse, PartitionRecoverResponseInit>;
 declare interface PartitionRecoverResponseInit {
@@ -2046,6 +2110,8 @@ declare interface PartitionRecoverResponseInit {
     partitions?: readonly RecoveredPartitionInit[] | undefined;
     revision?: number | undefined;
     waitingFor?: string | undefined;
+    routing?: Uint8Array | undefined;
+    partitionCount?: number | undefined;
 }
 declare interface PartitionRingRequest {
 }
@@ -2198,6 +2264,20 @@ declare interface PermissionInit {
     key?: Uint8Array | undefined;
     rangeEnd?: Uint8Array | undefined;
 }
+declare interface PinSequencerRequest {
+    region: string;
+}
+declare const PinSequencerRequest: Codec<PinSequencerRequest, PinSequencerRequestInit>;
+declare interface PinSequencerRequestInit {
+    region?: string | undefined;
+}
+declare interface PinSequencerResponse {
+    header: ResponseHeader | undefined;
+}
+declare const PinSequencerResponse: Codec<PinSequencerResponse, PinSequencerResponseInit>;
+declare interface PinSequencerResponseInit {
+    header?: ResponseHeaderInit | undefined;
+}
 export declare const Pipeline: ServiceClientConstructor<{
     readonly run: {
         readonly path: "/hexkeep.v1.Pipeline/Run";
@@ -2293,6 +2373,13 @@ export declare const Placement: ServiceClientConstructor<{
         readonly requestStream: false;
         readonly responseStream: false;
     };
+    readonly pinSequencer: {
+        readonly path: "/hexkeep.v1.Placement/PinSequencer";
+        readonly request: Codec<PinSequencerRequest, PinSequencerRequestInit>;
+        readonly response: Codec<PinSequencerResponse, PinSequencerResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
 }>;
 declare interface PlacementListRequest {
 }
@@ -2303,12 +2390,16 @@ declare interface PlacementListResponse {
     header: ResponseHeader | undefined;
     rules: PlacementRule[];
     keysMoved: number;
+    sequencerRegion: string;
+    sequencer: PlacementReplica | undefined;
 }
 declare const PlacementListResponse: Codec<PlacementListResponse, PlacementListResponseInit>;
 declare interface PlacementListResponseInit {
     header?: ResponseHeaderInit | undefined;
     rules?: readonly PlacementRuleInit[] | undefined;
     keysMoved?: number | undefined;
+    sequencerRegion?: string | undefined;
+    sequencer?: PlacementReplicaInit | undefined;
 }
 declare interface PlacementRemoveRequest {
     prefix: Uint8Array;
@@ -2515,6 +2606,11 @@ declare interface RecoveredPartition {
     voters: bigint[];
     replicas: SurvivingReplica[];
     slots: number[];
+    prefixes: Uint8Array[];
+    founder: RecoveryMember | undefined;
+    lostRegions: string[];
+    restores: boolean;
+    awaitsKeys: boolean;
 }
 declare const RecoveredPartition: Codec<RecoveredPartition, RecoveredPartitionInit>;
 declare interface RecoveredPartitionInit {
@@ -2522,6 +2618,11 @@ declare interface RecoveredPartitionInit {
     voters?: readonly bigint[] | undefined;
     replicas?: readonly SurvivingReplicaInit[] | undefined;
     slots?: readonly number[] | undefined;
+    prefixes?: readonly Uint8Array[] | undefined;
+    founder?: RecoveryMemberInit | undefined;
+    lostRegions?: readonly string[] | undefined;
+    restores?: boolean | undefined;
+    awaitsKeys?: boolean | undefined;
 }
 declare interface RecoveryMember {
     memberId: bigint;
@@ -2630,6 +2731,21 @@ declare interface ResponseOpInit {
     responseDeleteRange?: DeleteRangeResponseInit | undefined;
     responseTxn?: TxnResponseInit | undefined;
     responseAdd?: AddResponseInit | undefined;
+}
+declare interface RestoredKeys {
+    partition: number;
+    upload: number;
+    page: number;
+    kvs: KeyValue[];
+    last: boolean;
+}
+declare const RestoredKeys: Codec<RestoredKeys, RestoredKeysInit>;
+declare interface RestoredKeysInit {
+    partition?: number | undefined;
+    upload?: number | undefined;
+    page?: number | undefined;
+    kvs?: readonly KeyValueInit[] | undefined;
+    last?: boolean | undefined;
 }
 declare interface RevisionAtRequest {
     timeMs: number;
@@ -3146,6 +3262,7 @@ declare interface StandbyPromoteRequest {
     markCompacted: boolean;
     quietMs: number;
     timeoutMs: number;
+    fenceSource: boolean;
 }
 declare const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteRequestInit>;
 declare interface StandbyPromoteRequestInit {
@@ -3154,6 +3271,7 @@ declare interface StandbyPromoteRequestInit {
     markCompacted?: boolean | undefined;
     quietMs?: number | undefined;
     timeoutMs?: number | undefined;
+    fenceSource?: boolean | undefined;
 }
 declare interface StandbyPromoteResponse {
     alreadyPromoted: boolean;
@@ -3174,6 +3292,7 @@ declare interface StandbyStatus {
     sourceRevision: number;
     lagMs: number;
     problem: string;
+    canFenceSource: boolean;
 }
 declare const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit>;
 declare interface StandbyStatusInit {
@@ -3184,11 +3303,23 @@ declare interface StandbyStatusInit {
     sourceRevision?: number | undefined;
     lagMs?: number | undefined;
     problem?: string | undefined;
+    canFenceSource?: boolean | undefined;
 }
 declare interface StandbyStatusRequest {
 }
 declare const StandbyStatusRequest: Codec<StandbyStatusRequest, StandbyStatusRequestInit>;
 declare interface StandbyStatusRequestInit {
+}
+declare interface StatusDetails {
+    release: string;
+    clusterVersion: number;
+    newestClusterVersion: number;
+}
+declare const StatusDetails: Codec<StatusDetails, StatusDetailsInit>;
+declare interface StatusDetailsInit {
+    release?: string | undefined;
+    clusterVersion?: number | undefined;
+    newestClusterVersion?: number | undefined;
 }
 declare interface StatusRequest {
 }
@@ -3209,6 +3340,7 @@ declare interface StatusResponse {
     storageVersion: string;
     dbSizeQuota: number;
     downgradeInfo: DowngradeInfo | undefined;
+    details: StatusDetails | undefined;
 }
 declare const StatusResponse: Codec<StatusResponse, StatusResponseInit>;
 declare interface StatusResponseInit {
@@ -3225,6 +3357,7 @@ declare interface StatusResponseInit {
     storageVersion?: string | undefined;
     dbSizeQuota?: number | undefined;
     downgradeInfo?: DowngradeInfoInit | undefined;
+    details?: StatusDetailsInit | undefined;
 }
 declare const StoredOrder: {
     readonly TOTAL_BYTES: 0;
@@ -3511,6 +3644,51 @@ declare interface UnlockResponse {
 declare const UnlockResponse: Codec<UnlockResponse, UnlockResponseInit>;
 declare interface UnlockResponseInit {
     header?: ResponseHeaderInit | undefined;
+}
+export declare const Upgrade: ServiceClientConstructor<{
+    readonly status: {
+        readonly path: "/hexkeep.upgrade.v1.Upgrade/Status";
+        readonly request: Codec<UpgradeStatusRequest, UpgradeStatusRequestInit>;
+        readonly response: Codec<UpgradeStatus, UpgradeStatusInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly finish: {
+        readonly path: "/hexkeep.upgrade.v1.Upgrade/Finish";
+        readonly request: Codec<UpgradeFinishRequest, UpgradeFinishRequestInit>;
+        readonly response: Codec<UpgradeStatus, UpgradeStatusInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+}>;
+declare interface UpgradeFinishRequest {
+}
+declare const UpgradeFinishRequest: Codec<UpgradeFinishRequest, UpgradeFinishRequestInit>;
+declare interface UpgradeFinishRequestInit {
+}
+declare interface UpgradeStatus {
+    clusterVersion: number;
+    newestClusterVersion: number;
+    members: MemberRelease[];
+    obstacle: string;
+    finishesAutomatically: boolean;
+    finishesInMs: number;
+    hasLeader: boolean;
+}
+declare const UpgradeStatus: Codec<UpgradeStatus, UpgradeStatusInit>;
+declare interface UpgradeStatusInit {
+    clusterVersion?: number | undefined;
+    newestClusterVersion?: number | undefined;
+    members?: readonly MemberReleaseInit[] | undefined;
+    obstacle?: string | undefined;
+    finishesAutomatically?: boolean | undefined;
+    finishesInMs?: number | undefined;
+    hasLeader?: boolean | undefined;
+}
+declare interface UpgradeStatusRequest {
+}
+declare const UpgradeStatusRequest: Codec<UpgradeStatusRequest, UpgradeStatusRequestInit>;
+declare interface UpgradeStatusRequestInit {
 }
 export declare const Usage: ServiceClientConstructor<{
     readonly stored: {
