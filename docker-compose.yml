@@ -8,7 +8,7 @@ name: hexkeep
 
 x-member: &member
   build: .
-  image: hexkeep:0.2.0
+  image: hexkeep:0.3.0
   init: true
   restart: unless-stopped
   stop_grace_period: 15s
@@ -83,7 +83,7 @@ services:
   recipes:
     profiles: [monitoring]
     build: .
-    image: hexkeep:0.2.0
+    image: hexkeep:0.3.0
     init: true
     restart: unless-stopped
     depends_on: [node1]
