@@ -71,16 +71,21 @@ export const stmAttempt: Kind = {
   accepts: (value) => typeof (value as { include?: unknown } | null)?.include === 'function',
 };
 
-/** The reads and writes of one attempt. All reads see the revision of the first read, plus the attempt's own writes. */
+/**
+ * The reads and writes of one attempt. Reads may overlap. All of them see the revision of the first response, plus the
+ * writes that the attempt made before the read was called.
+ */
 export class StmAttempt {
   readonly #kv: Kv;
   readonly #options: CallOptions;
   readonly #guards: CompareInit[];
+  /** Invariant: each entry is the state of its key at `#revision`. */
   readonly #reads = new Map<string, KeyValue | undefined>();
   readonly #writes = new Map<string, Write>();
   readonly #included: ((options: CallOptions) => StmPart | Promise<StmPart>)[] = [];
   #parts: readonly StmPart[] = [];
   #hasEnded = false;
+  /** 0 until the first response, and constant afterwards. */
   #revision = 0;
 
   constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[] = []) {
@@ -106,13 +111,21 @@ export class StmAttempt {
     const { timeoutMs = this.#options.timeoutMs } = own;
     const signals = [this.#options.signal, own.signal].filter((one): one is AbortSignal => one !== undefined);
     const signal = signals.length > 1 ? AbortSignal.any(signals) : signals[0];
+    const revision = this.#revision;
     const { kvs, header } = await this.#kv.range(key, Buffer.concat([key, Buffer.of(0)]), {
       ...(timeoutMs !== undefined && { timeoutMs }),
       ...(signal !== undefined && { signal }),
-      ...(this.#revision > 0 && { revision: this.#revision }),
+      revision,
     });
-    if (this.#revision === 0) this.#revision = header?.revision ?? 0;
-    this.#reads.set(name, kvs[0]);
+    const [kv] = kvs;
+    const readAt = revision > 0 ? revision : (header?.revision ?? 0);
+    if (this.#revision === 0) this.#revision = readAt;
+    // An overlapping read may have set another revision. The response shows the key's state from its last change up to
+    // `readAt`. It does not show since when a key has been missing.
+    const isInSnapshot =
+      readAt === this.#revision || (readAt > this.#revision && kv !== undefined && kv.modRevision <= this.#revision);
+    if (isInSnapshot) this.#reads.set(name, kv);
+    else await this.#read(key, name, own);
   }
 
   /**
