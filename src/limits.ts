@@ -2,13 +2,14 @@
 // the default.
 
 import { conversionLimits } from './limits/conversion.js';
+import { local, valuesOf } from './limits/declare.js';
 import { diskLimits } from './limits/disk.js';
 import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
 import { placementLimits } from './limits/placement.js';
 import { KiB, MiB } from './limits/units.js';
 import { usageLimits } from './limits/usage.js';
 
-export const limits = {
+export const declaredLimits = {
   /** Default of --max-request-bytes, as in etcd. A larger request is rejected with `request is too large`. */
   requestBytesMax: 1.5 * MiB,
   /** Bytes that a transaction with an idempotency key may read while its record must hold the whole response. */
@@ -122,7 +123,7 @@ export const limits = {
   /** The interval between probes for an available sequencer. */
   sequencerProbeMs: 100,
   /** Revisions that the sequencer reserves with one entry in the system group's log. */
-  revisionStride: 100_000,
+  revisionStride: local(100_000, [5, 500]),
   /** Pending requests for revisions on one node. */
   revisionRequestsPendingMax: 10_000,
 
@@ -174,14 +175,14 @@ export const limits = {
   idempotencyRetentionMs: 60_000,
 
   /** Raft: total bytes of the entries in one append message. */
-  appendBytesMax: 1 * MiB,
+  appendBytesMax: local(1 * MiB, [100, 2_000]),
   /** Raft: append messages in flight to one follower. */
-  inflightAppendsMax: 256,
+  inflightAppendsMax: local(256, [1, 4]),
   inflightAppendBytesMax: 16 * MiB,
   /** Raft: bytes of uncommitted entries; beyond this, proposals are dropped. */
   uncommittedBytesMax: 64 * MiB,
   /** Raft: bytes of committed entries in one Ready. */
-  committedBytesPerReadyMax: 4 * MiB,
+  committedBytesPerReadyMax: local(4 * MiB, [100, 2_000]),
   /** Raft: ReadIndex rounds that wait for their quorum. */
   readIndexPendingMax: 4_096,
 
@@ -193,17 +194,17 @@ export const limits = {
    */
   logRetentionFactorMax: 10,
   /** Bytes of recent log entries cached in memory, in total for all groups of a node. */
-  logCacheBytesMax: 16 * MiB,
+  logCacheBytesMax: local(16 * MiB, [500, 5_000]),
 
-  snapshotChunkBytes: 256 * KiB,
+  snapshotChunkBytes: local(256 * KiB, [200, 2_000]),
   /** Snapshots that a node sends to one peer concurrently. A joining member needs a snapshot of every group. */
   snapshotsPerPeerMax: 4,
   /** Snapshot chunks sent and not yet acknowledged by the transport. */
-  snapshotChunksInFlightMax: 8,
+  snapshotChunksInFlightMax: local(8, [1, 3]),
   /** Cluster snapshots that one node streams to clients concurrently. Each holds a storage snapshot open. */
   snapshotsForClientsMax: 4,
   /** Leases or key changes in one block of a cluster snapshot. A block also ends at `snapshotChunkBytes`. */
-  snapshotBlockRecords: 500,
+  snapshotBlockRecords: local(500, [1, 5]),
   /** Change streams that one node sends to clients concurrently. */
   changeStreamsMax: 16,
   /** Bytes of events after which a batch of a change stream takes no further revision. */
@@ -300,7 +301,7 @@ export const limits = {
    * Bytes of keys and values in one response to a node that has no replica. Larger responses are sent in parts, and at most
    * `remoteCursorsMax` of them may be unfinished.
    */
-  remoteResponseBytesMax: 4 * MiB,
+  remoteResponseBytesMax: local(4 * MiB, [100, 1_000]),
   remoteCursorsMax: 64,
   /** A long poll for events from a node without a replica gets a response after this time even if there are no events. */
   remoteFollowMs: 2_000,
@@ -308,40 +309,40 @@ export const limits = {
   remoteFollowBytesMax: 16 * MiB,
 
   /** Bytes of current values that one group caches in memory. */
-  mvccCacheBytesMax: 32 * MiB,
+  mvccCacheBytesMax: local(32 * MiB, [500, 5_000]),
   /** A value up to this size is also stored with its key, so that a list of small values reads no segment. */
-  inlineValueBytesMax: 512,
+  inlineValueBytesMax: local(512, [0, 2]),
   /** The limit of an encrypted member, where a merge rewrites a whole page for each changed key. */
   encryptedInlineValueBytesMax: 64,
   /** A segment ends with the first flush after its changes have this size. */
-  segmentBytes: 4 * MiB,
+  segmentBytes: local(4 * MiB, [100, 4_000]),
   /** A group's changes are flushed at once when they make this many records. */
-  flushRecords: 2_000,
+  flushRecords: local(2_000, [1, 4]),
   /** Bytes of a group's in-memory key index; a larger index is discarded. */
-  keyIndexBytesMax: 64 * MiB,
+  keyIndexBytesMax: local(64 * MiB, [500, 5_000]),
   /** A range of up to this many keys is served synchronously from the key index if all the values are cached. */
-  rangeFastPathKeysMax: 1_000,
+  rangeFastPathKeysMax: local(1_000, [1, 5]),
   /** A command that deletes more keys than this, or about this many bytes, removes them from disk in slices. */
-  massDeletionKeys: 2_000,
+  massDeletionKeys: local(2_000, [0, 1]),
   massDeletionBytes: 32 * MiB,
-  massDeletionSliceKeys: 500,
+  massDeletionSliceKeys: local(500, [1, 2]),
   /** Keep-alives are acknowledged during those slices while the entries behind them have at most this size. */
   heldUpEntriesBytesMax: 64 * MiB,
   /** A revision with more events than this is read from history in pages. Large events count as several. */
-  historyRevisionEventsMax: 2_000,
+  historyRevisionEventsMax: local(2_000, [1, 3], 'slows'),
   /** Keys that a range request reads from disk per batch. */
-  rangeBatchKeys: 1_000,
+  rangeBatchKeys: local(1_000, [1, 10]),
 
   /** Bytes of undelivered watch responses on one stream; beyond this, its watches catch up from history instead. */
-  watchStreamBufferBytesMax: 4 * MiB,
+  watchStreamBufferBytesMax: local(4 * MiB, [500, 5_000]),
   /** Replaces `watchStreamBufferBytesMax` while the transport applies backpressure. */
-  watchBlockedStreamBufferBytesMax: 256 * KiB,
+  watchBlockedStreamBufferBytesMax: local(256 * KiB, [200, 2_000]),
   /** Queued watch responses without events on one stream, besides two for each watch; beyond this, the stream is closed. */
   watchStreamControlsMax: 20_000,
   /** A watch response with more events than this is encoded in slices of this many, one per event-loop tick. */
-  watchSliceEvents: 5_000,
+  watchSliceEvents: local(5_000, [1, 2]),
   /** Events read from history per batch, for one group of lagging watches. */
-  watchCatchUpEvents: 1_000,
+  watchCatchUpEvents: local(1_000, [1, 20]),
   /**
    * In a catch-up batch, a large event counts as one more event for each multiple of this size, so that a batch fits in a
    * stream's free buffer. Events that do not fit must be read again.
@@ -351,7 +352,7 @@ export const limits = {
    * Bytes of watch events buffered until every partition has confirmed that it has no earlier events; beyond this,
    * watches catch up from stored history instead.
    */
-  watchMergeBufferBytesMax: 64 * MiB,
+  watchMergeBufferBytesMax: local(64 * MiB, [200, 5_000]),
   /**
    * The retry delay after a partition failed to confirm that it has no more events up to a revision that watches are
    * waiting for.
@@ -388,10 +389,10 @@ export const limits = {
    */
   foreignKeyLogIntervalMs: 60_000,
   /** Leader values queued for one election observer; beyond this, the oldest is dropped. */
-  observedEventsMax: 256,
+  observedEventsMax: local(256, [1, 5]),
   /** Lease IDs batched into one message to the leader, and such messages in flight. */
-  leaseCallsPerMessageMax: 4_096,
-  leaseMessagesInFlightMax: 16,
+  leaseCallsPerMessageMax: local(4_096, [1, 5]),
+  leaseMessagesInFlightMax: local(16, [1, 3]),
   /** Lease stubs in one partition. A stub records a lease that has keys in this partition but is stored in another. */
   leaseStubsMax: 2_000_000,
   /**
@@ -443,7 +444,12 @@ export const limits = {
   scrubRestRounds: 30,
 
   /** Encrypted store: the size of a tree page. Larger pages mean more decryption per key; smaller pages mean more pages. */
-  encryptedPageBytes: 8 * KiB,
+  encryptedPageBytes: local(8 * KiB, [200, 2_000]),
   /** Encrypted store: bytes of changes buffered in memory before they are merged into the tree. */
-  encryptedTableBytes: 8 * MiB,
+  encryptedTableBytes: local(8 * MiB, [500, 20_000]),
 } as const;
+
+export type LimitName = keyof typeof declaredLimits;
+
+/** Read a limit where it is used. A copy made while a module loads would not follow the simulation's values. */
+export const limits = valuesOf(declaredLimits);

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import type { Disk, Link, Logger, Network, Runtime, Scrypt, Timer, Timers } from '../../src/runtime/ports.js';
 import { checkDelay } from '../../src/timer.js';
 import { SimClock } from './clock.js';
+import { enterMember } from './member-limits.js';
 import type { SimRandom } from './random.js';
 import { SimDisk } from './sim-disk.js';
 import type { SimNetwork } from './sim-network.js';
@@ -36,6 +37,7 @@ export class SimNode {
   readonly #world: SimWorld;
   readonly #network: SimNetwork;
   readonly #random: SimRandom;
+  readonly #index: number;
   #life = 0;
   #frozen = 0;
   /** Events that became due while the machine was frozen. */
@@ -43,6 +45,7 @@ export class SimNode {
 
   constructor(name: string, world: SimWorld, network: SimNetwork) {
     this.name = name;
+    this.#index = world.machines++;
     this.#world = world;
     this.#network = network;
     this.#random = world.randomOf(name);
@@ -53,6 +56,7 @@ export class SimNode {
 
   /** Returns a runtime that works until the node's next crash. By default nothing is logged. */
   runtime(logger: Logger = SILENT): Runtime {
+    enterMember(this.#index);
     return {
       clock: this.clock,
       random: this.#random.fork(),
@@ -108,7 +112,10 @@ export class SimNode {
   /** Runs `fn` now, or when the machine thaws if it is frozen. A crash discards the delayed calls. */
   run(fn: () => void): void {
     if (this.#frozen > 0) this.#held.push(fn);
-    else fn();
+    else {
+      enterMember(this.#index);
+      fn();
+    }
   }
 
   #timers(): Timers {

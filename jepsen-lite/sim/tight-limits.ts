@@ -1,11 +1,81 @@
 // A small cluster rarely reaches the server's limits within seconds, yet bugs hide at those limits. Some runs therefore
 // tighten them (FoundationDB's simulation calls such settings knobs).
 
-import { limits } from '../../src/limits.js';
-import type { SimRandom } from '../runtime/random.js';
+import { crc32 } from 'node:zlib';
+import type { Effect, VariedLimit } from '../../src/limits/declare.js';
+import { declaredLimits, type LimitName, limits } from '../../src/limits.js';
+import { setLimits, setMemberLimits, type TightLimits } from '../runtime/member-limits.js';
+import { SimRandom } from '../runtime/random.js';
 
-type LimitName = keyof typeof limits;
-export type TightLimits = Partial<Record<LimitName, number>>;
+export type { TightLimits };
+
+export interface DrawnLimits {
+  readonly shared: TightLimits;
+  /** The local limits of each machine, in the order in which the machines are created. */
+  readonly members: readonly TightLimits[];
+}
+
+interface DrawOptions {
+  /** Default: 1. */
+  readonly members?: number;
+  /** The effects that the workload tolerates. Default: `slows`. */
+  readonly effects?: readonly Effect[];
+  /** Limits that every member draws from the test range, whatever the seed selects. */
+  readonly always?: readonly LimitName[];
+}
+
+const VARIED = new Map(
+  Object.entries(declaredLimits).filter(([, limit]) => typeof limit !== 'number' && limit.scope !== 'fixed') as [
+    LimitName,
+    VariedLimit,
+  ][],
+);
+/** The share of the limits that a seed varies. Some bugs need several tight limits, and others are masked by one. */
+const VARIED_SHARES = [0.1, 0.3, 0.6, 0.9];
+/** How often a selected limit keeps its production value, and how often it lies between that and its test range. */
+const PRODUCTION_SHARE = 0.1;
+const BETWEEN_SHARE = 0.2;
+
+/** Draws the limits of a seed. Each limit has its own random stream, so a new limit does not change the others. */
+export function drawLimits(seed: number, options: DrawOptions = {}): DrawnLimits {
+  const { effects = ['slows'], always = [] } = options;
+  const randomOf = (name: string): SimRandom => new SimRandom(crc32(name, seed >>> 0));
+  const share = VARIED_SHARES[randomOf('limits').below(VARIED_SHARES.length)] as number;
+  const shared: TightLimits = {};
+  const members = Array.from({ length: options.members ?? 1 }, (): TightLimits => ({}));
+  for (const [name, limit] of VARIED) {
+    const random = randomOf(name);
+    const isSelected = random.float() < share && (limit.effect === undefined || effects.includes(limit.effect));
+    for (const values of limit.scope === 'shared' ? [shared] : members) {
+      if (always.includes(name)) values[name] = inRange(limit, random);
+      else if (isSelected) values[name] = anyValue(limit, random);
+    }
+  }
+  return { shared, members };
+}
+
+const inRange = ({ range: [least, most] }: VariedLimit, random: SimRandom): number =>
+  least + random.below(most - least + 1);
+
+function anyValue(limit: VariedLimit, random: SimRandom): number {
+  const [choice, tight] = [random.float(), inRange(limit, random)];
+  if (choice < PRODUCTION_SHARE) return limit.value;
+  if (choice >= PRODUCTION_SHARE + BETWEEN_SHARE) return tight;
+  // Every order of magnitude is equally likely.
+  return Math.round((tight + 1) * ((limit.value + 1) / (tight + 1)) ** random.float()) - 1;
+}
+
+/** Like `withLimits`, and every `SimNode` runs with the limits of its member. */
+export function withDrawnLimits<T>({ shared, members }: DrawnLimits, fn: () => Promise<T>): Promise<T> {
+  return withLimits(shared, async () => {
+    setMemberLimits(members);
+    try {
+      return await fn();
+    } finally {
+      setMemberLimits([]);
+    }
+  });
+}
 
 /** The server must keep working with any value in these ranges. */
 const RANGES: Partial<Record<LimitName, readonly [least: number, most: number]>> = {
@@ -148,13 +218,8 @@ export async function withLimits<T>(tight: TightLimits, fn: () => Promise<T>): P
   }
 }
 
-const { historyRevisionEventsMax, conversionPauseMsMin, conversionSliceMs } = limits;
-
-/**
- * Call when the faults end. With a tight `historyRevisionEventsMax`, history is read at about ten revisions a second, so
- * a watch or a backup that lags could not catch up within the time that the liveness checks allow. A conversion with long
- * pauses is as slow.
- */
+/** Restores the limits that have an `Effect`. Call it when the faults end, before liveness is checked. */
 export function restoreCatchUpSpeed(): void {
-  Object.assign(limits, { historyRevisionEventsMax, conversionPauseMsMin, conversionSliceMs });
+  const noticed = [...VARIED].filter(([, { effect }]) => effect !== undefined);
+  setLimits(Object.fromEntries(noticed.map(([name, { value }]) => [name, value])));
 }

@@ -1,23 +1,24 @@
 // Limits of the conversion to segments after an upgrade (docs/design/membership.md).
 
+import { local } from './declare.js';
 import { MiB } from './units.js';
 
 export const conversionLimits = {
   /** A member with less than this to convert does not wait for the others. */
-  conversionTurnBytesMin: 8 * MiB,
+  conversionTurnBytesMin: local(8 * MiB, [0, 20_000]),
   /** A member waits this long for others that show no progress, and then converts anyway. */
-  conversionTurnStalledMs: 600_000,
+  conversionTurnStalledMs: local(600_000, [1_000, 5_000]),
   /** How often a waiting member checks again. After a failure, this pause doubles up to the maximum. */
-  conversionCheckMs: 1_000,
+  conversionCheckMs: local(1_000, [50, 500]),
   conversionRetryMsMax: 600_000,
   conversionSpaceCheckMsMax: 30_000,
   /** A conversion works for at least this long, and then pauses for as long as it has worked, within these bounds. */
-  conversionSliceMs: 5,
-  conversionPauseMsMin: 1,
+  conversionSliceMs: local(5, [0, 0], 'slows'),
+  conversionPauseMsMin: local(1, [1, 200], 'slows'),
   conversionPauseMsMax: 200,
   /** Commands wait for the last round of a conversion, which starts once a round has been this short. */
-  conversionLastRoundChanges: 1_000,
+  conversionLastRoundChanges: local(1_000, [1, 20]),
   conversionLastRoundBytes: 4 * MiB,
   /** Records per write when a state is built, and when the layout that a conversion has replaced is removed. */
-  conversionWriteRecords: 2_000,
+  conversionWriteRecords: local(2_000, [2, 40]),
 } as const;

@@ -1,12 +1,13 @@
 // Limits of lease checkpoints (docs/design/lease.md). Use them through src/limits.ts.
 
+import { shared } from './declare.js';
 export const leaseCheckpointLimits = {
   /** The interval between checkpoints of a lease that is not renewed (etcd's figure). Shorter leases get none. */
-  leaseCheckpointIntervalMs: 300_000,
+  leaseCheckpointIntervalMs: shared(300_000, [50, 400]),
   /** A new leader gives a checkpointed lease at least this long, because its holder could not renew without a leader. */
-  leaseCheckpointGraceMs: 60_000,
+  leaseCheckpointGraceMs: shared(60_000, [1, 100]),
   /** Leases in one checkpoint entry. */
-  leaseCheckpointsPerEntryMax: 1_000,
+  leaseCheckpointsPerEntryMax: shared(1_000, [1, 5]),
   /** Leases that one event-loop tick examines for checkpoints, or for expiry. After an election all are due together. */
   leasesExaminedMax: 10_000,
 } as const;

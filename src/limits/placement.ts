@@ -1,5 +1,6 @@
 // Limits and timeouts of routing, key moves, splits and replica placement. Use them through src/limits.ts.
 
+import { local } from './declare.js';
 import { MiB } from './units.js';
 
 export const placementLimits = {
@@ -32,22 +33,22 @@ export const placementLimits = {
   reroutedWaitingMax: 20_000,
   reroutePauseMs: 100,
   /** Keys in one page (batch) of a key migration between partitions. Writes wait while a page moves. */
-  movePageKeys: 100,
+  movePageKeys: local(100, [1, 4]),
   /**
    * The minimum number of keys in a page (batch) of a key migration. Pages are smaller when the latency between members
    * is low, because processing the keys then dominates the delay for writes.
    */
   movePageKeysMin: 32,
   /** Bytes moved, and keys scanned, for one page (batch) of a key migration. */
-  movePageBytes: 256 * 1024,
-  movePageScanKeys: 1_000,
+  movePageBytes: local(256 * 1024, [1, 500]),
+  movePageScanKeys: local(1_000, [1, 10]),
   /**
    * Before a batch of keys migrates, their leases are registered in the target partitions. Keys whose leases take
    * longer than this are left for the next batch.
    */
   moveLeasesMs: 500,
   /** Approximate bytes of idempotency records that are copied with one batch of a key migration. */
-  movePageIdempotencyBytes: 1024 * 1024,
+  movePageIdempotencyBytes: local(1024 * 1024, [1, 500]),
   /**
    * The pause between two pages (batches) of a key migration is `movePauseFactor` times the duration of the page,
    * capped at `movePauseMsMax`, which is enough for the delayed writes to finish. While pages are slower than usual,
@@ -57,7 +58,7 @@ export const placementLimits = {
   movePauseMsMax: 80,
   movePauseStretchMax: 8,
   /** The delay before retrying a failed batch of a key migration. */
-  moveRetryMs: 100,
+  moveRetryMs: local(100, [10, 90]),
   /**
    * A key migration that falls this many bytes behind clients' writes throttles writes to the keys that still have to
    * move.
@@ -106,11 +107,11 @@ export const placementLimits = {
   /** Voters per partition unless an operator sets the replication factor. In a smaller cluster every member is a voter. */
   replicationFactorDefault: 5,
   /** Partitions whose replicas may be moved concurrently. */
-  replicaMovesMax: 16,
+  replicaMovesMax: local(16, [1, 16]),
   /** A replica move is rolled back if the new replica has not become a voter within this time. */
-  replicaMoveTimeoutMs: 120_000,
+  replicaMoveTimeoutMs: local(120_000, [500, 20_000]),
   /** After a rollback, the partition is not moved to the same member again for this long. */
-  replicaQuarantineMs: 600_000,
+  replicaQuarantineMs: local(600_000, [500, 5_000]),
   /** A demoted voter remains a learner for this long, so that its requests in flight can finish. */
   replicaLingerMs: 1_000,
   /** The minimum time for which a replica is kept after it is no longer needed. */
