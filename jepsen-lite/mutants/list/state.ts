@@ -6,7 +6,7 @@ export const stateMutants: readonly Mutant[] = [
     name: 'cache-survives-snapshot',
     layer: 'mvcc',
     what: 'Cached versions are kept when a snapshot replaces the state: the member keeps serving stale values.',
-    patches: [{ file: 'src/mvcc/state/versions.ts', find: '    this.#cache.clear();\n', replace: '' }],
+    patches: [{ file: 'src/mvcc/state/resident-versions.ts', find: '    this.#cache.clear();\n', replace: '' }],
     hint: { workloads: ['register', 'watch'], faults: ['isolate'] },
   },
   {
@@ -17,7 +17,7 @@ export const stateMutants: readonly Mutant[] = [
       {
         file: 'src/mvcc/state/versions.ts',
         find: 'this.#index.changed(name, isPut);',
-        replace: 'if (!isPut || !this.#unwritten.keys.has(name)) this.#index.changed(name, isPut);',
+        replace: 'if (!isPut || this.#resident.get(name) !== null) this.#index.changed(name, isPut);',
       },
     ],
     hint: { workloads: ['register', 'watch'], faults: ['crash'] },

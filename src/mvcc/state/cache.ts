@@ -137,6 +137,18 @@ export class CurrentCache {
     this.#borrowedBytes = this.#chunksBytes = this.#next = this.#end = this.#oldBelow = this.#displaced = 0;
   }
 
+  /** All cached keys. Reading them does not delay their eviction. */
+  entries(): [name: string, current: Current | null][] {
+    return Array.from(
+      this.#locations.filter((location) => location >= this.#start),
+      (location) => {
+        const [chunk, at] = [this.#chunkAt(location), location % this.#chunkBytes];
+        const name = chunk.toString('latin1', at + HEAD_BYTES, at + HEAD_BYTES + chunk.readUInt32LE(at));
+        return [name, this.#read(chunk, at)];
+      },
+    );
+  }
+
   // ---- entries ----
 
   #chunkAt(location: number): Buffer {

@@ -28,9 +28,9 @@ import {
 import type { History, HistoryReader } from '../history/history-types.js';
 import { resolve, type Search, searchOf } from '../history/resolve.js';
 import { CurrentCache, cachedBytes } from './cache.js';
-import { DirtyKeys } from './dirty-keys.js';
 import { KeyIndex, type PastNames } from './key-index.js';
 import { type PendingDeletion, PendingDeletions } from './pending-deletions.js';
+import { type NamedVersion, ResidentVersions } from './resident-versions.js';
 
 /** Notified when keys are attached to a lease or detached from it. */
 export interface Attachments {
@@ -51,21 +51,19 @@ const VALUES = new Scratch();
 /** The end of a range as a name; undefined if the range is unbounded. */
 const endOf = (end: Uint8Array): string | undefined => (isToLast(end) ? undefined : toName(end));
 
-type Change = readonly [name: string, current: Current | null];
-
 /** Merges the sorted changes in `over` into a scan of the disk. */
-async function* merge(disk: StoreIterator, over: readonly Change[], batchKeys?: number, wanted?: number) {
+async function* merge(disk: StoreIterator, over: readonly NamedVersion[], batchKeys?: number, wanted?: number) {
   let at = 0;
   let out: Current[] = [];
   const add = (): void => {
-    const [, current] = over[at++] as Change;
+    const [, current] = over[at++] as NamedVersion;
     if (current !== null) out.push(current);
   };
   for await (const entries of batches(disk, batchKeys, wanted)) {
     for (const [place, record] of entries) {
       const key = keyOfCurrent(place);
       const name = at < over.length ? toName(key) : '';
-      while (at < over.length && (over[at] as Change)[0] < name) add();
+      while (at < over.length && (over[at] as NamedVersion)[0] < name) add();
       if (over[at]?.[0] === name) add();
       else out.push(decodeCurrent(key, record));
     }
@@ -90,39 +88,34 @@ export interface ScanOptions {
 }
 
 export class Versions {
-  /** Invariant: every change missing from the disk is in `#unwritten` or `#beingWritten`. */
   #disk: StateGeneration;
   history: History;
   /** Mass deletions that are visible, but whose keys are still stored (deletion-sweep.ts). */
   deletions = new PendingDeletions();
-  readonly #cache: CurrentCache;
+  readonly #resident: ResidentVersions;
   /** The state's counters, once `learnKeys` has passed them. */
   #counters: Readonly<Counters> = newCounters();
   readonly #index = new KeyIndex();
-  #unwritten = new DirtyKeys();
-  /** The changes in the flush that is in flight. They are older than `#unwritten`. */
-  #beingWritten: DirtyKeys | undefined;
 
   constructor(disk: StateGeneration, history: History) {
     this.#disk = disk;
     this.history = history;
-    this.#cache = new CurrentCache(limits.mvccCacheBytesMax, disk.spareCache, () => cachedBytes(this.#counters));
+    const cache = new CurrentCache(limits.mvccCacheBytesMax, disk.spareCache, () => cachedBytes(this.#counters));
+    this.#resident = new ResidentVersions(cache);
   }
 
   get unwrittenRecords(): number {
-    return this.#unwritten.keys.size;
+    return this.#resident.unwrittenKeys;
   }
 
   get unwrittenBytes(): number {
-    return this.#unwritten.bytes;
+    return this.#resident.unwrittenBytes;
   }
 
   /** Forgets everything, and continues with another state. */
   reset(disk: StateGeneration, history: History, deletions: PendingDeletions): void {
     [this.#disk, this.history, this.deletions] = [disk, history, deletions];
-    this.#unwritten = new DirtyKeys();
-    this.#beingWritten = undefined;
-    this.#cache.clear();
+    this.#resident.clear();
     this.#index.clear();
   }
 
@@ -130,13 +123,13 @@ export class Versions {
 
   /** The newest version of a key, or null if it does not exist. `isLast` hints that it is about to be replaced. */
   current(name: string, isLast = false): Current | null {
-    const found = this.#inMemory(name, isLast);
+    const found = this.#resident.get(name, isLast);
     if (found !== undefined) return this.#visible(found);
     if (this.#index.lacks(name)) return null;
     const stored = this.#onDisk(name);
     if (this.#visible(stored) !== stored) return null;
     const current = stored && this.history.withValue(stored);
-    this.#cache.set(name, current);
+    this.#resident.fill(name, current, this.#resident.epoch);
     return current;
   }
 
@@ -151,7 +144,7 @@ export class Versions {
 
   /** Like `replaced`, but the version may lack its value. */
   overwritten(name: string): Current | null {
-    const found = this.#inMemory(name, true);
+    const found = this.#resident.get(name, true);
     if (found !== undefined) return this.#visible(found);
     return this.#index.lacks(name) ? null : this.#visible(this.#onDisk(name));
   }
@@ -162,7 +155,7 @@ export class Versions {
 
   /** The newest stored version, even if a mass deletion hides it. It may lack its value. */
   stored(name: string): Current | null {
-    const found = this.#inMemory(name, true);
+    const found = this.#resident.get(name, true);
     return found === undefined ? this.#onDisk(name) : found;
   }
 
@@ -171,25 +164,15 @@ export class Versions {
     return record === undefined ? null : decodeCurrent(fromName(name), record);
   }
 
-  #inMemory(name: string, isLast = false): Current | null | undefined {
-    const unwritten = this.#unwritten.get(name);
-    if (unwritten !== undefined) return unwritten;
-    const beingWritten = this.#beingWritten?.get(name);
-    return beingWritten === undefined ? this.#cache.get(name, isLast) : beingWritten;
-  }
-
   /** Whether `current` would have to read the key from disk. */
   isUnread(name: string): boolean {
-    const isDirty = this.#unwritten.keys.has(name) || this.#beingWritten?.keys.has(name) === true;
-    return !isDirty && !this.#cache.has(name) && !this.#index.lacks(name);
+    return !this.#resident.has(name) && !this.#index.lacks(name);
   }
 
-  /**
-   * Prefetches the newest versions of these keys into the cache, with one bounded scan. No command may be applied
-   * meanwhile.
-   */
+  /** Prefetches the newest versions of these keys into the cache, with one bounded scan. */
   async read(names: readonly string[]): Promise<void> {
     const { deletions } = this;
+    const { epoch } = this.#resident;
     const wanted = new Set(names);
     const sorted = [...names].sort();
     // Limit the scan: looking past the end of the range would skip over all deleted records there.
@@ -197,9 +180,9 @@ export class Versions {
     const disk = this.#iterate(fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`), { limit });
     const isWanted = (stored: Current): boolean => wanted.delete(toName(stored.kv.key)) && !deletions.hides(stored);
     for await (const currents of this.#withValues(merge(disk, [], limit), this.history.open(), isWanted))
-      for (const current of currents) this.#cache.set(toName(current.kv.key), current);
+      for (const current of currents) this.#resident.fill(toName(current.kv.key), current, epoch);
     // Cache a miss only for a single key. With several keys, the limit may have ended the scan early.
-    if (names.length === 1) for (const name of wanted) this.#cache.set(name, null);
+    if (names.length === 1) for (const name of wanted) this.#resident.fill(name, null, epoch);
   }
 
   // ---- ranges ----
@@ -255,9 +238,9 @@ export class Versions {
   search(stored: Current): Search {
     const search = searchOf(stored);
     const name = search.next && toName(stored.kv.key);
-    if (name === undefined || !this.#cache.has(name)) return search;
+    if (name === undefined || !this.#resident.has(name)) return search;
     search.fromMemory = () => {
-      const cached = this.#cache.get(name, true);
+      const cached = this.#resident.get(name, true);
       return cached && sinceOf(cached) === sinceOf(stored) && cached.sub === stored.sub ? cached.kv : undefined;
     };
     return search;
@@ -307,17 +290,8 @@ export class Versions {
     return new Map(this.#changesIn(key, end).map(([name, current]) => [name, current !== null]));
   }
 
-  #changesIn(key: Uint8Array, end: Uint8Array): Change[] {
-    const [from, to] = [toName(key), endOf(end) ?? NO_END];
-    const changes: Change[] = [];
-    const newest = this.#unwritten.keys;
-    newest.forEach(({ current }, name) => {
-      if (name >= from && name < to) changes.push([name, current]);
-    });
-    this.#beingWritten?.keys.forEach(({ current }, name) => {
-      if (name >= from && name < to && !newest.has(name)) changes.push([name, current]);
-    });
-    return changes;
+  #changesIn(key: Uint8Array, end: Uint8Array): NamedVersion[] {
+    return this.#resident.changesIn(toName(key), endOf(end) ?? NO_END);
   }
 
   /**
@@ -335,10 +309,11 @@ export class Versions {
     if (isLongPage && this.#index.names(toName(key), endOf(end), 1).some((name) => this.isUnread(name)))
       return undefined;
     for (const name of this.#index.names(toName(key), endOf(end), wanted)) {
-      const found = this.#inMemory(name, isLongPage);
+      const found = this.#resident.get(name, isLongPage);
       // Each read fills the cache, so a range that is requested often ends up in memory.
       const current = found ?? (hasValues ? this.current(name) : this.#onDisk(name));
-      if (!hasValues && found === undefined && current?.separateBytes === undefined) this.#cache.set(name, current);
+      if (!hasValues && found === undefined && current?.separateBytes === undefined)
+        this.#resident.fill(name, current, this.#resident.epoch);
       invariant(current !== null, `"${name}" is in the key index but does not exist`);
       kvs.push(current.kv);
       if (found !== undefined) continue;
@@ -400,7 +375,7 @@ export class Versions {
       this.#index.log.add(name, revision, isPut);
       this.#index.changed(name, isPut);
     }
-    this.#unwritten.set(name, isPut ? { kv, sub, came } : null, old === null);
+    this.#resident.change(name, isPut ? { kv, sub, came } : null, old === null);
     if (!isPut) return;
     counters.liveBytes += kv.key.length + kv.value.length;
     counters.keyCount++;
@@ -425,7 +400,7 @@ export class Versions {
   unlink(name: string, old: Current, isIndexed: boolean, counters: Counters, leases: Attachments): void {
     this.#subtract(name, old, counters, leases);
     if (isIndexed) this.#index.changed(name, false);
-    this.#unwritten.set(name, null, false);
+    this.#resident.change(name, null, false);
   }
 
   /**
@@ -434,14 +409,15 @@ export class Versions {
    */
   async write(batch: StateBatch, isCached: boolean, pause?: () => Promise<void>): Promise<void> {
     const { history } = this;
-    const { keys } = this.#unwritten;
-    this.#beingWritten = this.#unwritten;
-    this.#unwritten = new DirtyKeys();
     const written = history.write(batch);
     // The error is thrown below.
     written.catch(() => {});
     let count = 0;
-    for (const [name, { current, isNew }] of keys) {
+    // Do not cache moved keys: no client has requested them, and a whole partition would evict the working set.
+    // Deleted keys need no entry if the index is complete.
+    const isUseful = (current: Current | null): boolean =>
+      isCached && (current === null ? !this.#index.isWhole : current.came === undefined);
+    for (const [name, { current, isNew }] of this.#resident.flush(isUseful)) {
       const key = currentKeyIn(KEYS, history.keys.currentTag, name);
       if (current !== null) {
         const stored = history.stored(current);
@@ -449,10 +425,6 @@ export class Versions {
         writeCurrent(record, 0, stored);
         batch.put(key, record);
       } else if (!isNew) batch.del(key);
-      // Do not cache moved keys: no client has requested them, and a whole partition would evict the working set.
-      // Deleted keys need no entry if the index is complete.
-      if (!isCached || (current === null ? this.#index.isWhole : current.came !== undefined)) this.#cache.delete(name);
-      else this.#cache.set(name, current);
       if (++count % WRITE_SLICE_KEYS === 0) await pause?.();
     }
     await written;
@@ -460,7 +432,7 @@ export class Versions {
 
   /** Called when the batch from `write` is on disk. */
   written(): void {
-    this.#beingWritten = undefined;
+    this.#resident.flushed();
     this.history.written();
   }
 }
