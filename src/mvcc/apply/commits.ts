@@ -1,8 +1,10 @@
 // Makes the changes of a command visible and announces them. A deletion of many keys is only recorded here; its keys are
 // removed afterwards (state/deletion-sweep.ts). Both ways store the same records, so each replica chooses for itself.
 
+import type { TxnRequest } from '../../../proto/gen/rpc.js';
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
+import { hasOverlappingWrites } from '../eval/request-checks.js';
 import { type AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { NO_END } from '../format/key-range.js';
@@ -31,18 +33,33 @@ const SEARCHED_CHANGES_MAX = 128;
 export class Commits {
   readonly #host: CommitHost;
   /** The keys of leases that the command at this log index has deleted. One command may expire many leases. */
-  #leaseKeys = { index: 0, count: 0 };
+  #leaseKeys = { index: 0, count: 0, bytes: 0 };
 
   constructor(host: CommitHost) {
     this.#host = host;
   }
 
-  /** Whether this many deletions are too many, or probably too large, for one event-loop tick. */
-  readonly shouldDefer = (keys: number): boolean => {
+  /**
+   * Whether deletions are too many or too large for one event-loop tick. `bytes` counts the values that were read so far.
+   * The average size of a key often tells before any is.
+   */
+  readonly shouldDefer = (keys: number, bytes: number): boolean => {
     const { liveBytes, keyCount } = this.#host.memory.counters;
-    const isLarge = keys > limits.massDeletionKeys || keys * liveBytes > limits.massDeletionBytes * keyCount;
-    return isLarge && this.#host.mayDeferDeletions();
+    const expectedBytes = Math.max(bytes, (keys * liveBytes) / keyCount);
+    return (
+      (keys > limits.massDeletionKeys || expectedBytes > limits.massDeletionBytes) && this.#host.mayDeferDeletions()
+    );
   };
+
+  /** Like `shouldDefer`, for the deletions of a transaction. */
+  shouldDeferIn(request: TxnRequest): Commits['shouldDefer'] {
+    let mayDefer: boolean | undefined;
+    return (keys, bytes) => {
+      if (!this.shouldDefer(keys, bytes)) return false;
+      mayDefer ??= !hasOverlappingWrites(request);
+      return mayDefer;
+    };
+  }
 
   commit({ revision, changes, deferred }: Changes): void {
     const isPart = deferred !== undefined && deferred.length > 0;
@@ -116,14 +133,17 @@ export class Commits {
     const txn = new WriteTxn(memory, revision, SUB_BY_KEY);
     const leases = [...new Set(ids)].filter((id) => memory.leases.keyCount(id) > 0);
     if (leases.length === 0) return;
-    if (this.#leaseKeys.index !== index) this.#leaseKeys = { index, count: 0 };
-    for (const id of leases) this.#leaseKeys.count += memory.leases.keyCount(id);
-    if (!this.shouldDefer(this.#leaseKeys.count)) {
-      for (const name of leases.flatMap((id) => memory.leases.keys(id).map(toName)).sort()) txn.deleteKey(name);
-      return this.commit(txn);
-    }
+    if (this.#leaseKeys.index !== index) this.#leaseKeys = { index, count: 0, bytes: 0 };
+    const total = this.#leaseKeys;
+    for (const id of leases) total.count += memory.leases.keyCount(id);
+    const isLarge = (): boolean => this.shouldDefer(total.count, total.bytes + txn.replacedBytes);
+    const names = isLarge() ? [] : leases.flatMap((id) => memory.leases.keys(id).map(toName)).sort();
+    for (const name of names) if (!isLarge()) txn.deleteKey(name);
+    const isComplete = !isLarge();
+    total.bytes += txn.replacedBytes;
+    if (isComplete) return this.commit(txn);
     // Earlier releases left attachments of missing keys. A lease that has only those takes no revision.
-    const exists = (name: string): boolean => memory.current(name) !== null;
+    const exists = (name: string): boolean => memory.withoutValue(name) !== null;
     if (!leases.some((id) => memory.leases.someKey(id, exists))) return;
     const deletion = { revision: txn.revision, id: SUB_BY_KEY, sub: SUB_BY_KEY, start: '', end: NO_END, leases };
     this.commit({ revision: txn.revision, changes: [], deferred: [deletion] });

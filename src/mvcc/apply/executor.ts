@@ -17,7 +17,7 @@ import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import { evaluateTxn, finish } from '../eval/evaluate.js';
-import { hasOverlappingWrites, hasPut, type Span, spansOf } from '../eval/request-checks.js';
+import { hasPut, type Span, spansOf } from '../eval/request-checks.js';
 import { ResponseReads } from '../eval/response-reads.js';
 import type { Evaluation, Scan } from '../eval/scan.js';
 import { WriteTxn } from '../eval/write-txn.js';
@@ -312,7 +312,7 @@ export class Executor {
     const request = this.#memory.registry.routing.admitTxn(TxnRequest.decode(payload));
     if (hasPut(request)) this.#checkAlarms();
     if (this.#shouldPrefetch) this.#prefetchUncached(spansOf(request));
-    txn.shouldDefer = (changes) => this.#commits.shouldDefer(changes) && !hasOverlappingWrites(request);
+    txn.shouldDefer = this.#commits.shouldDeferIn(request);
     return marked(txn, { kind: 'txn', txn: yield* evaluateTxn(txn, request) });
   }
 

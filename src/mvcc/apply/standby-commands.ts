@@ -200,14 +200,15 @@ function changesOf(memory: Memory, events: readonly SnapshotChange[]): Announced
     const given = event.kv as KeyValue;
     const name = toName(given.key);
     const earlier = latest.get(name);
-    const old = earlier === undefined ? memory.current(name) : earlier.type === 'put' ? earlier : null;
+    // An event reads the value that it replaces only if a watch needs it.
+    const before = earlier === undefined && came === 0 ? memory.withoutValue(name) : memory.current(name);
+    const old = earlier === undefined ? before : earlier.type === 'put' ? earlier : null;
     const type = event.type === EventType.DELETE ? 'delete' : 'put';
     if (came > 0 && (type === 'put' ? old?.kv.modRevision === given.modRevision : old === null || arrived.has(name)))
       continue;
     const move = came === 0 ? {} : type === 'put' ? { moved: true, came } : { moved: true };
     const kv = { ...given, key: own(given.key), value: own(given.value) };
-    const prev = earlier === undefined ? old?.kv : earlier.prev;
-    const change: AnnouncedChange = { type, name, sub: changes.length, kv, old, prev, ...move };
+    const change: AnnouncedChange = { type, name, sub: changes.length, kv, old, prev: before?.kv, ...move };
     latest.set(name, change);
     changes.push(change);
   }

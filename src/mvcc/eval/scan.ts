@@ -18,8 +18,8 @@ export type Scan = { readonly key: Uint8Array; readonly end: Uint8Array; readonl
   | { readonly kind: 'count'; counted(count: number): void }
   /** The reader may stop after `wanted` versions. */
   | { readonly kind: 'visit'; readonly wanted: number; readonly visit: Visit }
-  /** Reads all newest versions, in key order, because they are being deleted. */
-  | { readonly kind: 'delete'; consume(name: string, current: Current): void }
+  /** Reads all newest versions, in key order, because they are being deleted. It may end once `consume` returns false. */
+  | { readonly kind: 'delete'; consume(name: string, current: Current): boolean }
 );
 
 export type Evaluation<T> = Generator<Scan, T, void>;

@@ -18,6 +18,7 @@ import { decodeInteger, encodeInteger, INT64_MAX, INT64_MIN } from '../../../pro
 import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { type Interval, isEmptyRange, isSingle, isToLast, NO_END, rangeContains } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
@@ -32,6 +33,8 @@ export interface BaseState {
   readonly compactRevision: number;
   /** `isReplaced` tells the state that the key is being put or deleted, so that it need not cache this version. */
   current(key: string, isReplaced?: boolean): Current | null;
+  /** Like `current`, but without the value if that can be read later. */
+  withoutValue?(key: string): Current | null;
   /** Whether `key` may be attached to a lease. */
   acceptsLease(id: bigint, key: string): boolean;
 }
@@ -76,11 +79,16 @@ const scanOf = ({ start, end }: Interval): Pick<Scan, 'key' | 'end' | 'revision'
   revision: 0,
 });
 
+const byName = (changes: readonly KeyChange[]): Map<string, KeyChange> =>
+  new Map(changes.map((one) => [one.name, one]));
+
 export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   readonly #base: BaseState;
   /** Revision of its changes. */
   readonly revision: number;
   readonly changes: AnnouncedChange[] = [];
+  /** Bytes of the replaced values that `changes` holds. */
+  replacedBytes = 0;
   #nextSub: number;
   /** The latest change of each key. Undefined while there is at most one change. */
   #latest: Map<string, KeyChange> | undefined;
@@ -90,10 +98,10 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   /** Undefined if this replica does not need the response, so that nothing is read for it. */
   reads: ResponseReads | undefined;
   /**
-   * Decides whether a range deletion that brings the transaction to this many changes is deferred. It must not be if the
-   * transaction puts a key in a range that it deletes. If undefined, none is.
+   * Decides whether a range deletion that brings the transaction to this many changes and `replacedBytes` is deferred. It
+   * must not be if the transaction puts a key in a range that it deletes. If undefined, none is.
    */
-  shouldDefer: ((changes: number) => boolean) | undefined;
+  shouldDefer: ((changes: number, bytes: number) => boolean) | undefined;
   /** Range deletions whose keys are not in `changes`. Their sub-revisions are reserved. */
   deferred = NO_DELETIONS;
 
@@ -152,6 +160,14 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
       this.#lastReadName = name;
     }
     return this.#lastRead;
+  }
+
+  /** Once the transaction holds many replaced values, the next change of this key does without its old value. */
+  #skipValue(name: string): void {
+    if (this.replacedBytes <= limits.massDeletionBytes || this.#base.withoutValue === undefined) return;
+    if (this.#changeOf(name) !== undefined) return;
+    this.#lastRead = this.#base.withoutValue(name);
+    this.#lastReadName = name;
   }
 
   /** The latest change of each key in a range. */
@@ -226,8 +242,9 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
       this.deleteKey(toName(r.key));
     } else if (!isEmptyRange(r.key, r.rangeEnd)) {
       const count = this.shouldDefer === undefined ? 0 : yield* this.count(r, 0);
-      if (count > 0 && this.shouldDefer?.(this.changes.length + count)) this.#defer(r, count);
-      else yield* this.#deleteEach(r);
+      const total = this.changes.length + count;
+      const isLarge = (): boolean => count > 0 && this.shouldDefer?.(total, this.replacedBytes) === true;
+      if (isLarge() || !(yield* this.#deleteEach(r, isLarge))) this.#defer(r, count);
     }
     return { header: undefined, deleted: this.#nextSub - firstSub, ...previous };
   }
@@ -244,19 +261,31 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     this.#nextSub += count;
   }
 
-  /** Deletes a range in key order while it is read. Collecting it first would read each version twice. */
-  *#deleteEach(bounds: Bounds): Evaluation<void> {
+  /**
+   * Deletes a range in key order while it is read. Collecting it first would read each version twice. Returns false,
+   * without any change, if its values make it large.
+   */
+  *#deleteEach(bounds: Bounds, isLarge: () => boolean): Evaluation<boolean> {
+    const [changes, nextSub] = [this.changes.length, this.#nextSub];
     // Only logs of earlier releases have transactions that delete a key after they have put it. The lowest is last.
     const puts = this.#changesIn(bounds).flatMap(([name, kv]) => (kv === undefined ? [] : [name]));
     puts.sort().reverse();
-    const consume = (name: string, current: Current): void => {
+    const consume = (name: string, current: Current): boolean => {
       while (puts.length > 0 && (puts.at(-1) as string) < name) this.deleteKey(puts.pop() as string);
       this.#lastReadName = name;
       this.#lastRead = current;
       this.deleteKey(name);
+      return !isLarge();
     };
-    for (const part of this.#undeleted(bounds.key, bounds.rangeEnd)) yield { kind: 'delete', ...scanOf(part), consume };
+    for (const part of this.#undeleted(bounds.key, bounds.rangeEnd)) {
+      yield { kind: 'delete', ...scanOf(part), consume };
+      if (!isLarge()) continue;
+      [this.changes.length, this.#nextSub] = [changes, nextSub];
+      this.#latest = byName(this.changes);
+      return false;
+    }
     for (const name of puts.reverse()) this.deleteKey(name);
+    return true;
   }
 
   /** Throws leaseNotFound, keyNotFound. */
@@ -316,6 +345,7 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
 
   /** `moved` is true if the key is moving to another partition. */
   deleteKey(name: string, moved = false): void {
+    if (!moved) this.#skipValue(name);
     const before = this.get(name, true);
     if (before === undefined) return;
     this.#add('delete', name, this.#tombstone(own(before.key)), moved ? { moved } : undefined);
@@ -331,13 +361,16 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     kv: KeyValue,
     move?: Pick<KeyChange, 'moved' | 'came' | 'isLoose'>,
   ): void {
+    if (move === undefined) this.#skipValue(name);
     const before = this.#before(name, true);
+    if (before?.separateBytes !== undefined) this.#lastReadName = undefined;
+    this.replacedBytes += before?.kv.value.length ?? 0;
     const earlier = this.#changeOf(name);
     const old = earlier === undefined ? before : earlier.type === 'put' ? earlier : null;
     const change = { type, name, sub: this.#nextSub++, kv, old, prev: before?.kv, ...move };
     this.changes.push(change);
     if (this.changes.length === 1) return;
-    this.#latest ??= new Map(this.changes.map((one) => [one.name, one]));
+    this.#latest ??= byName(this.changes);
     this.#latest.set(name, change);
   }
 }

@@ -22,7 +22,7 @@ export function readKnown(versions: Versions, scan: Scan): boolean {
   const known = versions.known(key, end, scan.kind === 'visit' ? scan.wanted : undefined);
   if (known === undefined) return false;
   if (scan.kind === 'visit') known.every(scan.visit);
-  else for (const name of known.map((kv) => toName(kv.key))) scan.consume(name, versions.replaced(name) as Current);
+  else known.map((kv) => toName(kv.key)).every((name) => scan.consume(name, versions.replaced(name) as Current));
   return true;
 }
 
@@ -34,7 +34,8 @@ export async function readNewest(versions: Versions, scan: Scan): Promise<void> 
   else if (scan.kind === 'visit')
     await visitAll(keyValuesOf(versions.scan(key, end, { wanted: scan.wanted })), scan.visit);
   else
-    for await (const batch of versions.scan(key, end)) for (const one of batch) scan.consume(toName(one.kv.key), one);
+    for await (const batch of versions.scan(key, end))
+      if (!batch.every((one) => scan.consume(toName(one.kv.key), one))) return;
 }
 
 export async function* keyValuesOf(scan: AsyncIterable<readonly Current[]>): AsyncGenerator<KeyValue[]> {

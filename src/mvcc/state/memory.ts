@@ -93,7 +93,7 @@ export class Memory implements BaseState {
 
   /** Whether a key is attached to the lease, and not deleted by an unfinished deletion. */
   hasLeaseKey(id: bigint, name: string): boolean {
-    return this.leases.hasKey(id, name) && !(this.deletions.covers(name) && this.current(name) === null);
+    return this.leases.hasKey(id, name) && !(this.deletions.covers(name) && this.withoutValue(name) === null);
   }
 
   get revision(): number {
@@ -107,6 +107,11 @@ export class Memory implements BaseState {
   /** Reads a key for a command, which is likely to replace it, or certain to if `isReplaced`. */
   current(name: string, isReplaced = false): Current | null {
     return isReplaced ? this.versions.replaced(name) : this.versions.current(name, true);
+  }
+
+  withoutValue(name: string): Current | null {
+    const current = this.versions.overwritten(name);
+    return current && this.history.stored(current);
   }
 
   acceptsLease(id: bigint, name: string): boolean {
