@@ -25,10 +25,7 @@ interface DrawOptions {
 }
 
 const VARIED = new Map(
-  Object.entries(declaredLimits).filter(([, limit]) => typeof limit !== 'number' && limit.scope !== 'fixed') as [
-    LimitName,
-    VariedLimit,
-  ][],
+  Object.entries(declaredLimits).filter(([, limit]) => limit.scope !== 'fixed') as [LimitName, VariedLimit][],
 );
 /** The share of the limits that a seed varies. Some bugs need several tight limits, and others are masked by one. */
 const VARIED_SHARES = [0.1, 0.3, 0.6, 0.9];

@@ -4,6 +4,7 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeRequest, type RangeResponse } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
+import { limits } from '../limits.js';
 import { RangeCollector, type Steps } from '../mvcc/eval/range-collector.js';
 import { inKeyOrder, isInKeyOrder, shapeRange } from '../mvcc/eval/range-response.js';
 import { KvsTag } from '../mvcc/format/encode-kv.js';
@@ -13,12 +14,8 @@ import type { CallContext } from '../rpc/handlers.js';
 import type { Timers } from '../runtime/ports.js';
 import { nextTick } from '../runtime/sleep.js';
 
-/** Bytes that are encoded per event-loop tick. */
-const SLICE_BYTES = 128 * 1024;
 /** What a key-value counts towards a slice, besides its key and value. */
 const KV_SLICE_BYTES = 16;
-/** Fewer bytes of keys and values than this stay objects, if they have been read at once. */
-const SHORT_BYTES = 64 * 1024;
 /** The memory for a response that stays an object, and for each of its key-values. */
 const RESPONSE_OBJECT_BYTES = 2_048;
 const KV_OBJECT_BYTES = 300;
@@ -29,7 +26,8 @@ export const bytesOf = ({ kvs }: { readonly kvs: readonly KeyValue[] }): number 
   kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
 
 /** Whether the response is small enough, or has few enough keys, to be encoded in one step. */
-export const isShort = (response: RangeResponse): boolean => response.kvs.length < 2 || bytesOf(response) < SHORT_BYTES;
+export const isShort = (response: RangeResponse): boolean =>
+  response.kvs.length < 2 || bytesOf(response) < limits.shortRangeBytes;
 
 export class RangeEncoder {
   readonly #timers: Pick<Timers, 'defer'>;
@@ -38,7 +36,7 @@ export class RangeEncoder {
   /** The part of `#heldBytes` that belongs to finished ranges. */
   #finishedBytes = 0;
   /** Bytes that may still be encoded in the current event-loop tick. */
-  #leftBytes = SLICE_BYTES;
+  #leftBytes = limits.rangeEncodeSliceBytes;
   /** Undefined until the first range is read. */
   #call: { isCancelled: boolean } | undefined;
 
@@ -116,7 +114,7 @@ export class RangeEncoder {
       if (granted !== undefined) await granted;
       if (step.done === true) return step.value;
       await nextTick(this.#timers);
-      this.#leftBytes = SLICE_BYTES;
+      this.#leftBytes = limits.rangeEncodeSliceBytes;
     }
   }
 

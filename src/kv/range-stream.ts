@@ -5,14 +5,13 @@ import { KeyValue } from '../../proto/gen/kv.js';
 import { type RangeRequest, RangeResponse } from '../../proto/gen/rpc.js';
 import { Reader, Writer } from '../../proto/wire.js';
 import { errors, isBeyondMemoryBudget } from '../errors.js';
+import { limits } from '../limits.js';
 import { isInKeyOrder } from '../mvcc/eval/range-response.js';
 import { checkRange } from '../mvcc/eval/request-checks.js';
 import { keyAfter } from '../mvcc/format/feed.js';
 import { LongMessage } from '../rpc/handlers.js';
 import type { Encoded } from './responses.js';
 
-const FIRST_PAGE_KEYS = 10;
-const PAGE_KEYS_MAX = 10_000;
 /** The tags of `RangeResponse.kvs` and `RangeStreamResponse.range_response`. */
 const KVS_TAG = 0x12;
 const RESPONSE_TAG = 0x0a;
@@ -85,7 +84,7 @@ function wrap(fields: readonly Uint8Array[]): Uint8Array {
 /** Doubles or halves the number of keys in a page, so that a page is about one chunk. */
 function nextPageKeys(keys: number, bytes: number, chunkBytes: number): number {
   if (bytes > chunkBytes) return Math.ceil(keys / Math.max(2, bytes / chunkBytes / 2));
-  return 2 * bytes <= chunkBytes ? Math.min(PAGE_KEYS_MAX, 2 * keys) : keys;
+  return 2 * bytes <= chunkBytes ? Math.min(limits.rangeStreamPageKeysMax, 2 * keys) : keys;
 }
 
 /** The state of a stream between two pages. It must not refer to a page, whose memory has been returned. */
@@ -128,7 +127,7 @@ async function sendPage(request: RangeRequest, at: Position, parts: RangeStreamP
 export async function streamRange(request: RangeRequest, parts: RangeStreamParts): Promise<void> {
   const { key, revision, limit } = request;
   const left = limit > 0 ? limit : Number.POSITIVE_INFINITY;
-  let at = await sendPage(request, { key, revision, left, pageKeys: FIRST_PAGE_KEYS }, parts);
+  let at = await sendPage(request, { key, revision, left, pageKeys: limits.rangeStreamFirstPageKeys }, parts);
   while (at !== undefined) {
     parts.endPage();
     at = await sendPage(request, at, parts);

@@ -30,12 +30,6 @@ import { type GroupsBy, ShownRevisions } from './shown-revisions.js';
 
 const shownBy = ({ revision }: ReadAnswer): number => revision;
 
-/**
- * Scans that encode as they read hold little memory, so this many may run at once. More would only lengthen event-loop
- * ticks.
- */
-const STREAMED_SCANS = 16;
-
 /** Records the keys that a scan has read if the size of the response does not show them, for the usage report. */
 function scanned(request: RangeRequest, response: LongRange, { record }: CallContext): LongRange {
   if (record !== undefined && (request.countOnly || hasFilters(request) || !isInKeyOrder(request)))
@@ -233,7 +227,7 @@ export class Reads {
       return this.#responses.range(scanned(request, found, context), group, shown, context);
     };
     const response = isInKeyOrder(request)
-      ? this.#withMemoryLimit(context, [request], scan, { concurrentMin: STREAMED_SCANS })
+      ? this.#withMemoryLimit(context, [request], scan, { concurrentMin: limits.streamedScansMin })
       : this.#withMemoryLimit(context, [request], scan);
     hasWaited = true;
     return response;

@@ -2,6 +2,7 @@
 
 import { DeleteRangeResponse, RangeResponse, ResponseHeader, TxnResponse } from '../../proto/gen/rpc.js';
 import { type Codec, Writer } from '../../proto/wire.js';
+import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { writeVarint } from '../mvcc/format/encode-kv.js';
 import {
@@ -25,15 +26,12 @@ export type Encoded = Message | Promise<Message>;
 /** Two IDs of at most ten bytes and two numbers of at most eight, each with its tag. */
 const HEADER_BYTES_MAX = 2 * 11 + 2 * 9;
 
-/** A response up to this size is concatenated into one buffer, which is cheaper than keeping separate pieces. */
-const WHOLE_BYTES_MAX = 64 * 1024;
-
 /** The transport returns the memory of a response as it sends it. */
 const releaseNothing = (): void => {};
 
 function messageOf(pieces: readonly Uint8Array[], hasWholeFields = true): Message {
   const bytes = bytesOfPieces(pieces);
-  if (bytes <= WHOLE_BYTES_MAX) return Buffer.concat(pieces, bytes);
+  if (bytes <= limits.joinedResponseBytesMax) return Buffer.concat(pieces, bytes);
   return new LongMessage(
     pieces.filter(({ length }) => length > 0),
     bytes,

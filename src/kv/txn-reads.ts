@@ -22,8 +22,6 @@ const KV_OVERHEAD_BYTES = 24;
 const SORT_OVERHEAD_BYTES = 64;
 /** The objects of one key-value. */
 const KV_OBJECT_BYTES = 400;
-/** Single keys are read synchronously, so the event loop runs after this many bytes of them. */
-const SLICE_BYTES = 4 * 1024 * 1024;
 
 /** How a member holds a range in memory. */
 export interface ReadCost {
@@ -165,7 +163,7 @@ export class ReadSizes {
       // A total walks the whole request, so it is computed again only after a comparable amount has been read.
       const isLong = read.keysMax > limits.rangeBatchKeys;
       if (
-        uncheckedBytes >= SLICE_BYTES ||
+        uncheckedBytes >= limits.txnReadSliceBytes ||
         (isLong && (!hasChecked || uncheckedBytes >= KV_OVERHEAD_BYTES * reads.size))
       ) {
         if (total('most') <= this.#bytesMax || total('least') > this.#bytesMax) break;

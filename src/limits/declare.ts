@@ -9,7 +9,7 @@ export type TestRange = readonly [least: number, most: number];
 
 /**
  * What clients notice of a value in the test range: the server `rejects` valid requests, or it `slows` so much that it
- * may not catch up. A simulation restores such a limit before it checks liveness.
+ * may not catch up. A simulation restores such a limit, if it is local, before it checks liveness.
  */
 export type Effect = 'rejects' | 'slows';
 
@@ -49,14 +49,15 @@ export const fixed = (value: number, reason: string): Limit => ({ value, scope: 
 
 export const REAL_IO = 'Only the real disk or network uses it, and simulations replace them.';
 export const SETTING = 'It is the default or a bound of a setting, which tests set directly.';
-export const CONTRACT = 'Clients rely on the documented value.';
-export const TIMEOUT = 'Simulated faults outlast it, and a shorter one would fail a healthy cluster.';
+export const CONTRACT = 'Clients rely on the value.';
+export const TIMEOUT = 'It is a timeout. Faults test it, and a short one would fail a healthy cluster.';
 export const NO_BRANCH = 'It scales a cost or a delay, and selects no code path.';
+export const REPORTING = 'It only shapes a log, a metric or a report, which no random workload checks.';
+export const SAFETY = 'A guarantee rests on this margin, so a smaller one would cause true anomalies.';
+export const POLICY =
+  'It decides when to start an operation, which the tests of that operation bring about themselves.';
 
-export function valuesOf<Name extends string>(declared: Record<Name, Limit | number>): Readonly<Record<Name, number>> {
-  const entries = Object.entries<Limit | number>(declared).map(([name, limit]) => [
-    name,
-    typeof limit === 'number' ? limit : limit.value,
-  ]);
+export function valuesOf<Name extends string>(declared: Record<Name, Limit>): Readonly<Record<Name, number>> {
+  const entries = Object.entries<Limit>(declared).map(([name, { value }]) => [name, value]);
   return Object.fromEntries(entries);
 }

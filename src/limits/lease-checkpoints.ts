@@ -1,6 +1,6 @@
 // Limits of lease checkpoints (docs/design/lease.md). Use them through src/limits.ts.
 
-import { shared } from './declare.js';
+import { local, shared } from './declare.js';
 export const leaseCheckpointLimits = {
   /** The interval between checkpoints of a lease that is not renewed (etcd's figure). Shorter leases get none. */
   leaseCheckpointIntervalMs: shared(300_000, [50, 400]),
@@ -9,5 +9,5 @@ export const leaseCheckpointLimits = {
   /** Leases in one checkpoint entry. */
   leaseCheckpointsPerEntryMax: shared(1_000, [1, 5]),
   /** Leases that one event-loop tick examines for checkpoints, or for expiry. After an election all are due together. */
-  leasesExaminedMax: 10_000,
+  leasesExaminedMax: local(10_000, [1, 5]),
 } as const;

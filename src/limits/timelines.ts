@@ -1,16 +1,19 @@
 // Limits of the checks that keep two timelines apart (docs/design/backup.md).
 
-const MiB = 1024 * 1024;
+import { fixed, local, SAFETY, valuesOf } from './declare.js';
+import { MiB } from './units.js';
 
-export const timelineLimits = {
+export const declaredTimelineLimits = {
   /** The newest revisions that a consumer compares with its source before it resumes, and the size of their events. */
-  trailRevisionsMax: 4_096,
-  trailBytesMax: 16 * MiB,
+  trailRevisionsMax: fixed(4_096, SAFETY),
+  trailBytesMax: fixed(16 * MiB, SAFETY),
   /** Steps in which a standby reads them from its history. Passing the revisions that a sequencer skipped takes about 40. */
-  trailStepsMax: 1_000,
+  trailStepsMax: fixed(1_000, SAFETY),
   /** Segments of a backup that a new writer reads for that comparison, and how many of them at once. */
-  trailSegmentsMax: 128,
-  trailSegmentsAtOnce: 8,
+  trailSegmentsMax: fixed(128, SAFETY),
+  trailSegmentsAtOnce: local(8, [1, 3]),
   /** Keys whose versions `backup verify` follows. Of a larger cluster it follows a sample. */
-  verifiedKeysMax: 500_000,
+  verifiedKeysMax: fixed(500_000, SAFETY),
 } as const;
+
+export const timelineLimits = valuesOf(declaredTimelineLimits);

@@ -1,69 +1,72 @@
 // Limits of the usage reports (docs/design/observability.md). Use them through src/limits.ts.
 
-export const usageLimits = {
+import { fixed, REPORTING, valuesOf } from './declare.js';
+export const declaredUsageLimits = {
   /** Levels of a prefix tree, when keys are split at a separator and when each byte is a level. */
-  usageDepthMax: 6,
-  usageByteDepthMax: 24,
+  usageDepthMax: fixed(6, REPORTING),
+  usageByteDepthMax: fixed(24, REPORTING),
   /** Prefixes that each level of such a tree keeps. While it is built, a level holds up to twice as many. */
-  usageLevelPrefixes: 1_024,
-  usageByteLevelPrefixes: 256,
+  usageLevelPrefixes: fixed(1_024, REPORTING),
+  usageByteLevelPrefixes: fixed(256, REPORTING),
   /** A longer part of a key is split into several levels. */
-  usageSegmentBytesMax: 128,
+  usageSegmentBytesMax: fixed(128, REPORTING),
   /** The longest prefix that a request may name. */
-  usagePrefixBytesMax: 1_024,
+  usagePrefixBytesMax: fixed(1_024, REPORTING),
   /** Children of one prefix in a response, and prefixes in a whole response. */
-  usageChildrenDefault: 20,
-  usageChildrenMax: 1_000,
-  usageResponsePrefixesMax: 2_000,
+  usageChildrenDefault: fixed(20, REPORTING),
+  usageChildrenMax: fixed(1_000, REPORTING),
+  usageResponsePrefixesMax: fixed(2_000, REPORTING),
   /** A scan looks up old versions one by one if there are at most this many, plus one per so many bytes of the store. */
-  usageLookupsMin: 64,
-  usageLookupBytes: 4_096,
+  usageLookupsMin: fixed(64, REPORTING),
+  usageLookupBytes: fixed(4_096, REPORTING),
   /** A scan pauses after it has run for this long, for `usageScanPauseFactor` times as long, up to a maximum. */
-  usageScanSliceMs: 10,
-  usageScanPauseFactor: 1,
-  usageScanPauseMsMax: 100,
+  usageScanSliceMs: fixed(10, REPORTING),
+  usageScanPauseFactor: fixed(1, REPORTING),
+  usageScanPauseMsMax: fixed(100, REPORTING),
   /** Scans that are running or queued on a member: in total, and for one user. */
-  usageScansMax: 32,
-  usageScansPerUserMax: 4,
+  usageScansMax: fixed(32, REPORTING),
+  usageScansPerUserMax: fixed(4, REPORTING),
   /** A scan is cancelled if a client that was told to repeat its request has not done so for this long. */
-  usageScanAbandonMs: 3_000,
+  usageScanAbandonMs: fixed(3_000, REPORTING),
   /** How long a partition's leader waits for its scan before it reports progress. */
-  usageScanPollMs: 500,
+  usageScanPollMs: fixed(500, REPORTING),
   /** How long a scan waits for a partition's leader. */
-  usageLeaderTimeoutMs: 2_000,
+  usageLeaderTimeoutMs: fixed(2_000, REPORTING),
   /**
    * A result is cached for `usageCacheFactor` times the duration of its scan, within these bounds. An open dashboard asks
    * again and again, so this is also what keeps a member from scanning a large store most of the time.
    */
-  usageCacheFactor: 10,
-  usageCacheMsMin: 3_000,
-  usageCacheMsMax: 3_600_000,
-  usageCachedScansMax: 8,
+  usageCacheFactor: fixed(10, REPORTING),
+  usageCacheMsMin: fixed(3_000, REPORTING),
+  usageCacheMsMax: fixed(3_600_000, REPORTING),
+  usageCachedScansMax: fixed(8, REPORTING),
 
   /** The load of a request without its messages, in bytes. */
-  trafficRequestLoadBytes: 256,
+  trafficRequestLoadBytes: fixed(256, REPORTING),
   /** The load of each key that a range reads in order to count, filter or sort it. */
-  trafficScannedKeyLoadBytes: 32,
+  trafficScannedKeyLoadBytes: fixed(32, REPORTING),
   /** Requests are sampled separately for each interval of this length. */
-  trafficIntervalMs: 5_000,
+  trafficIntervalMs: fixed(5_000, REPORTING),
   /** Samples kept per interval, and for how long: of all requests, and of each user's own. */
-  trafficSamples: 512,
-  trafficWindowMsMax: 300_000,
-  trafficUserSamples: 32,
-  trafficUserWindowMsMax: 60_000,
+  trafficSamples: fixed(512, REPORTING),
+  trafficWindowMsMax: fixed(300_000, REPORTING),
+  trafficUserSamples: fixed(32, REPORTING),
+  trafficUserWindowMsMax: fixed(60_000, REPORTING),
   /** Users that have a sample of their own on one member. */
-  trafficUsersMax: 256,
-  trafficWindowMsDefault: 60_000,
+  trafficUsersMax: fixed(256, REPORTING),
+  trafficWindowMsDefault: fixed(60_000, REPORTING),
   /** Longer keys are truncated in samples. */
-  trafficKeyBytesMax: 256,
+  trafficKeyBytesMax: fixed(256, REPORTING),
   /** Watches that a report examines. If there are more, these are a sample. */
-  trafficWatchSamples: 5_000,
+  trafficWatchSamples: fixed(5_000, REPORTING),
   /** Rows of each list in a response, and in the report of one member. */
-  trafficRowsDefault: 10,
-  trafficRowsMax: 100,
-  trafficMemberRows: 200,
+  trafficRowsDefault: fixed(10, REPORTING),
+  trafficRowsMax: fixed(100, REPORTING),
+  trafficMemberRows: fixed(200, REPORTING),
   /** A report yields to the event loop after this many samples or watches. */
-  trafficSliceSamples: 256,
+  trafficSliceSamples: fixed(256, REPORTING),
   /** Reports that wait on one member: for root, and for all other users together. Each queue computes one at a time. */
-  trafficReportsWaitingMax: 64,
+  trafficReportsWaitingMax: fixed(64, REPORTING),
 } as const;
+
+export const usageLimits = valuesOf(declaredUsageLimits);

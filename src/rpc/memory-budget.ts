@@ -21,12 +21,6 @@ const RESTRICTED_PART = 1 / 8;
  * others.
  */
 const COUNTED_PART = Share.small / (Share.small + 1);
-/**
- * Bytes granted to one account's running calls per event-loop tick; further requests wait for the next tick. Granted
- * memory is filled at once, which blocks the event loop.
- */
-const TICK_BYTES = 8 * 1024 * 1024;
-const ACCOUNTS_SWEPT_MIN = 1_024;
 
 /**
  * A quarter of the process's memory, but at most half of its heap and `memoryBudgetBytesDefaultMax`. Caches, the Raft
@@ -94,7 +88,7 @@ export class MemoryBudget {
   readonly #addresses = new Map<string, Account>();
   readonly #restricted = new Map<string, Account>();
   readonly #waiting = new Set<Account>();
-  #sweepAt = ACCOUNTS_SWEPT_MIN;
+  #sweepAt = limits.memoryAccountsSweptMin;
   /** The sum of all accounts' bytes, with each account capped at COUNTED_PART of the budget. */
   #countedBytes = 0;
   #overdrawn: MemoryHold | undefined;
@@ -132,7 +126,7 @@ export class MemoryBudget {
     if (account === undefined) {
       if (accounts.size >= this.#sweepAt) {
         for (const [key, { holds }] of accounts) if (holds === 0) accounts.delete(key);
-        this.#sweepAt = Math.max(ACCOUNTS_SWEPT_MIN, 2 * accounts.size);
+        this.#sweepAt = Math.max(limits.memoryAccountsSweptMin, 2 * accounts.size);
       }
       account = new Account(isRestricted);
       accounts.set(name, account);
@@ -206,7 +200,7 @@ export class MemoryBudget {
   #grant(hold: MemoryHold, bytes: number, isArrival: boolean): boolean {
     const { account } = hold;
     const isSliced = !isArrival && !account.isRestricted;
-    if (isSliced && account.tickBytes >= TICK_BYTES) return false;
+    if (isSliced && account.tickBytes >= limits.memoryTickBytes) return false;
     if (hold !== this.#overdrawn && !this.fits(account, bytes, isArrival ? Share.arrival : Share.growth)) {
       if (this.#overdrawn !== undefined || account.isRestricted) return false;
       this.#overdrawn = hold;
@@ -402,7 +396,7 @@ export class MemoryHold {
 
   /** Whether the caller has used up its allowance for reading large values in the current event-loop tick. */
   get isTickSpent(): boolean {
-    return this.account.tickReadBytes >= TICK_BYTES;
+    return this.account.tickReadBytes >= limits.memoryTickBytes;
   }
 
   /**

@@ -15,9 +15,6 @@ import type { MethodInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
 import type { LeaseUse } from './request-keys.js';
 
-/** A call that waits longer than this for its request or for memory shows its token again: it may have expired. */
-const IDENTITY_REUSED_MS_MAX = 100;
-
 const ACCESS_ERRORS: readonly ErrorKind[] = [
   errors.permissionDenied,
   errors.userEmpty,
@@ -79,7 +76,7 @@ export class Access implements OpenCalls {
     const known = record.principal as Principal | undefined;
     // Principals are replaced whenever the user table changes.
     const isCurrent = known !== undefined && this.#auth.now(known) === known;
-    if (isCurrent && this.#runtime.clock.monotonicMs() - record.receivedMs < IDENTITY_REUSED_MS_MAX) return known;
+    if (isCurrent && this.#runtime.clock.monotonicMs() - record.receivedMs < limits.identityReusedMsMax) return known;
     record.principal = this.#auth.identify(caller);
     return record.principal as Principal;
   }

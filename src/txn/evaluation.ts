@@ -66,9 +66,6 @@ export interface Evaluated {
   readonly txn: WriteTxn;
 }
 
-/** Keys that the coordinator reads from a partition's leader at a time. */
-const PAGE_KEYS = 10_000;
-
 /** The revision to pass in order to read the latest state. */
 export const NEWEST = Number.MAX_SAFE_INTEGER;
 
@@ -425,7 +422,11 @@ class RemoteState {
     const page = { ...range, countOnly: false, keysOnly: range.keysOnly || range.countOnly };
     const response: RangeResponse = { header: undefined, kvs: [], more: false, count: 0 };
     let left = range.limit > 0 && !range.countOnly ? range.limit : Number.POSITIVE_INFINITY;
-    for (let limit = range.countOnly ? 1 : Math.min(left, PAGE_KEYS); limit > 0; limit = Math.min(left, PAGE_KEYS)) {
+    for (
+      let limit = range.countOnly ? 1 : Math.min(left, limits.txnReadPageKeys);
+      limit > 0;
+      limit = Math.min(left, limits.txnReadPageKeys)
+    ) {
       const { kvs, count } = await this.#fetch({ range: { ...page, limit }, at });
       // A leader of an earlier release sends no count, so its keys are counted here.
       if (range.countOnly && count > 0) return { ...response, count: response.count + count };

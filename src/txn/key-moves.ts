@@ -87,14 +87,6 @@ interface Leaving extends TxnLeaving {
   readonly from: number;
 }
 
-/**
- * Size limit of the first batch (page) of keys moved in a term, and the increment for each later one. Batches start
- * small because members are slow until the JIT has warmed up.
- */
-const RAMP_UP_BYTES = 512;
-/** If even the fastest of this many small pages was slow, latency is the cause, and small pages only prolong the move. */
-const RAMP_UP_TRIAL_PAGES = 8;
-
 /** Runs key moves during one term of the coordinator. */
 export class KeyMoves {
   readonly #parts: KeyMovesParts;
@@ -226,8 +218,9 @@ export class KeyMoves {
     const { backlog, positions } = this.#progressOf(plan);
     const { stamp } = plan;
     const keysMax = this.#keysMaxOf(plan);
-    const isLatencyBound = this.#pages >= RAMP_UP_TRIAL_PAGES && plan.keysMax >= limits.movePageKeys;
-    const rampBytes = backlog.isBehind || isLatencyBound ? limits.movePageBytes : RAMP_UP_BYTES * (this.#pages + 1);
+    const isLatencyBound = this.#pages >= limits.moveRampUpTrialPages && plan.keysMax >= limits.movePageKeys;
+    const rampBytes =
+      backlog.isBehind || isLatencyBound ? limits.movePageBytes : limits.moveRampUpBytes * (this.#pages + 1);
     // The source partitions share the page's size limit equally.
     const share =
       Math.min(limits.movePageBytes, rampBytes) / sourcePartitions(view.table, view.slots, view.next).length;

@@ -39,7 +39,6 @@ interface Move {
   readonly ranges: readonly KeyRange[];
 }
 
-const SCAN_BYTES_PER_KEY = 16 * 1024;
 const NO_RECORDS: IdempotencyRecordPage = { answers: [], index: 0, isWhole: true, leftBytes: 0 };
 
 interface ReadAhead extends Found {
@@ -282,7 +281,7 @@ const isAmong = (ranges: readonly KeyRange[], key: Uint8Array): boolean =>
  * would make the request time out.
  */
 const scanCostOf = ({ key, value }: KeyValue, valueBytes = value.length): number =>
-  1 + Math.floor((key.length + valueBytes) / SCAN_BYTES_PER_KEY);
+  1 + Math.floor((key.length + valueBytes) / limits.moveScanBytesPerKey);
 
 function touchedBy(kind: CommandKind, request: Uint8Array): readonly Touched[] {
   if (kind === CommandKind.put) return [PutRequest.decode(request)];

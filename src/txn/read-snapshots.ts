@@ -213,13 +213,6 @@ interface Proof {
   readonly asOfMs: number;
 }
 
-/**
- * Several freshness proofs are kept, because the newest one is usable only once all local replicas have applied every
- * write up to its revision.
- */
-const PROOFS_MAX = 8;
-const PROOFS_APART_MS = 50;
-
 export class ReadSnapshots {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #revisions: CurrentRevision | undefined;
@@ -298,8 +291,8 @@ export class ReadSnapshots {
 
   #addProof(proof: Proof): void {
     const [newest] = this.#proofs;
-    if (newest !== undefined && proof.asOfMs < newest.asOfMs + PROOFS_APART_MS) return;
-    this.#proofs = [proof, ...this.#proofs.slice(0, PROOFS_MAX - 1)];
+    if (newest !== undefined && proof.asOfMs < newest.asOfMs + limits.freshnessProofsApartMs) return;
+    this.#proofs = [proof, ...this.#proofs.slice(0, limits.freshnessProofsMax - 1)];
   }
 
   /** Refreshes in the background before the local state gets too stale, so that similar reads never have to wait. */

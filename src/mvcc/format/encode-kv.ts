@@ -1,6 +1,7 @@
 // A specialized protobuf encoder for KeyValue, for speed: a large range has hundreds of thousands of them.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
+import { limits } from '../../limits.js';
 
 /** Writes a number in [0, 2^53) as a varint. Returns the offset after it. */
 export function writeVarint(out: Buffer, start: number, value: number): number {
@@ -93,10 +94,6 @@ export interface EncodedKvs {
   readonly bytes: number;
 }
 
-/** Size of the first buffer of a `PieceWriter`. Each further one is twice as large, up to PIECE_BYTES_MAX. */
-const PIECE_BYTES_MIN = 4 * 1024;
-const PIECE_BYTES_MAX = 256 * 1024;
-
 /** Appends records to a list of buffers, which are outside the JavaScript heap and are never copied to grow. */
 export class PieceWriter implements EncodedKvs {
   /** The buffer with the newest record. */
@@ -105,7 +102,7 @@ export class PieceWriter implements EncodedKvs {
   allocatedBytes = 0;
   readonly #full: Buffer[] = [];
   #end = 0;
-  #nextBytes = PIECE_BYTES_MIN;
+  #nextBytes = limits.encodedPieceBytesMin;
 
   /** Returns the offset in `last` at which the caller must write `bytes`. */
   append(bytes: number): number {
@@ -113,7 +110,7 @@ export class PieceWriter implements EncodedKvs {
       if (this.#end > 0) this.#full.push(this.last.subarray(0, this.#end));
       this.last = Buffer.allocUnsafeSlow(Math.max(bytes, this.#nextBytes));
       this.allocatedBytes += this.last.length;
-      this.#nextBytes = Math.min(PIECE_BYTES_MAX, 2 * this.#nextBytes);
+      this.#nextBytes = Math.min(limits.encodedPieceBytesMax, 2 * this.#nextBytes);
       this.#end = 0;
     }
     this.#end += bytes;

@@ -3,14 +3,13 @@
 
 import { DeleteRangeResponse, RangeResponse, ResponseOp, TxnResponse } from '../../../proto/gen/rpc.js';
 import { Reader } from '../../../proto/wire.js';
+import { limits } from '../../limits.js';
 import { type EncodedKvs, fieldBytes, KvsTag, writeVarint } from './encode-kv.js';
 
 /** If `encoded` is set, it has the key-values, and the response's own list is empty. */
 export type LongRange = RangeResponse & { encoded?: EncodedKvs | undefined };
 export type LongDeletion = DeleteRangeResponse & { encoded?: EncodedKvs | undefined };
 
-/** The generated codecs handle responses up to this size. Their encoder needs three times the size of its output. */
-const LONG_BYTES = 1024 * 1024;
 /** Tags of TxnResponse.responses and of the fields of ResponseOp. */
 const Tag = { op: 0x1a, range: 0x0a, deletion: 0x1a, txn: 0x22 } as const;
 
@@ -63,7 +62,7 @@ function valueBytes({ responses }: TxnResponse): number {
 }
 
 /** Whether the response must not be passed to the generated encoder. */
-export const isLongTxn = (response: TxnResponse): boolean => valueBytes(response) > LONG_BYTES;
+export const isLongTxn = (response: TxnResponse): boolean => valueBytes(response) > limits.longResponseBytes;
 
 export const encodeTxn = (response: TxnResponse): Uint8Array =>
   isLongTxn(response) ? Buffer.concat(piecesOfTxn(response)) : TxnResponse.encode(response);
@@ -138,7 +137,7 @@ function splitTxn(message: Uint8Array): TxnResponse {
 // These decoders leave the key-values of a long message encoded. The result then shares memory with `message`.
 
 export const decodeTxn = (message: Uint8Array): TxnResponse =>
-  message.length > LONG_BYTES ? splitTxn(message) : TxnResponse.decode(message);
+  message.length > limits.longResponseBytes ? splitTxn(message) : TxnResponse.decode(message);
 
 export const decodeDeletion = (message: Uint8Array): LongDeletion =>
-  message.length > LONG_BYTES ? splitDeletion(message) : DeleteRangeResponse.decode(message);
+  message.length > limits.longResponseBytes ? splitDeletion(message) : DeleteRangeResponse.decode(message);

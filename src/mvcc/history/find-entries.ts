@@ -1,12 +1,11 @@
 // Finds the history entry that leads to a key's version at an old revision (see `KeyRecords.isLinked`).
 
 import { fromName, toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
 import { batches, firstOf, keyAfter, type View } from '../format/feed.js';
 import { historyKey, historyRange } from '../format/state-records.js';
 import type { HistoryEntry, KeyRecords, Position } from './history-types.js';
 
-/** A seek costs about as much as reading this many records. */
-const SEEK_RECORDS = 16;
 export const LAST_SUB = 2 ** 32 - 1;
 
 /** Given a key's entries in order, returns the better of the best one so far and the next one. */
@@ -63,16 +62,16 @@ export async function findEntries(
   // The first batch of the scan costs as much as four seeks.
   if (names.length >= 4) {
     const range = historyRange(keys.entryTag, fromName(names[0] as string), fromName(`${names.at(-1)}\0`));
-    for await (const records of batches(view.iterate(range), 4 * SEEK_RECORDS)) {
+    for await (const records of batches(view.iterate(range), 4 * limits.seekCostRecords)) {
       for (const entry of records.flatMap(keys.decodeEntries)) {
         const name = toName(entry.key);
         while ((names[at] as string) < name) at++;
         if (names[at] === name) found[at] = better(keys, revision, found[at], entry);
       }
       read += records.length;
-      if (read > (at + 2) * SEEK_RECORDS) break;
+      if (read > (at + 2) * limits.seekCostRecords) break;
     }
-    if (read <= (at + 2) * SEEK_RECORDS) return found;
+    if (read <= (at + 2) * limits.seekCostRecords) return found;
   }
   for (; at < names.length; at++) found[at] = await findEntry(view, keys, fromName(names[at] as string), revision);
   return found;

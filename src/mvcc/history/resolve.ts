@@ -1,12 +1,9 @@
 // Reads the versions that keys had at given revisions, following the links to previous changes where necessary.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { BATCH_BYTES } from '../format/feed.js';
+import { limits } from '../../limits.js';
 import { type Current, refOfCurrent, sinceOf } from '../format/state-records.js';
 import { type ChangeRef, type HistoryEntry, type HistoryReader, type KeyRecords, refTo } from './history-types.js';
-
-/** Searches that are continued together. */
-const SEARCHES = 256;
 
 /** The search for a key's version at `revision`. It has ended when `next` is undefined. */
 export interface Search {
@@ -57,7 +54,7 @@ export async function* resolve<S extends Search>(
   for (let at = 0; at < searches.length; ) {
     const start = at;
     let bytes = 0;
-    for (; at < searches.length && bytes < BATCH_BYTES; at++) {
+    for (; at < searches.length && bytes < limits.scanBatchBytes; at++) {
       const search = searches[at] as S;
       const cached = wanted.count > 0 ? search.fromMemory?.() : undefined;
       if (cached !== undefined) [search.kv, search.next] = [cached, undefined];
@@ -76,7 +73,7 @@ export async function* resolve<S extends Search>(
 /** Reads the next change of the search at `from`, and of some later ones. */
 async function step(history: HistoryReader, searches: readonly Search[], from: number, wanted: number): Promise<void> {
   const open = searches
-    .slice(from, from + SEARCHES)
+    .slice(from, from + limits.versionSearchesMax)
     .filter(
       ({ next, revision, fromMemory }, i) =>
         next !== undefined && !fromMemory && (i < wanted || next.revision > revision),

@@ -7,9 +7,6 @@ import { type Current, newCounters } from '../format/state-records.js';
 import { type Attachments, Versions } from '../state/versions.js';
 import type { History } from './history-types.js';
 
-/** Maximum bytes per write. */
-const BATCH_BYTES = 4 * 1024 * 1024;
-
 export class StateBuilder {
   readonly counters = newCounters();
   readonly history: History;
@@ -41,7 +38,8 @@ export class StateBuilder {
   writeIfFull(pause?: () => Promise<void>): Promise<void> | undefined {
     const { unwrittenRecords, unwrittenBytes } = this.#versions;
     const isFull =
-      unwrittenRecords + this.batch.length >= limits.conversionWriteRecords || unwrittenBytes >= BATCH_BYTES;
+      unwrittenRecords + this.batch.length >= limits.conversionWriteRecords ||
+      unwrittenBytes >= limits.builtStateWriteBytes;
     return isFull ? this.write(undefined, pause) : undefined;
   }
 

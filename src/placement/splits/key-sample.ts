@@ -25,8 +25,6 @@ export interface StoredKey extends SampledKey {
 /** The keys that one revision changed. Of a range deletion or a lease expiry, only the first: they need not belong together. */
 export type SampledWrite = readonly SampledKey[];
 
-const PAGE_KEYS = 1_000;
-const PARALLEL_READS = 16;
 /** A read of the history ends early at large values, and at a deletion of many keys. */
 const HISTORY_READS_MAX = 4;
 const VALUE_BYTES_MAX = 100;
@@ -41,7 +39,12 @@ const sampled = ({ key, lease, value }: SampledKey): SampledKey => ({
 
 /** Yields the keys under `prefix` in pages, without their values. */
 export async function* keysUnder({ reader }: KeySource, prefix: Uint8Array): AsyncGenerator<readonly SampledKey[]> {
-  const all = { ...RangeRequest.empty(), rangeEnd: prefixEnd(prefix) ?? ZERO, limit: PAGE_KEYS, keysOnly: true };
+  const all = {
+    ...RangeRequest.empty(),
+    rangeEnd: prefixEnd(prefix) ?? ZERO,
+    limit: limits.growthSamplePageKeys,
+    keysOnly: true,
+  };
   let key = prefix.length === 0 ? ZERO : prefix;
   // Pages of one revision share their count of the remaining keys. Counting for each page would take quadratic time.
   let revision = await reader.closedRevision();
@@ -81,8 +84,8 @@ export async function sampleStored(source: KeySource, withSizes: boolean): Promi
     return { ...one, bytes: stride * (one.key.length + (kv?.value.length ?? 0)) };
   };
   const found: StoredKey[] = [];
-  for (let i = 0; i < sample.length; i += PARALLEL_READS)
-    found.push(...(await Promise.all(sample.slice(i, i + PARALLEL_READS).map(sized))));
+  for (let i = 0; i < sample.length; i += limits.growthSampleReads)
+    found.push(...(await Promise.all(sample.slice(i, i + limits.growthSampleReads).map(sized))));
   return found;
 }
 

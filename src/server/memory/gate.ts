@@ -8,8 +8,6 @@ import type { Api } from '../api.js';
 import { methodInfo } from '../method-info.js';
 import { survey } from './message-size.js';
 
-/** Shorter messages are not measured: the fixed overhead of a call covers their decoded size. */
-const SURVEYED_BYTES_MIN = 256;
 /** Copies of a request that are charged for non-KV handlers, which derive keys and names from it and may keep them. */
 const COPIES = 3;
 
@@ -47,7 +45,7 @@ export function createGate({ interceptor, services }: Api, budget: MemoryBudget,
     measure(origin, raw) {
       const isLarge = raw.length > limits.largeMessageBytes;
       if (isLarge) announce(origin, raw.length);
-      if (isFlat || raw.length < SURVEYED_BYTES_MIN) return 0;
+      if (isFlat || raw.length < limits.surveyedMessageBytesMin) return 0;
       const { decodedBytes, txnOps, hasWrite } = survey(codec, raw);
       // Only large requests are rejected here. Smaller ones are left to the handler, which reports errors in the same
       // order as etcd.
@@ -65,5 +63,5 @@ export function createGate({ interceptor, services }: Api, budget: MemoryBudget,
 export const createPipelineGate = (budget: MemoryBudget, { request }: RpcMethod): RequestGate => ({
   open: ({ peer }) => budget.forAddress(peer),
   announce() {},
-  measure: (_origin, raw) => (raw.length < SURVEYED_BYTES_MIN ? 0 : survey(request, raw).decodedBytes),
+  measure: (_origin, raw) => (raw.length < limits.surveyedMessageBytesMin ? 0 : survey(request, raw).decodedBytes),
 });

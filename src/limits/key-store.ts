@@ -1,0 +1,72 @@
+// Limits of a group's keys and history. Use them through src/limits.ts.
+
+import { local } from './declare.js';
+import { KiB, MiB } from './units.js';
+
+export const keyStoreLimits = {
+  /** Bytes of current values that one group caches in memory. */
+  mvccCacheBytesMax: local(32 * MiB, [500, 5_000]),
+  /** A value up to this size is also stored with its key, so that a list of small values reads no segment. */
+  inlineValueBytesMax: local(512, [0, 2]),
+  /** The limit of an encrypted member, where a merge rewrites a whole page for each changed key. */
+  encryptedInlineValueBytesMax: local(64, [0, 2]),
+  /** A segment ends with the first flush after its changes have this size. */
+  segmentBytes: local(4 * MiB, [100, 4_000]),
+  /** A group's changes are flushed at once when they make this many records. */
+  flushRecords: local(2_000, [1, 4]),
+  /** Bytes of a group's in-memory key index; a larger index is discarded. */
+  keyIndexBytesMax: local(64 * MiB, [500, 5_000]),
+  /** A range of up to this many keys is served synchronously from the key index if all the values are cached. */
+  rangeFastPathKeysMax: local(1_000, [1, 5]),
+  /** A command that deletes more keys than this, or about this many bytes, removes them from disk in slices. */
+  massDeletionKeys: local(2_000, [0, 1]),
+  massDeletionBytes: local(32 * MiB, [1, 2_000]),
+  massDeletionSliceKeys: local(500, [1, 2]),
+  /** Keep-alives are acknowledged during those slices while the entries behind them have at most this size. */
+  heldUpEntriesBytesMax: local(64 * MiB, [1, 500]),
+  /** A revision with more events than this is read from history in pages. Large events count as several. */
+  historyRevisionEventsMax: local(2_000, [1, 3], 'slows'),
+  /** Keys that a range request reads from disk per batch. */
+  rangeBatchKeys: local(1_000, [1, 10]),
+
+  /** The memory that the groups' caches of current values may borrow, as a multiple of one group's own. */
+  spareCacheFactor: local(2, [0, 1]),
+  /** The size of the first buffer of a `PieceWriter`. */
+  encodedPieceBytesMin: local(4 * KiB, [1, 64]),
+  /** Each further buffer is twice as large, up to this size. */
+  encodedPieceBytesMax: local(256 * KiB, [64, 500]),
+  /** The generated codecs handle responses up to this size. Their encoder needs three times the size of its output. */
+  longResponseBytes: local(1 * MiB, [0, 200]),
+  /** Approximate bytes of values in a batch that is merged from several scans. Other work can run between batches. */
+  scanBatchBytes: local(256 * KiB, [16, 2_000], 'slows'),
+  /** Rounds after which a conversion stops commands for its last round, however long that is. */
+  conversionRoundsMax: local(20, [1, 3]),
+  /** A seek costs about as much as reading this many records. */
+  seekCostRecords: local(16, [1, 2]),
+  /** Previous versions that are looked up together. */
+  recordLookupsMax: local(32, [1, 4]),
+  /** Bytes of changes that a removal reads in one event-loop tick, to learn their sizes. */
+  recordRemovalSliceBytes: local(2 * MiB, [1, 500]),
+  /** Blocks of versions that are read per batch. */
+  versionBlocksPerRead: local(8, [1, 2]),
+  /** Searches for older versions that are continued together. */
+  versionSearchesMax: local(256, [1, 4]),
+  /** A block is full at this size. Reading one value reads its whole block, and larger blocks compress better. */
+  segmentBlockBytes: local(8 * KiB, [64, 500]),
+  /** Short segments are merged once this many are adjacent. Each start and each mass deletion leaves one. */
+  shortSegmentsMerged: local(16, [2, 4]),
+  /** Changes in one step of a compaction. A step writes one record for each segment that it touches, so it should be long. */
+  removalStepChanges: local(20_000, [1, 20]),
+  /** Records that a compaction may accumulate for one flush. */
+  removalStepRecords: local(2_000, [1, 10]),
+  /** Small flushes make small blocks, and the index of a segment should stay small too. */
+  segmentBlocksMax: local(2_048, [1, 8]),
+  /** Limits the blocks that one `read` decompresses in one event-loop tick. */
+  segmentReadBlocksMax: local(64, [1, 3]),
+  /** Bytes in one piece of a segment that is sent to a peer. The receiver syncs each piece. */
+  segmentPieceBytes: local(1 * MiB, [100, 2_000]),
+  /** Blocks in such a piece. */
+  segmentPieceBlocksMax: local(512, [1, 4]),
+  /** Bytes per write when a state is built. */
+  builtStateWriteBytes: local(4 * MiB, [100, 5_000]),
+} as const;

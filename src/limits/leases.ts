@@ -1,0 +1,43 @@
+// Limits of leases, locks and elections. Use them through src/limits.ts.
+
+import { CONTRACT, fixed, local, REPORTING, shared, TIMEOUT } from './declare.js';
+
+export const leaseLimits = {
+  leaseTtlSecondsMax: fixed(9_000_000_000, CONTRACT),
+  /** The minimum TTL of a lease that is granted in milliseconds (hexkeep.v1.Sessions). */
+  leaseTtlMsMin: fixed(100, CONTRACT),
+  /**
+   * The timeout for telling the partition that stores a lease that the lease's client has disconnected. If that fails,
+   * the lease lasts for its full TTL.
+   */
+  leaseAbandonTimeoutMs: fixed(1_000, TIMEOUT),
+  /** Lease revocations that the leader proposes per second (etcd's figure). */
+  leaseRevocationsPerSecondMax: local(1_000, [20, 100], 'slows'),
+  leasesMax: shared(2_000_000, [20, 100], 'rejects'),
+  /** Keep-alive requests on one node that await the leader's response. Time-to-live requests have a separate limit of the same size. */
+  leaseCallsPendingMax: local(100_000, [2, 16], 'rejects'),
+  /** Requests on one node that wait for a lock. Election campaigns have a separate limit of the same size. */
+  lockWaitersMax: local(100_000, [2, 8], 'rejects'),
+  /**
+   * The Lock and Election services each log at most one warning in this time about an unrelated key that blocks a queue
+   * of waiters.
+   */
+  foreignKeyLogIntervalMs: fixed(60_000, REPORTING),
+  /** Leader values queued for one election observer; beyond this, the oldest is dropped. */
+  observedEventsMax: local(256, [1, 5]),
+  /** Lease IDs batched into one message to the leader, and such messages in flight. */
+  leaseCallsPerMessageMax: local(4_096, [1, 5]),
+  leaseMessagesInFlightMax: local(16, [1, 3]),
+  /** Lease stubs in one partition. A stub records a lease that has keys in this partition but is stored in another. */
+  leaseStubsMax: local(2_000_000, [5, 50], 'rejects'),
+  /**
+   * How often a partition's leader checks whether the leases that it uses but that other partitions store still exist.
+   */
+  leaseStubCheckIntervalMs: local(10_000, [200, 2_000]),
+  /** A lease revocation waits this long for an unreachable partition, and then proceeds in the other partitions. */
+  leaseSettleTimeoutMs: fixed(1_000, TIMEOUT),
+  /** The maximum backoff between attempts to revoke a lease in an unreachable partition. */
+  leaseRetryPauseMsMax: local(2_000, [50, 200]),
+  /** Pending keep-alive requests on one stream; at this number the server stops reading from the stream. */
+  keepAlivesPerStreamPendingMax: local(1_024, [1, 4]),
+} as const;

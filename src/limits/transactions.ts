@@ -1,0 +1,109 @@
+// Limits of revisions, cross-partition transactions and idempotency records. Use them through src/limits.ts.
+
+import { CONTRACT, fixed, local, SAFETY, shared, TIMEOUT } from './declare.js';
+import { KiB, MiB } from './units.js';
+
+export const transactionLimits = {
+  /** The maximum assumed drift of a node's clock, as a fraction of the elapsed time. */
+  clockRateErrorMax: fixed(0.02, SAFETY),
+
+  /**
+   * The duration of the leader lease of the sequencer (the leader that assigns revisions), counted from when the quorum
+   * was contacted, and how long a member that acknowledged the lease refuses to vote for another (A3). They are not
+   * configurable, because the lease is safe only if all members use the same values.
+   */
+  leaseHeldMs: fixed(100, SAFETY),
+  leasePromisedMs: fixed(110, SAFETY),
+
+  /**
+   * A partition leader repeats its request for revision numbers for new writes after this long without a response.
+   * Reads of the partition may wait meanwhile.
+   */
+  revisionRetryMs: local(200, [20, 100]),
+  /**
+   * The timeout of one request to the sequencer, the leader that assigns revisions. The retry goes to the current
+   * leader.
+   */
+  revisionCallTimeoutMs: fixed(2_000, TIMEOUT),
+  /**
+   * How long reads wait for a new sequencer (the leader that assigns revisions) after one is lost. After that, response
+   * headers carry the latest revision that the partition knows.
+   */
+  sequencerWaitMs: fixed(1_000, TIMEOUT),
+  /** The interval between probes for an available sequencer. */
+  sequencerProbeMs: local(100, [10, 50]),
+  /** Revisions that the sequencer reserves with one entry in the system group's log. */
+  revisionStride: local(100_000, [5, 500]),
+  /** Pending requests for revisions on one node. */
+  revisionRequestsPendingMax: local(10_000, [2, 16], 'rejects'),
+
+  /** Count and request bytes of the cross-partition transactions queued at the coordinator; further ones are rejected. */
+  txnsWaitingMax: local(20_000, [2, 8], 'rejects'),
+  txnsWaitingBytesMax: local(64 * MiB, [500, 5_000], 'rejects'),
+  /** Cross-partition transactions that the coordinator commits or aborts together in one batch. */
+  txnsPerBatchMax: local(500, [1, 3], 'slows'),
+  /**
+   * The initial timeout for the prepare phase of a cross-partition transaction. A partition that misses it is left out
+   * of further batches until it responds, so that it does not delay other transactions.
+   */
+  txnPrepareTimeoutMsMin: local(500, [20, 200], 'rejects'),
+  /** The maximum prepare timeout. The timeout doubles each time an excluded partition turns out to be merely slow. */
+  txnPrepareTimeoutMs: fixed(3_000, TIMEOUT),
+  /**
+   * How long the coordinator waits for its local replica to apply the prepare entry before it reads from the partition's leader
+   * instead.
+   */
+  txnReplicaWaitMs: local(100, [0, 5]),
+  /** A transaction that gets no revision within this time is aborted, because its partitions serve no reads while it waits. */
+  txnRevisionTimeoutMs: fixed(1_000, TIMEOUT),
+  /**
+   * A partition that has waited this long between the prepare and commit phases of a transaction starts polling the
+   * coordinator for the outcome.
+   */
+  txnOutcomePollMs: local(500, [5, 100]),
+  /** The timeout for sending a transaction's outcome to a partition, and the delay before the retry. */
+  txnNotifyTimeoutMs: fixed(2_000, TIMEOUT),
+  txnNotifyRetryMs: local(50, [5, 20]),
+  /** Bytes of keys and values that one batch of cross-partition transactions may write. The batch is a single log entry. */
+  txnChangesBytesMax: local(8 * MiB, [2_000, 10_000], 'rejects'),
+  /**
+   * Total bytes of the responses to one batch of cross-partition transactions, which must fit in a message between
+   * nodes.
+   */
+  txnResponseBytesMax: local(32 * MiB, [5_000, 20_000], 'rejects'),
+
+  /** Bytes of idempotency records in one partition; beyond this, writes with idempotency keys are rejected. */
+  idempotencyBytesMax: shared(64 * MiB, [5_000, 50_000], 'rejects'),
+  /**
+   * Bytes of idempotency records guaranteed to each user, whatever other users store. Replicas must agree on this value and the
+   * next.
+   */
+  idempotencyPerUserBytesMin: shared(256 * 1024, [500, 5_000], 'rejects'),
+  /** A response up to this size is always stored with its idempotency key; a larger one only if the user's share has space. */
+  idempotencySmallResponseBytesMax: shared(1024, [50, 200], 'rejects'),
+  /** Idempotency records are retained for at least this long, and at most about twice as long. Clients stop retrying a write sooner. */
+  idempotencyRetentionMs: fixed(60_000, CONTRACT),
+
+  /** Keys that are read at a time to sample a partition for a split. */
+  growthSamplePageKeys: local(1_000, [2, 10]),
+  /** Sampled keys whose sizes are read together. */
+  growthSampleReads: local(16, [1, 4]),
+  /** Keys that the coordinator reads from a partition's leader at a time. */
+  txnReadPageKeys: local(10_000, [1, 5]),
+  /**
+   * Size limit of the first batch (page) of keys moved in a term, and the increment for each later one. Batches start
+   * small because members are slow until the JIT has warmed up.
+   */
+  moveRampUpBytes: local(512, [1, 50]),
+  /** If even the fastest of this many small pages was slow, latency is the cause, and small pages only prolong the move. */
+  moveRampUpTrialPages: local(8, [1, 3]),
+  /** In the scan for a key migration, a key counts once more for each multiple of this size. */
+  moveScanBytesPerKey: local(16 * KiB, [16, 200]),
+  /**
+   * Several freshness proofs are kept, because the newest one is usable only once all local replicas have applied every
+   * write up to its revision.
+   */
+  freshnessProofsMax: local(8, [1, 3]),
+  /** The minimum time between two kept proofs. */
+  freshnessProofsApartMs: local(50, [0, 10]),
+} as const;

@@ -1,0 +1,59 @@
+// Limits of watches and change streams. Use them through src/limits.ts.
+
+import { CONTRACT, fixed, local, SETTING } from './declare.js';
+import { KiB, MiB } from './units.js';
+
+export const watchLimits = {
+  /** Change streams that one node sends to clients concurrently. */
+  changeStreamsMax: fixed(16, CONTRACT),
+  /** Bytes of events after which a batch of a change stream takes no further revision. */
+  changeBatchBytes: local(1 * MiB, [1, 2_000]),
+  /** Bytes of events queued for a change stream; beyond this, it catches up from history instead. */
+  changeQueueBytesMax: local(4 * MiB, [1, 2_000]),
+  /** Recent lease grants and ends that a replica remembers for change streams. Slower streams list all leases again. */
+  leaseJournalEntriesMax: local(100_000, [1, 5]),
+  /** Leases in one peer message, when a change stream lists all of them. */
+  leaseListPageLeases: local(50_000, [1, 5]),
+
+  /** Bytes of undelivered watch responses on one stream; beyond this, its watches catch up from history instead. */
+  watchStreamBufferBytesMax: local(4 * MiB, [500, 5_000]),
+  /** Replaces `watchStreamBufferBytesMax` while the transport applies backpressure. */
+  watchBlockedStreamBufferBytesMax: local(256 * KiB, [200, 2_000]),
+  /** Queued watch responses without events on one stream, besides two for each watch; beyond this, the stream is closed. */
+  watchStreamControlsMax: fixed(20_000, 'It closes the stream of a client that floods it, which no workload does.'),
+  /** A watch response with more events than this is encoded in slices of this many, one per event-loop tick. */
+  watchSliceEvents: local(5_000, [1, 2]),
+  /** Events read from history per batch, for one group of lagging watches. */
+  watchCatchUpEvents: local(1_000, [1, 20]),
+  /**
+   * In a catch-up batch, a large event counts as one more event for each multiple of this size, so that a batch fits in a
+   * stream's free buffer. Events that do not fit must be read again.
+   */
+  watchCatchUpEventBytes: local(2 * KiB, [8, 200], 'slows'),
+  /**
+   * Bytes of watch events buffered until every partition has confirmed that it has no earlier events; beyond this,
+   * watches catch up from stored history instead.
+   */
+  watchMergeBufferBytesMax: local(64 * MiB, [200, 5_000]),
+  /**
+   * The retry delay after a partition failed to confirm that it has no more events up to a revision that watches are
+   * waiting for.
+   */
+  watchClaimRetryMs: local(30, [5, 20]),
+  /** How long a replica keeps compacted history for watches that were up to date, at most. */
+  watchKeptHistoryMsMax: local(300_000, [50, 1_000], 'rejects'),
+  /** It keeps none for a client that has accepted no response for this long, or for a feed that has not advanced. */
+  watchStallMs: local(10_000, [50, 1_000], 'rejects'),
+  /** How often it checks whether that history is still needed. */
+  watchKeptHistoryCheckMs: local(50, [10, 30]),
+  watchProgressIntervalMs: fixed(600_000, SETTING),
+  /** How often to check whether the watches that replay history from earlier routing rules have caught up. */
+  watchReplayCheckMs: local(500, [10, 100]),
+
+  /** A backup joins small batches into chunks of this size, so that each does not cost a write or an encryption. */
+  backupChunkBytes: local(64 * KiB, [1, 500]),
+  /** Events that a standby reads at a time from its history, to compare it with its source. */
+  trailPageEvents: local(1_000, [1, 10]),
+  /** A continuous backup uploads its unwritten batches at once at this size, and does not read the stream meanwhile. */
+  backupPendingBytesMax: local(4 * MiB, [500, 5_000], 'slows'),
+} as const;
