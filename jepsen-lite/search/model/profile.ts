@@ -1,0 +1,118 @@
+// The shape of one seed's workload. Each seed omits some kinds of requests and options, and exaggerates others (swarm
+// testing): in an even mix, deletions keep the store small and scans keep it flushed, which hides bugs.
+
+import { SimRandom } from '../../runtime/random.js';
+
+export class Dice extends SimRandom {
+  chance(probability: number): boolean {
+    return this.float() < probability;
+  }
+
+  pick<const T>(list: readonly T[]): T {
+    return list[this.below(list.length)] as T;
+  }
+
+  /** An integer from `min` to `max`, with every order of magnitude equally likely. */
+  scale(min: number, max: number): number {
+    return Math.floor((min + 1) * ((max + 2) / (min + 1)) ** this.float()) - 1;
+  }
+
+  weighted<K extends string>(weights: Readonly<Record<K, number>>): K {
+    let left = 0;
+    for (const name in weights) left += weights[name];
+    left *= this.float();
+    for (const name in weights) {
+      left -= weights[name];
+      if (left < 0) return name;
+    }
+    throw new RangeError('every weight is zero');
+  }
+
+  /** Sets some of the values to zero, and multiplies the others by a factor from 1/4 to 4. */
+  swarm<K extends string>(usual: Readonly<Record<K, number>>): Record<K, number> {
+    const drawn: Record<K, number> = { ...usual };
+    for (const name in drawn) drawn[name] *= this.chance(0.3) ? 0 : 4 ** (2 * this.float() - 1);
+    return drawn;
+  }
+}
+
+const REQUEST_WEIGHTS = {
+  get: 20,
+  list: 6,
+  put: 20,
+  putMany: 1.5,
+  delete: 4,
+  deleteMany: 1,
+  add: 3,
+  compareAndSet: 10,
+  txn: 8,
+  readTxn: 3,
+  invalid: 0.5,
+  compact: 0.4,
+  grant: 0.5,
+  revoke: 0.8,
+  keepAlive: 0.5,
+  timeToLive: 0.5,
+  leases: 0.05,
+};
+
+const OPTION_CHANCES = {
+  lease: 0.4,
+  shortTtl: 0.1,
+  prevKv: 0.2,
+  ignore: 0.04,
+  past: 0.15,
+  limit: 0.4,
+  sort: 0.15,
+  filter: 0.04,
+  keysOnly: 0.15,
+  countOnly: 0.1,
+  serializable: 0.15,
+  nested: 0.1,
+  rangeInTxn: 0.15,
+  wide: 0.05,
+  recentKey: 0.15,
+  integer: 0.2,
+  idempotent: 0.15,
+  nextPage: 0.2,
+  slowWatch: 0.5,
+};
+
+export type RequestKind = keyof typeof REQUEST_WEIGHTS;
+export type Option = keyof typeof OPTION_CHANCES;
+
+export interface Profile {
+  readonly callers: number;
+  /** The longest pause of a caller between two requests. */
+  readonly pauseMsMax: number;
+  readonly keys: number;
+  /** Keys begin with `a/`, `b/` and so on, except for a few with unusual bytes. At most 26. */
+  readonly folders: number;
+  readonly keyPaddingBytes: number;
+  /** 1 picks keys uniformly, and higher values favour a few. */
+  readonly skew: number;
+  readonly valueBytesMax: number;
+  readonly leases: number;
+  readonly watchStreams: number;
+  readonly watchesPerStream: number;
+  readonly weights: Readonly<Record<RequestKind, number>>;
+  readonly chances: Readonly<Record<Option, number>>;
+}
+
+export function drawProfile(dice: Dice): Profile {
+  const weights = dice.swarm(REQUEST_WEIGHTS);
+  return {
+    callers: dice.scale(2, 100),
+    pauseMsMax: dice.pick([0, 0, 1, 10, 100]),
+    keys: dice.scale(4, dice.chance(0.1) ? 5_000 : 400),
+    folders: dice.scale(1, 12),
+    keyPaddingBytes: dice.chance(0.2) ? dice.scale(1, 300) : 0,
+    skew: dice.pick([1, 1, 2, 5]),
+    valueBytesMax: dice.scale(4, dice.chance(0.1) ? 40_000 : 400),
+    leases: dice.scale(1, 12),
+    watchStreams: dice.scale(0, 4),
+    watchesPerStream: dice.scale(1, 10),
+    weights: { ...weights, put: Math.max(1, weights.put) },
+    chances: dice.swarm(OPTION_CHANCES),
+  };
+}
