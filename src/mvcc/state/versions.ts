@@ -352,6 +352,12 @@ export class Versions {
     this.#index.clear();
   }
 
+  /** For the simulator's checks: the contents of the cache, and of the key index if it is complete. */
+  inspect(): { readonly cached: readonly NamedVersion[]; readonly indexed: readonly string[] | undefined } {
+    const indexed = this.#index.isWhole ? this.#index.names('', undefined, Number.POSITIVE_INFINITY) : undefined;
+    return { cached: this.#resident.cached(), indexed };
+  }
+
   /** For tests: a key that is in the index and not in the state, or the other way round. */
   async misplacedKey(): Promise<string | undefined> {
     if (this.count(EMPTY, TO_LAST) === undefined) return undefined;

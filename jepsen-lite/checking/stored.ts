@@ -1,0 +1,88 @@
+// Checks that what a replica has flushed is consistent in itself, as it must be after a crash.
+
+import { crc32 } from 'node:zlib';
+import { toName } from '../../src/bytes.js';
+import { getDeferredDeletions } from '../../src/mvcc/format/deferred-deletions.js';
+import {
+  attachmentRange,
+  type Current,
+  decodeCurrent,
+  idempotencyRecordRange,
+  keyOfCurrent,
+  metaKey,
+  only,
+  readCounters,
+  stubRange,
+  Tag,
+  txnRange,
+} from '../../src/mvcc/format/state-records.js';
+import type { StoredChange } from '../../src/mvcc/history/history-types.js';
+import { layoutIn, newHistory } from '../../src/mvcc/history/open-history.js';
+import type { StateGeneration, StateSnapshot } from '../../src/storage/storage-types.js';
+import { describeVersion, liveBytesOf, nameOf, type StoreReport } from './report.js';
+import { bytesOf, checkLinks, checkSegments, recordsIn } from './segments.js';
+
+/** The records that replicas store byte for byte alike. */
+const TABLES = [attachmentRange, stubRange, txnRange, idempotencyRecordRange];
+const META = ['users', 'limits', 'placement', 'alarms', 'routing'];
+
+/** The caller must keep the segments from being removed. */
+export async function checkStored(disk: StateGeneration, report: StoreReport): Promise<void> {
+  const view = disk.snapshot();
+  const hasSegments = layoutIn(disk) === 'segments';
+  const isWhole = getDeferredDeletions(disk).length === 0;
+  try {
+    const counters = await readCounters(view);
+    const changes = hasSegments ? await checkSegments(view, disk, report) : await recordedChanges(view, disk);
+    const records = await recordsIn(view, only(hasSegments ? Tag.current : Tag.wholeCurrent));
+    const currents = records.map(([key, record]) => decodeCurrent(keyOfCurrent(key), record));
+    report.expect('the stored key counter', counters.keyCount, currents.length);
+    report.expect('the stored counter of live bytes', counters.liveBytes, liveBytesOf(currents));
+    report.expect('the stored size of the history', counters.sizeBytes, bytesOf(changes));
+    if (!isWhole) return;
+    if (hasSegments) await checkLinks(view, changes, counters.compactRevision, report);
+    checkCurrents(currents, changes, report);
+    const facts = await tablesIn(view);
+    for (const change of changes) {
+      const { revision, sub, type, kv } = change;
+      if (revision <= counters.compactRevision) continue;
+      facts.set(`change ${revision}.${sub}`, `${type} ${nameOf(change)} ${kv.version} ${kv.lease} ${crc32(kv.value)}`);
+    }
+    report.summaries.push({ position: `on disk at entry ${view.appliedIndex} of term ${view.appliedTerm}`, facts });
+  } finally {
+    await view.close();
+  }
+}
+
+async function recordedChanges(view: StateSnapshot, disk: StateGeneration): Promise<StoredChange[]> {
+  const changes: StoredChange[] = [];
+  const history = newHistory('records', disk).open(view);
+  for await (const batch of history.scan({ revision: 0, sub: 0 }, Number.MAX_SAFE_INTEGER - 1)) changes.push(...batch);
+  return changes;
+}
+
+/** The current versions must be the result of the changes. */
+function checkCurrents(currents: readonly Current[], changes: readonly StoredChange[], report: StoreReport): void {
+  const replayed = new Map<string, Current>();
+  for (const { type, kv, sub, moved, revision } of changes) {
+    if (type === 'put') replayed.set(toName(kv.key), { kv, sub, came: moved ? revision : undefined });
+    else replayed.delete(toName(kv.key));
+  }
+  const described = (all: Iterable<Current>) => new Map([...all].map((one) => [nameOf(one), describeVersion(one)]));
+  report.expectAll('the stored version of', described(currents), described(replayed.values()));
+  for (const current of currents) {
+    const value = replayed.get(nameOf(current))?.kv.value;
+    if (current.separateBytes === undefined && value !== undefined && Buffer.compare(value, current.kv.value) !== 0)
+      report.problems.push(`the stored value of ${nameOf(current)} differs from that of its change`);
+  }
+}
+
+async function tablesIn(view: StateSnapshot): Promise<Map<string, string>> {
+  const facts = new Map<string, string>();
+  for (const range of TABLES) {
+    for (const [key, record] of await recordsIn(view, range))
+      facts.set(`the checksum of record ${JSON.stringify(toName(key))}`, `${crc32(record)}`);
+  }
+  for (const name of META) facts.set(`the checksum of ${name}`, `${crc32((await view.get(metaKey(name))) ?? '')}`);
+  return facts;
+}
