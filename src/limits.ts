@@ -11,6 +11,7 @@ import { keyStoreLimits } from './limits/key-store.js';
 import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
 import { leaseLimits } from './limits/leases.js';
 import { placementLimits } from './limits/placement.js';
+import { recordRemovalLimits } from './limits/record-removal.js';
 import { replicationLimits } from './limits/replication.js';
 import { requestLimits } from './limits/requests.js';
 import { declaredTimelineLimits } from './limits/timelines.js';
@@ -32,6 +33,7 @@ export const declaredLimits = {
   ...placementLimits,
   ...declaredUsageLimits,
   ...conversionLimits,
+  ...recordRemovalLimits,
   ...diskLimits,
   ...leaseCheckpointLimits,
 } as const;

@@ -310,6 +310,31 @@ describe('garbage collection', () => {
 });
 
 describe('a removal in the records layout', () => {
+  it('reads the records of the compacted changes, however long the rest of the history is', async () => {
+    let read = 0;
+    class Counting extends MemoryState {
+      override iterate(range: KeyRange): StoreIterator {
+        const iterator = super.iterate(range);
+        const nextMany: StoreIterator['nextMany'] = async (count) => {
+          const records = await iterator.nextMany(count);
+          read += records.length;
+          return records;
+        };
+        return { ...iterator, nextMany };
+      }
+    }
+    const store = await open(new Counting(), 'records');
+    await apply(store, ...times(2_000, (i) => put(nameOf((i * 101) % 500))));
+    const versionBytes = store.sizeBytes / 2_000;
+    await apply(store, compact(600));
+    await store.backgroundWork();
+    read = 0;
+    await apply(store, compact(603));
+    await store.backgroundWork();
+    expect(store.sizeBytes).toBe((2_000 - 102) * versionBytes);
+    expect(read).toBeLessThan(100);
+  });
+
   // Release 0.1.0 would never remove it, and would show it again once it has removed the later versions.
   it('does not skip a version whose successor is replaced during the scan', async () => {
     let afterScan: (() => Promise<void>) | undefined;

@@ -256,6 +256,8 @@ describe('segments', () => {
         keyIndexBytesMax: pick(0, usual.keyIndexBytesMax, usual.keyIndexBytesMax),
         rangeFastPathKeysMax: pick(0, 1_000),
         rangeBatchKeys: pick(2, 1_000),
+        recordRemovalRoundBytes: pick(1, 2_000, usual.recordRemovalRoundBytes),
+        recordRemovalStepChanges: pick(1, 3, 1_000),
       });
       const trial = new Trial(seed);
       await trial.run(seed % 3 > 0).catch((error: Error) => {

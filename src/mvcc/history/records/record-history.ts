@@ -6,19 +6,16 @@ import { CorruptionError, DAMAGE_REMEDY } from '../../../errors.js';
 import { limits } from '../../../limits.js';
 import type { StateBatch, StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
 import type { DeferredDeletion } from '../../format/deferred-deletions.js';
-import { BATCH_BYTES, batches, type Entry, unpinnedBatches, type View } from '../../format/feed.js';
+import { BATCH_BYTES, batches, type Entry, type View } from '../../format/feed.js';
 import {
   type Change,
   type Current,
-  currentKey,
-  decodeCurrent,
   encodeChange,
   only,
   RECORD_LAYOUT_TAGS,
   rangesWithout,
   refOfCurrent,
   SEGMENT_LAYOUT_TAGS,
-  sinceOf,
   Tag,
 } from '../../format/state-records.js';
 import { HistoryPins } from '../../state/history-pins.js';
@@ -26,21 +23,18 @@ import { findEntry } from '../find-entries.js';
 import {
   type ChangeRef,
   type History,
-  type HistoryEntry,
   type HistoryReader,
-  isBefore,
   type Maintenance,
   type Position,
   refTo,
   type StoredChange,
 } from '../history-types.js';
 import { historyRecordOf, historyRecords, putHistoryRecord } from './history-records.js';
-import { changeKey, decodeChangeRecord, readFromBlock, scanRecords, splitBlocks } from './version-blocks.js';
+import { RecordRemoval } from './record-removal.js';
+import { changeKey, decodeChangeRecord, readFromBlock, scanRecords } from './version-blocks.js';
 
 /** Previous versions that are looked up together. */
 const PARALLEL_LOOKUPS = 32;
-/** Bytes of changes that a removal reads in one event-loop tick, to learn their sizes. */
-const SLICE_BYTES = 2 * 1024 * 1024;
 const ALL = [{ revision: 0, sub: 0 }, Number.MAX_SAFE_INTEGER - 1] as const;
 
 export class RecordHistory implements History {
@@ -49,11 +43,11 @@ export class RecordHistory implements History {
   readonly isUnwritten = false;
   readonly #disk: StateGeneration;
   readonly #readers = new HistoryPins();
-  /** Counts the changes that were removed. */
-  #removals = 0;
+  readonly #removal: RecordRemoval;
 
   constructor(disk: StateGeneration) {
     this.#disk = disk;
+    this.#removal = new RecordRemoval(disk);
   }
 
   add(change: Change & Position, old: Current | null, batch: StateBatch): void {
@@ -87,7 +81,7 @@ export class RecordHistory implements History {
   written(): void {}
 
   open(snapshot?: StateSnapshot): HistoryReader {
-    const [view, removals] = [snapshot as StateSnapshot, this.#removals];
+    const [view, removals] = [snapshot as StateSnapshot, this.#removal.count];
     return {
       keys: historyRecords,
       async *scan(from, to, countMax = limits.rangeBatchKeys) {
@@ -97,78 +91,16 @@ export class RecordHistory implements History {
       // A view serves one read in each event-loop tick, which on a busy member is slower than the writers. The live state
       // serves many, and has the same history until a removal.
       previousOf: async (changes) => {
-        const found = this.#removals === removals ? await previousIn(this.#disk, changes) : [];
-        return this.#removals === removals ? found : previousIn(view, changes);
+        const found = this.#removal.count === removals ? await previousIn(this.#disk, changes) : [];
+        return this.#removal.count === removals ? found : previousIn(view, changes);
       },
       export: () => singleRecords(view),
       close: this.#readers.take(),
     };
   }
 
-  /**
-   * Visits the old versions of each key in order, and removes those whose successor is at or below `to`. So what remains
-   * of a key is always its newest versions, on which snapshots and release 0.1.0 rely.
-   */
-  async remove(to: number, work: Maintenance): Promise<void> {
-    const disk = this.#disk;
-    for await (const split of splitBlocks(disk, to)) {
-      if (work.isCancelled()) return;
-      split(work.batch);
-      await work.flushed();
-    }
-    let bytesRead = 0;
-    /** The scan's present batch shows all changes up to this revision. */
-    let scanned = to;
-    const judge = async (entry: HistoryEntry, next: HistoryEntry | undefined): Promise<void> => {
-      const { key, revision, sub, tombstone } = entry;
-      // What was put and deleted at the compaction revision stays, for watchers that start there.
-      if (revision >= to) return;
-      let replacedAt = tombstone ? to : this.#replacedAt(key, next);
-      // The entry's successor may have been replaced, and so got its own entry, since the batch was read.
-      if (replacedAt > scanned && next?.key.equals(key) !== true)
-        replacedAt = (await this.#hasSuccessor(entry, to)) ? to : replacedAt;
-      if (replacedAt > to || work.isCancelled()) return;
-      this.#removals++;
-      const bytes = disk.getSync(changeKey(revision, sub))?.length ?? 0;
-      bytesRead += bytes;
-      work.counters.sizeBytes -= bytes;
-      work.batch.del(changeKey(revision, sub));
-      work.batch.del(historyRecordOf(entry)[0]);
-    };
-    let last: HistoryEntry | undefined;
-    for await (const records of unpinnedBatches(disk, only(Tag.history))) {
-      if (work.isCancelled()) return;
-      for (const entry of records.flatMap(historyRecords.decodeEntries)) {
-        if (last !== undefined) await judge(last, entry);
-        last = entry;
-        if (bytesRead < SLICE_BYTES) continue;
-        bytesRead = 0;
-        await work.pause();
-        if (work.isCancelled()) return;
-      }
-      if (work.isCancelled()) return;
-      scanned = work.counters.revision;
-      await work.flushed();
-    }
-    if (last !== undefined && !work.isCancelled()) await judge(last, undefined);
-    if (work.isCancelled()) return;
-    work.counters.removedRevision = to;
-    // Any record makes the flush write the counters.
-    work.batch.del(changeKey(0, 0));
-    await work.flushed();
-  }
-
-  /** Whether the key has a later history entry at or below revision `to`. */
-  async #hasSuccessor(entry: HistoryEntry, to: number): Promise<boolean> {
-    const newest = await findEntry(this.#disk, historyRecords, entry.key, to);
-    return newest !== undefined && isBefore(entry, newest);
-  }
-
-  /** The revision of the next version of a key, whose next history entry would be `next`. */
-  #replacedAt(key: Buffer, next: HistoryEntry | undefined): number {
-    if (next?.key.equals(key)) return next.revision;
-    const record = this.#disk.getSync(currentKey(Tag.wholeCurrent, key));
-    return record === undefined ? Number.POSITIVE_INFINITY : sinceOf(decodeCurrent(key, record));
+  remove(to: number, work: Maintenance): Promise<void> {
+    return this.#removal.run(to, work);
   }
 
   async reclaim(): Promise<void> {}
