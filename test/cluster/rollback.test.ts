@@ -1,4 +1,4 @@
-// Upgrades a default cluster from the last release under load, rolls it back, and upgrades it again.
+// Upgrades a default cluster from release 0.1.0 under load, rolls it back, and upgrades it again.
 
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { buildRelease, FIRST_RELEASE, hasRelease, REMOVE_RELEASE_MS } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
 /** Number of acknowledged writes to wait for with each mix of releases. */
@@ -27,13 +27,13 @@ async function kvctlOf(kvd: string, { endpoint }: Member, ...args: string[]): Pr
   return (await promisify(execFile)(process.execPath, command)).stdout;
 }
 
-describe.skipIf(!hasRelease(LAST_RELEASE))(`a default cluster of release ${LAST_RELEASE}`, () => {
+describe.skipIf(!hasRelease(FIRST_RELEASE))(`a default cluster of release ${FIRST_RELEASE}`, () => {
   let folder: string;
   let released: string;
 
   beforeAll(async () => {
     folder = temporaryFolder('released');
-    released = await buildRelease(LAST_RELEASE, folder);
+    released = await buildRelease(FIRST_RELEASE, folder);
   }, 120_000);
   afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, type OwnedResource, op } from '../../src/client/index.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
-import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { buildRelease, FIRST_RELEASE, hasRelease, REMOVE_RELEASE_MS } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
 /** More than fit into one transaction, so that every kind of batch reaches its largest size. */
@@ -54,12 +54,12 @@ it.each(['etcd', 'hexkeep'] as const)('balances, hands over, takes over and fenc
   expect([await group.workers(), await group.ownerOf('c0'), errors]).toEqual([[], undefined, []]);
 });
 
-describe.runIf(hasRelease(LAST_RELEASE))('workers of the last release', () => {
+describe.runIf(hasRelease(FIRST_RELEASE))('workers of release 0.1.0', () => {
   let folder: string;
   let Released: typeof Client;
   beforeAll(async () => {
     folder = temporaryFolder('ownership-release');
-    await buildRelease(LAST_RELEASE, folder);
+    await buildRelease(FIRST_RELEASE, folder);
     ({ Client: Released } = await import(pathToFileURL(joinPath(folder, 'dist', 'src', 'client', 'index.js')).href));
   }, BUILD_MS);
   afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
@@ -100,7 +100,7 @@ describe.runIf(hasRelease(LAST_RELEASE))('workers of the last release', () => {
     await group.drain('second');
     await share(0, 12, 0);
     expect((await group.status()).workers).toMatchObject([{ isLegacy: false }, { isLegacy: true, state: 'draining' }]);
-    // The coordinator of the last release ignores the keys that it does not know.
+    // The coordinator of release 0.1.0 ignores the keys that it does not know.
     await current.leave();
     await share(0, 0, 12);
     await second.leave();

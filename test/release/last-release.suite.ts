@@ -1,0 +1,73 @@
+// Upgrades a cluster from the last release under load, and rolls it back. Both have the same cluster version.
+
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
+import { Client, op } from '../../src/client/index.js';
+import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
+import { VERSION } from '../../src/version.js';
+import { expectWritesDurable } from '../faults/checks.js';
+import { Load } from '../faults/load.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
+import { KVD } from '../support/harness/paths.js';
+import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { until } from '../support/harness/wait.js';
+
+/** Number of acknowledged writes to wait for with each mix of releases. */
+const PROGRESS = 40;
+const WRITE_PAUSE_MS = 25;
+/** These keys lie in several partitions, and their values are stored only in segments. */
+const KEYS = ['a/x', 'b/x', 'c/x', 'd/x'];
+const VALUE_BYTES = 5_000;
+
+describe.skipIf(!hasRelease(LAST_RELEASE))('a cluster of release 0.2.0', () => {
+  let folder: string;
+  let released: string;
+
+  beforeAll(async () => {
+    folder = temporaryFolder('released');
+    released = await buildRelease(LAST_RELEASE, folder);
+  }, 120_000);
+  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
+
+  it('is upgraded and rolled back one member at a time, also after "upgrade finish"', async () => {
+    await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released, flags: ['--partitions=3'] });
+    using client = new Client({ endpoints: cluster.endpoints });
+    const { id: lease } = await client.lease.grant(600);
+    const load = new Load(cluster, 4, WRITE_PAUSE_MS);
+    let restarts = 0;
+    const restart = async (member: Member, kvd: string): Promise<void> => {
+      await member.stop();
+      const value = Buffer.alloc(VALUE_BYTES, String(++restarts));
+      await client.kv
+        .txn()
+        .do(...KEYS.map((key) => op.put(key, value, { lease })))
+        .commit();
+      member.kvd = kvd;
+      await cluster.startAll();
+      const wanted = load.acks.length + PROGRESS;
+      await until(`writes with ${member.name} on ${kvd}`, () => load.acks.length >= wanted, 30_000);
+      const status = () => cluster.caller(member).unary(UpgradeService.status, {});
+      await until('all members to connect', async () => (await status()).members.every(({ connected }) => connected));
+      expect(await status()).toMatchObject({
+        clusterVersion: NEWEST_CLUSTER_VERSION,
+        obstacle: '',
+        finishesAutomatically: false,
+        members: cluster.members.map((one) => ({ release: one.kvd === KVD ? VERSION : '0.2.0' })),
+      });
+      using own = new Client({ endpoints: [member.endpoint] });
+      for (const key of KEYS) expect(await own.kv.get(key)).toMatchObject({ value, version: restarts, lease });
+    };
+    try {
+      for (const member of cluster.members) await restart(member, KVD);
+      await client.call(UpgradeService.finish, {}, 'read');
+      for (const member of cluster.members) await restart(member, released);
+    } catch (error) {
+      throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });
+    } finally {
+      await load.stop();
+    }
+    await expectWritesDurable(cluster, load);
+  }, 300_000);
+});
