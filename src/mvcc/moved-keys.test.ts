@@ -207,7 +207,7 @@ async function restore(parts: readonly Partition[], revision: number, compactRev
 describe('keys that move', () => {
   it('are compacted without a backward lookup of a missing version, as are new and deleted keys', async () => {
     let lookups = 0;
-    for (let seed = 0; seed < 30; seed++) {
+    for (let seed = 0; seed < 45; seed++) {
       const trial = new Trial(seed, 'records');
       await trial.run(100);
       for (const { store, state } of trial.parts) {

@@ -21,6 +21,8 @@ const SEEK_RECORDS = 16;
 
 interface RoundChange extends ChangeRef {
   readonly isDeletion: boolean;
+  /** A key that is new or has moved in follows a deletion at most, which removes itself. */
+  readonly isCreation: boolean;
 }
 
 /** The changes of each key, in order. */
@@ -77,8 +79,9 @@ async function* roundsOf(
   let bytes = 0;
   for await (const records of unpinnedBatches(disk, { gte: changeKey(from, 0), lt: changeKey(to + 1, 0) })) {
     for (const record of records) {
-      const { type, kv, revision, sub } = decodeChangeRecord(record);
-      const change = { revision, sub, bytes: record[1].length, isDeletion: type === 'delete' };
+      const { type, kv, moved, revision, sub } = decodeChangeRecord(record);
+      const isCreation = type === 'put' && (kv.version === 1 || moved === true);
+      const change = { revision, sub, bytes: record[1].length, isDeletion: type === 'delete', isCreation };
       getOrAdd(round, toName(kv.key), () => []).push(change);
       bytes += CHANGE_BYTES + kv.key.length;
       if (bytes < limits.recordRemovalRoundBytes) continue;
@@ -127,6 +130,7 @@ export class RecordRemoval {
     for (const name of names) {
       const [key, changes] = [fromName(name), round.get(name) as RoundChange[]];
       const first = changes[0] as RoundChange;
+      if (first.isCreation && changes.length === 1) continue;
       for (let entry = older.take(key, first); entry !== null; entry = older.take(key, first)) {
         if (work.isCancelled()) return;
         if (entry === undefined) await older.read(key);
