@@ -6,7 +6,6 @@ import { MiB } from './units.js';
 export const recordRemovalLimits = {
   /** Estimated memory for the changes whose keys are sorted together. */
   recordRemovalRoundBytes: local(8 * MiB, [1, 10_000]),
-  /** A flush follows after this many removed changes, or after this many bytes were read to learn their sizes. */
+  /** A flush follows after this many removed changes. */
   recordRemovalStepChanges: local(1_000, [1, 20]),
-  recordRemovalStepBytes: local(2 * MiB, [1, 5_000]),
 } as const;

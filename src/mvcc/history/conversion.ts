@@ -14,8 +14,6 @@ import type { Maintenance } from './history-types.js';
 import { type Layout, newHistory } from './open-history.js';
 import { StateBuilder } from './state-builder.js';
 
-const ROUNDS_MAX = 20;
-
 /** How the caller of a conversion follows and slows it. */
 export interface ConversionPace {
   isCancelled(): boolean;
@@ -70,7 +68,7 @@ export async function convert(host: ConversionHost, layout: Layout, work: Mainte
   };
 
   let [size, isPaced] = [Number.POSITIVE_INFINITY, true];
-  for (let rounds = 0; size > 1 && rounds < ROUNDS_MAX; rounds++) {
+  for (let rounds = 0; size > 1 && rounds < limits.conversionRoundsMax; rounds++) {
     const before = size;
     size = await round(isPaced);
     if (isCancelled()) return false;

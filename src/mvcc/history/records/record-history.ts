@@ -6,7 +6,7 @@ import { CorruptionError, DAMAGE_REMEDY } from '../../../errors.js';
 import { limits } from '../../../limits.js';
 import type { StateBatch, StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
 import type { DeferredDeletion } from '../../format/deferred-deletions.js';
-import { BATCH_BYTES, batches, type Entry, type View } from '../../format/feed.js';
+import { batches, type Entry, type View } from '../../format/feed.js';
 import {
   type Change,
   type Current,
@@ -33,8 +33,6 @@ import { historyRecordOf, historyRecords, putHistoryRecord } from './history-rec
 import { RecordRemoval } from './record-removal.js';
 import { changeKey, decodeChangeRecord, readFromBlock, scanRecords } from './version-blocks.js';
 
-/** Previous versions that are looked up together. */
-const PARALLEL_LOOKUPS = 32;
 const ALL = [{ revision: 0, sub: 0 }, Number.MAX_SAFE_INTEGER - 1] as const;
 
 export class RecordHistory implements History {
@@ -112,7 +110,7 @@ export class RecordHistory implements History {
 
 async function readChanges(view: StateSnapshot, refs: readonly ChangeRef[]): Promise<StoredChange[]> {
   const changes: StoredChange[] = [];
-  for (let bytes = 0; changes.length < refs.length && bytes < BATCH_BYTES; ) {
+  for (let bytes = 0; changes.length < refs.length && bytes < limits.scanBatchBytes; ) {
     const ref = refs[changes.length] as ChangeRef;
     const key = changeKey(ref.revision, ref.sub);
     // A change record is never modified, but a compaction may have removed it since the view was taken.
@@ -144,7 +142,7 @@ async function previousIn(view: View, changes: readonly StoredChange[]): Promise
         entry?.tombstone === false ? refTo(entry) : undefined,
       );
       found.push(lookup);
-      if (lookups.push(lookup) < PARALLEL_LOOKUPS) continue;
+      if (lookups.push(lookup) < limits.recordLookupsMax) continue;
       await Promise.all(lookups);
       lookups = [];
     }

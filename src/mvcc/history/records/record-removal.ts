@@ -16,8 +16,6 @@ import { changeKey, decodeChangeRecord, splitBlocks } from './version-blocks.js'
 
 /** Estimated memory for one change of a round, without its key. */
 const CHANGE_BYTES = 200;
-/** A seek costs about as much as reading this many history records. */
-const SEEK_RECORDS = 16;
 
 interface RoundChange extends ChangeRef {
   readonly isDeletion: boolean;
@@ -58,7 +56,7 @@ class EntryCursor {
   async read(key: Buffer): Promise<void> {
     const start = historyKey(Tag.history, key, 0, 0);
     const gte = start.compare(this.#unread) > 0 ? start : this.#unread;
-    const count = Math.min(((this.#used + 1) * SEEK_RECORDS) / 2, limits.rangeBatchKeys);
+    const count = Math.min(Math.ceil(((this.#used + 1) * limits.seekCostRecords) / 2), limits.rangeBatchKeys);
     const records = await firstBatch(this.#disk, { gte, lt: this.#end }, count);
     const last = records.at(-1);
     if (last === undefined) this.#isDone = true;
@@ -157,7 +155,7 @@ export class RecordRemoval {
     batch.del(changeKey(revision, sub));
     batch.del(historyKey(Tag.history, key, revision, sub));
     return (
-      ++this.#step.changes >= limits.recordRemovalStepChanges || this.#step.bytesRead >= limits.recordRemovalStepBytes
+      ++this.#step.changes >= limits.recordRemovalStepChanges || this.#step.bytesRead >= limits.recordRemovalSliceBytes
     );
   }
 

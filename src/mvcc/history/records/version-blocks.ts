@@ -5,8 +5,9 @@
 //    b revision u64, sub u32     [last revision of its flush f64][bytes f64], then [bytes u32][record key][record]...
 
 import { asBuffer, toName } from '../../../bytes.js';
+import { limits } from '../../../limits.js';
 import type { StateBatch } from '../../../storage/storage-types.js';
-import { BATCH_BYTES, batches, type Entry, Feed, firstOf, unpinnedBatches, type View } from '../../format/feed.js';
+import { batches, type Entry, Feed, firstOf, unpinnedBatches, type View } from '../../format/feed.js';
 import { decodeChange, POSITION_BYTES, readRevision, Tag, writeRevision } from '../../format/state-records.js';
 import { lastEntriesUpTo } from '../find-entries.js';
 import type { HistoryEntry, Position, StoredChange } from '../history-types.js';
@@ -14,8 +15,6 @@ import { historyRecords, putHistoryRecord } from './history-records.js';
 
 const HEAD_BYTES = 16;
 const CHANGE_HEAD_BYTES = 4 + 1 + POSITION_BYTES;
-/** Number of blocks read per batch. */
-const BLOCKS = 8;
 
 export function changeKey(revision: number, sub: number, tag: number = Tag.change): Buffer {
   const out = Buffer.allocUnsafe(1 + POSITION_BYTES);
@@ -60,7 +59,10 @@ export async function readFromBlock(view: View, { revision, sub }: Position): Pr
 async function* scanBlocked(view: View, from: Position, to: number): AsyncGenerator<Entry[]> {
   const start = changeKey(from.revision, from.sub);
   const first = (await lastBlock(view, from.revision, 0))?.[0] ?? blockKey(from.revision, 0);
-  for await (const blocks of batches(view.iterate({ gte: first, lt: blockKey(to + 1, 0) }), BLOCKS)) {
+  for await (const blocks of batches(
+    view.iterate({ gte: first, lt: blockKey(to + 1, 0) }),
+    limits.versionBlocksPerRead,
+  )) {
     for (const [, block] of blocks)
       yield changesIn(block).filter(([key]) => start.compare(key) <= 0 && revisionOf(key) <= to);
   }
@@ -74,7 +76,7 @@ export async function* scanRecords(view: View, from: Position, to: number, count
   try {
     for (;;) {
       const out: Entry[] = [];
-      for (let bytes = 0; out.length < countMax && bytes < BATCH_BYTES; ) {
+      for (let bytes = 0; out.length < countMax && bytes < limits.scanBatchBytes; ) {
         if (single.isEmpty) await single.more();
         if (blocked.isEmpty) await blocked.more();
         const [one, other] = [single.next, blocked.next];
