@@ -38,8 +38,20 @@ const REPLACE_AFTER_MS = 2_500;
 const WATCH_ROLES_MS = 25;
 const ENCRYPTION_KEY = Buffer.alloc(32, 1);
 
+/** A workload that paces and checks itself. */
+export interface Load {
+  /** Starts with the faults. It must start no request after the plan's `safetyMs`. */
+  run(): Promise<void>;
+  /** Runs when the cluster has recovered, and advances the world itself. */
+  finish(): Promise<void>;
+}
+
 export interface RunOptions {
   readonly onTrace?: TraceLine;
+  /** Overrides the settings that follow from the plan. */
+  readonly config?: Partial<NodeConfig>;
+  /** A run with a load has no last fault, so its cluster need not survive one. */
+  readonly load?: (cluster: SimCluster) => Load;
 }
 
 export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<RunResult> {
@@ -91,6 +103,7 @@ function configOf(plan: Plan): Partial<NodeConfig> {
 
 class SimRun {
   readonly #plan: Plan;
+  readonly #options: RunOptions;
   readonly #cluster: SimCluster;
   readonly #trace: Trace | undefined;
   readonly #failures: string[] = [];
@@ -100,12 +113,14 @@ class SimRun {
 
   constructor(plan: Plan, options: RunOptions) {
     this.#plan = plan;
+    this.#options = options;
     this.#trace = options.onTrace === undefined ? undefined : new Trace(options.onTrace);
     const founders = plan.grownFromOne === true ? 1 : plan.nodes;
     const config = {
       ...configOf(plan),
       ...(plan.tokens === 'jwt' && JWT_CONFIG),
       ...(plan.upgradeAtMs !== undefined && BEFORE_SEGMENTS),
+      ...options.config,
     };
     this.#cluster = new SimCluster(plan.seed, founders, config, this.#trace?.clusterEvents);
     this.#cluster.world.epochMs = plan.epochMs ?? 0;
@@ -148,10 +163,12 @@ class SimRun {
     this.#beginMs = world.nowMs;
     this.#watchRoles();
     const running = await this.#prepare();
+    const load = this.#options.load?.(this.#cluster);
     this.#nemesis = new SimNemesis(this.#cluster, (band, begins) => this.#trace?.fault(band, begins), joining);
     this.#nemesis.schedule(this.#plan.faults);
     if (this.#plan.upgradeAtMs !== undefined) finishUpgrade(this.#cluster, this.#plan.upgradeAtMs);
     for (const driver of running) driver.start();
+    const loaded = load?.run();
     await world.advance(this.#plan.safetyMs);
     this.#nemesis.heal();
     restoreCatchUpSpeed();
@@ -165,12 +182,13 @@ class SimRun {
     await this.#bounded('every replica is placed', HEAL_MS, () => this.#cluster.isPlaced);
     await this.#bounded('every removed member stops', HEAL_MS, () => this.#cluster.leftBehind.length === 0);
     if (this.#plan.tokens === 'jwt') await checkJwts(this.#cluster).catch((error: Error) => this.fail(error.message));
-    await this.#ends('the last operations', LAST_CALLS_MS, Promise.all(running.map((driver) => driver.stop())));
+    await this.#ends('the last operations', LAST_CALLS_MS, Promise.all([loaded, ...running.map((one) => one.stop())]));
     await this.#ends('the last reads', FINISH_MS, Promise.all(running.map(({ run }) => run.finish())));
+    await load?.finish();
     await this.#bounded('every member has converted its data', FINISH_MS, () => isConverted(this.#cluster));
     await this.#compareMembers();
     this.#cluster.closeClients();
-    await this.#lastFault(this.#nemesis).catch((error: Error) => this.fail(error.message));
+    if (load === undefined) await this.#lastFault(this.#nemesis).catch((error: Error) => this.fail(error.message));
     return running.map((driver) => driver.judge((why) => this.fail(why)));
   }
 
