@@ -115,7 +115,7 @@ export class MvccStore extends MvccReads {
   #startBackgroundWork(): void {
     this.#buildKeyIndex();
     if (this.memory.hasLeftovers) this.#background.removeLeftovers();
-    this.#background.removeHistory();
+    this.#background.removeHistory(true);
   }
 
   /** Sweeps run one after another, in revision order. */
@@ -251,6 +251,11 @@ export class MvccStore extends MvccReads {
   /** Resolves when no history is being removed, collected or converted. */
   backgroundWork(): Promise<void> {
     return this.#background.idle();
+  }
+
+  /** What counts towards the quota. How much of the history a late removal will leave is unknown, so none of it counts. */
+  get quotaUsedBytes(): number {
+    return this.#background.isRemovalLate ? this.sizeInUseBytes : this.sizeBytes;
   }
 
   // ---- the layout ----

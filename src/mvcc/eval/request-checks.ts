@@ -167,7 +167,7 @@ const KEY_OVERHEAD_BYTES = 256;
 interface HostedGroup {
   /** Whether this member has a replica of the group. If not, the size in `store` is stale. */
   readonly isHere: boolean;
-  readonly store: { readonly quotaBytes: number; readonly sizeBytes: number };
+  readonly store: { readonly quotaBytes: number; readonly quotaUsedBytes: number };
 }
 
 /** Bytes left in the quota of the member that hosts `groups`. A write of this size or more exceeds the quota. */
@@ -175,7 +175,7 @@ export function quotaBytesLeft(groups: Iterable<HostedGroup>): number {
   let used = KEY_OVERHEAD_BYTES;
   let quota = 0;
   for (const { isHere, store } of groups) {
-    if (isHere) used += store.sizeBytes;
+    if (isHere) used += store.quotaUsedBytes;
     quota = store.quotaBytes;
   }
   return quota > 0 ? quota - used : Number.POSITIVE_INFINITY;

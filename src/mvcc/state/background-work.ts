@@ -20,6 +20,9 @@ export class BackgroundWork {
   /** Tasks that are running or queued. */
   #tasks = 0;
   #yields = 0;
+  /** Steps of a conversion that are running or queued, and the unfinished removals that are late. */
+  #conversionSteps = 0;
+  #lateRemovals = 0;
 
   constructor(memory: Memory, writes: WriteBehind, failed: (what: string, error: unknown) => void) {
     this.#memory = memory;
@@ -30,6 +33,18 @@ export class BackgroundWork {
   /** Resolves when no task is running. */
   idle(): Promise<void> {
     return this.#queue.idle();
+  }
+
+  /** Whether compacted history is still stored because its removal has had to wait for a conversion. */
+  get isRemovalLate(): boolean {
+    return this.#lateRemovals > 0;
+  }
+
+  #conversionStep(what: string, task: (work: Maintenance) => Promise<void>): Promise<void> {
+    this.#conversionSteps++;
+    const [done, ended] = [this.#run(what, task), () => this.#conversionSteps--];
+    done.then(ended, ended);
+    return done;
   }
 
   #run<T>(what: string, task: (work: Maintenance) => Promise<T>): Promise<T | undefined> {
@@ -73,8 +88,11 @@ export class BackgroundWork {
     };
   }
 
-  /** Resolves when the history below the present compaction revision is removed. Its disk space is freed afterwards. */
-  removeHistory(): Promise<void> {
+  /**
+   * Resolves when the history below the present compaction revision is removed. Its disk space is freed afterwards. The
+   * first removal of a loaded state counts as late, because the state may have been stored during a conversion.
+   */
+  removeHistory(isLate = this.#conversionSteps > 0): Promise<void> {
     const memory = this.#memory;
     const removed = this.#change('removing compacted history', async (work) => {
       const { removedRevision, compactRevision, revision } = work.counters;
@@ -85,6 +103,11 @@ export class BackgroundWork {
       await Promise.all([work.flushed(), memory.pins.released(to)]);
       if (!work.isCancelled()) await memory.history.remove(to, work);
     });
+    if (isLate) {
+      this.#lateRemovals++;
+      const ended = () => this.#lateRemovals--;
+      removed.then(ended, ended);
+    }
     this.#change('garbage collection', async (work) => {
       const mustYield = (): boolean => this.#tasks > 1 && this.#yields < YIELDS_MAX;
       await memory.history.reclaim(work, false, mustYield);
@@ -102,7 +125,7 @@ export class BackgroundWork {
 
   /** Removes what an interrupted conversion has left. */
   removeLeftovers(): Promise<void> {
-    return this.#run('removing the remains of a conversion', (work) => this.#removeLeftovers(work));
+    return this.#conversionStep('removing the remains of a conversion', (work) => this.#removeLeftovers(work));
   }
 
   async #removeLeftovers(work: Maintenance): Promise<void> {
@@ -114,7 +137,7 @@ export class BackgroundWork {
   /** Resolves when the state has this layout, or the conversion was cancelled. */
   convert(host: ConversionHost, layout: Layout): Promise<void> {
     const memory = this.#memory;
-    return this.#run('converting the stored history', async (work) => {
+    return this.#conversionStep('converting the stored history', async (work) => {
       const { history: old, disk } = memory;
       if (layoutOf(old) === layout) return;
       if (memory.hasLeftovers) await this.#removeLeftovers(work);
