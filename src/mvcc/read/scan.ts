@@ -4,7 +4,7 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { fromName, toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { BATCH_BYTES, batches, Feed, keyAfter } from '../format/feed.js';
+import { batches, Feed, keyAfter } from '../format/feed.js';
 import { isSingle, upperBound } from '../format/key-range.js';
 import {
   type Current,
@@ -87,7 +87,7 @@ export async function* scanAt(
   try {
     for (let isLast = false; !isLast; ) {
       const searches: Search[] = [];
-      for (let bytes = 0; bytes < BATCH_BYTES && searches.length < limits.rangeBatchKeys; ) {
+      for (let bytes = 0; bytes < limits.scanBatchBytes && searches.length < limits.rangeBatchKeys; ) {
         if (currents.isEmpty) await currents.more();
         if (entries.isEmpty) await entries.more();
         const [now, past] = [currents.next, entries.next];
