@@ -15,6 +15,7 @@ it('the replay command includes every option that determined the run', () => {
     grows: true,
     shortLog: true,
     encrypted: true,
+    allLimits: true,
   };
   expect(replayCommand(7, flags)).toBe(
     'npx jepsen-lite replay 7 --features jwt,clocks --profile operations --workloads watch,lock --faults crash,moveSlots --all-faults --nodes 5 --safety 2 --partitions 4 --grows --short-log --encrypted',

@@ -56,6 +56,7 @@ export interface PlanFlags {
   readonly safety?: number;
   readonly shortLog?: boolean;
   readonly allFaults?: boolean;
+  readonly allLimits?: boolean;
   readonly encrypted?: boolean;
 }
 
@@ -70,6 +71,7 @@ const NAMES: { readonly [flag in keyof PlanFlags]-?: string } = {
   partitions: '--partitions',
   grows: '--grows',
   shortLog: '--short-log',
+  allLimits: '--all-limits',
   encrypted: '--encrypted',
 };
 
@@ -95,6 +97,7 @@ export function planOptions(flags: PlanFlags): PlanOptions {
     ...(flags.safety !== undefined && { safetyMs: flags.safety * 1_000 }),
     ...(flags.shortLog === true && { shortLog: true }),
     ...(flags.allFaults === true && { allFaults: true }),
+    ...(flags.allLimits === true && { allLimits: true }),
     ...(flags.encrypted === true && { encrypted: true }),
   };
   try {

@@ -7,6 +7,7 @@ import { addReplay } from './replay.js';
 import { addReport } from './report.js';
 import { addRestores } from './restores.js';
 import { addRun } from './run.js';
+import { addSearch } from './search.js';
 import { addSim } from './sim.js';
 import { addSoak } from './soak.js';
 
@@ -30,7 +31,8 @@ export async function main(argv: readonly string[]): Promise<void> {
     .version(VERSION)
     .exitOverride()
     .showHelpAfterError('(use --help to list the commands)');
-  for (const add of [addSim, addRun, addSoak, addPower, addRestores, addReplay, addMutants, addReport]) add(program);
+  for (const add of [addSim, addSearch, addRun, addSoak, addPower, addRestores, addReplay, addMutants, addReport])
+    add(program);
   for (const command of program.commands) command.exitOverride().showHelpAfterError('(use --help for usage)');
   try {
     await program.parseAsync([...argv]);

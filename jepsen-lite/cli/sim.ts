@@ -64,6 +64,7 @@ export function addPlanOptions(command: Command): Command {
     .option('--partitions <number>', 'number of partitions; default: the seed picks 1, 2, 4 or 8', whole(1))
     .option('--grows', 'start with one partition and grow to several')
     .option('--short-log', 'compact the Raft log often, to force snapshot transfers; default: half of the seeds')
+    .option('--all-limits', 'vary every limit that has a test range, separately for each member, as search does')
     .option('--encrypted', 'enable encryption at rest');
 }
 

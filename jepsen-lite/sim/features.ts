@@ -13,9 +13,9 @@ import { SimRandom } from '../runtime/random.js';
 import { RECIPE_WORKLOADS } from '../workloads/index.js';
 import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
 import { restore } from '../workloads/restore.js';
+import { slowConversion, tightPlacement } from './plan-limits.js';
 import { FEATURES, type Feature, type Plan, type PlanOptions } from './plan-types.js';
 import { recipeWorkloads, withJoining } from './recipes-plan.js';
-import { slowConversion, tightPlacement } from './tight-limits.js';
 
 const FEATURES_SEED = 0x66656174;
 const CLOCKS_SEED = 0x636c6f63;

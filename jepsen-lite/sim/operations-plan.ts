@@ -4,8 +4,8 @@ import { generateFaults, USUAL_KINDS } from '../nemesis/generate.js';
 import { shuffled } from '../nemesis/partitions.js';
 import type { Fault, FaultKind } from '../nemesis/types.js';
 import { SimRandom } from '../runtime/random.js';
+import { smallPages, tightParts } from './plan-limits.js';
 import type { Plan, PlanOptions } from './plan-types.js';
-import { smallPages, tightParts } from './tight-limits.js';
 
 const OPERATIONS_SEED = 0x6f706572;
 /** The main fault of a plan. Consecutive seeds cycle through this list. */

@@ -31,6 +31,8 @@ export interface Plan {
   readonly recordsTimes?: boolean;
   /** Server limits that are tighter than in production; default: none. */
   readonly limits?: TightLimits;
+  /** The local limits of each member, which override `limits`; default: none. */
+  readonly memberLimits?: readonly TightLimits[];
   /** The members get no settings beyond their addresses, and must tolerate the loss of any minority; default: no. */
   readonly defaults?: boolean;
   /** The cluster is bootstrapped with one member and grown to `nodes` before the workloads start; default: no. */
@@ -79,5 +81,7 @@ export interface PlanOptions {
   readonly allFaults?: boolean;
   /** Compact the Raft log frequently; default: the seed decides. */
   readonly shortLog?: boolean;
+  /** Draw from all declared test ranges, separately for each member. */
+  readonly allLimits?: boolean;
   readonly encrypted?: boolean;
 }

@@ -14,10 +14,7 @@ import { LATER_WORKLOADS, USUAL_WORKLOADS, workloadNamed } from '../workloads/in
 import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
 import { withFeatures } from './features.js';
 import { withOperations } from './operations-plan.js';
-import type { Plan, PlanOptions } from './plan-types.js';
-import { withRecipes } from './recipes-plan.js';
 import {
-  checkLimits,
   smallPages,
   smallSegments,
   smallTables,
@@ -26,7 +23,11 @@ import {
   tightLimits,
   tightParts,
   tightPlacement,
-} from './tight-limits.js';
+  withAllLimits,
+} from './plan-limits.js';
+import type { Plan, PlanOptions } from './plan-types.js';
+import { withRecipes } from './recipes-plan.js';
+import { checkLimits } from './tight-limits.js';
 
 export { FEATURES, type Feature, type Plan, type PlanOptions, PROFILES, type Profile } from './plan-types.js';
 
@@ -68,7 +69,8 @@ const STRAIGHT_SEED = 0x73747261;
 const SAFETY_MS: readonly [least: number, spread: number] = [4_000, 5_000];
 
 export function makePlan(seed: number, options: PlanOptions = {}): Plan {
-  return withFeatures(seed, options, (chosen) => planOfProfile(seed, chosen));
+  const plan = withFeatures(seed, options, (chosen) => planOfProfile(seed, chosen));
+  return options.allLimits === true ? withAllLimits(plan) : plan;
 }
 
 function planOfProfile(seed: number, options: PlanOptions): Plan {
@@ -192,7 +194,8 @@ export function parsePlan(value: unknown): Plan {
     throw new RangeError('invalid plan: "tokens" is neither "simple" nor "jwt"');
   if (!Number.isFinite(plan.epochMs ?? 0)) throw new RangeError('invalid plan: "epochMs" is not a number');
   if (!Number.isFinite(plan.upgradeAtMs ?? 0)) throw new RangeError('invalid plan: "upgradeAtMs" is not a number');
-  checkLimits(plan.limits ?? {});
+  if (!Array.isArray(plan.memberLimits ?? [])) throw new RangeError('invalid plan: "memberLimits" is not a list');
+  for (const limits of [plan.limits, ...(plan.memberLimits ?? [])]) checkLimits(limits ?? {});
   for (const name of workloads) workloadNamed(name);
   for (const { kind, atMs, forMs, seed } of faults as readonly Fault[]) {
     if (!FAULT_KINDS.includes(kind)) throw new RangeError(`there is no fault "${kind}"`);

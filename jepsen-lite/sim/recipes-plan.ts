@@ -5,8 +5,8 @@ import { shuffled } from '../nemesis/partitions.js';
 import { type Fault, type FaultKind, MANUAL_FAULTS } from '../nemesis/types.js';
 import { SimRandom } from '../runtime/random.js';
 import { RECIPE_WORKLOADS } from '../workloads/index.js';
+import { tightPlacement } from './plan-limits.js';
 import type { Plan, PlanOptions } from './plan-types.js';
-import { tightPlacement } from './tight-limits.js';
 
 const RECIPES_SEED = 0x72656370;
 const WORKLOADS_AT_ONCE = 3;

@@ -19,7 +19,7 @@ import { surviveMinorityFailure, surviveOneFailure } from './outlive.js';
 import type { Plan } from './plan.js';
 import { watchRegions } from './regions-scene.js';
 import { keepRenewing } from './renewals.js';
-import { restoreCatchUpSpeed, withLimits } from './tight-limits.js';
+import { restoreCatchUpSpeed, withDrawnLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
 import { BEFORE_SEGMENTS, finishUpgrade, isConverted } from './upgrading.js';
 import { simWorld } from './world.js';
@@ -60,7 +60,7 @@ export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Run
   process.on('unhandledRejection', onUncaught);
   process.on('uncaughtException', onUncaught);
   try {
-    return await withLimits(plan.limits ?? {}, () => run.run());
+    return await withDrawnLimits({ shared: plan.limits ?? {}, members: plan.memberLimits ?? [] }, () => run.run());
   } finally {
     process.off('unhandledRejection', onUncaught);
     process.off('uncaughtException', onUncaught);

@@ -24,12 +24,12 @@ export function workedMs(pid: number): number | undefined {
 }
 
 /**
- * Returns why a seed counts as stuck, or undefined if it does not. Uses `elapsedMs` if the CPU time `worked` is
- * unknown.
+ * Returns why a seed counts as stuck, or undefined if it does not. `idleMs` is the wall-clock time since its CPU time
+ * `worked` last grew, and replaces that if it is unknown.
  */
-export function whyStuck(worked: number | undefined, elapsedMs: number): string | undefined {
-  if ((worked ?? elapsedMs) >= WORK_MS_MAX) {
-    return `not finished after ${WORK_MS_MAX / 1_000} s of CPU time: probably an endless loop`;
+export function whyStuck(worked: number | undefined, idleMs: number, workMsMax = WORK_MS_MAX): string | undefined {
+  if ((worked ?? idleMs) >= workMsMax) {
+    return `not finished after ${workMsMax / 1_000} s of CPU time: probably an endless loop`;
   }
-  return elapsedMs >= WAIT_MS_MAX ? `not finished within ${WAIT_MS_MAX / 1_000} s: probably a deadlock` : undefined;
+  return idleMs >= WAIT_MS_MAX ? `no CPU time used for ${WAIT_MS_MAX / 1_000} s: probably a deadlock` : undefined;
 }

@@ -117,5 +117,5 @@ export function addTo(totals: Totals, one: SeedSummary): void {
   totals.anomalies.push(...one.anomalies.slice(0, LISTED_MAX - totals.anomalies.length));
 }
 
-export const operationsOf = (totals: Totals): number =>
+export const operationsOf = (totals: Pick<SeedSummary, 'operations'>): number =>
   Object.values(totals.operations).reduce((sum, { ok, fail, info }) => sum + ok + fail + info, 0);

@@ -74,131 +74,23 @@ export function withDrawnLimits<T>({ shared, members }: DrawnLimits, fn: () => P
   });
 }
 
-/** The server must keep working with any value in these ranges. */
-const RANGES: Partial<Record<LimitName, readonly [least: number, most: number]>> = {
-  appendBytesMax: [100, 2_000],
-  inflightAppendsMax: [1, 4],
-  committedBytesPerReadyMax: [100, 2_000],
-  logCacheBytesMax: [500, 5_000],
-  snapshotChunkBytes: [200, 2_000],
-  snapshotChunksInFlightMax: [1, 3],
-  mvccCacheBytesMax: [500, 5_000],
-  rangeBatchKeys: [1, 10],
-  watchCatchUpEvents: [1, 20],
-  watchMergeBufferBytesMax: [200, 5_000],
-  watchStreamBufferBytesMax: [500, 5_000],
-  watchBlockedStreamBufferBytesMax: [200, 2_000],
-  revisionStride: [5, 500],
-  leaseCallsPerMessageMax: [1, 5],
-  leaseMessagesInFlightMax: [1, 3],
-  observedEventsMax: [1, 5],
-  keyIndexBytesMax: [500, 5_000],
-  rangeFastPathKeysMax: [1, 5],
-};
-/** Placement limits, tightened only in plans that move replicas. */
-const PLACEMENT_RANGES: typeof RANGES = {
-  replicaMovesMax: [1, 16],
-  replicaMoveTimeoutMs: [500, 20_000],
-  replicaQuarantineMs: [500, 5_000],
-};
-/**
- * Limits on data sent in parts to members without a replica. Drawn separately, so that existing seeds keep their plans.
- */
-const PARTS_RANGES: typeof RANGES = {
-  remoteResponseBytesMax: [100, 1_000],
-  snapshotBlockRecords: [1, 5],
-};
-/** Maximum number of partitions of a growing cluster. The plan sets it; it is not drawn. */
-const GROWTH_RANGES: typeof RANGES = { partitionsGrownMax: [1, 8] };
-/**
- * Batch limits for migrating keys between partitions. The workloads have few keys, so only tiny batches make a
- * migration take several.
- */
-const PAGE_RANGES: typeof RANGES = {
-  movePageKeys: [1, 4],
-  movePageBytes: [1, 500],
-  movePageScanKeys: [1, 10],
-  movePageIdempotencyBytes: [1, 500],
-  moveRetryMs: [10, 90],
-};
-/** Page and table sizes of encrypted data. */
-const ENCRYPTION_RANGES: typeof RANGES = { encryptedPageBytes: [200, 2_000], encryptedTableBytes: [500, 20_000] };
-/** The workloads delete a few keys at a time, so only tiny limits make those mass deletions. */
-const DELETION_RANGES: typeof RANGES = {
-  massDeletionKeys: [0, 1],
-  massDeletionSliceKeys: [1, 2],
-  historyRevisionEventsMax: [1, 3],
-  watchSliceEvents: [1, 2],
-  // Otherwise a crash hardly ever finds an unfinished sweep on disk.
-  flushRecords: [1, 4],
-};
-const DELETION_RUNS = 0.3;
-/** The workloads write a few bytes at a time, so only tiny limits fill segments and keep values out of LevelDB. */
-const SEGMENT_RANGES: typeof RANGES = { segmentBytes: [100, 4_000], inlineValueBytesMax: [0, 2] };
-/** For the `lease-checkpoints` workload. Its leases last seconds, so only tiny intervals give them checkpoints. */
-const CHECKPOINT_RANGES: typeof RANGES = {
-  leaseCheckpointIntervalMs: [50, 400],
-  leaseCheckpointGraceMs: [1, 100],
-  leaseCheckpointsPerEntryMax: [1, 5],
-};
-/** The workloads have little data, so only tiny writes and long pauses make a conversion last until the next fault. */
-const CONVERSION_RANGES: typeof RANGES = {
-  conversionTurnBytesMin: [0, 20_000],
-  conversionTurnStalledMs: [1_000, 5_000],
-  conversionCheckMs: [50, 500],
-  conversionSliceMs: [0, 0],
-  conversionPauseMsMin: [1, 200],
-  conversionLastRoundChanges: [1, 20],
-  conversionWriteRecords: [2, 40],
-};
-const ALL_RANGES = {
-  ...CONVERSION_RANGES,
-  ...CHECKPOINT_RANGES,
-  ...DELETION_RANGES,
-  ...SEGMENT_RANGES,
-  ...RANGES,
-  ...PLACEMENT_RANGES,
-  ...PARTS_RANGES,
-  ...GROWTH_RANGES,
-  ...PAGE_RANGES,
-  ...ENCRYPTION_RANGES,
-};
-const RUNS = 0.5;
-const SHARE = 0.3;
-
-export const tightLimits = (random: SimRandom): TightLimits => tightOf(RANGES, random);
-export const tightPlacement = (random: SimRandom): TightLimits => tightOf(PLACEMENT_RANGES, random);
-export const smallPages = (random: SimRandom): TightLimits => drawn(PAGE_RANGES, Object.keys(PAGE_RANGES), random);
-export const smallTables = (random: SimRandom): TightLimits =>
-  drawn(ENCRYPTION_RANGES, Object.keys(ENCRYPTION_RANGES), random);
-export const tightDeletions = (random: SimRandom): TightLimits =>
-  random.float() < DELETION_RUNS ? drawn(DELETION_RANGES, Object.keys(DELETION_RANGES), random) : {};
-export const smallSegments = (random: SimRandom): TightLimits =>
-  random.float() < RUNS ? drawn(SEGMENT_RANGES, Object.keys(SEGMENT_RANGES), random) : {};
-export const tightCheckpoints = (random: SimRandom): TightLimits =>
-  drawn(CHECKPOINT_RANGES, Object.keys(CHECKPOINT_RANGES), random);
-export const slowConversion = (random: SimRandom): TightLimits =>
-  drawn(CONVERSION_RANGES, Object.keys(CONVERSION_RANGES), random);
-export const tightParts = (random: SimRandom): TightLimits => tightOf(PARTS_RANGES, random);
-
-function tightOf(ranges: typeof RANGES, random: SimRandom): TightLimits {
-  if (random.float() >= RUNS) return {};
-  const picked = Object.keys(ranges).filter(() => random.float() < SHARE);
-  return drawn(ranges, picked, random);
+/** Draws each of these limits from its test range. */
+export function tightValues(names: readonly LimitName[], random: SimRandom): TightLimits {
+  const values: TightLimits = {};
+  for (const name of names) {
+    const limit = VARIED.get(name);
+    if (limit === undefined) throw new RangeError(`the limit "${name}" has no test range`);
+    values[name] = inRange(limit, random);
+  }
+  return values;
 }
-
-const drawn = (ranges: typeof RANGES, names: readonly string[], random: SimRandom): TightLimits =>
-  Object.fromEntries(
-    names.map((name) => {
-      const [least, most] = ranges[name as LimitName] as readonly [number, number];
-      return [name, least + random.below(most - least + 1)];
-    }),
-  );
 
 /** Throws a RangeError for an unknown limit or a value that is not a number. */
 export function checkLimits(tight: TightLimits): void {
   for (const [name, value] of Object.entries(tight)) {
-    if (!Object.hasOwn(ALL_RANGES, name)) throw new RangeError(`there is no limit "${name}" that a plan can tighten`);
+    // A plan also sets the size to which its cluster grows.
+    if (!VARIED.has(name as LimitName) && name !== 'partitionsGrownMax')
+      throw new RangeError(`there is no limit "${name}" that a plan can tighten`);
     if (!Number.isFinite(value)) throw new RangeError(`the limit "${name}" is not a number`);
   }
 }
@@ -215,8 +107,11 @@ export async function withLimits<T>(tight: TightLimits, fn: () => Promise<T>): P
   }
 }
 
-/** Restores the limits that have an `Effect`. Call it when the faults end, before liveness is checked. */
+/**
+ * Restores the local limits that have an `Effect`. Call it when the faults end, before liveness is checked. Shared limits
+ * stay, because a replica that lags must apply its entries with the same values as the others.
+ */
 export function restoreCatchUpSpeed(): void {
-  const noticed = [...VARIED].filter(([, { effect }]) => effect !== undefined);
+  const noticed = [...VARIED].filter(([, { scope, effect }]) => scope === 'local' && effect !== undefined);
   setLimits(Object.fromEntries(noticed.map(([name, { value }]) => [name, value])));
 }
