@@ -46,6 +46,8 @@ export function countWhile<T>(list: readonly T[], isBefore: (item: T) => boolean
 export class History {
   /** The revisions that changed a key, in order. */
   readonly revisions: Revision[] = [];
+  /** The number of changes. */
+  size = 0;
   /** Every key that has ever existed, in order. */
   readonly #names: string[] = [];
   readonly #changes = new Map<string, Change[]>();
@@ -71,6 +73,7 @@ export class History {
     const change = { name, type: event.type, kv, prevKv: this.get(name, revision) };
     this.#changes.get(name)?.push(change);
     this.revisions.at(-1)?.changes.push(change);
+    this.size++;
   }
 
   get(name: string, revision: number): KeyValue | undefined {

@@ -73,10 +73,10 @@ export class Workload {
   }
 
   /** Runs the callers until `isOver` returns true and their requests have ended. The world must advance meanwhile. */
-  async run(isOver: () => boolean): Promise<void> {
+  async run(isOver: () => boolean | Promise<boolean>): Promise<void> {
     const { world, dice, profile } = this.#options;
     const runCaller = async (_: unknown, caller: number): Promise<void> => {
-      for (let last: Call | undefined; this.anomalies.length === 0 && !isOver(); ) {
+      for (let last: Call | undefined; this.anomalies.length === 0 && !(await isOver()); ) {
         last = await this.#call(this.#generator.next(last), caller);
         if (dice.chance(WATCH_ACTION_CHANCE * profile.watchStreams)) this.#useStream(dice.below(profile.watchStreams));
         if (!Number.isFinite(last.end)) await sleep(world, RETRY_MS);

@@ -1,0 +1,43 @@
+// The simulated machine of a replica.
+
+import { SimNetwork } from '../../runtime/sim-network.js';
+import { SimNode } from '../../runtime/sim-node.js';
+import type { SimWorld } from '../../runtime/sim-world.js';
+import type { Dice } from '../model/profile.js';
+
+export class Host extends SimNode {
+  /** The number of events that have run here. Unlike CPU time, it is the same in every run of a seed. */
+  events = 0;
+  readonly #world: SimWorld;
+  readonly #dice: Dice;
+  readonly #latencyMsMax: number;
+  readonly #inbox: (() => void)[] = [];
+
+  constructor(name: string, world: SimWorld, dice: Dice) {
+    super(name, world, new SimNetwork(world));
+    this.#world = world;
+    this.#dice = dice;
+    this.#latencyMsMax = dice.pick([0.05, 0.5, 0.5, 5]);
+    this.disk.slowness = dice.pick([0.1, 1, 1, 10]);
+  }
+
+  override run(fn: () => void): void {
+    this.events++;
+    super.run(fn);
+  }
+
+  /** Runs `fn` here after a delay. Calls keep their order, and those that are due together share a tick. */
+  post(fn: () => void): void {
+    if (this.#inbox.push(fn) > 1) return;
+    this.#world.after(this.#dice.float() * this.#latencyMsMax, () =>
+      this.run(() => {
+        for (const posted of this.#inbox.splice(0)) posted();
+      }),
+    );
+  }
+
+  /** Continues on this machine, and so with its limits. */
+  enter(): Promise<void> {
+    return new Promise((resolve) => this.post(resolve));
+  }
+}

@@ -1,0 +1,69 @@
+// The search world `machine`: the model's workload on one state machine with all its background work. It has no Raft and
+// no network, so a request is cheap.
+
+import { SimWorld } from '../../runtime/sim-world.js';
+import { drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
+import { show } from '../model/difference.js';
+import { Dice, drawProfile, type Profile } from '../model/profile.js';
+import { Workload } from '../model/workload.js';
+import type { SeedResult } from '../types.js';
+import { ACTION_RATES, type Action, ReplicaPair } from './replica-pair.js';
+
+type Trace = (line: string) => void;
+
+/** The load ends after this many requests, simulated events and changes of keys together. */
+const STEPS = 100_000;
+/** A seed is stuck if no request ends for this long. */
+const STUCK_MS = 1_000_000;
+
+export interface MachineOptions {
+  readonly steps?: number;
+  /** Replaces these parts of the seed's profile. */
+  readonly profile?: Partial<Profile>;
+}
+
+export function runSeed(seed: number, trace?: Trace, options: MachineOptions = {}): Promise<SeedResult> {
+  const drawn = drawLimits(seed, { members: 2 });
+  trace?.(`limits ${JSON.stringify(drawn)}`);
+  return withDrawnLimits(drawn, () => run(new SimWorld(seed), new Dice(seed), options, trace));
+}
+
+async function run(world: SimWorld, dice: Dice, options: MachineOptions, log?: Trace): Promise<SeedResult> {
+  const trace = log && ((line: string): void => log(`${world.nowMs.toFixed(2)} ${line}`));
+  const profile = { ...drawProfile(dice), ...options.profile };
+  const rates = dice.swarm(ACTION_RATES);
+  const actionChance = Object.values(rates).reduce((sum, rate) => sum + rate) / 10_000;
+  trace?.(`profile ${show({ ...profile, rates }, 5_000)}`);
+
+  const pair = new ReplicaPair(world, dice);
+  await world.wait(pair.start(), STUCK_MS);
+  const workload = new Workload({ world, target: pair, dice, profile, trace });
+  const { calls, history } = workload;
+  const begin = (action: Action): void => {
+    const name = pair.begin(action);
+    if (name !== undefined) trace?.(`${action} of the ${name}`);
+  };
+  const isOver = (): boolean => calls.length + pair.events + history.size >= (options.steps ?? STEPS);
+  const search = async (): Promise<SeedResult> => {
+    await workload.run(() => {
+      if (dice.chance(actionChance)) begin(dice.weighted(rates));
+      return isOver();
+    });
+    restoreCatchUpSpeed();
+    const checked = await workload.finish();
+    await pair.finish();
+    return checked;
+  };
+
+  let result: SeedResult | undefined;
+  search().then(
+    (checked) => (result = checked),
+    (error) => pair.failed('the search', error),
+  );
+  while (result === undefined && pair.anomalies.length === 0) {
+    await world.advance(100);
+    if (world.nowMs - (calls.at(-1)?.endMs ?? 0) > STUCK_MS)
+      pair.failed('stuck', `a request or one of the actions [${pair.runningActions}] does not end`);
+  }
+  return { operations: result?.operations ?? 0, anomalies: [...(result ?? workload).anomalies, ...pair.anomalies] };
+}
