@@ -4,8 +4,8 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { count, counted, shorten } from '../report/format.js';
+import type { Coverage } from '../search/branches/coverage.js';
 import { columns } from '../search/columns.js';
-import type { Coverage } from '../search/coverage/coverage.js';
 import { Search, STOP_SIGNALS, type WorldTotals } from '../search/search.js';
 import { allWorlds, loadWorld, type World } from '../search/worlds.js';
 import { CannotRun, whole } from './options.js';
@@ -123,7 +123,7 @@ function openLog(folder: string): (text: string) => void {
 /** The parser is a development dependency, so it is loaded only on request. */
 async function loadCoverage(): Promise<Coverage> {
   try {
-    const { Coverage } = await import('../search/coverage/coverage.js');
+    const { Coverage } = await import('../search/branches/coverage.js');
     return new Coverage(new URL('../../../', import.meta.url));
   } catch (error) {
     throw new CannotRun(`--coverage needs a source checkout with a current build: ${(error as Error).message}`);

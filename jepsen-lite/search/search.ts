@@ -1,7 +1,7 @@
 // Runs consecutive seeds of several worlds for a given time, and gives each world the same share of CPU time.
 
 import { SeedProcess } from '../sim/seed-process.js';
-import type { Coverage } from './coverage/coverage.js';
+import type { Coverage } from './branches/coverage.js';
 import type { MeasuredResult, SearchRequest, SearchResponse } from './worker.js';
 import type { World } from './worlds.js';
 

@@ -1,6 +1,6 @@
 // A process that runs seeds of any world for its parent. It must not import the server before coverage is installed.
 
-import { type Instrumented, installProbes } from './coverage/loader.js';
+import { type Instrumented, installProbes } from './branches/loader.js';
 import type { SeedResult } from './types.js';
 import { loadWorld, type World } from './worlds.js';
 
