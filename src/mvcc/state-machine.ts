@@ -26,7 +26,7 @@ import type { StateReplacement } from '../storage/storage-types.js';
 import { DiskReadNeeded, Executor } from './apply/executor.js';
 import { decodeCommand } from './format/command.js';
 import { readConf } from './format/state-records.js';
-import type { ConversionPace } from './history/conversion.js';
+import type { ConversionHost, ConversionPace } from './history/conversion.js';
 import { type Layout, layoutOf, newHistory } from './history/open-history.js';
 import { importRecords } from './history/segments/segment-transfer.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
@@ -80,9 +80,7 @@ export class MvccStore extends MvccReads {
     this.#self = self;
     this.#logger = logger;
     this.#mayUseSegments = options.mayUseSegments ?? (() => false);
-    this.#background = new BackgroundWork(this.memory, this.writes, (what, error) =>
-      logger?.error({ error: String(error) }, `${what} failed`),
-    );
+    this.#background = new BackgroundWork(this.memory, this.writes, logger);
     this.#executor = new Executor({
       self,
       memory: this.memory,
@@ -114,6 +112,7 @@ export class MvccStore extends MvccReads {
 
   #startBackgroundWork(): void {
     this.#buildKeyIndex();
+    this.#background.correct(this.#conversionHost(), this.#indexBuild);
     if (this.memory.hasLeftovers) this.#background.removeLeftovers();
     this.#background.removeHistory(true);
   }
@@ -281,6 +280,10 @@ export class MvccStore extends MvccReads {
    * the state is replaced or closed meanwhile.
    */
   convert(layout: Layout, pace?: ConversionPace): Promise<void> {
+    return this.#background.convert(this.#conversionHost(pace), layout);
+  }
+
+  #conversionHost(pace?: ConversionPace): ConversionHost {
     const { memory } = this;
     const exclusively = async <T>(task: () => Promise<T>): Promise<T> => {
       const ended = this.#isApplying ? new Promise<void>((resolve) => (this.#applyEnded = resolve)) : undefined;
@@ -289,7 +292,7 @@ export class MvccStore extends MvccReads {
       this.#exclusive = done.then(reset, reset);
       return done;
     };
-    return this.#background.convert({ memory, pace, wholeView: () => this.wholeView(), exclusively }, layout);
+    return { memory, pace, wholeView: () => this.wholeView(), exclusively };
   }
 
   /** Executes a command atomically. If it needs a disk read first, changes nothing and returns that read. */

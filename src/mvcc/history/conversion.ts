@@ -26,6 +26,8 @@ export interface ConversionPace {
 export interface ConversionHost {
   readonly pace?: ConversionPace | undefined;
   readonly memory: Memory;
+  /** The stored keys that the counters lack (`BackgroundWork.correct`). The conversion then sets the counters. */
+  readonly uncountedKeys?: number;
   /** Returns a view with everything that is visible, and with no unfinished deletion. */
   wholeView(): Promise<{ readonly view: StateView; readonly revision: number }>;
   /** Runs a task while no command is applied. */
@@ -34,7 +36,7 @@ export interface ConversionHost {
 
 /** Resolves to false if it was cancelled. No history may be removed meanwhile, and the new layout must be empty. */
 export async function convert(host: ConversionHost, layout: Layout, work: Maintenance): Promise<boolean> {
-  const { memory, pace } = host;
+  const { memory, pace, uncountedKeys = 0 } = host;
   const isCancelled = (): boolean => work.isCancelled() || pace?.isCancelled() === true;
   const builder = new StateBuilder(memory.disk, newHistory(layout, memory.disk));
   let next = 0;
@@ -84,11 +86,12 @@ export async function convert(host: ConversionHost, layout: Layout, work: Mainte
     await builder.write();
     if (isCancelled()) return false;
     const [built, known] = [builder.counters, work.counters];
+    const keyCount = known.keyCount + uncountedKeys;
     invariant(
-      built.keyCount === known.keyCount && built.liveBytes === known.liveBytes,
-      `the history has ${built.keyCount} keys of ${built.liveBytes} bytes, but the state has ${known.keyCount} of ${known.liveBytes}`,
+      built.keyCount === keyCount && (uncountedKeys > 0 || built.liveBytes === known.liveBytes),
+      `the history has ${built.keyCount} keys of ${built.liveBytes} bytes, but the state has ${keyCount} of ${known.liveBytes}`,
     );
-    known.sizeBytes = built.sizeBytes;
+    Object.assign(known, { keyCount, liveBytes: built.liveBytes, sizeBytes: built.sizeBytes });
     memory.useHistory(builder.history);
     return true;
   });

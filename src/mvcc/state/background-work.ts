@@ -2,10 +2,12 @@
 // at a time, because each relies on the others not to remove anything.
 
 import { InvariantViolation } from '../../errors.js';
+import type { Logger } from '../../runtime/ports.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { type ConversionHost, convert } from '../history/conversion.js';
 import type { Maintenance } from '../history/history-types.js';
 import { type Layout, layoutOf, removeLeftovers } from '../history/open-history.js';
+import { damaged } from '../history/segments/segment.js';
 import type { Memory } from './memory.js';
 import type { WriteBehind } from './write-behind.js';
 
@@ -15,7 +17,7 @@ const YIELDS_MAX = 8;
 export class BackgroundWork {
   readonly #memory: Memory;
   readonly #writes: WriteBehind;
-  readonly #failed: (what: string, error: unknown) => void;
+  readonly #logger: Logger | undefined;
   readonly #queue = new SerialQueue();
   /** Tasks that are running or queued. */
   #tasks = 0;
@@ -24,10 +26,10 @@ export class BackgroundWork {
   #conversionSteps = 0;
   #lateRemovals = 0;
 
-  constructor(memory: Memory, writes: WriteBehind, failed: (what: string, error: unknown) => void) {
+  constructor(memory: Memory, writes: WriteBehind, logger: Logger | undefined) {
     this.#memory = memory;
     this.#writes = writes;
-    this.#failed = failed;
+    this.#logger = logger;
   }
 
   /** Resolves when no task is running. */
@@ -57,7 +59,7 @@ export class BackgroundWork {
         this.#tasks--;
       }
     });
-    done.catch((error) => this.#failed(what, error));
+    done.catch((error) => this.#logger?.error({ error: String(error) }, `${what} failed`));
     return done;
   }
 
@@ -136,23 +138,53 @@ export class BackgroundWork {
 
   /** Resolves when the state has this layout, or the conversion was cancelled. */
   convert(host: ConversionHost, layout: Layout): Promise<void> {
+    return this.#conversionStep('converting the stored history', () => this.#convert(host, layout));
+  }
+
+  async #convert(host: ConversionHost, layout: Layout): Promise<void> {
+    const [memory, work] = [this.#memory, this.#maintenance()];
+    const { history: old, disk } = memory;
+    if (layoutOf(old) === layout) return;
+    if (memory.hasLeftovers) await this.#removeLeftovers(work);
+    if (work.isCancelled()) return;
+    memory.hasLeftovers = true;
+    try {
+      if (!(await convert(host, layout, work))) return;
+    } finally {
+      // An unfinished copy only takes space.
+      if (memory.history === old) void this.removeLeftovers();
+    }
+    await this.#writes.flushed();
+    // Not awaited: a reader may keep the old layout for long, and compactions should go on.
+    void old.close().then(() => void (disk === memory.disk && this.removeLeftovers()));
+    await work.pause();
+  }
+
+  /**
+   * Corrects segments in which release 0.2.0 has replaced a version that was already deleted. Two changes then link to that
+   * version, so a removal would count it twice, and the key counter is too low. This must precede the first removal.
+   *
+   * A conversion derives links and counters from the changes alone, so the history is converted to records and back.
+   */
+  correct(host: ConversionHost, indexBuild: Promise<unknown>): void {
     const memory = this.#memory;
-    return this.#conversionStep('converting the stored history', async (work) => {
-      const { history: old, disk } = memory;
-      if (layoutOf(old) === layout) return;
-      if (memory.hasLeftovers) await this.#removeLeftovers(work);
-      if (work.isCancelled()) return;
-      memory.hasLeftovers = true;
-      try {
-        if (!(await convert(host, layout, work))) return;
-      } finally {
-        // An unfinished copy only takes space.
-        if (memory.history === old) void this.removeLeftovers();
-      }
-      await this.#writes.flushed();
-      // Not awaited: a reader may keep the old layout for long, and compactions should go on.
-      void old.close().then(() => void (disk === memory.disk && this.removeLeftovers()));
-      await work.pause();
+    const { history, disk } = memory;
+    if (layoutOf(history) !== 'segments') return;
+    void this.#conversionStep('correcting the stored history', async (work) => {
+      await indexBuild;
+      const keys = history === memory.history ? await memory.versions.uncountedKeys(work.isCancelled) : 0;
+      if (keys <= 0 || work.isCancelled()) return;
+      this.#logger?.warn({ keys }, 'release 0.2.0 has written keys on top of deleted versions; rebuilding the history');
+      await this.#convert({ ...host, uncountedKeys: keys }, 'records').catch((error: Error) => {
+        throw work.isCancelled()
+          ? error
+          : disk.failed(error instanceof InvariantViolation ? damaged(error.message) : error);
+      });
+      if (history === memory.history) return;
+      await history.close();
+      if (disk !== memory.disk) return;
+      await this.#convert(host, 'segments');
+      this.#logger?.info({ keys }, 'rebuilt the history');
     });
   }
 }

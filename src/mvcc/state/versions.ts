@@ -334,18 +334,29 @@ export class Versions {
   // ---- the key index ----
 
   /**
-   * Builds the key index in the background; commands may be applied meanwhile. Resolves to an error message if the
-   * number of keys differs from `counters`, otherwise to undefined.
+   * Builds the key index in the background; commands may be applied meanwhile. Resolves to an error message if there
+   * are fewer keys than `counters` says, otherwise to undefined.
    */
   async learnKeys(counters: Readonly<Counters>): Promise<string | undefined> {
     this.#counters = counters;
     this.#index.log.reset(counters.revision);
     const scan = namesOf(this.#iterate(EMPTY, TO_LAST, { keysOnly: true }));
     const isWhole = await this.#index.fill(scan, this.#namesUnwritten(EMPTY, TO_LAST));
-    if (!isWhole || !this.deletions.isEmpty || this.#index.size === counters.keyCount) return undefined;
+    if (!isWhole || !this.deletions.isEmpty || this.#index.size >= counters.keyCount) return undefined;
     const { size } = this.#index;
     this.#index.clear();
     return `the disk holds ${size} keys, but the key counter is ${counters.keyCount}`;
+  }
+
+  /** How many more keys are stored than counted. Without a key index this takes a scan, and is 0 if that is cancelled. */
+  async uncountedKeys(isCancelled: () => boolean): Promise<number> {
+    let count = -this.#counters.keyCount;
+    if (this.#index.isWhole && this.deletions.isEmpty) return count + this.#index.size;
+    for await (const { length } of this.scanStored(EMPTY, TO_LAST)) {
+      if (isCancelled()) return 0;
+      count += length;
+    }
+    return count;
   }
 
   dropKeyIndex(): void {
