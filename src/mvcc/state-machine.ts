@@ -20,6 +20,7 @@
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { invariant } from '../errors.js';
+import { limits } from '../limits.js';
 import { type ConfState, type Entry, EntryType, type NodeId } from '../raft/raft-types.js';
 import type { Logger } from '../runtime/ports.js';
 import type { StateReplacement } from '../storage/storage-types.js';
@@ -44,9 +45,6 @@ import type {
 } from './state-machine-types.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
 import type { StandbyView } from './tables/standby-table.js';
-
-/** An apply batch with more entries than this means that requests arrive faster than they are served. */
-const FEW_ENTRIES = 8;
 
 /** Reads a group's state into a store. Throws CorruptionError when a record is damaged. */
 export async function openMvcc(options: MvccOptions): Promise<MvccStore> {
@@ -216,7 +214,7 @@ export class MvccStore extends MvccReads {
       const writing = this.writes.begin();
       if (writing !== undefined) await writing;
       if (memory.counters.sizeBytes === 0) this.#startWithSegments();
-      this.#executor.hasShortQueue = entries.length <= FEW_ENTRIES;
+      this.#executor.hasShortQueue = entries.length <= limits.shortApplyQueueEntries;
       for (const entry of entries) {
         invariant(
           entry.index === memory.appliedIndex + 1,

@@ -2,6 +2,7 @@
 // at a time, because each relies on the others not to remove anything.
 
 import { InvariantViolation } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { Logger } from '../../runtime/ports.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { type ConversionHost, convert } from '../history/conversion.js';
@@ -10,9 +11,6 @@ import { type Layout, layoutOf, removeLeftovers } from '../history/open-history.
 import { damaged } from '../history/segments/segment.js';
 import type { Memory } from './memory.js';
 import type { WriteBehind } from './write-behind.js';
-
-/** Garbage collection yields to queued tasks, but at most this often in a row: compactions may always be queued. */
-const YIELDS_MAX = 8;
 
 export class BackgroundWork {
   readonly #memory: Memory;
@@ -111,7 +109,7 @@ export class BackgroundWork {
       removed.then(ended, ended);
     }
     this.#change('garbage collection', async (work) => {
-      const mustYield = (): boolean => this.#tasks > 1 && this.#yields < YIELDS_MAX;
+      const mustYield = (): boolean => this.#tasks > 1 && this.#yields < limits.collectionYieldsMax;
       await memory.history.reclaim(work, false, mustYield);
       this.#yields = mustYield() ? this.#yields + 1 : 0;
     });

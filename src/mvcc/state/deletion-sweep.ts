@@ -22,11 +22,6 @@ import type { Memory } from './memory.js';
 import type { PendingDeletion } from './pending-deletions.js';
 import type { WriteBehind } from './write-behind.js';
 
-/** Approximate bytes of values that one slice of a lease's keys reads. */
-const SLICE_BYTES = 2 * 1024 * 1024;
-/** Keys of several leases that are sorted in one event-loop tick. */
-const MERGE_KEYS = 5_000;
-
 export interface SweepHost {
   readonly memory: Memory;
   readonly writes: WriteBehind;
@@ -143,7 +138,7 @@ async function* slicesOfLeases({ memory, writes }: SweepHost, deletion: PendingD
       if (stored === null) continue;
       slice.push(stored);
       bytes += stored.kv.value.length;
-      if (bytes >= SLICE_BYTES) break;
+      if (bytes >= limits.sweepSliceBytes) break;
     }
     if (slice.length > 0) yield slice;
     else await writes.pause();
@@ -156,7 +151,7 @@ async function union(sets: readonly LeaseKeys[], writes: WriteBehind): Promise<K
   for (const set of sets) {
     for (const name of set) {
       all.add(name);
-      if (++added % MERGE_KEYS === 0) await writes.pause();
+      if (++added % limits.sweepMergeKeys === 0) await writes.pause();
     }
   }
   return all;

@@ -8,8 +8,8 @@
 // A lookup scans its block from the start. It compares bytes only for entries whose shared length equals the length
 // matched so far.
 
-const BLOCK_KEYS_MAX = 128;
-const BLOCK_BYTES_MAX = 2_048;
+import { limits } from '../../limits.js';
+
 const LONG = 255;
 /** Memory per block besides its entries: the objects, and the strings of its first and last key. */
 const BLOCK_OVERHEAD_BYTES = 500;
@@ -25,7 +25,7 @@ function sharedBy(a: string, b: string): number {
 }
 
 /** Scratch space for one or two entries that will replace others. */
-let scratch = Buffer.allocUnsafeSlow(BLOCK_BYTES_MAX);
+let scratch = Buffer.allocUnsafeSlow(limits.keySetBlockBytesMax);
 
 function writeLength(at: number, length: number): number {
   if (length < LONG) {
@@ -63,11 +63,11 @@ class Block {
   }
 
   get isFull(): boolean {
-    return this.count >= BLOCK_KEYS_MAX || (this.#used >= BLOCK_BYTES_MAX && this.count > 1);
+    return this.count >= limits.keySetBlockKeysMax || (this.#used >= limits.keySetBlockBytesMax && this.count > 1);
   }
 
   get isSparse(): boolean {
-    return this.count < BLOCK_KEYS_MAX / 4 && this.#used < BLOCK_BYTES_MAX / 4;
+    return this.count < limits.keySetBlockKeysMax / 4 && this.#used < limits.keySetBlockBytesMax / 4;
   }
 
   /** Reads the two lengths of the entry at `at`, and returns the offset of its bytes. */
@@ -201,7 +201,8 @@ class Block {
     for (let i = 0; i < size; i++) bytes[from + i] = scratch[i] as number;
     this.#used = used;
     // Shrink the buffer after a very long key was removed.
-    if (bytes.length > 4 * BLOCK_BYTES_MAX && bytes.length > 4 * used) this.#bytes = bytes.slice(0, 2 * used + 256);
+    if (bytes.length > 4 * limits.keySetBlockBytesMax && bytes.length > 4 * used)
+      this.#bytes = bytes.slice(0, 2 * used + 256);
   }
 
   /** Returns up to `max` names, starting at position `from` and stopping before the key `end`. */
@@ -334,7 +335,7 @@ export class KeySet {
     const after = this.#blocks[at + 1];
     const first = before !== undefined && (after === undefined || before.count < after.count) ? at - 1 : at;
     const [a, b] = [this.#blocks[first], this.#blocks[first + 1]];
-    if (a === undefined || b === undefined || a.count + b.count > BLOCK_KEYS_MAX / 2) return;
+    if (a === undefined || b === undefined || a.count + b.count > limits.keySetBlockKeysMax / 2) return;
     const joined = blockOf([a, b].flatMap((block) => block.names(0, Number.POSITIVE_INFINITY)));
     this.#removeBlock(first);
     this.#removeBlock(first);

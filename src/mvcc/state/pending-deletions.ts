@@ -2,17 +2,13 @@
 
 import { toName } from '../../bytes.js';
 import { getOrAdd } from '../../collections.js';
+import { limits } from '../../limits.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { type Interval, NO_END } from '../format/key-range.js';
 import { type Current, sinceOf } from '../format/state-records.js';
 import type { ChangeRef } from '../history/history-types.js';
 import type { LeaseKeys } from '../tables/lease-keys.js';
 import { KeySet } from './key-set.js';
-
-/** Up to this many ranges and leases are searched for each key. With more, commands wait for the sweep. */
-const SEARCHED_MAX = 8;
-/** Commands also wait while they have written this many keys that the sweep has not reached. */
-const UNLINKED_MAX = 200_000;
 
 export class PendingDeletion {
   readonly record: DeferredDeletion;
@@ -100,7 +96,10 @@ export class PendingDeletions {
   }
 
   get delaysCommands(): boolean {
-    return this.#parts > SEARCHED_MAX || this.all.some(({ unlinked }) => unlinked.size > UNLINKED_MAX);
+    return (
+      this.#parts > limits.pendingDeletionsSearchedMax ||
+      this.all.some(({ unlinked }) => unlinked.size > limits.unsweptWritesMax)
+    );
   }
 
   /** The deletion that has deleted this version of a key at or before `revision`. */
@@ -113,7 +112,7 @@ export class PendingDeletions {
   hides(current: Current, revision?: number): boolean {
     if (this.isEmpty) return false;
     const { key, lease } = current.kv;
-    if (this.#parts <= SEARCHED_MAX) return this.of(toName(key), current, revision) !== undefined;
+    if (this.#parts <= limits.pendingDeletionsSearchedMax) return this.of(toName(key), current, revision) !== undefined;
     const likely = this.all.filter((one) => one.isRange || (lease !== 0n && one.leaseKeys.has(lease)));
     return new PendingDeletions(likely, 0).of(toName(key), current, revision) !== undefined;
   }
@@ -140,7 +139,8 @@ export class PendingDeletions {
   /** Whether a key in the interval may be hidden. With `isIndexed`, only by a deletion that the key index lacks. */
   overlaps(interval: Interval, isIndexed = false): boolean {
     return (
-      this.#parts > SEARCHED_MAX || this.all.some((one) => (one.isIndexed || !isIndexed) && one.overlaps(interval))
+      this.#parts > limits.pendingDeletionsSearchedMax ||
+      this.all.some((one) => (one.isIndexed || !isIndexed) && one.overlaps(interval))
     );
   }
 }

@@ -41,9 +41,6 @@ export interface Attachments {
 /** Limits on synchronous disk reads for a range whose keys are in the index. These reads block the event loop. */
 const READ_AT_ONCE_MAX = { keys: 64, bytes: 256 * 1024 };
 
-/** Keys that a flush encodes in one event-loop tick. */
-const WRITE_SLICE_KEYS = 250;
-
 const TO_LAST = Buffer.of(0);
 const KEYS = new Scratch();
 const VALUES = new Scratch();
@@ -442,7 +439,7 @@ export class Versions {
         writeCurrent(record, 0, stored);
         batch.put(key, record);
       } else if (!isNew) batch.del(key);
-      if (++count % WRITE_SLICE_KEYS === 0) await pause?.();
+      if (++count % limits.flushSliceKeys === 0) await pause?.();
     }
     await written;
   }

@@ -18,21 +18,7 @@ export interface Frozen {
   readonly compactRevision: number;
 }
 
-/**
- * A flush syncs a segment, so it should be rare, but the Raft log's syncs wait behind a large one. It starts at this
- * size or at `limits.flushRecords`, or after a delay. The longer delay is for few changes, because a node has many groups.
- */
-const FLUSH_BYTES = 2 * 1024 * 1024;
-const MANY_BYTES = 256 * 1024;
 export const FLUSH_AFTER_MS = { many: 250, few: 5_000, busy: 10 };
-/** Limits on the changes that may accumulate during a flush, which LevelDB can stall for a long time. */
-const BACKLOG_RECORDS = 10_000;
-const BACKLOG_BYTES = 32 * 1024 * 1024;
-/**
- * Limit on unflushed log entries, including those of the flush in flight. The log must retain them, and many change no
- * record.
- */
-const BACKLOG_ENTRIES = 50_000;
 
 /** What was visible when a flush started. */
 interface Moment extends Pick<Frozen, 'revision' | 'compactRevision'> {
@@ -105,12 +91,14 @@ export class WriteBehind {
   get #isFull(): boolean {
     const { unwrittenRecords, unwrittenBytes, unwrittenEntries } = this.#memory;
     return (
-      unwrittenRecords >= BACKLOG_RECORDS || unwrittenBytes >= BACKLOG_BYTES || unwrittenEntries >= BACKLOG_ENTRIES
+      unwrittenRecords >= limits.flushBacklogRecords ||
+      unwrittenBytes >= limits.flushBacklogBytes ||
+      unwrittenEntries >= limits.flushBacklogEntries
     );
   }
 
   get #isDue(): boolean {
-    return this.#memory.unwrittenRecords >= limits.flushRecords || this.#memory.unwrittenBytes >= FLUSH_BYTES;
+    return this.#memory.unwrittenRecords >= limits.flushRecords || this.#memory.unwrittenBytes >= limits.flushBytes;
   }
 
   /**
@@ -120,7 +108,7 @@ export class WriteBehind {
   async end(): Promise<void> {
     const { unwrittenBytes, registry } = this.#memory;
     if (this.#timers === undefined || registry.confChanged) await this.flushed();
-    else this.#flushLater(this.#timers, unwrittenBytes < MANY_BYTES);
+    else this.#flushLater(this.#timers, unwrittenBytes < limits.flushSoonBytes);
     this.#applying = false;
     this.#flushIfDue();
   }
