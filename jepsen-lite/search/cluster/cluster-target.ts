@@ -1,0 +1,91 @@
+// Sends the workload's requests to the members of a simulated cluster, without the retries of the client library.
+
+import { KVService, LeaseService, WatchRequest, WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
+import { MAX_STALENESS_MS } from '../../../proto/metadata.js';
+import type { Channel } from '../../../src/client/connection/environment.js';
+import { getOrAdd } from '../../../src/collections.js';
+import { Code, errors, RpcError } from '../../../src/errors.js';
+import type { Runtime } from '../../../src/runtime/ports.js';
+import type { SimCluster } from '../../sim/cluster.js';
+import { simEnvironment } from '../../sim/environment.js';
+import type { Dice } from '../model/profile.js';
+import type { Metadata, Request, Response, Target, WatchConnection, WatchListener } from '../model/target.js';
+import { isSerializable } from '../model/validation.js';
+import type { Scenario } from './scenario.js';
+
+const METHODS = { ...KVService, ...LeaseService };
+const CALL_MS = 4_000;
+/** Simulated channels ignore these. */
+const SETTINGS = { keepaliveTimeMs: 0, keepaliveTimeoutMs: 0, connectTimeoutMs: 0 };
+const TRANSIENT: readonly Code[] = [Code.unavailable, Code.deadlineExceeded, Code.resourceExhausted];
+
+export class ClusterTarget implements Target {
+  readonly isOnePartition: boolean;
+  readonly #cluster: SimCluster;
+  readonly #scenario: Scenario;
+  readonly #dice: Dice;
+  readonly #runtime: Runtime;
+  readonly #channels = new Map<string, Channel>();
+
+  constructor(cluster: SimCluster, scenario: Scenario, dice: Dice) {
+    this.isOnePartition = scenario.plan.partitions === 1;
+    this.#cluster = cluster;
+    this.#scenario = scenario;
+    this.#dice = dice;
+    this.#runtime = cluster.machine('callers').runtime();
+  }
+
+  /** Prefers a member that is connected. */
+  #anyChannel(): Channel {
+    const open = (name: string): Channel => simEnvironment(this.#runtime).channel(`${name}:2379`, SETTINGS, () => {});
+    const all = this.#cluster.names.map((name) => getOrAdd(this.#channels, name, () => open(name)));
+    const connected = all.filter((channel) => channel.connect());
+    return this.#dice.pick(connected.length > 0 ? connected : all);
+  }
+
+  call(one: Request, metadata: Metadata): Promise<Response> {
+    const { path, request, response, requestStream } = METHODS[one.method];
+    const body = request.encode(one.request as never);
+    const isBounded = isSerializable(one) && this.#dice.chance(0.3);
+    const sent = isBounded ? { [MAX_STALENESS_MS]: `${this.#dice.scale(0, 1_000)}` } : metadata;
+    const { clock, timers } = this.#runtime;
+    return new Promise((resolve, reject) => {
+      const done = (error: RpcError | undefined, bytes?: Uint8Array): void =>
+        bytes === undefined ? reject(error ?? new Error('there is no response')) : resolve(response.decode(bytes));
+      if (!requestStream) return void this.#anyChannel().unary(path, body, clock.monotonicMs() + CALL_MS, done, sent);
+      const stream = this.#anyChannel().stream(path, false, {
+        onMessage: (bytes) => done(undefined, bytes),
+        onEnd: done,
+      });
+      stream.send(body);
+      stream.finish();
+      timers.after(CALL_MS, () => {
+        done(errors.timeout());
+        stream.cancel();
+      });
+    });
+  }
+
+  tolerates(error: unknown): boolean {
+    if (!(error instanceof RpcError)) return false;
+    // A compaction has overtaken the reads of a write, or the channel is still connecting.
+    if (error.code === Code.alreadyExists || error.message === 'No connection established') return true;
+    return !this.#scenario.isUndisturbed && TRANSIENT.includes(error.code);
+  }
+
+  watch(listener: WatchListener): WatchConnection {
+    const stream = this.#anyChannel().stream(WatchService.watch.path, this.#dice.chance(0.5), {
+      onMessage: (bytes): void => void (listener.response(WatchResponse.decode(bytes)) || stream.pause()),
+      onEnd: () => listener.ended(),
+    });
+    return {
+      send: (request) => stream.send(WatchRequest.encode(request)),
+      resume: stream.resume,
+      close: stream.cancel,
+    };
+  }
+
+  close(): void {
+    for (const channel of this.#channels.values()) channel.close();
+  }
+}

@@ -1,0 +1,41 @@
+// The search world "cluster": the model's workload on a simulated cluster, while keys and replicas move and members fail.
+
+import type { SimCluster } from '../../sim/cluster.js';
+import { type Load, runPlan } from '../../sim/run.js';
+import { Dice, drawProfile } from '../model/profile.js';
+import { Workload } from '../model/workload.js';
+import type { SeedResult } from '../types.js';
+import { Bursts } from './bursts.js';
+import { ClusterTarget } from './cluster-target.js';
+import { operate } from './operator.js';
+import { drawScenario } from './scenario.js';
+
+const REQUESTS = 5_000;
+/** Longer than the workload waits, so that it reports what is missing. */
+const FINISH_MS = 1_000_000;
+
+export async function runSeed(seed: number, trace?: (line: string) => void): Promise<SeedResult> {
+  const dice = new Dice(seed);
+  const scenario = drawScenario(seed, dice);
+  const { plan, config } = scenario;
+  // Many callers share each round of consensus, which makes a request cheap.
+  const profile = { ...drawProfile(dice), callers: dice.scale(16, 200), pauseMsMax: dice.pick([0, 0, 5]) };
+  trace?.(JSON.stringify({ ...scenario, profile }));
+  let result: SeedResult = { operations: 0, anomalies: [] };
+  const load = (cluster: SimCluster): Load => {
+    const { world } = cluster;
+    const target = new ClusterTarget(cluster, scenario, dice);
+    const workload = new Workload({ world, target, dice, profile, trace });
+    return {
+      async run() {
+        const bursts = new Bursts(world, plan, dice, REQUESTS);
+        await Promise.all([workload.run(() => bursts.isOver()), operate(cluster, scenario, dice)]);
+      },
+      async finish() {
+        result = await world.wait(workload.finish(), FINISH_MS).finally(() => target.close());
+      },
+    };
+  };
+  const { failures } = await runPlan(plan, { config, load, ...(trace && { onTrace: trace }) });
+  return { operations: result.operations, anomalies: [...failures, ...result.anomalies] };
+}

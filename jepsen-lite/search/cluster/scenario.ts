@@ -1,0 +1,86 @@
+// What a seed decides about its cluster, its faults and its limits.
+
+import type { NodeConfig } from '../../../src/config.js';
+import { generateFaults, USUAL_KINDS } from '../../nemesis/generate.js';
+import {
+  CLOCK_FAULTS,
+  DISK_FAULTS,
+  type FaultKind,
+  LATER_FAULTS,
+  MEMBER_FAULTS,
+  WRITE_FAULTS,
+} from '../../nemesis/types.js';
+import type { Plan } from '../../sim/plan.js';
+import { drawLimits } from '../../sim/tight-limits.js';
+import type { Dice } from '../model/profile.js';
+
+/** The model must know every compaction, and relies on the bound on clock drift. */
+const EXCLUDED: readonly FaultKind[] = ['compact', 'wildDrift'];
+const FAILURES = [...USUAL_KINDS, ...LATER_FAULTS, ...WRITE_FAULTS, ...DISK_FAULTS, ...CLOCK_FAULTS].filter(
+  (kind) => !EXCLUDED.includes(kind),
+);
+const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
+  'crash',
+  'crashLoop',
+  'crashBetweenWrites',
+  'freeze',
+  'block',
+  'slowDisk',
+  'clientsCut',
+  'clientsDelay',
+];
+/** Wall clocks start here, so that they stay positive after a step back. */
+const EPOCH_MS = Date.UTC(2026, 0);
+
+export interface Scenario {
+  readonly plan: Plan;
+  readonly config: Partial<NodeConfig>;
+  readonly changesRules: boolean;
+  /** Whether nothing explains a timeout or an unavailable member. */
+  readonly isUndisturbed: boolean;
+}
+
+export function drawScenario(seed: number, dice: Dice): Scenario {
+  const nodes = dice.pick([1, 2, 3, 3, 3, 3, 4, 5]);
+  const partitions = dice.pick([1, 2, 2, 3, 4, 1 + dice.below(8)]);
+  const replicationFactor = dice.pick([1, 1, 3, 3, 3]);
+  const grows = partitions > 1 && dice.chance(0.3);
+  const safetyMs = 3_000 + dice.below(7_000);
+  const schedule = (isWanted: boolean, kinds: readonly FaultKind[], everyMs = 500 + dice.below(1_500)) =>
+    isWanted ? generateFaults({ seed: dice.below(2 ** 31), lengthMs: safetyMs, kinds, everyMs }) : [];
+  const failures = Array.from({ length: dice.scale(1, 8) }, () =>
+    dice.pick(nodes > 1 ? FAILURES : SINGLE_MEMBER_FAILURES),
+  );
+  const faults = [
+    ...schedule(dice.chance(0.6), failures),
+    ...schedule(grows || (partitions > 1 && dice.chance(0.4)), ['moveSlots'], 2_000),
+    ...schedule(nodes > 1 && dice.chance(0.4), ['moveReplica', 'moveLeader'], 500),
+    ...schedule(nodes >= 3 && replicationFactor === 3 && dice.chance(0.2), MEMBER_FAULTS),
+  ];
+  const isSlowed = dice.chance(0.3);
+  const { shared, members } = drawLimits(seed, { members: nodes, effects: isSlowed ? ['slows'] : [] });
+  const hasShortLog = dice.chance(0.6);
+  const changesRules = partitions > 1 && dice.chance(0.3);
+  return {
+    plan: {
+      seed,
+      nodes,
+      partitions,
+      grows,
+      safetyMs,
+      faults,
+      workloads: [],
+      snapshotCount: hasShortLog ? 40 + dice.below(400) : 10_000,
+      catchUpEntries: hasShortLog ? 5 + dice.below(100) : 5_000,
+      encrypted: dice.chance(0.1),
+      recordsTimes: true,
+      epochMs: EPOCH_MS,
+      ...(dice.chance(0.15) && { upgradeAtMs: dice.below(safetyMs) }),
+      limits: { ...shared, ...(grows && { partitionsGrownMax: partitions }) },
+      memberLimits: members,
+    },
+    config: { ...(partitions > 1 && { replicationFactor }), watchProgressIntervalMs: dice.scale(100, 5_000) },
+    changesRules,
+    isUndisturbed: faults.length === 0 && !isSlowed && !changesRules,
+  };
+}
