@@ -69,4 +69,57 @@ export const keyStoreLimits = {
   segmentPieceBlocksMax: local(512, [1, 4]),
   /** Bytes per write when a state is built. */
   builtStateWriteBytes: local(4 * MiB, [100, 5_000]),
+
+  /** An apply batch with more entries than this means that requests arrive faster than they are served. */
+  shortApplyQueueEntries: local(8, [0, 2]),
+  /** Up to this many other changes of a mass deletion's revision are compared with each watched range. */
+  searchedChangesMax: local(128, [0, 2]),
+  /**
+   * Fewer uncached keys than this are prefetched one at a time. More are prefetched in one scan if they are being moved,
+   * and otherwise not at all.
+   */
+  prefetchScanKeysMin: local(8, [1, 3]),
+  /** Approximate bytes of values that one slice of a lease's keys reads. */
+  sweepSliceBytes: local(2 * MiB, [1, 500]),
+  /** Keys of several leases that are sorted in one event-loop tick. */
+  sweepMergeKeys: local(5_000, [1, 5]),
+  /** Up to this many ranges and leases are searched for each key. With more, commands wait for the sweep. */
+  pendingDeletionsSearchedMax: local(8, [0, 2]),
+  /** Commands also wait while they have written this many keys that the sweep has not reached. */
+  unsweptWritesMax: local(200_000, [0, 3]),
+  /** A flush starts at this size. It syncs a segment, so it should be rare, but the log's syncs wait behind a large one. */
+  flushBytes: local(2 * MiB, [100, 5_000]),
+  /** Smaller changes are flushed after a longer delay, because a node has many groups. */
+  flushSoonBytes: local(256 * KiB, [1, 500]),
+  /** Limits on the changes that may accumulate during a flush, which LevelDB can stall for a long time. */
+  flushBacklogRecords: local(10_000, [2, 20], 'slows'),
+  flushBacklogBytes: local(32 * MiB, [200, 5_000], 'slows'),
+  /**
+   * Limit on unflushed log entries, including those of the flush in flight. The log must retain them, and many change no
+   * record.
+   */
+  flushBacklogEntries: local(50_000, [5, 50], 'slows'),
+  /** Keys that a flush encodes in one event-loop tick. */
+  flushSliceKeys: local(250, [1, 5]),
+  /** Garbage collection yields to queued tasks, but at most this often in a row: compactions may always be queued. */
+  collectionYieldsMax: local(8, [0, 2]),
+  /** A block of a `KeySet` is split at this many keys or bytes. */
+  keySetBlockKeysMax: local(128, [4, 12]),
+  keySetBlockBytesMax: local(2_048, [16, 200]),
+  /** A sorted range yields to the event loop after this many comparisons, or encoded bytes. */
+  sortSliceComparisons: local(30_000, [2, 20]),
+  sortSliceBytes: local(256 * KiB, [1, 500]),
+  /** Paged lists whose count of remaining keys is remembered. */
+  pagedListsMax: local(256, [1, 3]),
+  /** Longer bounds are not remembered. */
+  pagedListBoundsBytesMax: local(4_096, [4, 30]),
+  /** A page of a large revision ends once the previous values of its events have this size. */
+  revisionPagePreviousBytes: local(1 * MiB, [1, 500], 'slows'),
+  /** Permissions for up to this many keys of a lease are checked one by one. */
+  leaseKeysCheckedMax: local(32, [0, 3]),
+  /** Up to this many keys of a lease are stored as strings. More are sorted and compressed, to a fifth of the memory. */
+  leaseKeysUnsortedMax: local(32, [0, 3]),
+  leaseKeysPerRead: local(1_000, [1, 4]),
+  /** Estimated memory for a group's log of created and deleted keys. Beyond it, the older half is dropped. */
+  keyLogBytesMax: local(8 * MiB, [1, 2_000]),
 } as const;

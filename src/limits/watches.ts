@@ -46,6 +46,8 @@ export const watchLimits = {
   watchStallMs: local(10_000, [50, 1_000], 'rejects'),
   /** How often it checks whether that history is still needed. */
   watchKeptHistoryCheckMs: local(50, [10, 30]),
+  /** Sent responses at the front of a stream's queue, above which its array is compacted. */
+  watchSentSlotsMax: local(1_000, [0, 4]),
   watchProgressIntervalMs: fixed(600_000, SETTING),
   /** How often to check whether the watches that replay history from earlier routing rules have caught up. */
   watchReplayCheckMs: local(500, [10, 100]),

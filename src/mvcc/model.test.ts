@@ -20,7 +20,6 @@ import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
 import type { Layout } from './history/open-history.js';
-import { keyLogLimits } from './state/key-log.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { type ApplyResult, CommandKind, type RevisionEvents } from './state-machine-types.js';
 
@@ -281,10 +280,9 @@ async function expectError(promise: Promise<unknown>, text: string): Promise<voi
 }
 
 describe('the state machine', () => {
-  const [usual, { bytesMax }] = [{ ...limits }, keyLogLimits];
+  const usual = { ...limits };
   afterEach(() => {
     Object.assign(limits, usual);
-    keyLogLimits.bytesMax = bytesMax;
   });
 
   it('matches a naive model: 60 seeds', { timeout: 120_000 }, async () => {
@@ -294,7 +292,7 @@ describe('the state machine', () => {
       (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = seed % 2 === 0 ? 0 : 1_000;
       // Old revisions are read in several batches, and for a third of the seeds the key log soon drops them.
       (limits as { rangeBatchKeys: number }).rangeBatchKeys = [1, 2, 5, 1_000, 1_000][seed % 5] as number;
-      keyLogLimits.bytesMax = seed % 3 === 0 ? 1_000 : 1_000_000;
+      Object.assign(limits, { keyLogBytesMax: seed % 3 === 0 ? 1_000 : 1_000_000 });
       // For a quarter of the seeds, deleting more than one key is a mass deletion.
       Object.assign(limits, { massDeletionKeys: seed % 4 === 1 ? 1 : 2_000, massDeletionSliceKeys: 2 });
       const layout = layoutOfSeed(seed);

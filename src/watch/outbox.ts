@@ -137,7 +137,7 @@ export class Outbox {
     if (this.#sent === this.#items.length) {
       this.#items.length = 0;
       this.#sent = 0;
-    } else if (this.#sent > 1_000 && this.#sent * 2 > this.#items.length) {
+    } else if (this.#sent > limits.watchSentSlotsMax && this.#sent * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#sent);
       this.#sent = 0;
     }

@@ -27,9 +27,6 @@ export interface CommitHost {
 
 export type Changes = Pick<WriteTxn, 'revision' | 'changes'> & Partial<Pick<WriteTxn, 'deferred'>>;
 
-/** Up to this many other changes of a mass deletion's revision are compared with each watched range. */
-const SEARCHED_CHANGES_MAX = 128;
-
 export class Commits {
   readonly #host: CommitHost;
   /** The keys of leases that the command at this log index has deleted. One command may expire many leases. */
@@ -118,7 +115,7 @@ export class Commits {
     memory.history.reserve();
     memory.deletionsChanged();
     const mayChange: MayChange = ({ start, end }) =>
-      changes.length > SEARCHED_CHANGES_MAX ||
+      changes.length > limits.searchedChangesMax ||
       changes.some(({ name }) => start <= name && name < end) ||
       pending.overlaps({ start, end });
     for (const listener of massDeletionListeners) listener(mayChange);

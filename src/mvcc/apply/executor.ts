@@ -39,11 +39,6 @@ import { isRefusedByStandby, runStandbyCommand } from './standby-commands.js';
 type Response = ApplyResult['response'];
 
 const NONE: Response = { kind: 'none' };
-/**
- * Fewer uncached keys than this are prefetched one at a time. More are prefetched in one scan if they are being moved,
- * and otherwise not at all.
- */
-const SCAN_KEYS_MIN = 8;
 
 /**
  * Thrown by a command that must wait for a disk read. The command has had no effect yet, and is executed again after
@@ -285,7 +280,7 @@ export class Executor {
       if (!isSingle(rangeEnd)) continue;
       const name = toName(key);
       if (cold.includes(name) || !this.#memory.versions.isUnread(name)) continue;
-      if (cold.push(name) === SCAN_KEYS_MIN) return;
+      if (cold.push(name) === limits.prefetchScanKeysMin) return;
     }
     if (cold.length > 0) this.#suspendForRead(cold.map((name) => [name]));
   }
@@ -442,7 +437,7 @@ export class Executor {
     const { versions } = this.#memory;
     const moved = changes.filter(({ went }) => went).map(({ key }) => toName(key));
     const names = moved.filter((name) => versions.isUnread(name));
-    if (names.length >= SCAN_KEYS_MIN) this.#suspendForRead([names]);
+    if (names.length >= limits.prefetchScanKeysMin) this.#suspendForRead([names]);
   }
 
   /**

@@ -3,6 +3,7 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { type RangeRequest, SortOrder, SortTarget } from '../../../proto/gen/rpc.js';
+import { limits } from '../../limits.js';
 import { fieldBytes, kvBytes, leaseBytes, PieceWriter, writeKv } from '../format/encode-kv.js';
 import type { LongRange } from '../format/long-responses.js';
 import { fetchesAll, isInKeyOrder, passes, withoutValue } from './range-response.js';
@@ -10,8 +11,6 @@ import { fetchesAll, isInKeyOrder, passes, withoutValue } from './range-response
 /** Work that yields between slices, so that its caller can let the event loop run and charge memory. */
 export type Steps<T = void> = Generator<void, T, void>;
 
-const SLICE_COMPARISONS = 30_000;
-const SLICE_BYTES = 256 * 1024;
 /** A sorted range with a limit drops surplus keys only once it holds this many keys or bytes. */
 const PRUNED_MIN = { keys: 1_024, bytes: 1024 * 1024 };
 
@@ -100,7 +99,7 @@ function* sortedOrder(length: number, compare: (a: number, b: number) => number)
       for (let at = start, left = start, right = middle; at < end; at++) {
         const isLeft = right === end || (left < middle && compare(from[left] as number, from[right] as number) <= 0);
         to[at] = from[isLeft ? left++ : right++] as number;
-        if (++steps % SLICE_COMPARISONS === 0) yield;
+        if (++steps % limits.sortSliceComparisons === 0) yield;
       }
     }
     [from, to] = [to, from];
@@ -199,11 +198,11 @@ export class RangeCollector {
       rows.length,
       sortOrder === SortOrder.DESCEND ? (a, b) => ascending(b, a) : ascending,
     );
-    let sliceEnd = SLICE_BYTES;
+    let sliceEnd = limits.sortSliceBytes;
     for (const row of order.subarray(0, Math.min(this.#limit, order.length))) {
       copy(row);
       if (out.bytes < sliceEnd) continue;
-      sliceEnd = out.bytes + SLICE_BYTES;
+      sliceEnd = out.bytes + limits.sortSliceBytes;
       yield;
     }
   }

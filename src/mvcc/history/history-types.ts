@@ -56,7 +56,7 @@ export interface HistoryReader {
   readonly keys: KeyRecords;
   /** Scans the changes from `from` to the end of revision `to`, in batches of at most `countMax`. */
   scan(from: Position, to: number, countMax?: number): AsyncGenerator<StoredChange[]>;
-  /** Reads the first of these changes: at least one, and about `BATCH_BYTES` at most. */
+  /** Reads the first of these changes: at least one, and about `limits.scanBatchBytes` at most. */
   read(refs: readonly ChangeRef[]): Promise<StoredChange[]>;
   /** For each of these consecutive changes, where the search for its key's version before its revision starts. */
   previousOf(changes: readonly StoredChange[]): Promise<(ChangeRef | undefined)[]>;

@@ -4,12 +4,9 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import { toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
 import { hasFilters, isInKeyOrder, shapeScan } from '../eval/range-response.js';
 import type { TakeKeys } from '../state-machine-types.js';
-
-const LISTS_MAX = 256;
-/** Longer bounds are not remembered. */
-const NAME_BYTES_MAX = 4_096;
 
 /** The number of keys in [from, end) at a revision. */
 interface Rest {
@@ -78,9 +75,9 @@ export class PageCounts {
   }
 
   #remember(rest: Rest): void {
-    if (rest.from.length + rest.end.length > NAME_BYTES_MAX) return;
+    if (rest.from.length + rest.end.length > limits.pagedListBoundsBytesMax) return;
     const [oldest] = this.#rests;
-    if (oldest !== undefined && this.#rests.size >= LISTS_MAX) this.#rests.delete(oldest);
+    if (oldest !== undefined && this.#rests.size >= limits.pagedListsMax) this.#rests.delete(oldest);
     this.#rests.add(rest);
   }
 }

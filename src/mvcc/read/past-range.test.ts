@@ -9,7 +9,6 @@ import { RandomCommands } from '../../../test/support/fakes/random-commands.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, takesRevision } from '../format/command.js';
-import { keyLogLimits } from '../state/key-log.js';
 import { CommandKind } from '../state-machine-types.js';
 import { scanAt } from './scan.js';
 
@@ -31,10 +30,9 @@ const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0)
 const shown = (kvs: readonly KeyValue[]): string[] => kvs.map(({ key, value }) => `${key}=${value}`);
 const old = (keys: number[]): string[] => keys.map((i) => `${keyOf(i)}=old`);
 
-const [usual, { bytesMax }] = [{ ...limits }, keyLogLimits];
+const usual = { ...limits };
 afterEach(() => {
   Object.assign(limits, usual);
-  keyLogLimits.bytesMax = bytesMax;
 });
 
 async function filled(keys: number): Promise<[Replica, CountingState]> {
@@ -101,7 +99,7 @@ it('continues with a full scan if the key log drops the revision during a read',
   const { revision } = replica.store;
   await txn(replica, [del(50)]);
   Object.assign(limits, { rangeBatchKeys: 10 });
-  keyLogLimits.bytesMax = 1;
+  Object.assign(limits, { keyLogBytesMax: 1 });
   const kvs: KeyValue[] = [];
   const { count } = await replica.store.range({ ...ALL, revision }, async (some) => {
     kvs.push(...some);
@@ -112,7 +110,7 @@ it('continues with a full scan if the key log drops the revision during a read',
 
 it.each(['the key log', 'the key index'])('a paged list takes linear work without %s', async (missing) => {
   if (missing === 'the key index') Object.assign(limits, { keyIndexBytesMax: 0 });
-  keyLogLimits.bytesMax = 1;
+  Object.assign(limits, { keyLogBytesMax: 1 });
   const [replica, state] = await filled(2_000);
   const { revision } = replica.store;
   if (missing === 'the key log') await txn(replica, [del(5), del(6), put(5_000)]);
@@ -134,7 +132,7 @@ it.each([false, true])('agrees with a full scan after random commands (several p
   for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 6); seed++) {
     const random = new SimRandom(seed);
     Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : usual.rangeBatchKeys });
-    keyLogLimits.bytesMax = seed % 3 === 0 ? 500 : bytesMax;
+    Object.assign(limits, { keyLogBytesMax: seed % 3 === 0 ? 500 : usual.keyLogBytesMax });
     const replica = await Replica.on(new MemoryState(), sequenced, using(layoutOfSeed(seed)));
     const { store } = replica;
     const commands = new RandomCommands(random, store);

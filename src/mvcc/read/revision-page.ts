@@ -1,11 +1,9 @@
 // Reads a revision that may have millions of events, one page at a time.
 
+import { limits } from '../../limits.js';
 import type { HistoryReader } from '../history/history-types.js';
 import type { MvccEvent, RevisionPage } from '../state-machine-types.js';
 import { eventsOf } from './history.js';
-
-/** A page ends once the previous values of its events have this size. */
-const PREVIOUS_BYTES = 1024 * 1024;
 
 /** Yields the events of all pages that `read` returns, given the sub-revision at which each starts. */
 export async function* pagesOf(read: (sub: number) => Promise<RevisionPage>): AsyncGenerator<readonly MvccEvent[]> {
@@ -29,7 +27,7 @@ export async function readRevisionPage(
   for await (const changes of history.scan({ revision, sub: fromSub }, revision)) {
     for await (const some of eventsOf(history, changes, prevKv ? 0 : undefined)) {
       for (const event of some) {
-        if (bytes >= PREVIOUS_BYTES) return { events, nextSub: event.sub };
+        if (bytes >= limits.revisionPagePreviousBytes) return { events, nextSub: event.sub };
         bytes += event.prev?.value.length ?? 0;
         events.push(event);
       }

@@ -1,9 +1,7 @@
 // The most recent creations and deletions of keys. Undoing them turns the key index into that of an earlier revision.
 
-export const keyLogLimits = {
-  /** Estimated memory for one group's log. When it is exceeded, the older half of the entries is dropped. */
-  bytesMax: 8 * 1024 * 1024,
-};
+import { limits } from '../../limits.js';
+
 /** Estimated memory for an entry, without its key. */
 const ENTRY_BYTES = 56;
 
@@ -28,7 +26,7 @@ export class KeyLog {
     this.#names.push(name);
     this.#revisions.push(isCreated ? revision : -revision);
     this.#bytes += ENTRY_BYTES + name.length;
-    if (this.#bytes <= keyLogLimits.bytesMax) return;
+    if (this.#bytes <= limits.keyLogBytesMax) return;
     const dropped = Math.ceil(this.#names.length / 2);
     this.#floor = Math.abs(this.#revisions.splice(0, dropped).at(-1) as number);
     for (const old of this.#names.splice(0, dropped)) this.#bytes -= ENTRY_BYTES + old.length;

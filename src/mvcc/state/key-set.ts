@@ -25,7 +25,7 @@ function sharedBy(a: string, b: string): number {
 }
 
 /** Scratch space for one or two entries that will replace others. */
-let scratch = Buffer.allocUnsafeSlow(limits.keySetBlockBytesMax);
+let scratch = Buffer.allocUnsafeSlow(2_048);
 
 function writeLength(at: number, length: number): number {
   if (length < LONG) {

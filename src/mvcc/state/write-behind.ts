@@ -18,6 +18,7 @@ export interface Frozen {
   readonly compactRevision: number;
 }
 
+/** The delay of a flush that has reached neither `limits.flushBytes` nor `limits.flushRecords`. */
 export const FLUSH_AFTER_MS = { many: 250, few: 5_000, busy: 10 };
 
 /** What was visible when a flush started. */

@@ -1,10 +1,7 @@
 // The names of the keys attached to one lease. Most leases have a few, but one may have millions.
 
+import { limits } from '../../limits.js';
 import { KeySet } from '../state/key-set.js';
-
-/** Up to this many names are stored as strings. More are sorted and compressed, which takes a fifth of the memory. */
-const UNSORTED_KEYS_MAX = 32;
-const READ_KEYS = 1_000;
 
 export class LeaseKeys {
   #keys: Set<string> | KeySet = new Set();
@@ -20,7 +17,7 @@ export class LeaseKeys {
   add(name: string): void {
     const keys = this.#keys;
     keys.add(name);
-    if (keys.size <= UNSORTED_KEYS_MAX || keys instanceof KeySet) return;
+    if (keys.size <= limits.leaseKeysUnsortedMax || keys instanceof KeySet) return;
     this.#keys = new KeySet();
     for (const one of [...keys].sort()) this.#keys.add(one);
   }
@@ -41,9 +38,9 @@ export class LeaseKeys {
   *[Symbol.iterator](): Generator<string> {
     const keys = this.#keys;
     if (!(keys instanceof KeySet)) return yield* keys;
-    for (let names = keys.names('', undefined, READ_KEYS); names.length > 0; ) {
+    for (let names = keys.names('', undefined, limits.leaseKeysPerRead); names.length > 0; ) {
       yield* names;
-      names = keys.names(`${names.at(-1)}\0`, undefined, READ_KEYS);
+      names = keys.names(`${names.at(-1)}\0`, undefined, limits.leaseKeysPerRead);
     }
   }
 }

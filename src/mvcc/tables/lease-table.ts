@@ -4,6 +4,7 @@
 // knows of every stub (rule F1), and deletes a lease only after all its stubs have been removed, or cut (F3).
 
 import { fromName, toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { batches } from '../format/feed.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
@@ -12,9 +13,6 @@ import { decodeLease, decodeStub, encodeLease, encodeStub, NO_PARTITIONS } from 
 import { attachmentKey, leaseKey, leaseOfKey, leaseRange, stubKey, stubRange } from '../format/state-records.js';
 import type { LeaseLife, LeaseObserver, LeaseOwner, LeaseRecord } from '../state-machine-types.js';
 import { LeaseKeys } from './lease-keys.js';
-
-/** Up to this many keys are checked one by one. */
-const CHECKED_KEYS_MAX = 32;
 
 /** A lease or stub to which keys can be attached. */
 interface Holder {
@@ -127,7 +125,8 @@ export class LeaseTable {
   keyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
     const holder = this.#holder(id);
     if (holder === undefined) return undefined;
-    if (holder.keys.size <= CHECKED_KEYS_MAX) return [...holder.keys].find((name) => !isKeyWithin(permitted, name));
+    if (holder.keys.size <= limits.leaseKeysCheckedMax)
+      return [...holder.keys].find((name) => !isKeyWithin(permitted, name));
     let from = '';
     for (const { start, end } of permitted) {
       const [found] = from < start ? holder.keys.names(from, start, 1) : [];
