@@ -51,3 +51,16 @@ describe.each(LAYOUTS)('a read at exactly one revision (%s)', (layout) => {
     });
   }
 });
+
+it.each(LAYOUTS)('a filtered read of one key takes a negative revision for the current one (%s)', async (layout) => {
+  const store = await openMvcc({
+    self: 1n,
+    state: new MemoryState(),
+    quotaBytes: 0,
+    sequenced: true,
+    ...using(layout),
+  });
+  await store.apply([put(1, 5), put(2, 10)]);
+  const { kvs } = await store.range({ ...RangeRequest.empty(), key: a, minModRevision: 1, revision: -1 });
+  expect(kvs).toMatchObject([{ modRevision: 10, version: 2 }]);
+});

@@ -323,7 +323,8 @@ export class MvccReads {
     const { revision } = this;
     const fast = triesFast ? this.rangeFast(request) : undefined;
     if (fast !== undefined) return withRevision(fast, revision);
-    const r = request.revision === revision ? { ...request, revision: 0 } : request;
+    // As in etcd, a negative revision stands for the current one.
+    const r = request.revision === revision || request.revision < 0 ? { ...request, revision: 0 } : request;
     if (isEmptyRange(r.key, r.rangeEnd)) return withRevision(shapeRange(r, [], 0), revision);
     if (r.revision > 0 || isSingle(r.rangeEnd)) return this.#rangePast(r, take);
     const { versions } = this.memory;
