@@ -12,9 +12,9 @@ export const requestLimits = {
   txnMeasuredKeysMax: local(64, [1, 3]),
   /**
    * What a command reads for its response while it is applied; the rest is read afterwards. Replicas must agree on these
-   * values, because they decide what an idempotency record holds.
+   * values, because they decide what an idempotency record holds. Both must be at least 1: `mayDeferReads` relies on it.
    */
-  applyReadKeysMax: shared(1_000, [0, 5]),
+  applyReadKeysMax: shared(1_000, [1, 5]),
   applyReadBytesMax: shared(1 * MiB, [1, 500]),
   /** How long all members must have run this release before the upgrade finishes by itself. */
   upgradeFinishAfterMsDefault: fixed(86_400_000, SETTING),
