@@ -3,6 +3,7 @@
 
 import { accessLimits } from './limits/access.js';
 import { conversionLimits } from './limits/conversion.js';
+import { damageLimits } from './limits/damage.js';
 import { valuesOf } from './limits/declare.js';
 import { diskLimits } from './limits/disk.js';
 import { encryptionLimits } from './limits/encryption.js';
@@ -34,6 +35,7 @@ export const declaredLimits = {
   ...declaredUsageLimits,
   ...conversionLimits,
   ...recordRemovalLimits,
+  ...damageLimits,
   ...diskLimits,
   ...leaseCheckpointLimits,
 } as const;

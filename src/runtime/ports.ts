@@ -95,8 +95,11 @@ export interface BlockFiles {
    * buffers are the caller's.
    */
   readSync(run: BlockRun): Buffer[];
-  /** Yields to the event loop before it reads, so the files must not be removed until it has settled. */
-  read(runs: readonly BlockRun[]): Promise<Buffer[][]>;
+  /**
+   * Yields to the event loop before it reads, so the files must not be removed until it has settled. With `skipsDamage`, a
+   * block that is not intact is returned as an empty buffer.
+   */
+  read(runs: readonly BlockRun[], skipsDamage?: boolean): Promise<Buffer[][]>;
   list(): Promise<string[]>;
   /**
    * Missing files are ignored. Need not be durable. Removals are paced, so this may take long. If a file cannot be removed,
@@ -105,9 +108,9 @@ export interface BlockFiles {
   remove(files: readonly string[]): Promise<void>;
   /**
    * Declares that a file of an earlier process must be intact up to `end`, for background verification. Appends declare
-   * themselves.
+   * themselves. Damage that the verification finds is ignored if `isDamageHarmless` then resolves to true.
    */
-  declare(file: string, end: BlockPlace): void;
+  declare(file: string, end: BlockPlace, isDamageHarmless?: () => Promise<boolean>): void;
   /**
    * Whether the file's first block, `run`, is encrypted with an older data key than the current one. Always false
    * without encryption.

@@ -28,11 +28,11 @@ export function generationFiles(files: BlockFiles, group: number, generation: nu
     isEncrypted: files.isEncrypted,
     append: (file, at, blocks) => owner.written(files.append(prefix + file, at, blocks)),
     readSync: (run) => reported(() => files.readSync(named(run))),
-    read: (runs) => files.read(runs.map(named)).catch(owner.readFailed),
+    read: (runs, skipsDamage) => files.read(runs.map(named), skipsDamage).catch(owner.readFailed),
     list: async () =>
       (await files.list()).flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : [])),
     remove: (names) => owner.removed(files.remove(names.map((name) => prefix + name))),
-    declare: (file, end) => files.declare(prefix + file, end),
+    declare: (file, end, isDamageHarmless) => files.declare(prefix + file, end, isDamageHarmless),
     hasOldKey: (run) => reported(() => files.hasOldKey(named(run))),
   };
 }

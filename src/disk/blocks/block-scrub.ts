@@ -14,6 +14,9 @@ export class BlockScrub {
   /** The files that the current pass has yet to verify. */
   #pending: string[] = [];
   #nextPassRound = 0;
+  /** The files whose length is yet to be checked, and those that were too short in this pass. */
+  #unprobed: string[] = [];
+  readonly #short = new Set<string>();
 
   constructor(files: FramedFiles) {
     this.#files = files;
@@ -25,7 +28,9 @@ export class BlockScrub {
     if (this.#pending.length === 0 && round >= this.#nextPassRound && extents.size > 0) {
       this.#pending = [...extents.keys()];
       this.#nextPassRound = round + limits.scrubRestRounds;
+      this.#short.clear();
     }
+    await this.#probe();
     for (let spent = 0; spent < limits.scrubRoundBytes && this.#pending.length > 0 && !isOver(); ) {
       const file = this.#pending.pop() as string;
       const bytes = extents.get(file)?.bytes;
@@ -39,6 +44,16 @@ export class BlockScrub {
       spent += bytes + limits.blockFileOverheadBytes;
     }
     return undefined;
+  }
+
+  /** Moves deleted and truncated files to the front of the pass. */
+  async #probe(): Promise<void> {
+    if (this.#unprobed.length === 0) this.#unprobed = [...this.#files.extents.keys()];
+    for (const file of this.#unprobed.splice(-limits.scrubProbedFiles)) {
+      if (this.#short.has(file) || !(await this.#files.isShort(file).catch(() => true))) continue;
+      this.#short.add(file);
+      this.#pending.push(file);
+    }
   }
 }
 

@@ -17,6 +17,7 @@ export const BLOCK_MARKER = /^([\d-]+)\.(\d+)\.damaged$/;
 const HEAD_BYTES = 8;
 /** Bytes that one step of a walk over a file reads, unless a single block is larger. */
 const WALK_BYTES = 512 * 1024;
+const SKIPPED = Buffer.alloc(0);
 const NOT_INTACT = 'a block is damaged, misplaced or missing';
 
 export interface Span {
@@ -63,7 +64,7 @@ export class FramedFiles implements StoreFiles {
   readonly #raw: RawFiles;
   readonly #writes: StoreWrites;
   /** How far each file must be intact. A file leaves this map before it is removed or replaced. */
-  readonly #extents = new Map<string, { bytes: number }>();
+  readonly #extents = new Map<string, { bytes: number; isDamageHarmless?: (() => Promise<boolean>) | undefined }>();
 
   /** `writes` belongs to the store, which rejects all writes after a failed one of either kind. */
   constructor(raw: RawFiles, writes: StoreWrites) {
@@ -100,22 +101,23 @@ export class FramedFiles implements StoreFiles {
     return this.#blocksIn(this.#raw.readSync(spanOf(run)), run);
   }
 
-  read(runs: readonly BlockRun[]): Promise<Buffer[][]> {
-    return this.#raw.read(runs.map(spanOf), (data, i) => this.#blocksIn(data, runs[i] as BlockRun));
+  read(runs: readonly BlockRun[], skipsDamage = false): Promise<Buffer[][]> {
+    return this.#raw.read(runs.map(spanOf), (data, i) => this.#blocksIn(data, runs[i] as BlockRun, skipsDamage));
   }
 
-  #blocksIn(data: Buffer | undefined, run: BlockRun): Buffer[] {
+  #blocksIn(data: Buffer | undefined, run: BlockRun, skipsDamage = false): Buffer[] {
+    if (data === undefined && skipsDamage) return run.lengths.map(() => SKIPPED);
     if (data === undefined) throw this.#damaged(run.file, -1, 'the file is missing');
     const nameSum = crc32(run.file);
-    let at = 0;
+    let end = 0;
     return run.lengths.map((length, i) => {
+      const at = end;
+      end += HEAD_BYTES + length;
       const content = contentAt(data, at, nameSum, run.number + i);
-      if (content?.length !== length) {
-        const what = at + HEAD_BYTES + length > data.length ? 'truncated' : 'damaged or misplaced';
-        throw this.#damaged(run.file, positionOf(run) + at, `block ${run.number + i} is ${what}`);
-      }
-      at += HEAD_BYTES + length;
-      return content;
+      if (content?.length === length) return content;
+      if (skipsDamage) return SKIPPED;
+      const what = end > data.length ? 'truncated' : 'damaged or misplaced';
+      throw this.#damaged(run.file, positionOf(run) + at, `block ${run.number + i} is ${what}`);
     });
   }
 
@@ -131,13 +133,22 @@ export class FramedFiles implements StoreFiles {
     return blocks;
   }
 
-  /** Rejects with CorruptionError unless the file's extent is intact, or the file is removed or replaced meanwhile. */
+  /** Rejects with CorruptionError unless the file's extent is intact, its damage is harmless, or it is removed or replaced meanwhile. */
   async verify(file: string): Promise<void> {
     const extent = this.#extents.get(file);
     if (extent === undefined) return;
     const { bytes } = extent;
     const end = await this.#walk(file, bytes, () => {});
-    if (end < bytes && this.#extents.get(file) === extent) throw this.#damaged(file, end, NOT_INTACT);
+    if (end >= bytes || (await extent.isDamageHarmless?.())) return;
+    if (this.#extents.get(file) === extent) throw this.#damaged(file, end, NOT_INTACT);
+  }
+
+  /** Whether the file is missing, or ends before its extent. */
+  async isShort(file: string): Promise<boolean> {
+    const at = (this.#extents.get(file)?.bytes ?? 0) - 1;
+    if (at < 0) return false;
+    const [length] = await this.#raw.read([{ file, at, bytes: 1, isBackground: true }], (data) => data?.length);
+    return length !== 1;
   }
 
   /** Visits the intact frames at the start of the file, up to `bytesMax`. Resolves to the offset after the last one. */
@@ -172,8 +183,8 @@ export class FramedFiles implements StoreFiles {
     return this.#raw.remove(files.filter(isBlockFile));
   }
 
-  declare(file: string, end: BlockPlace): void {
-    this.#extents.set(file, { bytes: positionOf(end) });
+  declare(file: string, end: BlockPlace, isDamageHarmless?: () => Promise<boolean>): void {
+    this.#extents.set(file, { bytes: positionOf(end), isDamageHarmless });
   }
 
   hasOldKey(): boolean {

@@ -81,7 +81,11 @@ export class RealFiles implements RawFiles {
       throw error;
     });
     await this.#folder;
-    const descriptor = await this.#descriptors.acquire(file, at === 0);
+    const descriptor = await this.#descriptors.acquire(file, at === 0).catch((error: unknown) => {
+      throw isMissing(error)
+        ? new CorruptionError(join(this.path, file), -1, 'the file is missing', DAMAGE_REMEDY)
+        : error;
+    });
     try {
       for (let done = 0; done < data.length; )
         done += (await writeAt(descriptor.fd, data, done, data.length - done, at + done)).bytesWritten;

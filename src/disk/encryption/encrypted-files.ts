@@ -41,14 +41,14 @@ export class EncryptedFiles implements StoreFiles {
     return this.#open(run, this.#files.readSync(sealedRun(run)));
   }
 
-  async read(runs: readonly BlockRun[]): Promise<Buffer[][]> {
+  async read(runs: readonly BlockRun[], skipsDamage?: boolean): Promise<Buffer[][]> {
     const found: Buffer[][] = [];
     do {
       const first = found.length;
       let end = first;
       for (let blocks = 0; end < runs.length && blocks < STEP_BLOCKS; )
         blocks += (runs[end++] as BlockRun).lengths.length;
-      const sealed = await this.#files.read(runs.slice(first, end).map(sealedRun));
+      const sealed = await this.#files.read(runs.slice(first, end).map(sealedRun), skipsDamage);
       for (const [i, blocks] of sealed.entries()) found.push(this.#open(runs[first + i] as BlockRun, blocks));
     } while (found.length < runs.length);
     return found;
@@ -60,6 +60,8 @@ export class EncryptedFiles implements StoreFiles {
 
   #open({ file, number }: Pick<BlockRun, 'file' | 'number'>, blocks: readonly Buffer[]): Buffer[] {
     return blocks.map((sealed, i) => {
+      // The read has skipped a damaged block.
+      if (sealed.length === 0) return sealed;
       const plain = this.#sealer.find(associatedDataOf(file, number + i), sealed);
       if (plain !== undefined) return plain;
       const what = `block ${number + i} is damaged or misplaced (decryption failed)`;
@@ -75,8 +77,8 @@ export class EncryptedFiles implements StoreFiles {
     return this.#files.remove(files);
   }
 
-  declare(file: string, end: BlockPlace): void {
-    this.#files.declare(file, sealedPlace(end));
+  declare(file: string, end: BlockPlace, isDamageHarmless?: () => Promise<boolean>): void {
+    this.#files.declare(file, sealedPlace(end), isDamageHarmless);
   }
 
   hasOldKey(run: BlockRun): boolean {

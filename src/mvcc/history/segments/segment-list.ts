@@ -11,6 +11,7 @@ import type { StateBatch, StateGeneration } from '../../../storage/storage-types
 import { batches } from '../../format/feed.js';
 import { only, Tag } from '../../format/state-records.js';
 import { isBefore, type Position } from '../history-types.js';
+import { hasAllLiveChanges } from './dead-blocks.js';
 import { OpenReaders } from './open-readers.js';
 import { indexOfSegment, Segment } from './segment.js';
 
@@ -64,13 +65,20 @@ export class SegmentList {
         (segment.isDropped ? this.dropped : all).push(segment);
         if (segment.isDropped) continue;
         // The read fails with an error that names the file.
-        if (!exists) disk.files.readSync(segment.run(0));
-        disk.files.declare(segment.file, segment.durable);
+        if (!exists && segment.liveBytes > 0) disk.files.readSync(segment.run(0));
+        this.#declare(segment);
       }
     }
     this.#orphans = [...files];
     for (const file of files) this.#nextId = Math.max(this.#nextId, Number(file) + 1 || 0);
     this.all = this.flushed = all.sort((a, b) => (isBefore(a.first, b.first) ? -1 : 1));
+  }
+
+  #declare(segment: Segment): void {
+    const isUnused = (): boolean => this.isClosed || segment.isDropped;
+    const isDamageHarmless = async (): Promise<boolean> =>
+      isUnused() || (await hasAllLiveChanges(segment, this.disk)) || isUnused();
+    this.disk.files.declare(segment.file, segment.durable, isDamageHarmless);
   }
 
   /** Makes the segments the state's layout with the next flush. */
@@ -120,12 +128,14 @@ export class SegmentList {
     const { replaced, own } = this.progress;
     const fields = [this.#nextId, replaced.revision, replaced.sub, own.revision, own.sub];
     if (this.#isInUse) batch.put(SEGMENTS_KEY, encodeDoubles(fields));
+    const created = [...this.#changed].filter(({ durable }) => durable.number === 0);
     const writes = [...this.#changed].map((segment) => segment.write(batch));
     this.#changed.clear();
     this.#isChanged = false;
     // Wait for all of them even if one fails, so that none is still running when the store closes.
     await Promise.allSettled(writes);
     await Promise.all(writes);
+    for (const segment of created) this.#declare(segment);
   }
 
   written(): void {

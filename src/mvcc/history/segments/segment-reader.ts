@@ -7,6 +7,7 @@ import { BATCH_BYTES, type Entry } from '../../format/feed.js';
 import { type ChangeRef, type HistoryReader, isBefore, type Position, type StoredChange } from '../history-types.js';
 import { anchorRecords } from './anchors.js';
 import { BLOCK_BYTES, Block } from './block.js';
+import { blockReader, type Unused } from './dead-blocks.js';
 import { damaged, indexOfSegment, type Removed, type Segment } from './segment.js';
 import { exportSegments } from './segment-transfer.js';
 
@@ -34,12 +35,14 @@ export async function* scanSegment(
   disk: StateGeneration,
   stepBytes: () => number,
   from: Position = segment.first,
+  unused: Unused = { view: disk },
 ): AsyncGenerator<StoredChange[]> {
+  const read = blockReader(segment, disk, unused);
   for (let number = segment.blockOf(from); number < segment.blocks; ) {
     const inMemory = segment.inMemory(number);
     const bytes = inMemory ? 0 : stepBytes();
     const run = (): BlockRun => segment.run(number, Math.ceil(bytes / BLOCK_BYTES), bytes);
-    const [stored = []] = inMemory ? [[inMemory]] : await disk.files.read([run()]);
+    const stored = inMemory ? [inMemory] : await read(run());
     number += stored.length;
     // One block at a time, because the run is bounded only by its compressed size.
     for (const block of stored) yield new Block(block).all();
@@ -63,6 +66,7 @@ export class SegmentReader implements HistoryReader {
 
   async *scan(from: Position, to: number, countMax: number = limits.rangeBatchKeys): AsyncGenerator<StoredChange[]> {
     const segments = this.#segments;
+    const unused = this.#view === undefined ? { view: this.#disk, before: from } : { view: this.#view };
     let out: StoredChange[] = [];
     let bytes = 0;
     // Many scans are short, so the reads start with one block.
@@ -76,7 +80,7 @@ export class SegmentReader implements HistoryReader {
       if (segment.first.revision > to) break;
       if (segment.lastRevision < from.revision) continue;
       const removed: Removed | undefined = this.#view && (await segment.removedIn(this.#view));
-      for await (const changes of scanSegment(segment, this.#disk, stepBytes, from)) {
+      for await (const changes of scanSegment(segment, this.#disk, stepBytes, from, unused)) {
         for (const change of changes) {
           if (change.revision > to || isBefore(change, from) || removed?.has(change)) continue;
           bytes += change.kv.value.length;

@@ -7,6 +7,7 @@ import { asBuffer } from '../../../bytes.js';
 import type { StateGeneration, StateReplacement, StateSnapshot } from '../../../storage/storage-types.js';
 import { batches, type Entry } from '../../format/feed.js';
 import { only, RECORD_LAYOUT_TAGS, rangesWithout, Tag } from '../../format/state-records.js';
+import { blockReader } from './dead-blocks.js';
 import { Segment } from './segment.js';
 
 const HEAD_BYTES = 13;
@@ -24,17 +25,27 @@ export async function* exportSegments(view: StateSnapshot, disk: StateGeneration
   for (const range of rangesWithout(RECORD_LAYOUT_TAGS)) yield* batches(view.iterate(range));
   for await (const records of batches(view.iterate(only(Tag.segment)))) {
     for (const segment of records.map((record) => Segment.decode(record, disk))) {
-      for (let number = 0; !segment.isDropped && number < segment.durable.number; ) {
-        const run = segment.run(number, PIECE_BLOCKS_MAX, PIECE_BYTES);
-        const [blocks = []] = await disk.files.read([run]);
-        const key = Buffer.concat([Buffer.alloc(HEAD_BYTES, Tag.blocks), Buffer.from(run.file)]);
-        key.writeUInt32LE(number, 1);
-        key.writeDoubleLE(run.offset, 5);
-        yield [[key, Buffer.concat(blocks.flatMap((block) => [lengthOf(block), block]))]];
-        number += blocks.length;
-      }
+      if (!segment.isDropped) yield* exportBlocks(segment, view, disk);
     }
   }
+}
+
+async function* exportBlocks(segment: Segment, view: StateSnapshot, disk: StateGeneration): AsyncGenerator<Entry[]> {
+  const read = blockReader(segment, disk, { view });
+  const offsets = [0];
+  let isResized = false;
+  for (let number = 0; number < segment.durable.number; number = offsets.length - 1) {
+    const run = segment.run(number, PIECE_BLOCKS_MAX, PIECE_BYTES);
+    const blocks = await read(run);
+    const key = Buffer.concat([Buffer.alloc(HEAD_BYTES, Tag.blocks), Buffer.from(run.file)]);
+    key.writeUInt32LE(number, 1);
+    key.writeDoubleLE(offsets[number] as number, 5);
+    yield [[key, Buffer.concat(blocks.flatMap((block) => [lengthOf(block), block]))]];
+    for (const { length } of blocks) offsets.push((offsets.at(-1) as number) + length);
+    isResized ||= blocks.some(({ length }, i) => length !== run.lengths[i]);
+  }
+  // The placeholder of a dead block has another length. These records replace those that were sent before.
+  if (isResized) yield segment.relocate(offsets);
 }
 
 /** Stores exported records of either layout. */

@@ -8,7 +8,7 @@ import { firstIndex } from '../../../collections.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../../errors.js';
 import type { BlockPlace, BlockRun } from '../../../runtime/ports.js';
 import type { StateBatch, StateGeneration } from '../../../storage/storage-types.js';
-import { batches, type Entry, type View } from '../../format/feed.js';
+import { batches, type Entry, firstOf, type View } from '../../format/feed.js';
 import { type Change, changeBytes, Tag } from '../../format/state-records.js';
 import { type ChangeRef, isBefore, type Position } from '../history-types.js';
 import { BlockWriter } from './block.js';
@@ -37,8 +37,10 @@ interface Index {
 /** The changes of a segment that no reader may see. */
 export class Removed {
   readonly #positions = new Set<number | string>();
+  last: Position = { revision: 0, sub: 0 };
 
   add(revision: number, sub: number): void {
+    if (isBefore(this.last, { revision, sub })) this.last = { revision, sub };
     this.#positions.add(sub === 0 ? revision : `${revision}.${sub}`);
   }
 
@@ -144,16 +146,32 @@ export class Segment {
     this.#finishBlock();
     const blocks = this.#unwritten.slice();
     const end = { number: this.blocks, offset: this.#index?.offsets.at(-1) ?? this.durable.offset };
+    this.#putRecords(batch, end, blocks.length > 0 ? this.durable.number : Number.POSITIVE_INFINITY);
+    if (blocks.length === 0) return;
+    await this.#disk.files.append(this.file, this.durable, blocks);
+    this.durable = end;
+    this.#unwritten = this.#unwritten.slice(blocks.length);
+  }
+
+  /** Puts its description, and the pages of its index from the block `from` on. */
+  #putRecords(batch: Pick<StateBatch, 'put'>, end: BlockPlace, from: number): void {
     const { first, lastRevision, bytes, removedBytes, isDropped } = this;
     const fields = [first.revision, first.sub, lastRevision, this.#lastSub, bytes, removedBytes, this.#removedLists];
     fields.push(end.number, end.offset, Number(isDropped));
     batch.put(recordKey(Tag.segment, this.id), encodeDoubles(fields));
-    if (blocks.length === 0) return;
-    for (let page = Math.floor(this.durable.number / PAGE_BLOCKS); page * PAGE_BLOCKS < end.number; page++)
+    for (let page = Math.floor(from / PAGE_BLOCKS); page * PAGE_BLOCKS < end.number; page++)
       batch.put(recordKey(Tag.blockIndex, this.id, page), this.#encodePage(page));
-    await this.#disk.files.append(this.file, this.durable, blocks);
-    this.durable = end;
-    this.#unwritten = this.#unwritten.slice(blocks.length);
+  }
+
+  /** Makes it describe a copy whose blocks have other offsets, and returns the records that change. */
+  relocate(offsets: number[]): Entry[] {
+    const { revisions, subs } = this.#loaded;
+    const { number } = this.durable;
+    this.#index = { revisions: revisions.slice(0, number), subs, offsets };
+    this.durable = { number, offset: offsets[number] as number };
+    const records: Entry[] = [];
+    this.#putRecords({ put: (key, value) => void records.push([key, value]) }, this.durable, 0);
+    return records;
   }
 
   #encodePage(page: number): Buffer {
@@ -211,6 +229,19 @@ export class Segment {
     const isPast = (block: number): boolean =>
       (revisions[block] as number) > revision || (revisions[block] === revision && (subs[block] as number) > sub);
     return Math.max(0, firstIndex(0, revisions.length, isPast) - 1);
+  }
+
+  firstOfBlock(number: number): Position {
+    return { revision: this.#loaded.revisions[number] as number, sub: this.#loaded.subs[number] as number };
+  }
+
+  /** The segment as `view` describes it. It shares this one's index, whose records a purge may delete. */
+  async storedIn(view: View): Promise<Segment | undefined> {
+    const [key, index] = [recordKey(Tag.segment, this.id), this.#loaded];
+    const record = await firstOf(view, { gte: key, lte: key });
+    const stored = record && Segment.decode(record, this.#disk);
+    if (stored !== undefined) stored.#index = index;
+    return stored;
   }
 
   /** The stored form of a block that is not on disk yet; otherwise undefined. */

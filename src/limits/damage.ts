@@ -1,0 +1,17 @@
+// Limits for detecting damage, and for rescuing damaged data (docs/design/storage.md). Use them through src/limits.ts.
+
+import { fixed } from './declare.js';
+import { KiB } from './units.js';
+
+const REAL_DISK = 'Only the real disk uses it.';
+
+export const damageLimits = {
+  /** Block files whose existence and length a round of the scrub checks. */
+  scrubProbedFiles: fixed(64, REAL_DISK),
+  /** Tables whose index and filter are kept for verifying reads. LevelDB keeps about as many. */
+  checkedIndexesMax: fixed(1_000, REAL_DISK),
+  /** Bytes of tables that the check of a scan verifies in one event-loop tick. */
+  checkStepBytes: fixed(512 * KiB, REAL_DISK),
+  /** Records in one write of a rescue. */
+  rescueWriteRecords: fixed(1_000, REAL_DISK),
+};
