@@ -16,6 +16,7 @@ import type {
   Workload,
 } from '../runtime/ports.js';
 import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './leveldb/level-store.js';
+import { avoidMappings } from './leveldb/no-mmap.js';
 import { scrubbedOpenMax, type UnverifiedTables } from './leveldb/scrub.js';
 import { type Cut, checkLevel } from './leveldb/start-check.js';
 import { lockFolder, refuseIfLocked } from './os/file-lock.js';
@@ -137,7 +138,7 @@ export class RealDisk implements Disk {
     const isScrubbed = options?.onDamage !== undefined && this.#reserves !== undefined;
     const unverified: UnverifiedTables = { countMax: isScrubbed ? scrubbedOpenMax() : 0, tables: [] };
     try {
-      await prepareLevel(path, unverified);
+      await Promise.all([prepareLevel(path, unverified), isScrubbed && avoidMappings()]);
       return await openLevel(path, options, this.#sync, await this.#reserveOf(path), unverified.tables);
     } catch (error) {
       await Promise.allSettled(unverified.tables.map(({ handle }) => handle.close()));

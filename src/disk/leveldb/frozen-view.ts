@@ -7,6 +7,7 @@ import { invariant } from '../../errors.js';
 import { explainRead } from '../../runtime/io-errors.js';
 import type { KeyRange, StoreIterator, StoreSnapshot } from '../../runtime/ports.js';
 import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
+import { checkedScan, type ReadCheck } from './read-check.js';
 
 type Entry = [key: Uint8Array, value: Uint8Array];
 
@@ -112,15 +113,22 @@ class Scan implements StoreIterator {
 
 export class FrozenView implements StoreSnapshot {
   readonly #path: string;
+  readonly #check: ReadCheck | undefined;
   readonly #forward: SharedIterator;
   readonly #reverse: SharedIterator;
   readonly #preloaded: readonly (readonly [key: Uint8Array, value: Uint8Array | undefined])[];
 
-  constructor(path: string, db: Db, preload: readonly Uint8Array[]) {
+  constructor(path: string, db: Db, preload: readonly Uint8Array[], check?: ReadCheck) {
     this.#path = path;
+    this.#check = check;
+    const get = (key: Buffer, snapshot: AbstractSnapshot): Buffer | undefined => {
+      const value = db.getSync(key, { snapshot } as never) as Buffer | undefined;
+      check?.key(key);
+      return value;
+    };
     try {
       [this.#preloaded, this.#forward, this.#reverse] = withSnapshot(db, (snapshot) => [
-        preload.map((key) => [key, db.getSync(asBuffer(key), { snapshot } as never) as Buffer | undefined] as const),
+        preload.map((key) => [key, get(asBuffer(key), snapshot)] as const),
         new SharedIterator(db, snapshot, false),
         new SharedIterator(db, snapshot, true),
       ]);
@@ -142,7 +150,7 @@ export class FrozenView implements StoreSnapshot {
 
   iterate(range: KeyRange): StoreIterator {
     const shared = range.reverse === true ? this.#reverse : this.#forward;
-    return new Scan(async (scan, from, count) => {
+    const unchecked = new Scan(async (scan, from, count) => {
       try {
         const first = from ?? {
           key: range.reverse === true ? await this.#keyAfterAll() : Buffer.alloc(0),
@@ -153,6 +161,7 @@ export class FrozenView implements StoreSnapshot {
         throw explainRead(this.#path, error);
       }
     }, range);
+    return checkedScan(unchecked, range, this.#check);
   }
 
   /** The binding cannot seek to the end, only to a key. */

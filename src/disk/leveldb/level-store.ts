@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import type { AbstractSnapshot } from 'abstract-level';
 import { ClassicLevel } from 'classic-level';
 import { asBuffer } from '../../bytes.js';
-import { errors } from '../../errors.js';
+import { CorruptionError, errors } from '../../errors.js';
 import { explainFull, explainOpenFailure, explainRead, inUse, isFull } from '../../runtime/io-errors.js';
 import { openFilesMax } from '../../runtime/open-file-limit.js';
 import type {
@@ -29,6 +29,7 @@ import { FrozenView } from './frozen-view.js';
 import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
 import { lookUp } from './lookup.js';
 import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
+import { checkedScan, ReadCheck } from './read-check.js';
 import { LevelScrub, scrubbedOpenMax, type UnverifiedTables } from './scrub.js';
 import { StoreWrites } from './write-order.js';
 
@@ -139,6 +140,8 @@ class LevelStore implements OrderedStore {
   readonly #batches: NativeBatches;
   readonly #files: LevelFiles;
   readonly #scrub: LevelScrub;
+  /** Undefined without a scrub. All tables have then been verified at the start. */
+  readonly #check: ReadCheck | undefined;
   readonly #isPatient: boolean;
   readonly #reserve: ReserveOf;
   /** The `getMany` calls in flight. Their iterators keep tables on disk. */
@@ -165,25 +168,33 @@ class LevelStore implements OrderedStore {
     this.files = new FramedFiles(this.#rawFiles, this.#writes);
     this.#scrub = new LevelScrub({
       folder: path,
-      liveTables: () => this.#tables(),
+      liveTables: () => {
+        this.#check?.follow();
+        return this.#tables();
+      },
       openTablesMax: scrubbedOpenMax(),
       unverified,
       blocks: new BlockScrub(this.files),
       onDamage: (error) => onDamage?.(error),
     });
-    if (onDamage !== undefined) this.#scrub.start();
+    if (onDamage === undefined) return;
+    this.#check = new ReadCheck(db, this.#scrub);
+    this.#check.follow();
+    this.#scrub.start();
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
     try {
-      return this.#db.getSync(asBuffer(key));
+      const value = this.#db.getSync(asBuffer(key));
+      this.#check?.key(asBuffer(key));
+      return value;
     } catch (error) {
       throw explainRead(this.path, error);
     }
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    const lookup = lookUp(this.#db, keys)
+    const lookup = lookUp(this.#db, keys, this.#check)
       .catch((error: unknown) => {
         this.#refuseIfClosing();
         throw explainRead(this.path, error);
@@ -201,22 +212,34 @@ class LevelStore implements OrderedStore {
   /** A write waits for space before LevelDB sees it, because LevelDB accepts no further write after one has failed. */
   readonly #pace: Pace = (write, bytes) => {
     const start = this.#isPatient ? () => backgroundWrites.run(write) : write;
-    return this.#reserve()?.admit(bytes, start) ?? start();
+    return (this.#reserve()?.admit(bytes, start) ?? start()).then(this.#written, this.#writeFailed);
+  };
+
+  /** Under heavy writes a table may live for less than a round of the scrub. */
+  readonly #written = (): void => {
+    if (this.#closing === undefined) this.#check?.follow();
+  };
+
+  /** LevelDB fails all writes once a compaction has met a damaged or missing table. */
+  readonly #writeFailed = (error: unknown): never => {
+    const explained = explainRead(this.path, error);
+    throw explained instanceof CorruptionError ? explained : error;
   };
 
   iterate(range: KeyRange): StoreIterator {
-    return withSnapshot(this.#db, (snapshot) => new LevelIterator(this.path, this.#db, range, snapshot));
+    const scan = withSnapshot(this.#db, (snapshot) => new LevelIterator(this.path, this.#db, range, snapshot));
+    return checkedScan(scan, range, this.#check);
   }
 
   snapshot(preload: readonly Uint8Array[] = []): StoreSnapshot {
-    return new FrozenView(this.path, this.#db, preload);
+    return new FrozenView(this.path, this.#db, preload, this.#check);
   }
 
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     this.#files.written();
     const start = (snapshot: AbstractSnapshot) => this.#db.clear({ gte: asBuffer(gte), lt: asBuffer(lt), snapshot });
     const clear = () => this.#writes.unsynced(() => withSnapshot(this.#db, start));
-    return this.#isPatient ? longWork.run(clear) : clear();
+    return (this.#isPatient ? longWork.run(clear) : clear()).catch(this.#writeFailed);
   }
 
   /**
@@ -271,7 +294,7 @@ class LevelStore implements OrderedStore {
     this.#files.written();
     const batch = new LevelBatch(this.#batches, this.#writes, this.#sync, IMMEDIATELY);
     for (const key of keys) batch.del(key);
-    return batch.write({ sync: false });
+    return batch.write({ sync: false }).catch(this.#writeFailed);
   }
 
   #property(): string {
@@ -293,6 +316,7 @@ class LevelStore implements OrderedStore {
 
   /** A running compaction stops after its current slice, and rejects. */
   close(): Promise<void> {
+    this.#check?.close();
     this.#closing ??= Promise.all([this.#db.close(), this.#files.close(), this.#rawFiles.close()])
       .then(() => {})
       .finally(() => this.#scrub.close());

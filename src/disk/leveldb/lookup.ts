@@ -4,6 +4,7 @@
 import type { AbstractSnapshot } from 'abstract-level';
 import { toName } from '../../bytes.js';
 import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
+import type { ReadCheck } from './read-check.js';
 
 /** Consecutive keys, which share an iterator: opening one costs several times as much as reading a record. */
 type Run = [Buffer, ...Buffer[]];
@@ -43,10 +44,11 @@ async function read(iterator: ReturnType<typeof open>, run: Run, found: Map<stri
 }
 
 /** Resolves to the values that the keys had at the time of the call, in the order of `keys`. */
-export async function lookUp(db: Db, keys: readonly Uint8Array[]): Promise<(Buffer | undefined)[]> {
+export async function lookUp(db: Db, keys: readonly Uint8Array[], check?: ReadCheck): Promise<(Buffer | undefined)[]> {
   const copies = keys.map((key) => Buffer.from(key));
   const found = new Map<string, Buffer>();
   const opened = withSnapshot(db, (snapshot) => runsOf(copies).map((run) => [run, open(db, run, snapshot)] as const));
   await Promise.all(opened.map(([run, iterator]) => read(iterator, run, found).finally(() => iterator.close())));
+  for (const [run] of opened) await check?.range(run[0], lastOf(run));
   return copies.map((key) => found.get(toName(key)));
 }

@@ -19,11 +19,14 @@ export function varint(bytes: Buffer, start: number): [value: number, next: numb
   }
 }
 
-/** Yields the records of a manifest whose checksums are already verified. An incomplete last record is skipped. */
-function* records(data: Buffer): Generator<Buffer> {
+/**
+ * Yields the records of a manifest or a log, without verifying their checksums. An incomplete last record is skipped. `data`
+ * starts at the offset `start` of the file.
+ */
+export function* records(data: Buffer, start = 0): Generator<[record: Buffer, end: number]> {
   let parts: Buffer[] = [];
   for (let at = 0; at + HEADER_BYTES <= data.length; ) {
-    const left = BLOCK_BYTES - (at % BLOCK_BYTES);
+    const left = BLOCK_BYTES - ((start + at) % BLOCK_BYTES);
     if (left < HEADER_BYTES) {
       at += left;
       continue;
@@ -34,28 +37,45 @@ function* records(data: Buffer): Generator<Buffer> {
     if (next > data.length || type === 0) return;
     if (type === TYPE_FULL || type === TYPE_FIRST) parts = [];
     parts.push(data.subarray(at + HEADER_BYTES, next));
-    if (type === TYPE_FULL || type === TYPE_LAST) yield Buffer.concat(parts);
+    if (type === TYPE_FULL || type === TYPE_LAST) yield [Buffer.concat(parts), start + next];
     at = next;
   }
 }
 
-export interface Manifest {
-  /** Sizes of the tables that make up the database, by number. */
-  readonly tables: ReadonlyMap<number, number>;
-  /** Number of the first log whose records are not all flushed to tables. */
-  readonly log: number;
+/** LevelDB appends [type u8][sequence number u56] to each key. */
+export const KEY_TAIL_BYTES = 8;
+
+export const tableName = (number: number): string => `${String(number).padStart(6, '0')}.ldb`;
+
+export interface ListedTable {
+  readonly level: number;
+  readonly number: number;
+  readonly size: number;
+  /** Its smallest and largest key, in the form of `toName`. */
+  readonly first: string;
+  readonly last: string;
 }
+
+export interface Manifest {
+  /** The tables that make up the database, by number. */
+  readonly tables: Map<number, ListedTable>;
+  /** Number of the first log whose records are not all flushed to tables. */
+  log: number;
+}
+
+export const emptyManifest = (): Manifest => ({ tables: new Map(), log: 0 });
 
 /** Throws RangeError for an edit that cannot be read. */
 export function readManifest(data: Buffer): Manifest {
-  const manifest = { tables: new Map<number, number>(), log: 0 };
-  for (const record of records(data)) applyEdit(record, manifest);
+  const manifest = emptyManifest();
+  for (const [record] of records(data)) applyEdit(record, manifest);
   return manifest;
 }
 
-/** One edit: [tag varint][fields] each (LevelDB's version_edit.cc). */
-function applyEdit(edit: Buffer, manifest: { readonly tables: Map<number, number>; log: number }): void {
+/** One edit: [tag varint][fields] each (LevelDB's version_edit.cc). Returns the tables that it adds. */
+export function applyEdit(edit: Buffer, manifest: Manifest): ListedTable[] {
   const { tables } = manifest;
+  const added: ListedTable[] = [];
   let at = 0;
   const number = (): number => {
     const [value, next] = varint(edit, at);
@@ -65,6 +85,11 @@ function applyEdit(edit: Buffer, manifest: { readonly tables: Map<number, number
   const skipBytes = (): void => {
     const size = number();
     at += size;
+  };
+  const key = (): string => {
+    const size = number();
+    at += size;
+    return edit.toString('latin1', at - size, at - KEY_TAIL_BYTES);
   };
   while (at < edit.length) {
     const tag = number();
@@ -89,16 +114,14 @@ function applyEdit(edit: Buffer, manifest: { readonly tables: Map<number, number
         tables.delete(number());
         break;
       case 7: {
-        // new table: level, number, size, smallest and largest key
-        number();
-        const table = number();
-        tables.set(table, number());
-        skipBytes();
-        skipBytes();
+        const table = { level: number(), number: number(), size: number(), first: key(), last: key() };
+        tables.set(table.number, table);
+        added.push(table);
         break;
       }
       default:
         throw new RangeError(`unknown field ${tag}`);
     }
   }
+  return added;
 }

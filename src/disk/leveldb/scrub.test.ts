@@ -1,4 +1,14 @@
-import { closeSync, openSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  utimesSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -41,6 +51,7 @@ function flip(file: string, offset: number): void {
   const fd = openSync(file, 'r+');
   writeSync(fd, Buffer.of(byte ^ 1), 0, 1, offset);
   closeSync(fd);
+  utimesSync(file, 0, 0);
 }
 
 /** A LevelDB without our checks, whose oldest table holds KEY. */
@@ -67,8 +78,9 @@ async function scrubOf(db: ClassicLevel, openTablesMax = 100): Promise<{ scrub: 
   const liveTables = () => tablesIn(db.getProperty('leveldb.sstables'));
   const scrub = new LevelScrub({ folder, liveTables, openTablesMax, onDamage: (error) => reported.push(error) });
   cleanups.push(() => scrub.close());
-  // The scrub starts to track a table only in the second round that sees it.
-  await rounds(scrub, 2);
+  // A failing disk changes no modification time, so `flip` restores this one.
+  for (const file of named('.ldb')) utimesSync(file, 0, 0);
+  await scrub.round();
   return { scrub, reported };
 }
 
@@ -101,6 +113,14 @@ describe('a flipped bit in a key', () => {
     await expect(rounds(scrub, 30)).rejects.toThrow(CorruptionError);
     await expect(scrub.round()).rejects.toThrow(table);
     expect(reported).toMatchObject([{ file: table }]);
+  });
+
+  it('is found in the next round if another program has written it', async () => {
+    const { db, table, damage } = await openRaw();
+    const { scrub } = await scrubOf(db);
+    damage();
+    utimesSync(table, 1, 1);
+    await expect(scrub.round()).rejects.toThrow(table);
   });
 
   it.each(['round', 'close'] as const)(

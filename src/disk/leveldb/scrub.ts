@@ -3,6 +3,7 @@
 // LevelDB does not verify what it merges: it copies a damaged block into a new table with a valid checksum and removes the
 // evidence. So the scrub keeps tables open, and verifies each one a last time after LevelDB has unlinked it.
 
+import { fstatSync } from 'node:fs';
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CorruptionError } from '../../errors.js';
@@ -13,7 +14,7 @@ import { startTimer } from '../../timer.js';
 import type { BlockScrub } from '../blocks/block-scrub.js';
 import { syncFolder } from '../os/sync.js';
 import type { LevelTable } from './defragment.js';
-import { verifyOpenTable, verifyTable } from './table-format.js';
+import { damaged, type OpenTable, openTableSync, verifyOpenTable, verifyTable } from './table-format.js';
 
 /** An empty file that records damage in the table with that number, so that it is not forgotten when the table is gone. */
 export const DAMAGE_MARKER = /^\d+\.damaged$/;
@@ -41,29 +42,31 @@ export interface ScrubOptions {
   readonly onDamage: (error: CorruptionError) => void;
 }
 
+const markerOf = (table: string): string => table.replace(/\.\w+$/, '.damaged');
+
 const UNVERIFIED = Number.NEGATIVE_INFINITY;
 
-interface Tracked {
+export interface Tracked {
   readonly size: number;
-  handle: FileHandle | undefined;
+  handle: OpenTable | undefined;
+  /** Set once LevelDB has deleted it and the scrub has verified it a last time, or the scrub is closed. */
+  isReleased?: boolean;
+  /** Its modification time in the last round. */
+  modifiedMs?: number;
   /** The round in which it was last verified, or first tracked. `UNVERIFIED` if the start left it to the scrub. */
   round: number;
 }
 
 export class LevelScrub {
   readonly #options: ScrubOptions;
-  /** By file name, the least recently verified first. Only tasks of the queue use it. */
+  /** By file name, the least recently verified first. Only tasks of the queue remove entries. */
   readonly #tables = new Map<string, Tracked>();
   readonly #queue = new SerialQueue();
-  /**
-   * Table files seen in the previous round. Only tables that survive two rounds are tracked, which skips most tables
-   * under heavy writes.
-   */
-  #seen: ReadonlySet<string> = new Set();
   #round = 0;
   #openCount = 0;
   #timer: ReturnType<typeof startTimer> | undefined;
   #damage: CorruptionError | undefined;
+  #tableDamage: CorruptionError | undefined;
   /** Whether the damage has been recorded on disk, as far as possible, and reported. */
   #isReported = false;
   #isClosed = false;
@@ -92,7 +95,8 @@ export class LevelScrub {
     return this.#run(async (names) => {
       this.#round++;
       await this.#releaseMerged(names);
-      await this.#track(names);
+      this.#track(names);
+      await this.#verifyModified();
       let bytes = 0;
       for (const [name, table] of [...this.#tables]) {
         const isDue = this.#round - table.round >= limits.scrubRestRounds;
@@ -109,6 +113,28 @@ export class LevelScrub {
       await this.#report(...damage);
       throw damage[1];
     });
+  }
+
+  /** Starts to track a complete table, unless it is tracked. */
+  track(name: string, size: number): Tracked {
+    const table = this.#tables.get(name) ?? { size, handle: undefined, round: this.#round };
+    this.#tables.set(name, table);
+    if (table.handle !== undefined || this.#openCount >= this.#options.openTablesMax) return table;
+    table.handle = openTableSync(join(this.#options.folder, name));
+    if (table.handle !== undefined) this.#openCount++;
+    return table;
+  }
+
+  /** Records and reports damage that a read has found in a table. */
+  found(name: string, error: CorruptionError): void {
+    if (this.#tableDamage !== undefined) return;
+    this.#tableDamage = error;
+    this.#queue.run(() => this.#report(markerOf(name), error)).catch(() => {});
+  }
+
+  /** A compaction may have spread the damage of a table to any other. */
+  refuseIfTableDamaged(): void {
+    if (this.#tableDamage !== undefined) throw this.#tableDamage;
   }
 
   /** Verifies tables immediately, before a manual compaction rewrites them. Rejects with CorruptionError. */
@@ -141,37 +167,48 @@ export class LevelScrub {
   #run(task: (names: ReadonlySet<string>) => Promise<void>): Promise<void> {
     return this.#queue.run(async () => {
       if (this.#damage !== undefined) throw this.#damage;
-      await task(new Set((await readdir(this.#options.folder)).filter((name) => TABLE_FILE.test(name))));
+      const before = new Set(this.#tables.keys());
+      const listed = (await readdir(this.#options.folder)).filter((name) => TABLE_FILE.test(name));
+      // The listing may have missed a table that was created meanwhile.
+      await task(new Set([...listed, ...[...this.#tables.keys()].filter((name) => !before.has(name))]));
     });
   }
 
-  async #track(names: ReadonlySet<string>): Promise<void> {
-    const { folder, liveTables, openTablesMax } = this.#options;
-    const untracked = [...names].filter((name) => this.#seen.has(name) && !this.#tables.has(name));
-    this.#seen = names;
+  #track(names: ReadonlySet<string>): void {
     if (this.#isClosed) return;
-    const sizes = new Map(untracked.length > 0 ? liveTables().map(({ number, size }) => [number, size]) : []);
-    for (const name of untracked) {
-      const size = sizes.get(Number.parseInt(name, 10));
-      if (size !== undefined) this.#tables.set(name, { size, handle: undefined, round: this.#round });
+    const hasNew = [...names].some((name) => !this.#tables.has(name));
+    const sizes = new Map(hasNew ? this.#options.liveTables().map(({ number, size }) => [number, size]) : []);
+    for (const name of names) {
+      const size = this.#tables.get(name)?.size ?? sizes.get(Number.parseInt(name, 10));
+      if (size !== undefined) this.track(name, size);
     }
-    for (const [name, table] of this.#tables) {
-      if (this.#openCount >= openTablesMax) break;
-      if (table.handle !== undefined) continue;
-      table.handle = await open(join(folder, name), 'r').catch(() => undefined);
-      if (table.handle !== undefined) this.#openCount++;
+  }
+
+  /** LevelDB never changes a complete table, so another program has written to these. */
+  async #verifyModified(): Promise<void> {
+    for (const [name, table] of [...this.#tables]) {
+      if (table.handle === undefined) continue;
+      const { size, mtimeMs } = fstatSync(table.handle.fd);
+      if (size !== table.size || mtimeMs !== (table.modifiedMs ?? mtimeMs)) await this.#verify(name, table);
+      table.modifiedMs = mtimeMs;
     }
   }
 
   async #releaseMerged(names: ReadonlySet<string>): Promise<void> {
-    for (const [name, table] of this.#tables) {
-      if (names.has(name)) continue;
+    const { folder, liveTables } = this.#options;
+    const gone = [...this.#tables].filter(([name]) => !names.has(name));
+    const live = new Set(gone.length > 0 && !this.#isClosed ? liveTables().map(({ number }) => number) : []);
+    for (const [name, table] of gone) {
+      if (live.has(Number.parseInt(name, 10)))
+        await this.#reportTable(name, damaged(join(folder, name), -1, 'the file is missing'));
       if (table.handle !== undefined) await this.#verify(name, table);
       await this.#release(name, table);
     }
   }
 
-  async #release(name: string, { handle }: Tracked): Promise<void> {
+  async #release(name: string, table: Tracked): Promise<void> {
+    const { handle } = table;
+    table.isReleased = true;
     this.#tables.delete(name);
     if (handle === undefined) return;
     this.#openCount--;
@@ -185,9 +222,15 @@ export class LevelScrub {
     } catch (error) {
       // LevelDB has merged and deleted the table since the folder was listed.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-      if (error instanceof CorruptionError) await this.#report(name.replace(/\.\w+$/, '.damaged'), error);
+      if (error instanceof CorruptionError) await this.#reportTable(name, error);
       throw error;
     }
+  }
+
+  async #reportTable(name: string, error: CorruptionError): Promise<never> {
+    this.#tableDamage ??= error;
+    await this.#report(markerOf(name), error);
+    throw error;
   }
 
   /** `marker` is relative to the store's folder. */

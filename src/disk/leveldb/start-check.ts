@@ -66,8 +66,9 @@ export async function checkLevel(folder: string, unverified?: UnverifiedTables):
   if (end === 0) throw damaged(file, 0, 'the manifest is empty');
   const manifest = manifestOf(file, data.subarray(0, end));
   const cuts = await checkLogs(folder, logs, manifest.log);
-  await checkTables(folder, names, manifest.tables, unverified);
-  cuts.push(...checkMarkers(folder, names, manifest.tables));
+  const sizes = new Map([...manifest.tables].map(([number, { size }]) => [number, size]));
+  await checkTables(folder, names, sizes, unverified);
+  cuts.push(...checkMarkers(folder, names, sizes));
   for (const marker of await checkMarkedFiles(folder)) cuts.push({ file: marker, length: undefined });
   if (end < data.length) cuts.push({ file, length: end });
   return cuts;

@@ -1,18 +1,40 @@
 // Verifies the checksums of a LevelDB table file (LevelDB's doc/table_format.md). LevelDB checks them only with
 // `verify_checksums` or `paranoid_checks`, and classic-level sets neither.
 
-import { type FileHandle, open } from 'node:fs/promises';
+import { close, fstat, openSync, read } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { promisify } from 'node:util';
 import { crc32c } from '@node-rs/crc32';
 import { uncompressSync } from 'snappy';
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import { masked } from './log-format.js';
 import { varint } from './manifest.js';
 
-const FOOTER_BYTES = 48;
+export const FOOTER_BYTES = 48;
 const TABLE_MAGIC = Buffer.from('57fb808b247547db', 'hex');
-const TRAILER_BYTES = 5;
+export const TRAILER_BYTES = 5;
 /** Bytes of data blocks that are read and verified in one event-loop tick, unless a single block is larger. */
 const READ_BYTES = 512 * 1024;
+
+/** The part of a `FileHandle` that verification uses. */
+export interface OpenTable {
+  readonly fd: number;
+  stat(): Promise<{ readonly size: number }>;
+  read(out: Buffer, at: number, length: number, position: number): Promise<{ readonly bytesRead: number }>;
+  close(): Promise<void>;
+}
+
+const [statFile, readAt, closeFile] = [promisify(fstat), promisify(read), promisify(close)];
+
+/** Returns undefined if the file cannot be opened. */
+export function openTableSync(file: string): OpenTable | undefined {
+  try {
+    const fd = openSync(file, 'r');
+    return { fd, stat: () => statFile(fd), read: (...span) => readAt(fd, ...span), close: () => closeFile(fd) };
+  } catch {
+    return undefined;
+  }
+}
 
 export function damaged(file: string, offset: number, what: string): CorruptionError {
   return new CorruptionError(file, offset, what, DAMAGE_REMEDY);
@@ -34,7 +56,7 @@ export async function verifyTable(file: string, size: number): Promise<void> {
   await verifyOpenTable(handle, file, size).finally(() => handle.close());
 }
 
-export async function checkLength(handle: FileHandle, file: string, size: number): Promise<void> {
+export async function checkLength(handle: OpenTable, file: string, size: number): Promise<void> {
   const found = (await handle.stat()).size;
   if (found !== size || size < FOOTER_BYTES) {
     throw damaged(file, Math.min(found, size), `the table has ${found} bytes, but ${size} were written`);
@@ -42,7 +64,7 @@ export async function checkLength(handle: FileHandle, file: string, size: number
 }
 
 /** Like `verifyTable`, for an open file, which may have been unlinked since. */
-export async function verifyOpenTable(handle: FileHandle, file: string, size: number): Promise<void> {
+export async function verifyOpenTable(handle: OpenTable, file: string, size: number): Promise<void> {
   await checkLength(handle, file, size);
   const read = async (offset: number, length: number): Promise<Buffer> => {
     if (offset + length > size) throw damaged(file, offset, 'a block lies beyond the end of the table');
@@ -56,19 +78,21 @@ export async function verifyOpenTable(handle: FileHandle, file: string, size: nu
   for (const index of indexes) {
     const stored = await read(index.offset, index.size + TRAILER_BYTES);
     for (const run of runsOf(listedIn(file, index.offset, block(file, index.offset, stored)))) {
-      const bytes = await read(run.start, run.end - run.start);
-      for (const one of run.blocks) {
-        verify(file, one.offset, bytes.subarray(one.offset - run.start, endOf(one) - run.start));
-      }
+      verifyRun(file, run, await read(run.start, run.end - run.start));
     }
   }
+}
+
+export function verifyRun(file: string, run: Run, bytes: Buffer): void {
+  for (const one of run.blocks)
+    verify(file, one.offset, bytes.subarray(one.offset - run.start, endOf(one) - run.start));
 }
 
 /**
  * Locates the meta-index block and the index block. The footer has no checksum, but a wrong position fails the block's
  * checksum.
  */
-function indexesIn(file: string, size: number, footer: Buffer): Handle[] {
+export function indexesIn(file: string, size: number, footer: Buffer): [meta: Handle, index: Handle] {
   if (!footer.subarray(-TABLE_MAGIC.length).equals(TABLE_MAGIC)) {
     throw damaged(file, size - TABLE_MAGIC.length, 'the table does not end with the magic number');
   }
@@ -80,7 +104,7 @@ function indexesIn(file: string, size: number, footer: Buffer): Handle[] {
   }
 }
 
-const endOf = ({ offset, size }: Handle): number => offset + size + TRAILER_BYTES;
+export const endOf = ({ offset, size }: Handle): number => offset + size + TRAILER_BYTES;
 
 /** Adjacent blocks that one read covers. */
 interface Run {
@@ -89,7 +113,7 @@ interface Run {
   readonly blocks: Handle[];
 }
 
-function runsOf(blocks: readonly Handle[]): Run[] {
+export function runsOf(blocks: readonly Handle[]): Run[] {
   const runs: Run[] = [];
   for (const one of blocks) {
     const run = runs.at(-1);
@@ -101,19 +125,19 @@ function runsOf(blocks: readonly Handle[]): Run[] {
   return runs;
 }
 
-interface Handle {
+export interface Handle {
   readonly offset: number;
   readonly size: number;
 }
 
-function blockHandle(bytes: Buffer, start: number): [Handle, next: number] {
+export function blockHandle(bytes: Buffer, start: number): [Handle, next: number] {
   const [offset, middle] = varint(bytes, start);
   const [size, next] = varint(bytes, middle);
   return [{ offset, size }, next];
 }
 
 /** `stored`: a block with its trailer [compression u8][masked CRC-32C u32]. */
-function verify(file: string, offset: number, stored: Buffer): void {
+export function verify(file: string, offset: number, stored: Buffer): void {
   const end = stored.length - 4;
   if (masked(crc32c(stored.subarray(0, end))) !== stored.readUInt32LE(end)) {
     throw damaged(file, offset, 'a block is damaged (checksum does not match)');
@@ -129,7 +153,7 @@ export function decompress(input: Buffer): Buffer {
   }
 }
 
-function block(file: string, offset: number, stored: Buffer): Buffer {
+export function block(file: string, offset: number, stored: Buffer): Buffer {
   verify(file, offset, stored);
   const compressed = stored[stored.length - TRAILER_BYTES] === 1;
   const body = stored.subarray(0, -TRAILER_BYTES);
@@ -137,7 +161,7 @@ function block(file: string, offset: number, stored: Buffer): Buffer {
 }
 
 /** The block locations that an index or meta-index block lists. Its keys are prefix-compressed, and are skipped. */
-function listedIn(file: string, offset: number, body: Buffer): Handle[] {
+export function listedIn(file: string, offset: number, body: Buffer): Handle[] {
   try {
     const restarts = body.readUInt32LE(body.length - 4);
     const end = body.length - 4 - 4 * restarts;

@@ -1,0 +1,47 @@
+// Follows the manifest of an open LevelDB, which starts a new one only when it is opened.
+
+import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
+import { join } from 'node:path';
+import { applyEdit, emptyManifest, type ListedTable, records } from './manifest.js';
+import { damaged } from './table-format.js';
+
+const PROBE = Buffer.alloc(1);
+const NONE: readonly ListedTable[] = [];
+
+export class ManifestTail {
+  readonly #file: string;
+  readonly #fd: number;
+  readonly #manifest = emptyManifest();
+  /** The end of the last complete record. */
+  #end = 0;
+
+  constructor(folder: string) {
+    this.#file = join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim());
+    this.#fd = openSync(this.#file, 'r');
+  }
+
+  /** The tables that were added since the last call, even if they were removed again. Throws CorruptionError. */
+  added(): readonly ListedTable[] {
+    const start = this.#end;
+    if (readSync(this.#fd, PROBE, 0, 1, start) === 0) return NONE;
+    const added: ListedTable[] = [];
+    try {
+      const data = Buffer.allocUnsafe(fstatSync(this.#fd).size - start);
+      for (const [edit, end] of records(data.subarray(0, readSync(this.#fd, data, 0, data.length, start)), start)) {
+        added.push(...applyEdit(edit, this.#manifest));
+        this.#end = end;
+      }
+    } catch (error) {
+      throw damaged(this.#file, this.#end, `the manifest cannot be read (${(error as Error).message})`);
+    }
+    return added;
+  }
+
+  lists(table: number): boolean {
+    return this.#manifest.tables.has(table);
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+  }
+}

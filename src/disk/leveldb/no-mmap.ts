@@ -1,0 +1,71 @@
+// Makes LevelDB read its tables with pread. Reading a mapped table that is truncated, or has an unreadable sector, kills the
+// process with SIGBUS.
+//
+// LevelDB maps at most 1,000 files in a process (util/env_posix.cc), and the binding cannot change that number. So a
+// database of 1,000 links to one tiny table takes all of them. It stays open, and its folder is removed at once.
+
+import { appendFileSync, linkSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isMainThread } from 'node:worker_threads';
+import { crc32c } from '@node-rs/crc32';
+import { ClassicLevel } from 'classic-level';
+import { type LevelTable, tablesIn } from './defragment.js';
+import { masked } from './log-format.js';
+import { tableName } from './manifest.js';
+
+const LEVELDB_MAPPINGS = 1_000;
+/** Both builds of this package share one LevelDB. */
+const HOLDER = Symbol.for('hexkeep.leveldb.mappings');
+
+const twoByteVarint = (value: number): number[] => [(value & 0x7f) | 0x80, value >> 7];
+const keyOf = (number: number): Buffer => Buffer.of(number >> 8, number & 0xff);
+
+/** A manifest record that adds tables of one key each to the last level, which is never compacted. */
+function recordOf(numbers: readonly number[], size: number): Buffer {
+  const fields = numbers.flatMap((number) => {
+    const key = [10, ...keyOf(number), 1, 0, 0, 0, 0, 0, 0, 0];
+    return [7, 6, ...twoByteVarint(number), ...twoByteVarint(size), ...key, ...key];
+  });
+  const record = Buffer.from([0, 0, 0, 0, 0, 0, 1, ...fields]);
+  record.writeUInt32LE(masked(crc32c(record.subarray(6))));
+  record.writeUInt16LE(fields.length, 4);
+  return record;
+}
+
+async function takeMappings(parent: string): Promise<object> {
+  const folder = mkdtempSync(join(parent, 'hexkeep-mappings-'));
+  const db = new ClassicLevel<Buffer>(folder, { keyEncoding: 'buffer', maxOpenFiles: 4 * LEVELDB_MAPPINGS });
+  try {
+    await db.put(keyOf(0), '');
+    await db.compactRange(keyOf(0), keyOf(0));
+    const [table] = tablesIn(db.getProperty('leveldb.sstables')) as [LevelTable];
+    await db.close();
+    const numbers = Array.from({ length: LEVELDB_MAPPINGS }, (_, i) => LEVELDB_MAPPINGS + i);
+    for (const number of numbers) linkSync(`${folder}/${tableName(table.number)}`, `${folder}/${tableName(number)}`);
+    appendFileSync(join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim()), recordOf(numbers, table.size));
+    await db.open();
+    for (const number of numbers) db.getSync(keyOf(number));
+    return db;
+  } catch (error) {
+    await db.close();
+    throw error;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Affects the tables that are opened afterwards. It has no effect without a writable temporary folder, or in a worker thread,
+ * which cannot know whether the mappings are taken.
+ */
+export async function avoidMappings(): Promise<void> {
+  // A 32-bit LevelDB maps nothing.
+  if (!isMainThread || !process.arch.includes('64') || process.platform === 'win32') return;
+  const shared = globalThis as { [HOLDER]?: Promise<unknown> };
+  // A container with a read-only root file system still has /dev/shm.
+  shared[HOLDER] ??= takeMappings('/dev/shm')
+    .catch(() => takeMappings(tmpdir()))
+    .catch(() => {});
+  await shared[HOLDER];
+}

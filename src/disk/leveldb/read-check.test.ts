@@ -1,0 +1,110 @@
+// Damages the tables of an open store. Every read must return what a model has, or fail with CorruptionError.
+
+import { readdirSync, readFileSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ClassicLevel } from 'classic-level';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { CorruptionError } from '../../errors.js';
+import type { KeyRange, OrderedStore } from '../../runtime/ports.js';
+import { removeFolder, temporaryFolder } from '../os/temporary-folder.js';
+import { tablesIn } from './defragment.js';
+import { openLevel } from './level-store.js';
+import { avoidMappings } from './no-mmap.js';
+import type { Db } from './pinned.js';
+import { ReadCheck } from './read-check.js';
+import { LevelScrub } from './scrub.js';
+
+const NAMES = Array.from({ length: 80 }, (_, i) => `k${100 + i}${'-'.repeat(i % 4)}`);
+const tablesOf = (folder: string): string[] =>
+  readdirSync(folder).flatMap((name) => (name.endsWith('.ldb') ? join(folder, name) : []));
+
+/** Writes two tables with versions of the same keys. */
+async function filled(random: SimRandom) {
+  await avoidMappings();
+  const folder = await temporaryFolder('read-check-');
+  onTestFinished(() => removeFolder(folder));
+  const db = new ClassicLevel(folder, { compression: false });
+  const model = new Map<string, string>();
+  for (const round of ['old', 'new']) {
+    const batch = NAMES.filter(() => random.below(5) > 0).map((key) => ({ key, value: `${round} ${key}`.padEnd(300) }));
+    await db.batch(batch.map((one) => ({ type: 'put', ...one })));
+    for (const { key, value } of batch) model.set(key, value);
+    await db.compactRange('\0', '\0');
+  }
+  await db.close();
+  return { folder, model, table: tablesOf(folder).at(-1) as string };
+}
+
+/** Turns the put of a key into a deletion, which no checksum of a record can reveal. */
+function hide(table: string, name: string): void {
+  const bytes = readFileSync(table);
+  bytes[bytes.indexOf(`new ${name}`) - 8] = 0;
+  writeFileSync(table, bytes);
+}
+
+async function scan(from: Pick<OrderedStore, 'iterate'>, range: KeyRange, name: string): Promise<unknown> {
+  const iterator = from.iterate(range);
+  for (let entries = await iterator.nextMany(3); entries.length > 0; entries = await iterator.nextMany(3)) {
+    const reached = entries.find(([key]) => (range.reverse ? String(key) <= name : String(key) >= name));
+    if (reached !== undefined) return String(reached[0]) === name ? reached[1] : undefined;
+  }
+  return undefined;
+}
+
+const READS: Record<string, (store: OrderedStore, key: Buffer) => Promise<unknown>> = {
+  getSync: async (store, key) => store.getSync(key),
+  getMany: async (store, key) => (await store.getMany([key]))[0],
+  scan: (store, key) => scan(store, {}, String(key)),
+  'empty scan': (store, key) => scan(store, { gte: key, lte: key }, String(key)),
+  'reverse scan of a view': (store, key) => scan(store.snapshot(), { reverse: true }, String(key)),
+  'preloaded key': async (store, key) => store.snapshot([key]).preloaded(key),
+};
+
+it.each(Object.keys(READS))('%s never reports a hidden key as missing', async (kind) => {
+  const read = READS[kind] as (typeof READS)[string];
+  for (let seed = 1; seed <= 6; seed++) {
+    const random = new SimRandom(seed);
+    const { folder, model, table } = await filled(random);
+    const store = await openLevel(folder, { cacheBytes: 0, onDamage: () => {} }, false);
+    try {
+      for (const name of NAMES.filter(() => random.below(8) === 0))
+        expect((await read(store, Buffer.from(name)))?.toString()).toBe(model.get(name));
+      const newer = NAMES.filter((name) => model.get(name)?.startsWith('new'));
+      const name = newer[random.below(newer.length)] as string;
+      if (seed === 1) truncateSync(table, 0);
+      else hide(table, name);
+      await expect(read(store, Buffer.from(name)), `seed ${seed}`).rejects.toThrow(CorruptionError);
+    } finally {
+      await store.close();
+    }
+  }
+});
+
+it('a read fails after a compaction has copied the damage into a table with valid checksums', async () => {
+  const { folder, model, table } = await filled(new SimRandom(1));
+  const db: Db = new ClassicLevel(folder, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
+  await db.open();
+  const liveTables = () => tablesIn(db.getProperty('leveldb.sstables'));
+  const scrub = new LevelScrub({ folder, liveTables, openTablesMax: 10, onDamage: () => {} });
+  const check = new ReadCheck(db, scrub);
+  onTestFinished(() => Promise.all([check.close(), db.close()]).then(() => scrub.close()));
+  check.follow();
+  const name = NAMES.findLast((one) => model.get(one)?.startsWith('new')) as string;
+  hide(table, name);
+  await db.compactRange(Buffer.from('a'), Buffer.from('z'));
+  expect([db.getSync(Buffer.from(name)), tablesOf(folder).includes(table)]).toEqual([undefined, false]);
+  expect(() => check.key(Buffer.from(name))).toThrow(table);
+});
+
+it.each([
+  ['deleted', unlinkSync],
+  ['truncated', (file: string) => truncateSync(file, 100)],
+])('a %s table that nobody reads is reported in the next round', async (_, damage) => {
+  const { folder, table } = await filled(new SimRandom(1));
+  const reported: Error[] = [];
+  const store = await openLevel(folder, { onDamage: (error) => reported.push(error) }, false);
+  onTestFinished(() => store.close());
+  damage(table);
+  await vi.waitFor(() => expect(reported[0]).toMatchObject({ file: table }), 5_000);
+});
