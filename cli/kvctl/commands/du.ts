@@ -7,7 +7,7 @@ import {
   UsageService,
 } from '../../../proto/gen/usage.js';
 import { Code, RpcError } from '../../../src/errors/rpc-error.js';
-import { usageLimits } from '../../../src/limits/usage.js';
+import { limits } from '../../../src/limits.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError } from '../exit.js';
@@ -106,7 +106,7 @@ function scan(context: Context, request: StoredRequestInit): Promise<StoredRespo
 }
 
 export const du: Run = async (context, args) => {
-  const request = usageRequest(context, args, 'du', ORDERS, usageLimits.usageChildrenMax);
+  const request = usageRequest(context, args, 'du', ORDERS, limits.usageChildrenMax);
   const { header, root, groups: grouped, ageMs, missingPartitions } = await scan(context, request);
   const tree = root === undefined ? [] : linesOf(root, 0);
   const groups = grouped.flatMap((group) => linesOf(group, 0));

@@ -2,7 +2,7 @@ import { type Partition, PartitionsService } from '../../../proto/gen/hexkeep.js
 import type { Member } from '../../../proto/gen/rpc.js';
 import { TrafficOrder, type TrafficRequestInit, type TrafficResponse, UsageService } from '../../../proto/gen/usage.js';
 import { type Client, Code, RpcError, type Watcher } from '../../../src/client/index.js';
-import { usageLimits } from '../../../src/limits/usage.js';
+import { limits } from '../../../src/limits.js';
 import { realTimers } from '../../../src/runtime/real.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import type { Run } from '../command-spec.js';
@@ -52,10 +52,10 @@ const control = (sequence: string): void => void process.stdout.write(sequence);
 
 /** Redraws the cluster's statistics until `q` is pressed. Prints them once if the output is not a terminal. */
 export const top: Run = async (context, args) => {
-  const request = usageRequest(context, args, 'top', ORDERS, usageLimits.trafficRowsMax);
+  const request = usageRequest(context, args, 'top', ORDERS, limits.trafficRowsMax);
   const { interval: everyMs, once, window } = context.options<Flags>();
   if (everyMs < INTERVAL_MS_MIN) refuse('--interval is too short: give 100ms or more');
-  if (window < 1_000 || window > usageLimits.trafficWindowMsMax) refuse('--window must be from 1s to 5m');
+  if (window < 1_000 || window > limits.trafficWindowMsMax) refuse('--window must be from 1s to 5m');
   const view = new View(context, await context.client(), { ...request, windowMs: Math.round(window) });
   await view.begin();
   if (once || !process.stdout.isTTY) {

@@ -1,6 +1,6 @@
 // Flags and text that `kvctl du` and `kvctl top` share.
 
-import { usageLimits } from '../../../src/limits/usage.js';
+import { limits } from '../../../src/limits.js';
 import type { Context } from '../context.js';
 import { refuse } from '../exit.js';
 import { quote } from '../go-format.js';
@@ -23,7 +23,7 @@ export function usageRequest<Order>(
 ): { prefix: Uint8Array; depth: number; limit: number; separator: Uint8Array; order: Order } {
   const { depth, limit, separator, sort } = context.options<UsageFlags>();
   if (args.length > 1) refuse(`${command} command accepts at most one argument: a prefix`);
-  if (depth < 1 || depth > usageLimits.usageDepthMax) refuse(`--depth must be from 1 to ${usageLimits.usageDepthMax}`);
+  if (depth < 1 || depth > limits.usageDepthMax) refuse(`--depth must be from 1 to ${limits.usageDepthMax}`);
   if (limit < 1 || limit > limitMax) refuse(`--limit must be from 1 to ${limitMax}`);
   if (separator.length !== 1) refuse('--separator must be one byte, such as / or :');
   if (!Object.hasOwn(orders, sort)) refuse(`--sort must be one of ${Object.keys(orders).join(', ')}`);

@@ -6,7 +6,7 @@ import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { crc32 } from '../../checksum.js';
 import { getOrAdd } from '../../collections.js';
 import { errors, invariant } from '../../errors.js';
-import { timelineLimits } from '../../limits/timelines.js';
+import { limits } from '../../limits.js';
 import { partitionsIn } from './missing.js';
 import type { ChangeSource } from './source.js';
 
@@ -107,7 +107,7 @@ export class Trail {
   }
 
   #trim(): void {
-    const { trailRevisionsMax, trailBytesMax } = timelineLimits;
+    const { trailRevisionsMax, trailBytesMax } = limits;
     let count = 0;
     for (const { revision, bytes } of this.#marks) {
       const left = this.#marks.length - count;

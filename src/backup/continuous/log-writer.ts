@@ -1,6 +1,7 @@
 // Writes one run of the change log: collects batches, and stores them as a segment a few times a second.
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
+import { limits } from '../../limits.js';
 import type { Timer } from '../../runtime/ports.js';
 import { isStepBack } from '../repository/log-times.js';
 import type { Run, SegmentName } from '../repository/names.js';
@@ -75,7 +76,7 @@ export class LogWriter {
     this.#pending.name = { ...this.#pending.name, ...end };
     this.#pending.batches.push(encoded);
     this.#pending.bytes += encoded.length;
-    if (this.#pending.bytes >= backupLimits.pendingBytesMax) await this.flush();
+    if (this.#pending.bytes >= limits.backupPendingBytesMax) await this.flush();
     else this.#schedule();
   }
 

@@ -1,33 +1,32 @@
 // The defaults and limits of a continuous backup, and the state that it reports.
 
+import { CONTRACT, fixed, NO_BRANCH, POLICY, SAFETY, SETTING, valuesOf } from '../../limits/declare.js';
 import type { Clock, Runtime } from '../../runtime/ports.js';
 
 const MiB = 1024 * 1024;
 const HOUR_MS = 3_600_000;
 
-export const backupLimits = {
-  fullIntervalMsDefault: 6 * HOUR_MS,
-  fullIntervalMsMin: 60_000,
-  retentionMsDefault: 7 * 24 * HOUR_MS,
+export const backupLimits = valuesOf({
+  fullIntervalMsDefault: fixed(6 * HOUR_MS, SETTING),
+  fullIntervalMsMin: fixed(60_000, SETTING),
+  retentionMsDefault: fixed(7 * 24 * HOUR_MS, SETTING),
   /** The shortest time between two segments. The lag is at most this plus the time of one upload. */
-  flushMs: 400,
+  flushMs: fixed(400, CONTRACT),
   /** An idle cluster gets a segment this often, which shows that the backup covers that time. */
-  heartbeatMs: 10_000,
-  /** Unwritten batches are uploaded at once at this size, and the stream is not read meanwhile. */
-  pendingBytesMax: 4 * MiB,
+  heartbeatMs: fixed(10_000, CONTRACT),
   /** The interval of merging, retention, and the checks for another writer and for a due full snapshot. */
-  roundMs: 30_000,
-  mergedBytesMax: 256 * MiB,
+  roundMs: fixed(30_000, POLICY),
+  mergedBytesMax: fixed(256 * MiB, POLICY),
   /** An upload that has not finished after this time was left by a crashed writer. */
-  unfinishedMsMax: 24 * HOUR_MS,
+  unfinishedMsMax: fixed(24 * HOUR_MS, SAFETY),
   /** How often a member checks whether it is the one that should write. */
-  roleCheckMs: 500,
+  roleCheckMs: fixed(500, NO_BRANCH),
   /** A failed full snapshot is retried after `roundMs`, then after twice that, up to this maximum. */
-  fullRetryMsMax: HOUR_MS / 4,
+  fullRetryMsMax: fixed(HOUR_MS / 4, NO_BRANCH),
   /** The pause after a block of a full snapshot, as a multiple of the time that the block took, and its maximum. */
-  fullPauseFactor: 4,
-  fullPauseMsMax: 100,
-} as const;
+  fullPauseFactor: fixed(4, NO_BRANCH),
+  fullPauseMsMax: fixed(100, NO_BRANCH),
+});
 
 /** The pauses between attempts to copy the change log. */
 export const BACKOFF = { pauseMs: 250, pauseMsMax: 30_000 } as const;

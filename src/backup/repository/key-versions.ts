@@ -4,7 +4,7 @@ import { EventType } from '../../../proto/gen/kv.js';
 import type { SnapshotBlock, SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { toName } from '../../bytes.js';
 import { crc32 } from '../../checksum.js';
-import { timelineLimits } from '../../limits/timelines.js';
+import { limits } from '../../limits.js';
 import { checksumOfPut } from '../changes/trail.js';
 
 interface Version {
@@ -19,7 +19,7 @@ export class KeyVersions {
   /** Invariant: `#keys` has exactly the keys whose hash is a multiple of this power of two. */
   #stride = 1;
 
-  constructor(keysMax: number = timelineLimits.verifiedKeysMax) {
+  constructor(keysMax: number = limits.verifiedKeysMax) {
     this.#keysMax = keysMax;
   }
 

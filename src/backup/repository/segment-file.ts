@@ -9,13 +9,12 @@
 
 import { crc32 } from '../../checksum.js';
 import { ConfigError, CorruptionError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { Chunks } from '../../runtime/object-store.js';
 import { FRAME_BYTES, frameOf } from '../snapshot-file.js';
 
 const MAGIC = Buffer.from('HEXKEEP CHANGES ', 'latin1');
 const FORMAT = 1;
-/** Small batches are joined into chunks of this size, so that each does not cost a write or an encryption. */
-const CHUNK_BYTES = 64 * 1024;
 
 export const DAMAGE_ADVICE =
   'Restore to a point that does not need this object; "kvctl backup verify" checks them all.';
@@ -29,7 +28,7 @@ export async function* encodeSegment(key: string, batches: Chunks): AsyncGenerat
   for await (const batch of batches) {
     parts.push(frameOf(batch), batch);
     bytes += FRAME_BYTES + batch.length;
-    if (bytes < CHUNK_BYTES) continue;
+    if (bytes < limits.backupChunkBytes) continue;
     yield Buffer.concat(parts);
     parts = [];
     bytes = 0;

@@ -1,7 +1,7 @@
 // Reads the end of a backup's timeline, which a writer compares with its source before it appends.
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
-import { timelineLimits } from '../../limits/timelines.js';
+import { limits } from '../../limits.js';
 import { Trail } from '../changes/trail.js';
 import type { Catalog, Slice } from './catalog.js';
 import type { Full } from './names.js';
@@ -24,7 +24,7 @@ export async function readTrails(
 ): Promise<StoredTrails> {
   const skip = (error: unknown): undefined => void onError(error);
   const log = new Trail(catalog.log.at(-1)?.segment.revision ?? 0);
-  const { trailSegmentsMax, trailSegmentsAtOnce, trailBytesMax } = timelineLimits;
+  const { trailSegmentsMax, trailSegmentsAtOnce, trailBytesMax } = limits;
   const slices = catalog.log.filter(({ segment }) => segment.revision > segment.after).slice(-trailSegmentsMax);
   for (let isWhole = true; isWhole && !log.isFull && slices.length > 0; ) {
     const next = slices.splice(-1);

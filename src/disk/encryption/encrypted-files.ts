@@ -2,12 +2,10 @@
 // constant to each block's length, so the caller's places are the same as without encryption.
 
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { BlockPlace, BlockRun, OrderedStore, StoreFiles } from '../../runtime/ports.js';
 import { BLOCKS_FOLDER } from '../blocks/framed-files.js';
 import { SEAL_BYTES, type Sealer } from './sealer.js';
-
-/** Decryption blocks the event loop, so a read yields after about this many blocks. */
-const STEP_BLOCKS = 64;
 
 const associatedDataOf = (file: string, number: number): Buffer => Buffer.from(`block ${file} ${number}`, 'latin1');
 
@@ -46,7 +44,7 @@ export class EncryptedFiles implements StoreFiles {
     do {
       const first = found.length;
       let end = first;
-      for (let blocks = 0; end < runs.length && blocks < STEP_BLOCKS; )
+      for (let blocks = 0; end < runs.length && blocks < limits.decryptionStepBlocks; )
         blocks += (runs[end++] as BlockRun).lengths.length;
       const sealed = await this.#files.read(runs.slice(first, end).map(sealedRun), skipsDamage);
       for (const [i, blocks] of sealed.entries()) found.push(this.#open(runs[first + i] as BlockRun, blocks));

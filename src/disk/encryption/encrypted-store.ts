@@ -6,6 +6,7 @@
 
 import { toName } from '../../bytes.js';
 import { CorruptionError, DAMAGE_REMEDY, errors, invariant } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreSnapshot } from '../../runtime/ports.js';
 import { coalesced, SerialQueue } from '../../runtime/serial.js';
 import { ChangeList, offsetsIn } from './changes.js';
@@ -32,7 +33,6 @@ export interface EncryptedStoreOptions {
 /** The key of the root record. It sorts between recent writes and large values. */
 const TREE_KEY = Buffer.from('tree');
 const FORMAT = 1;
-const BATCH_RECORDS = 1_000;
 /**
  * While the previous in-memory table is being merged, the new one may grow to this multiple of `tableBytes`. Then
  * writes wait.
@@ -155,9 +155,9 @@ export class EncryptedStore implements OrderedStore {
 
   async #remove(pages: readonly number[], values: readonly number[]): Promise<void> {
     const keys = [...pages.map((number) => keyOf(PAGE, number)), ...values.map((number) => keyOf(VALUE, number))];
-    for (let at = 0; at < keys.length; at += BATCH_RECORDS) {
+    for (let at = 0; at < keys.length; at += limits.encryptedBatchRecords) {
       const batch = this.#store.batch();
-      for (const key of keys.slice(at, at + BATCH_RECORDS)) batch.del(key);
+      for (const key of keys.slice(at, at + limits.encryptedBatchRecords)) batch.del(key);
       await batch.write({ sync: false });
     }
   }
@@ -166,9 +166,9 @@ export class EncryptedStore implements OrderedStore {
     const recent = this.#store.iterate({ gte: keyOf(RECENT, 0), lt: keyOf(RECENT + 1, 0) });
     try {
       for (
-        let writes = await recent.nextMany(BATCH_RECORDS);
+        let writes = await recent.nextMany(limits.encryptedBatchRecords);
         writes.length > 0;
-        writes = await recent.nextMany(BATCH_RECORDS)
+        writes = await recent.nextMany(limits.encryptedBatchRecords)
       ) {
         for (const [key, sealed] of writes) {
           const number = numberIn(key);
@@ -439,7 +439,7 @@ export class EncryptedStore implements OrderedStore {
   async clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     for (let range: KeyRange = { gte, lt }; ; ) {
       const keys = this.iterate({ ...range, keysOnly: true });
-      const entries = await keys.nextMany(BATCH_RECORDS);
+      const entries = await keys.nextMany(limits.encryptedBatchRecords);
       await keys.close();
       const last = entries.at(-1);
       if (last === undefined) return;

@@ -3,6 +3,7 @@
 
 import { toName } from '../../bytes.js';
 import { firstIndex } from '../../collections.js';
+import { limits } from '../../limits.js';
 import type { KeyRange } from '../../runtime/ports.js';
 import { search } from '../sorted-names.js';
 import { ListedChange } from './changes.js';
@@ -19,11 +20,6 @@ export class Entry extends ListedChange {
     this.version = version;
   }
 }
-
-/** Maximum number of keys in a row of the sorted index. A longer row is split in two. */
-const ROW_MAX = 512;
-/** Keys that an iterator takes at a time. It searches again afterwards, because keys may be inserted meanwhile. */
-const READ_AT_ONCE = 64;
 
 export class Table {
   readonly #entries = new Map<string, Entry>();
@@ -49,7 +45,7 @@ export class Table {
       return;
     }
     row.splice(search(row, name, false), 0, name);
-    if (row.length <= ROW_MAX) return;
+    if (row.length <= limits.memtableRowKeysMax) return;
     // When keys arrive in ascending order, split at the end so that rows stay full.
     const at = row.at(-1) === name ? row.length - 1 : row.length >> 1;
     this.#rows.splice(i + 1, 0, row.splice(at));
@@ -112,7 +108,7 @@ export class Table {
     let row = name === undefined ? 0 : Math.max(0, this.#rowOf(name));
     let at = name === undefined ? 0 : search(this.#rows[row] ?? [], name, after);
     if (at === (this.#rows[row]?.length ?? 0)) [row, at] = [row + 1, 0];
-    return this.#rows[row]?.slice(at, at + READ_AT_ONCE) ?? [];
+    return this.#rows[row]?.slice(at, at + limits.memtableReadKeys) ?? [];
   }
 
   /** The next few keys that are < `name`, or <= `name` if `also` is set, in descending order. */
@@ -120,6 +116,6 @@ export class Table {
     let row = name === undefined ? this.#rows.length - 1 : this.#rowOf(name);
     let end = name === undefined ? (this.#rows[row]?.length ?? 0) : search(this.#rows[row] ?? [], name, also);
     if (end === 0) end = this.#rows[--row]?.length ?? 0;
-    return this.#rows[row]?.slice(Math.max(0, end - READ_AT_ONCE), end).reverse() ?? [];
+    return this.#rows[row]?.slice(Math.max(0, end - limits.memtableReadKeys), end).reverse() ?? [];
   }
 }

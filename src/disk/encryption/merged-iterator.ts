@@ -1,13 +1,11 @@
 // Iterates over a point-in-time view of the store: the tree, overlaid with the changes that are not merged into it yet.
 
 import { toName } from '../../bytes.js';
+import { limits } from '../../limits.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
 import type { Entry, Table } from './memtable.js';
 import type { Pages } from './page-cache.js';
 import type { TreeIterator } from './tree-iterator.js';
-
-/** Bytes after which nextMany returns early. */
-const READ_BYTES = 128 * 1024;
 
 type Pair = [key: Uint8Array, value: Uint8Array];
 
@@ -72,7 +70,7 @@ export class MergedIterator implements StoreIterator {
   async nextMany(count: number): Promise<Pair[]> {
     const most = Math.min(count, this.#left);
     const out: Pair[] = [];
-    for (let bytes = 0; out.length < most && bytes < READ_BYTES; ) {
+    for (let bytes = 0; out.length < most && bytes < limits.encryptedReadBytes; ) {
       if (this.#at === this.#read.length && !this.#isTreeDone) await this.#readTree(most - out.length);
       const next = this.#next() ?? this.#changed();
       const pair = next instanceof Promise ? await next : next;

@@ -1,6 +1,7 @@
 // The keys under which an encrypted store keeps its records in the inner store, and the cache of decrypted pages.
 
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { Leaf, referredBy } from './leaf.js';
 import type { Sealer } from './sealer.js';
@@ -24,7 +25,6 @@ export const numberIn = (key: Uint8Array): number => {
   return view.getUint32(1) * 2 ** 32 + view.getUint32(5);
 };
 
-const READ_AT_ONCE = 64;
 /** The fraction of a full cache that is evicted at once. */
 const EVICTED_SHARE = 1 / 128;
 /** The fraction of the cache for which one scan may evict other pages. */
@@ -111,8 +111,8 @@ export class Pages {
       return node === undefined;
     });
     // Decryption blocks the event loop, so pages are read in small batches.
-    for (let at = 0; at < unknown.length; at += READ_AT_ONCE) {
-      const some = unknown.slice(at, at + READ_AT_ONCE);
+    for (let at = 0; at < unknown.length; at += limits.encryptedReadPages) {
+      const some = unknown.slice(at, at + limits.encryptedReadPages);
       const read = await this.#store.getMany(some.map((page) => keyOf(PAGE, page)));
       for (const [i, page] of some.entries()) found.set(page, this.#decode(page, read[i], scan));
     }

@@ -1,11 +1,9 @@
 // Re-encrypts pages and large values with the current data key.
 
+import { limits } from '../../limits.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { keyOf, numberIn, PAGE } from './page-cache.js';
 import type { Sealer } from './sealer.js';
-
-/** Encryption blocks the event loop, so one step takes few records. */
-const STEP_RECORDS = 50;
 
 /** The records of one kind with numbers in [from, end). */
 export interface RecordRange {
@@ -19,8 +17,8 @@ export interface RecordRange {
  * be removed meanwhile. Rejects with CorruptionError.
  */
 export async function reseal(store: OrderedStore, sealer: Sealer, { kind, from, end }: RecordRange): Promise<number> {
-  const iterator = store.iterate({ gte: keyOf(kind, from), lt: keyOf(kind, end), limit: STEP_RECORDS });
-  const records = await iterator.nextMany(STEP_RECORDS).finally(() => iterator.close());
+  const iterator = store.iterate({ gte: keyOf(kind, from), lt: keyOf(kind, end), limit: limits.resealStepRecords });
+  const records = await iterator.nextMany(limits.resealStepRecords).finally(() => iterator.close());
   const batch = store.batch();
   for (const [key, sealed] of records) {
     if (sealer.isCurrent(sealed)) continue;

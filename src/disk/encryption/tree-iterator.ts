@@ -1,13 +1,10 @@
 // Iterates over a tree in key order, forwards or backwards, one leaf at a time with read-ahead.
 
+import { limits } from '../../limits.js';
 import type { KeyRange } from '../../runtime/ports.js';
 import { Leaf } from './leaf.js';
 import type { Pages, Scan } from './page-cache.js';
 import type { Inner, Node, Ref } from './tree.js';
-
-/** Bytes after which nextMany returns early. */
-const READ_BYTES = 128 * 1024;
-const AHEAD_MAX = 32;
 
 interface Step {
   readonly node: Inner;
@@ -47,7 +44,7 @@ export class TreeIterator {
     const entries: [Uint8Array, Uint8Array][] = [];
     const apart: { readonly entry: number; readonly reference: Buffer }[] = [];
     let bytes = 0;
-    while (entries.length < count && !this.#isDone && bytes < READ_BYTES) {
+    while (entries.length < count && !this.#isDone && bytes < limits.encryptedReadBytes) {
       const leaf = await this.#current();
       if (leaf === undefined) break;
       const key = Buffer.from(leaf.key(this.#at));
@@ -55,7 +52,7 @@ export class TreeIterator {
       const isRead = this.#hasValues && leaf.isApart(this.#at);
       if (isRead) apart.push({ entry: entries.length, reference: value });
       entries.push([key, value]);
-      bytes += key.length + value.length + (isRead ? READ_BYTES / 16 : 0);
+      bytes += key.length + value.length + (isRead ? limits.encryptedReadBytes / 16 : 0);
       this.#at += this.#step;
     }
     if (apart.length > 0) {
@@ -128,7 +125,7 @@ export class TreeIterator {
     }
     for (;;) {
       const { node, at } = this.#path.at(-1) as Step;
-      this.#aheadCount = Math.min(AHEAD_MAX, 2 * this.#aheadCount);
+      this.#aheadCount = Math.min(limits.encryptedReadAheadPagesMax, 2 * this.#aheadCount);
       const child = await this.#read(node.children, at);
       if (child instanceof Leaf) {
         this.#enter(child, this.#step > 0 ? 0 : child.count - 1);

@@ -5,11 +5,10 @@
 // zero byte and the changes.
 
 import { compressSync, uncompressSync } from 'snappy';
+import { limits } from '../../../limits.js';
 import { type Change, changeBytes, decodeChange, writeChange } from '../../format/state-records.js';
 import type { ChangeRef, Position, StoredChange } from '../history-types.js';
 
-/** A block is full at this size. Reading one value reads its whole block, and larger blocks compress better. */
-export const BLOCK_BYTES = 8 * 1024;
 /** A block is stored uncompressed unless that makes it this much larger. */
 const COMPRESSED_SHARE_MAX = 7 / 8;
 export const REF_BYTES = 16;
@@ -38,19 +37,19 @@ export class BlockWriter {
   }
 
   get isFull(): boolean {
-    return this.#end >= BLOCK_BYTES;
+    return this.#end >= limits.segmentBlockBytes;
   }
 
   /** Whether a change of this size should start a new block, so that reading its neighbours does not read it too. */
   isTooLarge(bytes: number): boolean {
-    return bytes > BLOCK_BYTES && !this.isEmpty;
+    return bytes > limits.segmentBlockBytes && !this.isEmpty;
   }
 
   add(change: Change & Position, previous: ChangeRef | undefined, bytes: number): void {
     const at = this.#end;
     this.#end += HEAD_BYTES + bytes;
     if (this.#end > this.#buffer.length) {
-      const larger = Buffer.allocUnsafeSlow(Math.max(this.#end, 2 * BLOCK_BYTES + HEAD_BYTES));
+      const larger = Buffer.allocUnsafeSlow(Math.max(this.#end, 2 * limits.segmentBlockBytes + HEAD_BYTES));
       this.#buffer.copy(larger, 0, 0, at);
       this.#buffer = larger;
     }
@@ -75,7 +74,7 @@ export class BlockWriter {
     const compressed = compressSync(this.#buffer.subarray(1, this.#end));
     const stored = compressed.length <= COMPRESSED_SHARE_MAX * this.#end ? compressed : this.copy();
     this.#end = 1;
-    if (this.#buffer.length > 4 * BLOCK_BYTES) this.#buffer = NO_BYTES;
+    if (this.#buffer.length > 4 * limits.segmentBlockBytes) this.#buffer = NO_BYTES;
     return stored;
   }
 }

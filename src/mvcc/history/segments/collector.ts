@@ -12,8 +12,6 @@ import { scanSegment } from './segment-reader.js';
 const GARBAGE_SHARE_MAX = 1 / 3;
 /** Beyond this share it does not yield to the next compaction, so that frequent ones cannot starve it. */
 const GARBAGE_SHARE_URGENT = 0.4;
-/** Short segments are merged once this many are adjacent. Each start and each mass deletion leaves one. */
-const SHORT_RUN = 16;
 
 const garbageShare = ({ removedBytes, bytes }: Segment): number => removedBytes / bytes;
 const garbageShareOfAll = (all: readonly Segment[]): number =>
@@ -26,7 +24,7 @@ function mostWasteful(segments: readonly Segment[], isEligible: (segment: Segmen
   for (const [at, segment] of segments.entries()) {
     bytes += segment.bytes;
     shortRun = isEligible(segment) && isShort(segment) ? shortRun + 1 : 0;
-    if (shortRun === SHORT_RUN) return at - 1;
+    if (shortRun === limits.shortSegmentsMerged) return at - 1;
     if (!isEligible(segment)) continue;
     garbage += segment.removedBytes;
     if (best < 0 || garbageShare(segment) > garbageShare(segments[best] as Segment)) best = at;

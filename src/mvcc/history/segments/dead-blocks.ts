@@ -4,12 +4,13 @@
 // blocks are dead if the intact ones have all of that.
 
 import { EMPTY } from '../../../../proto/wire.js';
+import { limits } from '../../../limits.js';
 import type { BlockRun } from '../../../runtime/ports.js';
 import type { StateGeneration } from '../../../storage/storage-types.js';
-import { BATCH_BYTES, type View } from '../../format/feed.js';
+import type { View } from '../../format/feed.js';
 import { changeBytes } from '../../format/state-records.js';
 import { isBefore, type Position } from '../history-types.js';
-import { BLOCK_BYTES, Block, BlockWriter } from './block.js';
+import { Block, BlockWriter } from './block.js';
 import type { Removed, Segment } from './segment.js';
 
 /** The numbers of the damaged blocks, or undefined if any of them has a change that is not in `removed`. */
@@ -21,7 +22,10 @@ async function deadBlocksOf(
   const damaged = new Set<number>();
   let liveBytes = 0;
   for (let number = 0; number < stored.durable.number; ) {
-    const [blocks = []] = await disk.files.read([stored.run(number, BATCH_BYTES / BLOCK_BYTES, BATCH_BYTES)], true);
+    const [blocks = []] = await disk.files.read(
+      [stored.run(number, limits.scanBatchBytes / limits.segmentBlockBytes, limits.scanBatchBytes)],
+      true,
+    );
     for (const block of blocks) {
       if (block.length === 0) damaged.add(number);
       else for (const change of new Block(block).all()) if (!removed.has(change)) liveBytes += changeBytes(change);

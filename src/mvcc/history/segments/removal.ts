@@ -8,17 +8,13 @@
 // Invariant: the unmarked changes of a key are its newest ones, without gaps.
 
 import { getOrAdd } from '../../../collections.js';
+import { limits } from '../../../limits.js';
 import { type ChangeRef, isBefore, type Maintenance, type Position, type StoredChange } from '../history-types.js';
 import { deleteAnchor, isAnchor } from './anchors.js';
 import { refOf } from './block.js';
 import { indexOfSegment, type Segment } from './segment.js';
 import type { SegmentList } from './segment-list.js';
 import { scanSegment } from './segment-reader.js';
-
-/** A step writes one record for each segment that it touches, so it should be long. */
-const STEP_CHANGES = 20_000;
-/** Records that may accumulate for one flush. */
-const STEP_RECORDS = 2_000;
 
 /** Drops the rest of a change, which would keep its block in memory. */
 const positionOf = ({ revision, sub }: Position): Position => ({ revision, sub });
@@ -72,8 +68,8 @@ export async function removeFromSegments(list: SegmentList, to: number, work: Ma
       if (work.isCancelled()) return;
       for (const change of changes) if (change.revision <= to) pass(change);
       if ((changes.at(-1) as StoredChange).revision > to) break;
-      if (marked >= STEP_CHANGES) await endStep(replaced.revision - 1);
-      else if (work.batch.length >= STEP_RECORDS) await work.flushed();
+      if (marked >= limits.removalStepChanges) await endStep(replaced.revision - 1);
+      else if (work.batch.length >= limits.removalStepRecords) await work.flushed();
     }
   }
   if (!work.isCancelled()) await endStep(to);

@@ -8,7 +8,6 @@ import { Replica } from '../../../../test/support/fakes/replica.js';
 import { NEVER, turn } from '../../../../test/support/fakes/scheduler.js';
 import { CorruptionError } from '../../../errors.js';
 import { limits } from '../../../limits.js';
-import { BATCH_BYTES } from '../../format/feed.js';
 import { only, Tag } from '../../format/state-records.js';
 import type { MvccOptions } from '../../read/state-reader.js';
 import { CommandKind } from '../../state-machine-types.js';
@@ -93,7 +92,7 @@ describe('reading', () => {
     const BYTES = 50_000;
     const { store, files } = await restarted(60, BYTES);
     const readSync = vi.spyOn(files, 'readSync');
-    const batchMax = Math.ceil(BATCH_BYTES / BYTES);
+    const batchMax = Math.ceil(limits.scanBatchBytes / BYTES);
     let taken = 0;
     await store.range(ALL, async (kvs) => {
       expect(kvs.length).toBeLessThanOrEqual(batchMax);

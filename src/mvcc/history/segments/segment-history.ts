@@ -26,8 +26,6 @@ import { indexOfSegment, type Segment } from './segment.js';
 import { SegmentList } from './segment-list.js';
 import { readChangeSync, SegmentReader } from './segment-reader.js';
 
-/** Small flushes make small blocks, and the index of a segment should stay small too. */
-const SEGMENT_BLOCKS_MAX = 2_048;
 /** A conversion or a restore adds mass deletions key by key. Beyond this many, a put of a deleted key has no previous value. */
 const DELETED_KEYS_MAX = 100_000;
 
@@ -141,7 +139,7 @@ export class SegmentHistory implements History {
   write(batch: StateBatch): Promise<void> {
     // Segments end only here, so that a flush usually syncs a single file.
     for (const segment of [this.#tail, this.#filler]) {
-      if (segment?.isOpen && (segment.bytes >= limits.segmentBytes || segment.blocks >= SEGMENT_BLOCKS_MAX))
+      if (segment?.isOpen && (segment.bytes >= limits.segmentBytes || segment.blocks >= limits.segmentBlocksMax))
         segment.close();
     }
     return this.list.write(batch);

@@ -3,16 +3,13 @@
 import { limits } from '../../../limits.js';
 import type { BlockRun } from '../../../runtime/ports.js';
 import type { StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
-import { BATCH_BYTES, type Entry } from '../../format/feed.js';
+import type { Entry } from '../../format/feed.js';
 import { type ChangeRef, type HistoryReader, isBefore, type Position, type StoredChange } from '../history-types.js';
 import { anchorRecords } from './anchors.js';
-import { BLOCK_BYTES, Block } from './block.js';
+import { Block } from './block.js';
 import { blockReader, type Unused } from './dead-blocks.js';
 import { damaged, indexOfSegment, type Removed, type Segment } from './segment.js';
 import { exportSegments } from './segment-transfer.js';
-
-/** Limits the blocks that one `read` decompresses in one event-loop tick. */
-const READ_BLOCKS_MAX = 64;
 
 function found(block: Block | undefined, position: Position, disk: StateGeneration): StoredChange {
   const change = block?.find(position);
@@ -41,7 +38,7 @@ export async function* scanSegment(
   for (let number = segment.blockOf(from); number < segment.blocks; ) {
     const inMemory = segment.inMemory(number);
     const bytes = inMemory ? 0 : stepBytes();
-    const run = (): BlockRun => segment.run(number, Math.ceil(bytes / BLOCK_BYTES), bytes);
+    const run = (): BlockRun => segment.run(number, Math.ceil(bytes / limits.segmentBlockBytes), bytes);
     const stored = inMemory ? [inMemory] : await read(run());
     number += stored.length;
     // One block at a time, because the run is bounded only by its compressed size.
@@ -70,9 +67,9 @@ export class SegmentReader implements HistoryReader {
     let out: StoredChange[] = [];
     let bytes = 0;
     // Many scans are short, so the reads start with one block.
-    let step = BLOCK_BYTES / 2;
+    let step = limits.segmentBlockBytes / 2;
     const stepBytes = (): number => {
-      step = Math.min(BATCH_BYTES, 2 * step);
+      step = Math.min(limits.scanBatchBytes, 2 * step);
       return step;
     };
     for (let at = indexOfSegment(segments, from); at < segments.length; at++) {
@@ -84,7 +81,7 @@ export class SegmentReader implements HistoryReader {
         for (const change of changes) {
           if (change.revision > to || isBefore(change, from) || removed?.has(change)) continue;
           bytes += change.kv.value.length;
-          if (out.push(change) < countMax && bytes < BATCH_BYTES) continue;
+          if (out.push(change) < countMax && bytes < limits.scanBatchBytes) continue;
           yield out;
           [out, bytes] = [[], 0];
         }
@@ -101,7 +98,10 @@ export class SegmentReader implements HistoryReader {
     const stored: (Buffer | undefined)[] = [];
     const runs: BlockRun[] = [];
     const slotOfRef: number[] = [];
-    for (let bytes = 0; slotOfRef.length < refs.length && bytes < BATCH_BYTES && stored.length < READ_BLOCKS_MAX; ) {
+    for (
+      let bytes = 0;
+      slotOfRef.length < refs.length && bytes < limits.scanBatchBytes && stored.length < limits.segmentReadBlocksMax;
+    ) {
       const ref = refs[slotOfRef.length] as ChangeRef;
       const segment = segments[indexOfSegment(segments, ref)];
       if (segment === undefined) return [found(undefined, ref, this.#disk)];

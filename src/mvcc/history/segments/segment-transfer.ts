@@ -4,6 +4,7 @@
 //    0xfe, number u32, offset f64, file     [bytes u32][block]...
 
 import { asBuffer } from '../../../bytes.js';
+import { limits } from '../../../limits.js';
 import type { StateGeneration, StateReplacement, StateSnapshot } from '../../../storage/storage-types.js';
 import { batches, type Entry } from '../../format/feed.js';
 import { only, RECORD_LAYOUT_TAGS, rangesWithout, Tag } from '../../format/state-records.js';
@@ -11,9 +12,6 @@ import { blockReader } from './dead-blocks.js';
 import { Segment } from './segment.js';
 
 const HEAD_BYTES = 13;
-/** The receiver syncs each piece. */
-const PIECE_BYTES = 1024 * 1024;
-const PIECE_BLOCKS_MAX = 512;
 
 export function lengthOf(bytes: Uint8Array): Buffer {
   const out = Buffer.allocUnsafe(4);
@@ -35,7 +33,7 @@ async function* exportBlocks(segment: Segment, view: StateSnapshot, disk: StateG
   const offsets = [0];
   let isResized = false;
   for (let number = 0; number < segment.durable.number; number = offsets.length - 1) {
-    const run = segment.run(number, PIECE_BLOCKS_MAX, PIECE_BYTES);
+    const run = segment.run(number, limits.segmentPieceBlocksMax, limits.segmentPieceBytes);
     const blocks = await read(run);
     const key = Buffer.concat([Buffer.alloc(HEAD_BYTES, Tag.blocks), Buffer.from(run.file)]);
     key.writeUInt32LE(number, 1);
