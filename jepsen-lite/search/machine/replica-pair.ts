@@ -18,7 +18,7 @@ import { Host } from './host.js';
 import { FOLLOWER, LEADER, SharedLog } from './log-group.js';
 import { Replica } from './replica.js';
 
-/** How often each action is started, per 10,000 requests. */
+/** How often a typical seed starts each action. */
 export const ACTION_RATES = { crash: 3, restart: 1, snapshot: 2, convert: 1.5, defragment: 2, hash: 1, check: 3 };
 export type Action = keyof typeof ACTION_RATES;
 
@@ -57,7 +57,11 @@ export class ReplicaPair implements Target {
   }
 
   #raiseVersion(clusterVersion: number): void {
-    this.#log.append(CommandKind.raiseClusterVersion, NO_NODE, ClusterVersionChange.encode({ clusterVersion }));
+    this.#log.append(
+      CommandKind.raiseClusterVersion,
+      NO_NODE,
+      ClusterVersionChange.encode({ clusterVersion, incarnationId: 1n }),
+    );
   }
 
   async #start(self: NodeId, host: Host): Promise<Replica> {

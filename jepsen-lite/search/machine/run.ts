@@ -1,6 +1,7 @@
 // The search world `machine`: the model's workload on one state machine with all its background work. It has no Raft and
 // no network, so a request is cheap.
 
+import type { LimitName } from '../../../src/limits.js';
 import { SimWorld } from '../../runtime/sim-world.js';
 import { drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
 import { show } from '../model/difference.js';
@@ -12,7 +13,7 @@ import { ACTION_RATES, type Action, ReplicaPair } from './replica-pair.js';
 type Trace = (line: string) => void;
 
 /** The load ends after this many requests, simulated events and changes of keys together. */
-const STEPS = 100_000;
+const STEPS = 40_000;
 /** A seed is stuck if no request ends for this long. */
 const STUCK_MS = 1_000_000;
 
@@ -20,19 +21,25 @@ export interface MachineOptions {
   readonly steps?: number;
   /** Replaces these parts of the seed's profile. */
   readonly profile?: Partial<Profile>;
+  /** These limits are always drawn from their test ranges. */
+  readonly tightLimits?: readonly LimitName[];
 }
 
 export function runSeed(seed: number, trace?: Trace, options: MachineOptions = {}): Promise<SeedResult> {
-  const drawn = drawLimits(seed, { members: 2 });
+  const drawn = drawLimits(seed, { members: 2, always: options.tightLimits ?? [] });
+  const dice = new Dice(seed);
+  // Here this limit sets only the size of watch responses and their fragments.
+  if (dice.chance(0.5)) drawn.shared.requestBytesMax = dice.scale(200, 20_000);
   trace?.(`limits ${JSON.stringify(drawn)}`);
-  return withDrawnLimits(drawn, () => run(new SimWorld(seed), new Dice(seed), options, trace));
+  return withDrawnLimits(drawn, () => run(new SimWorld(seed), dice, options, trace));
 }
 
 async function run(world: SimWorld, dice: Dice, options: MachineOptions, log?: Trace): Promise<SeedResult> {
   const trace = log && ((line: string): void => log(`${world.nowMs.toFixed(2)} ${line}`));
   const profile = { ...drawProfile(dice), ...options.profile };
   const rates = dice.swarm(ACTION_RATES);
-  const actionChance = Object.values(rates).reduce((sum, rate) => sum + rate) / 10_000;
+  const { steps = STEPS } = options;
+  const stepsPerAction = steps / Object.values(rates).reduce((sum, rate) => sum + rate);
   trace?.(`profile ${show({ ...profile, rates }, 5_000)}`);
 
   const pair = new ReplicaPair(world, dice);
@@ -43,11 +50,16 @@ async function run(world: SimWorld, dice: Dice, options: MachineOptions, log?: T
     const name = pair.begin(action);
     if (name !== undefined) trace?.(`${action} of the ${name}`);
   };
-  const isOver = (): boolean => calls.length + pair.events + history.size >= (options.steps ?? STEPS);
+  let nextActionStep = dice.float() * stepsPerAction;
   const search = async (): Promise<SeedResult> => {
     await workload.run(() => {
-      if (dice.chance(actionChance)) begin(dice.weighted(rates));
-      return isOver();
+      const step = calls.length + pair.events + history.size;
+      if (step >= nextActionStep) {
+        begin(dice.weighted(rates));
+        // Some actions follow each other closely, so that they overlap.
+        nextActionStep = step + 3 * dice.float() ** 2 * stepsPerAction;
+      }
+      return step >= steps;
     });
     restoreCatchUpSpeed();
     const checked = await workload.finish();
