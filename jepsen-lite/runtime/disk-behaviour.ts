@@ -5,6 +5,8 @@ export type WriteOutcome = 'written' | 'lost' | 'unknown';
 
 /** The timing and faults that the simulated disk applies to a store. */
 export interface SimDiskBehaviour {
+  /** The most entries that one read of an iterator returns. By default they are few. */
+  entriesPerRead?: number;
   /** Called with each value that is put into a batch. */
   readonly onData?: ((store: string, data: Uint8Array) => void) | undefined;
   /** Calls `done` when a write finishes, with the error for its caller. */

@@ -3,21 +3,16 @@
 import { fromName, toName } from '../../src/bytes.js';
 import { FramedFiles } from '../../src/disk/blocks/framed-files.js';
 import { StoreWrites } from '../../src/disk/leveldb/write-order.js';
-import { search } from '../../src/disk/sorted-names.js';
 import { errors } from '../../src/errors.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator, StoreSnapshot } from '../../src/runtime/ports.js';
 import type { SimDiskBehaviour } from './disk-behaviour.js';
 import { SimRawFiles } from './sim-block-files.js';
-import { apply, type Op, type SimStoreFile } from './store-file.js';
+import { SortedRecords } from './sorted-records.js';
+import type { Op, SimStoreFile } from './store-file.js';
 
 const ENTRIES_AT_ONCE = 5;
-/** After a batch with more operations than this, the keys are sorted again instead of being inserted one by one. */
-const INSERTED_MAX = 64;
-
 /** Number of records per step of a simulated LevelDB compaction. */
 const SLICE_RECORDS = 200;
-
-type Before = Map<string, Uint8Array | undefined>;
 
 export class SimStore implements OrderedStore {
   readonly path: string;
@@ -25,10 +20,7 @@ export class SimStore implements OrderedStore {
   readonly #file: SimStoreFile;
   readonly #behaviour: SimDiskBehaviour;
   readonly #onClose: () => void;
-  #data: Map<string, Uint8Array>;
-  #sorted: string[] | undefined;
-  /** For each open snapshot, the old values of the keys that have changed since it was taken. */
-  readonly #snapshots = new Set<Before>();
+  readonly #data = new SortedRecords();
   #closed = false;
   #dead = false;
   /** The error of a failed fsync. LevelDB rejects all later writes, because the end of its log is unknown. */
@@ -40,20 +32,21 @@ export class SimStore implements OrderedStore {
     this.#file = file;
     this.#behaviour = behaviour;
     this.#onClose = onClose;
-    this.#data = file.contents();
+    for (const [key, value] of file.contents()) this.#data.set(key, value);
     this.#writes = new StoreWrites(() => this.#syncOlderLog());
     const state = () => (this.#dead ? 'dead' : this.#closed ? 'closed' : 'open');
     this.files = new FramedFiles(new SimRawFiles(path, file.blocks, behaviour, state), this.#writes);
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
-    return this.#read(toName(key));
+    return this.#read(this.#data, toName(key));
   }
 
-  #read(key: string): Uint8Array | undefined {
-    const value = this.#data.get(key);
+  /** Returns the key's value, or that of another key if the read is misdirected. */
+  #read(records: SortedRecords, key: string, value = records.get(key)): Uint8Array | undefined {
     if (value === undefined) return undefined;
-    return this.#data.get(this.#behaviour.misdirect(key, () => this.#keys())) ?? value;
+    const found = this.#behaviour.misdirect(key, () => records.keys());
+    return found === key ? value : records.get(found);
   }
 
   /** Replaces the key's value `from` with `to`, unless the value has changed meanwhile. */
@@ -112,7 +105,7 @@ export class SimStore implements OrderedStore {
           reject(error);
           return;
         }
-        this.#apply(ops);
+        for (const [key, value] of ops) this.#data.set(key, value);
         const before = this.#file.olderLog;
         this.#file.write(ops, bytes, sync);
         const log = this.#file.olderLog;
@@ -123,62 +116,45 @@ export class SimStore implements OrderedStore {
   }
 
   iterate(range: KeyRange): StoreIterator {
-    return iterateOver((key) => this.#read(key), this.#keys(), range, this.#behaviour);
+    return this.#iterate(this.#data.copy(), range);
   }
 
   snapshot(): StoreSnapshot {
-    /** The values that changed keys had when the snapshot was taken. */
-    const before: Before = new Map();
-    this.#snapshots.add(before);
-    const valueThen = (key: string): Uint8Array | undefined =>
-      before.has(key) ? before.get(key) : this.#data.get(key);
-    const read = (key: string): Uint8Array | undefined => {
-      const value = valueThen(key);
-      return value && (valueThen(this.#behaviour.misdirect(key, () => this.#keys())) ?? value);
-    };
+    const records = this.#data.copy();
     return {
-      preloaded: (key) => read(toName(key)),
-      get: async (key) => read(toName(key)),
-      iterate: (range) => iterateOver(read, this.#keysBefore(before), range, this.#behaviour),
-      close: () => {
-        this.#snapshots.delete(before);
-        return Promise.resolve();
-      },
+      preloaded: (key) => this.#read(records, toName(key)),
+      get: async (key) => this.#read(records, toName(key)),
+      iterate: (range) => this.#iterate(records, range),
+      close: () => Promise.resolve(),
     };
   }
 
-  #keysBefore(before: Before): readonly string[] {
-    if (before.size === 0) return this.#keys();
-    const keys = this.#keys().filter((key) => !before.has(key));
-    for (const [key, value] of before) if (value !== undefined) keys.push(key);
-    return keys.sort();
-  }
-
-  #apply(ops: readonly Op[]): void {
-    for (const before of this.#snapshots) {
-      for (const [key] of ops) if (!before.has(key)) before.set(key, this.#data.get(key));
-    }
-    const sorted = this.#sorted;
-    // After a large batch the keys are sorted lazily; the keys of a small batch are inserted in place.
-    if (ops.length > INSERTED_MAX) this.#sorted = undefined;
-    else if (sorted !== undefined) for (const [key, value] of ops) place(sorted, key, value !== undefined);
-    apply(this.#data, ops);
-  }
-
-  #keys(): readonly string[] {
-    this.#sorted ??= [...this.#data.keys()].sort();
-    return this.#sorted;
+  #iterate(records: SortedRecords, range: KeyRange): StoreIterator {
+    const entries = records.entries(range);
+    return {
+      nextMany: (count) => {
+        // Return fewer entries than requested, as a real store may. Only an empty result marks the end.
+        const part: [Buffer, Buffer][] = [];
+        while (part.length < Math.min(count, this.#behaviour.entriesPerRead ?? ENTRIES_AT_ONCE)) {
+          const { done, value: entry } = entries.next();
+          if (done) break;
+          part.push([fromName(entry[0]), Buffer.from(this.#read(records, entry[0], entry[1]) as Uint8Array)]);
+        }
+        return this.#behaviour.read(part);
+      },
+      close: () => Promise.resolve(),
+    };
   }
 
   async clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     const batch = this.batch();
-    for (const key of inRange(this.#keys(), { gte, lt })) batch.del(fromName(key));
+    for (const [key] of this.#data.entries({ gte, lt })) batch.del(fromName(key));
     if (batch.length > 0) await batch.write({ sync: false });
   }
 
   /** As in LevelDB, each slice writes, flushes the memtable and reads its records. It takes time, and fails with the disk. */
   async compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void> {
-    const slices = 1 + Math.floor(inRange(this.#keys(), { gte, lt }).length / SLICE_RECORDS);
+    const slices = 1 + Math.floor([...this.#data.entries({ gte, lt })].length / SLICE_RECORDS);
     for (let slice = 0; slice < slices; slice++) {
       this.#refuseIfClosed();
       await this.batch().write({ sync: false });
@@ -197,7 +173,7 @@ export class SimStore implements OrderedStore {
 
   approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number> {
     let bytes = 0;
-    for (const key of inRange(this.#keys(), { gte, lt })) bytes += key.length + (this.#data.get(key)?.length ?? 0);
+    for (const [key, value] of this.#data.entries({ gte, lt })) bytes += key.length + value.length;
     return Promise.resolve(bytes);
   }
 
@@ -212,43 +188,4 @@ export class SimStore implements OrderedStore {
     this.#closed = true;
     return Promise.resolve();
   }
-}
-
-/** Inserts `key` into the sorted `keys`, or removes it if `present` is false. */
-function place(keys: string[], key: string, present: boolean): void {
-  const at = search(keys, key, false);
-  if (keys[at] === key) {
-    if (!present) keys.splice(at, 1);
-  } else if (present) keys.splice(at, 0, key);
-}
-
-function inRange(keys: readonly string[], range: KeyRange): string[] {
-  let [from, to] = [0, keys.length];
-  if (range.gte !== undefined) from = Math.max(from, search(keys, toName(range.gte), false));
-  if (range.gt !== undefined) from = Math.max(from, search(keys, toName(range.gt), true));
-  if (range.lt !== undefined) to = Math.min(to, search(keys, toName(range.lt), false));
-  if (range.lte !== undefined) to = Math.min(to, search(keys, toName(range.lte), true));
-  if (to <= from) return [];
-  const count = Math.min(range.limit ?? Number.POSITIVE_INFINITY, to - from);
-  return range.reverse === true ? keys.slice(to - count, to).reverse() : keys.slice(from, from + count);
-}
-
-function iterateOver(
-  read: (key: string) => Uint8Array | undefined,
-  keys: readonly string[],
-  range: KeyRange,
-  behaviour: SimDiskBehaviour,
-): StoreIterator {
-  // Values are taken now: the iterator does not see later writes.
-  const entries = inRange(keys, range).map((key): [string, Uint8Array] => [key, read(key) as Uint8Array]);
-  let at = 0;
-  return {
-    nextMany: (count) => {
-      // Return fewer entries than requested, as a real store may. Only an empty result marks the end.
-      const part = entries.slice(at, at + Math.min(count, ENTRIES_AT_ONCE));
-      at += part.length;
-      return behaviour.read(part.map(([key, value]) => [fromName(key), Buffer.from(value)]));
-    },
-    close: () => Promise.resolve(),
-  };
 }
