@@ -1,5 +1,6 @@
 // The simulated machine of a replica.
 
+import type { SimDiskBehaviour } from '../../runtime/disk-behaviour.js';
 import { SimNetwork } from '../../runtime/sim-network.js';
 import { SimNode } from '../../runtime/sim-node.js';
 import type { SimWorld } from '../../runtime/sim-world.js';
@@ -18,6 +19,8 @@ export class Host extends SimNode {
     this.#world = world;
     this.#dice = dice;
     this.#latencyMsMax = dice.pick([0.05, 0.5, 0.5, 5]);
+    const behaviour: SimDiskBehaviour = this.disk;
+    behaviour.entriesPerRead = dice.pick([3, 30, 1_000]);
     this.disk.slowness = dice.pick([0.1, 1, 1, 10]);
   }
 

@@ -36,7 +36,7 @@ export class Dice extends SimRandom {
   }
 }
 
-const REQUEST_WEIGHTS = {
+export const REQUEST_WEIGHTS = {
   get: 20,
   list: 6,
   put: 20,
@@ -56,7 +56,7 @@ const REQUEST_WEIGHTS = {
   leases: 0.05,
 };
 
-const OPTION_CHANCES = {
+export const OPTION_CHANCES = {
   lease: 0.4,
   shortTtl: 0.1,
   prevKv: 0.2,

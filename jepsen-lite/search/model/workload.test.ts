@@ -1,0 +1,83 @@
+// The workload must accept a correct store, and report one that misbehaves.
+
+import { expect, it } from 'vitest';
+import type { RangeResponse, WatchResponse } from '../../../proto/gen/rpc.js';
+import { errors } from '../../../src/errors.js';
+import { SimWorld } from '../../runtime/sim-world.js';
+import { ReplicaPair } from '../machine/replica-pair.js';
+import { Dice, drawProfile, OPTION_CHANCES, REQUEST_WEIGHTS } from './profile.js';
+import type { Method, Request, Response, Target } from './target.js';
+import { Workload } from './workload.js';
+
+interface Fault {
+  call?(request: Request, send: (request: Request) => Promise<Response>): Promise<Response>;
+  watch?(response: WatchResponse): WatchResponse;
+}
+
+async function anomaliesWith({
+  call = (request, send) => send(request),
+  watch = (same) => same,
+}: Fault): Promise<string> {
+  const [world, dice] = [new SimWorld(1), new Dice(1)];
+  const pair = new ReplicaPair(world, dice);
+  await world.wait(pair.start(), 10_000);
+  const target: Target = {
+    isOnePartition: true,
+    call: (request, metadata, caller) => call(request, (one) => pair.call(one, metadata, caller)),
+    tolerates: (error) => pair.tolerates(error),
+    observe: (listener) => pair.observe(listener),
+    watch: (listener) =>
+      pair.watch({ response: (one) => listener.response(watch(one)), ended: () => listener.ended() }),
+  };
+  const profile = {
+    ...drawProfile(dice),
+    ...{ callers: 4, pauseMsMax: 0, keys: 8, leases: 2, watchStreams: 3 },
+    weights: { ...REQUEST_WEIGHTS, revoke: 3 },
+    chances: { ...OPTION_CHANCES, shortTtl: 0, slowWatch: 0 },
+  };
+  const workload = new Workload({ world, target, dice, profile });
+  await world.wait(
+    workload.run(() => workload.calls.length >= 300),
+    100_000,
+  );
+  return (await world.wait(workload.finish(), 1_000_000)).anomalies.join('\n');
+}
+
+const on = (method: Method, serve: (send: () => Promise<Response>) => Promise<Response>): Fault => ({
+  call: (request, send) => (request.method === method ? serve(() => send(request)) : send(request)),
+});
+
+it('accepts lost requests and lost responses', async () => {
+  const dice = new Dice(2);
+  const lose = (): void => {
+    if (dice.chance(0.1)) throw errors.timeout();
+  };
+  const call: Fault['call'] = async (request, send) => {
+    lose();
+    return send(request).finally(lose);
+  };
+  expect(await anomaliesWith({ call })).toBe('');
+});
+
+it.each<[string, Fault, RegExp]>([
+  [
+    'a missing key',
+    on('range', async (send) => ({ ...((await send()) as RangeResponse), kvs: [] })),
+    /kvs\[0\] is nothing/,
+  ],
+  [
+    'a stale read',
+    on('range', async (send) => ({
+      ...(await send()),
+      header: { clusterId: 1n, memberId: 1n, raftTerm: 1, revision: 1 },
+    })),
+    /was returned before it started/,
+  ],
+  ['a write that is applied twice', on('put', (send) => send().then(send)), /no request explains revision/],
+  ['an error without a reason', on('deleteRange', () => Promise.reject(errors.compacted())), /explains the error/],
+  ['a lost lease', on('leaseRevoke', () => Promise.reject(errors.leaseNotFound())), /lease -?\d+ exists/],
+  ['events out of order', { watch: (one) => ({ ...one, events: one.events.toReversed() }) }, /^watch .*events\[\d+\]/],
+  ['a lost event', { watch: (one) => ({ ...one, events: one.events.slice(-1) }) }, /^watch .*events\[\d+\]/],
+])('reports %s', async (_, fault, anomaly) => {
+  expect(await anomaliesWith(fault)).toMatch(anomaly);
+});
