@@ -196,7 +196,7 @@ describe('a serializable read over partitions', () => {
     expect(await cluster.of(SERIALIZABLE, cluster.both, 6)).toBe('6: a@5 b@6');
     expect(cluster.questions).toBe(0);
     expect(await cluster.of(SERIALIZABLE, cluster.both, 12)).toBe('12: a@10 b@6');
-    await expect(cluster.of(SERIALIZABLE, cluster.both, 13)).rejects.toThrow('future revision');
+    expect(await cluster.of(SERIALIZABLE, cluster.both, 13)).toBe('12: a@10 b@6');
   });
 });
 

@@ -134,17 +134,13 @@ async function highestHeader(groups: readonly GroupHandle[], revisions: CurrentR
 }
 
 /**
- * C4: validates a revision that a client requested, without adopting it as known. Rejects with futureRevision, or with
- * noLeader if that cannot be determined without the sequencer.
+ * C4: learns whether a revision that a client requested has been assigned, without adopting it as known. Rejects with
+ * noLeader if that cannot be determined without the sequencer. Only the read itself rejects a future revision, because it
+ * may be in the branch of a transaction that does not run.
  */
-export async function checkRequestedRevision(
-  revision: number,
-  groups: readonly GroupHandle[],
-  revisions: CurrentRevision,
-): Promise<void> {
+async function learnAbout(revision: number, groups: readonly GroupHandle[], revisions: CurrentRevision): Promise<void> {
   if (revision <= revisions.known) return;
   const newest = await askSequencer(revisions);
-  if (newest !== undefined && revision > newest) throw errors.futureRevision();
   if (newest === undefined && revision > (await highestHeader(groups, revisions))) throw errors.noLeader();
 }
 
@@ -231,8 +227,8 @@ export class ReadSnapshots {
 
   /**
    * A snapshot of `groups` that is at most `ageMsMax` stale, returned synchronously if the local replicas suffice.
-   * `named` is the highest revision that the client requests, or 0; the snapshot is not older than that. Rejects with
-   * futureRevision.
+   * `named` is the highest revision that the client requests, or 0; the snapshot is not older than that, unless it is a
+   * future revision.
    */
   of(groups: readonly GroupHandle[], ageMsMax: number, named = 0): ReadSnapshot | Promise<ReadSnapshot> {
     const here = this.#localSnapshot(groups, ageMsMax);
@@ -277,7 +273,7 @@ export class ReadSnapshots {
 
   async #newest(groups: readonly GroupHandle[], named = 0): Promise<ReadSnapshot> {
     const takeSnapshot = carried(newestSnapshot);
-    if (this.#revisions !== undefined) await checkRequestedRevision(named, groups, this.#revisions);
+    if (this.#revisions !== undefined) await learnAbout(named, groups, this.#revisions);
     const asOfMs = this.#clock.monotonicMs();
     const snapshot = await takeSnapshot(groups, this.#revisions);
     if (groups.length > 1)

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { KVService, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { op, when } from '../../../src/client/index.js';
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
@@ -43,6 +44,16 @@ describe('a cluster with four partitions', () => {
     const nothing = await world.wait(kv.deletePrefix('k'), 5_000);
     expect([nothing.deleted, nothing.revision >= deleted.revision]).toEqual([0, true]);
     expect((await world.wait(kv.prefix('k', { revision }), 5_000)).count).toBe(12);
+    cluster.closeClients();
+  });
+
+  it('rejects a future revision in a read-only transaction only if its branch runs', async () => {
+    const cluster = await started(4);
+    const client = cluster.client('c');
+    const future = { requestRange: { key: Buffer.from('k'), revision: 2 ** 40 } };
+    const run = (request: TxnRequestInit) => cluster.world.wait(client.call(KVService.txn, request, 'read'), 5_000);
+    expect(await run({ failure: [future] })).toMatchObject({ succeeded: true, responses: [] });
+    await expect(run({ success: [future] })).rejects.toThrow('future revision');
     cluster.closeClients();
   });
 
