@@ -284,6 +284,19 @@ describe('progress', () => {
     expect(await taken()).toEqual(['-1@2']);
   });
 
+  it('on request is followed by the position of a watch whose partition is further', async () => {
+    client.create('a');
+    client.create('b');
+    await taken();
+    a.number([{ put: 'a' }]);
+    client.progress();
+    await taken();
+    b.put('b');
+    expect(await taken()).toEqual(['1@3 +b=']);
+    a.apply();
+    expect(await taken()).toEqual(['0@2 +a=', '-1@2', '1@3']);
+  });
+
   it('is sent for each of repeated requests', async () => {
     watchAll();
     await taken();

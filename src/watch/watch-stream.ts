@@ -51,6 +51,8 @@ interface Watch {
   readonly heldBytes: number;
   /** Monotonic time of this watch's last response. */
   lastSentMs: number;
+  /** The client has, or is about to get, everything up to this revision, and would resume after it. */
+  position: number;
   /** A progress notification is due once the feed reaches this revision. */
   progressAt: number | undefined;
 }
@@ -165,13 +167,19 @@ export class Stream implements Receiver {
   }
 
   events(watcher: Watcher, revision: number, shared: SharedEvents): void {
-    this.#outbox.events(watcher, revision, shared, this.#byWatcher.get(watcher)?.fragment ?? false);
+    this.#outbox.events(watcher, revision, shared, this.#advance(watcher, revision)?.fragment ?? false);
     this.#schedule();
   }
 
   event(watcher: Watcher, revision: number, event: MvccEvent): void {
-    this.#outbox.event(watcher, revision, event, this.#byWatcher.get(watcher)?.fragment ?? false);
+    this.#outbox.event(watcher, revision, event, this.#advance(watcher, revision)?.fragment ?? false);
     this.#schedule();
+  }
+
+  #advance(watcher: Watcher, revision: number): Watch | undefined {
+    const watch = this.#byWatcher.get(watcher);
+    if (watch !== undefined && revision > watch.position) watch.position = revision;
+    return watch;
   }
 
   compacted(watcher: Watcher, compactRevision: number, reason = ''): void {
@@ -227,13 +235,17 @@ export class Stream implements Receiver {
       return;
     const now = this.#host.nowMs();
     if (now - watch.lastSentMs < intervalMs) return;
-    const { feed } = watcher;
     watch.progressAt ??= this.#host.known();
     if (this.#waitsFor(watcher, watch.progressAt)) return;
     watch.progressAt = undefined;
     watch.lastSentMs = now;
-    this.#outbox.progress(response(watcher.id, feed.lastRevision));
+    this.#reportProgress(watch);
     this.#schedule();
+  }
+
+  #reportProgress(watch: Watch): void {
+    watch.position = watch.watcher.feed.lastRevision;
+    this.#outbox.progress(response(watch.watcher.id, watch.position));
   }
 
   /**
@@ -277,6 +289,7 @@ export class Stream implements Receiver {
       progressNotify,
       heldBytes,
       lastSentMs: this.#host.nowMs(),
+      position: watcher.nextRevision - 1,
       progressAt: undefined,
     };
     this.#byId.set(watcher.id, watch);
@@ -347,11 +360,17 @@ export class Stream implements Receiver {
       if (this.#waitsFor(watcher, at)) behind = true;
     }
     if (behind) return;
+    const ahead = [...this.#byWatcher.values()].filter(({ position }) => position > revision);
+    // Their responses must not pile up for a client that does not read.
+    if (ahead.length > 0 && this.#outbox.blocked) return;
     const next = this.#progressNext;
     this.#progressAt = next !== undefined && next > revision ? next : undefined;
     this.#progressNext = undefined;
     if (this.#progressAt !== undefined) this.#schedule();
     this.#outbox.progress(response(NO_WATCH, this.#byWatcher.size === 0 ? this.#host.revision() : revision));
+    for (const watch of this.#byWatcher.values()) watch.position = revision;
+    // etcd's Go client moves every watch to that revision, also backwards, and would get events twice after a reconnection.
+    for (const watch of ahead) this.#reportProgress(watch);
   }
 
   #resume(): void {
