@@ -1,5 +1,6 @@
 // The search world "cluster": the model's workload on a simulated cluster, while keys and replicas move and members fail.
 
+import type { SimDiskBehaviour } from '../../runtime/disk-behaviour.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import { type Load, runPlan } from '../../sim/run.js';
 import { Dice, drawProfile } from '../model/profile.js';
@@ -24,6 +25,8 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   let result: SeedResult = { operations: 0, anomalies: [] };
   const load = (cluster: SimCluster): Load => {
     const { world } = cluster;
+    const disks: SimDiskBehaviour[] = [...cluster.nodes.values()].map(({ disk }) => disk);
+    for (const disk of disks) disk.entriesPerRead = dice.pick([5, 100, 1_000, 1_000]);
     const target = new ClusterTarget(cluster, scenario, dice);
     const workload = new Workload({ world, target, dice, profile, trace });
     return {

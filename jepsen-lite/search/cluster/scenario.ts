@@ -57,8 +57,8 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
     ...schedule(nodes > 1 && dice.chance(0.4), ['moveReplica', 'moveLeader'], 500),
     ...schedule(nodes >= 3 && replicationFactor === 3 && dice.chance(0.2), MEMBER_FAULTS),
   ];
-  const isSlowed = dice.chance(0.3);
-  const { shared, members } = drawLimits(seed, { members: nodes, effects: isSlowed ? ['slows'] : [] });
+  const effects = (['slows', 'rejects'] as const).filter(() => dice.chance(0.2));
+  const { shared, members } = drawLimits(seed, { members: nodes, effects });
   const hasShortLog = dice.chance(0.6);
   const changesRules = partitions > 1 && dice.chance(0.3);
   return {
@@ -81,6 +81,6 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
     },
     config: { ...(partitions > 1 && { replicationFactor }), watchProgressIntervalMs: dice.scale(100, 5_000) },
     changesRules,
-    isUndisturbed: faults.length === 0 && !isSlowed && !changesRules,
+    isUndisturbed: faults.length === 0 && effects.length === 0 && !changesRules,
   };
 }
