@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { KVService } from '../../../proto/gen/rpc.js';
-import { encodePieces, encodeSource, encodeStep } from '../../mvcc/format/standby-commands.js';
-import { CommandKind } from '../../mvcc/state-machine-types.js';
-import { MemoryStore } from '../repository/memory-store.js';
-import { Repository } from '../repository/repository.js';
-import { openBackup } from '../repository/restore-point.js';
-import { MemberBackup } from './member-backup.js';
+import { MemberBackup } from '../../../src/backup/continuous/member-backup.js';
+import { MemoryStore } from '../../../src/backup/repository/memory-store.js';
+import { Repository } from '../../../src/backup/repository/repository.js';
+import { openBackup } from '../../../src/backup/repository/restore-point.js';
+import { encodePieces, encodeSource, encodeStep } from '../../../src/mvcc/format/standby-commands.js';
+import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 
 const WAIT_MS = 120_000;
 

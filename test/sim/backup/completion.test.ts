@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { simListener } from '../../../jepsen-lite/sim/listener.js';
 import { AuthService } from '../../../proto/gen/auth.js';
-import { startNode } from '../../node/node.js';
-import { createNodeConfig } from '../../node/node-config.js';
-import { MemoryStore } from '../repository/memory-store.js';
-import { Repository } from '../repository/repository.js';
-import { openBackup } from '../repository/restore-point.js';
-import { COMPLETION_MS_MAX } from './completion.js';
+import { COMPLETION_MS_MAX } from '../../../src/backup/continuous/completion.js';
+import { MemoryStore } from '../../../src/backup/repository/memory-store.js';
+import { Repository } from '../../../src/backup/repository/repository.js';
+import { openBackup } from '../../../src/backup/repository/restore-point.js';
+import { startNode } from '../../../src/node/node.js';
+import { createNodeConfig } from '../../../src/node/node-config.js';
 
 const WAIT_MS = 60_000;
 

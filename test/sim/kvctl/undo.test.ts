@@ -1,16 +1,16 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import type { Context } from '../../../cli/kvctl/context.js';
+import { keyRange } from '../../../cli/kvctl/key-range.js';
+import { applyPlan, keysAt } from '../../../cli/kvctl/undo/apply.js';
+import { makePlan } from '../../../cli/kvctl/undo/plan.js';
+import { snapshotKeys } from '../../../cli/kvctl/undo/snapshot-keys.js';
+import { Spool } from '../../../cli/kvctl/undo/spool.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
 import type { Client } from '../../../src/client/index.js';
 import type { KeyRange } from '../../../src/queue/candidate.js';
-import type { Context } from '../context.js';
-import { keyRange } from '../key-range.js';
-import { applyPlan, keysAt } from './apply.js';
-import { makePlan } from './plan.js';
-import { snapshotKeys } from './snapshot-keys.js';
-import { Spool } from './spool.js';
 
 const progress = { update: (): void => {} };
 let spool = new Spool();
