@@ -16,6 +16,7 @@ export const LAYERS = [
   'watch',
   'coordination',
   'auth',
+  'backup',
   'client',
   'api',
 ] as const;

@@ -1,4 +1,5 @@
 import type { Mutant } from '../types.js';
+import { backupsMutants } from './backups.js';
 import { clientsMutants } from './clients.js';
 import { consensusMutants } from './consensus.js';
 import { countersMutants } from './counters.js';
@@ -22,6 +23,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...joiningMutants,
   ...regionsMutants,
   ...usersMutants,
+  ...backupsMutants,
   ...clientsMutants,
   ...queueMutants,
   ...countersMutants,
