@@ -21,6 +21,10 @@ describe('the backup settings', () => {
     expect(settings?.repository.store.location).toBe('s3://bucket/a/b');
   });
 
+  it('do not replace a retention of 0 with the default', async () => {
+    expect(await read({ ...S3, 'backup-retention': '0s' })).toMatchObject({ retentionMs: 0 });
+  });
+
   it('warn if the target is missing', async () => {
     const warnings: string[] = [];
     expect(await read({ 'backup-retention': '1h' }, ENV, warnings)).toBeUndefined();

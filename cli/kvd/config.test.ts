@@ -92,11 +92,14 @@ describe('toNodeConfig', () => {
   it.each([
     ['--grpc-keepalive-interval=30s', { grpcKeepalive: { intervalMs: 30_000, timeoutMs: 20_000 } }],
     ['--grpc-keepalive-interval=0', { grpcKeepalive: undefined }],
+    ['--grpc-keepalive-timeout=0', { grpcKeepalive: undefined }],
     ['--grpc-keepalive-timeout=-1s', { grpcKeepalive: undefined }],
     ['--grpc-keepalive-timeout=soon', { grpcKeepalive: undefined }],
     ['--max-concurrent-streams=7', { callsPerConnectionMax: 7 }],
     ['--max-concurrent-streams=0', { callsPerConnectionMax: undefined }],
     ['--max-concurrent-streams=4294967295', { callsPerConnectionMax: undefined }],
+    ['--memory-budget-bytes=0', { memoryBudgetBytes: undefined }],
+    ['--quota-backend-bytes=-1', { quotaBytes: -1 }],
     ['--enable-grpc-gateway=false', { jsonGateway: false }],
     ['--listen-client-http-urls=http://127.0.0.1:8080', { listenClientHttpUrls: ['http://127.0.0.1:8080'] }],
     ['--experimental-snapshot-catchup-entries=9', { catchUpEntries: 9 }],
@@ -131,6 +134,8 @@ describe('toNodeConfig', () => {
     ['periodic', '2', { mode: 'periodic', retentionMs: 7_200_000 }],
     ['periodic', '5m', { mode: 'periodic', retentionMs: 300_000 }],
     ['periodic', '0s', { mode: 'off' }],
+    ['periodic', '0ms', { mode: 'off' }],
+    ['revision', '0', { mode: 'off' }],
     ['revision', '1000', { mode: 'revision', retention: 1000 }],
   ])('auto-compaction %s %s', (mode, retention, expected) => {
     const made = config(`--auto-compaction-mode=${mode}`, `--auto-compaction-retention=${retention}`);

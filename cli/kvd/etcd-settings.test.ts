@@ -48,6 +48,7 @@ describe('a command line', () => {
       { listenMetricsUrls: ['unix://m:0', 'unix:///run/m', 'unix:///run/n'] },
     ],
     ['--cors=https://A.example/,http://b:1', { corsOrigins: ['https://a.example', 'http://b:1'] }],
+    ['--cors=* --host-whitelist=*', { corsOrigins: undefined, hostWhitelist: undefined }],
     ['--cors=http://b:1,* --host-whitelist=', { corsOrigins: undefined, hostWhitelist: undefined }],
     ['--cors=a.example', { corsOrigins: ['a.example'] }, 'matches nothing'],
     ['--host-whitelist=A,[::1],::2', { hostWhitelist: ['a', '::1', '::2'] }],

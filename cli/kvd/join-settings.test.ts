@@ -81,6 +81,11 @@ describe('automatic membership', () => {
     expect(joining.tokens()).toEqual(['0123456789abcdef', 'fedcba9876543210']);
   });
 
+  it('does not replace --bootstrap-expect=0 with the size in the file', async () => {
+    const flags = { 'bootstrap-expect': '0', 'cluster-size-file': file('size', '3'), 'replication-factor': '3' };
+    expect((await joiningOf({ ...JOIN, ...flags })).bootstrapExpect).toBe(0);
+  });
+
   it('follows the size file, and keeps the last size while it is invalid', async () => {
     const { size } = await joiningOf({ ...JOIN, 'cluster-size-file': file('size', '3\n'), 'replication-factor': '3' });
     const sizes = ['5', '', '5x', '1'].map((text) => file('size', text) && size?.());

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
@@ -14,7 +14,7 @@ import { Repository } from '../repository/repository.js';
 import { type BackupTarget, openBackup } from '../repository/restore-point.js';
 import { verifyHistory } from '../repository/verify.js';
 import { BackupRunner } from './runner.js';
-import type { BackupSchedule } from './settings.js';
+import { type BackupSchedule, backupLimits } from './settings.js';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -179,6 +179,19 @@ describe('the backup runner', () => {
       expect(nowMs() - agoMs - (await restore({ timeMs: nowMs() - agoMs })).timeMs).toBeLessThanOrEqual(5_001);
     }
     await expect(restore({ timeMs: beganMs + HOUR })).rejects.toThrow('the backup begins at');
+  });
+
+  it('keeps everything with a retention of 0', async () => {
+    const { world, start, catalog, restore, cluster } = scene(5_000);
+    // The default is shortened, so that taking 0 for "not set" would also remove something.
+    const usual = { ...backupLimits };
+    onTestFinished(() => void Object.assign(backupLimits, usual));
+    Object.assign(backupLimits, { retentionMsDefault: MINUTE });
+    start({ fullIntervalMs: 5 * MINUTE, retentionMs: 0 });
+    await world.advance(20 * MINUTE);
+    expect((await catalog()).ranges.length).toBeGreaterThanOrEqual(3);
+    for (let revision = 1; revision < cluster.revision - 5; revision += 20)
+      expect((await restore({ revision })).revision).toBe(revision);
   });
 
   it.each(['damaged', 'missing'])('takes a new snapshot if a segment is %s', async (how) => {

@@ -1,0 +1,130 @@
+// Flag values with a meaning of their own, against a real member. test/docs/special-values.test.ts lists all of them.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { Client } from '../../src/client/index.js';
+import { track } from '../support/harness/cleanup.js';
+import { Cluster } from '../support/harness/cluster.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
+import { until } from '../support/harness/wait.js';
+import { KVCTL, type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
+
+/** More than any default of --limit. */
+const IDS = Array.from({ length: 101 }, (_, i) => `id${i}`);
+
+let cluster: Cluster;
+let resident: ResidentKvctl;
+let client: Client;
+
+const wordsOf = (line: string): string[] => [`--endpoints=${cluster.endpoints[0]}`, ...line.split(' ')];
+const json = async (line: string) => JSON.parse((await kvctl(`${line} -w json`)).stdout);
+
+async function kvctl(line: string, ...more: string[]): Promise<Outcome> {
+  const outcome = await resident.run([...wordsOf(line), ...more]);
+  expect(outcome.code, outcome.stderr).toBe(0);
+  return outcome;
+}
+
+beforeAll(async () => {
+  requireKvctl();
+  resident = new ResidentKvctl();
+  const flags = ['--partitions=2', '--replication-factor=1', '--routing-rules=cells/ +1'];
+  cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags });
+  client = new Client({ endpoints: cluster.endpoints });
+  await Promise.all(IDS.flatMap((id) => [client.kv.put(`keys/${id}`, ''), client.kv.put('key', id)]));
+  await client.kv.put('key', 'latest');
+}, 40_000);
+
+afterAll(async () => {
+  client.close();
+  resident.close();
+  await cluster.close();
+});
+
+test('--rev=0 is the latest revision', async () => {
+  expect((await kvctl('get key --rev=0')).stdout).toBe('key\nlatest\n');
+  const hashAt = async (revision: number) => (await json(`endpoint hashkv --rev=${revision}`))[0].HashKV.hash;
+  const [before, latest] = [await client.kv.put('hashed', '1'), await client.kv.put('hashed', '2')];
+  expect(await hashAt(0)).toBe(await hashAt(latest.revision));
+  expect(await hashAt(0)).not.toBe(await hashAt(before.revision));
+});
+
+test('changes --from-revision=0 starts with the next change', async () => {
+  await client.kv.put('feed', 'old');
+  let outcome: Outcome | undefined;
+  void run('kvctl', wordsOf('changes feed --from-revision=0'), { until: /"put".*\n/ }).then((ended) => {
+    outcome = ended;
+  });
+  const { stdout } = await until('a change', () => client.kv.put('feed', 'new').then(() => outcome), 20_000, 100);
+  expect(/"value":"(\w+)"/.exec(stdout)?.[1]).toBe('new');
+});
+
+test('partition balance --replication-factor=0 keeps the factor', async () => {
+  expect((await kvctl('partition balance --replication-factor=0')).stdout).toMatch(/^Replication factor 1;/);
+});
+
+describe('a restore', () => {
+  const pathOf = (name: string): string => join(cluster.folder, name);
+  let restores = 0;
+
+  beforeAll(async () => {
+    await kvctl('snapshot save', pathOf('snapshot'));
+    const args = [...wordsOf('backup run --retention=0s'), pathOf('backup')];
+    expect(await run('kvctl', args, { untilError: /full snapshot/ })).toMatchObject({ code: 0 });
+  });
+
+  /** Returns the summary. It has the new cluster's ID, which is derived from the partitions and the routing rules. */
+  async function restore(kind: string, ...flags: string[]): Promise<string | undefined> {
+    const fixed = kind === 'backup' ? ['--continue-at=1000000000'] : [];
+    const dataDir = `--data-dir=${pathOf(`restored-${restores++}`)}`;
+    const { stderr } = await kvctl(`${kind} restore`, pathOf(kind), dataDir, ...fixed, ...flags);
+    return /partitions \w+; member .*/.exec(stderr)?.[0];
+  }
+
+  test.each(['snapshot', 'backup'])('of a %s takes --partitions=0 or auto, and --routing-rules=none', async (kind) => {
+    const kept = await restore(kind, '--partitions=0');
+    expect(kept).toMatch(/^partitions 2;/);
+    expect(await restore(kind, '--partitions=auto')).toMatch(/^partitions auto;/);
+    expect(await restore(kind, '--routing-rules=cells/ +1')).toBe(kept);
+    expect(await restore(kind, '--routing-rules=none')).not.toBe(kept);
+  });
+});
+
+test('--limit=0 prints all', async () => {
+  const session = await client.lease.session(600);
+  const queue = client.queue.open('queue');
+  const saga = client.saga.define('saga', [{ name: 'step', run: () => {} }]);
+  await client.ownership.group('group').add(IDS);
+  await Promise.all(IDS.map((id) => saga.start(id, null)));
+  await queue.enqueue('job');
+  await (await queue.claim(session)).fail('failed', { retry: false });
+  expect((await json('get keys/ --prefix --limit=0')).kvs).toHaveLength(IDS.length);
+  expect((await kvctl('history key --limit=0')).stdout.match(/PUT/g)).toHaveLength(IDS.length + 1);
+  expect((await json('ownership owners group --limit=0')).resources).toHaveLength(IDS.length);
+  expect((await json('ownership status group --limit=0')).unowned).toHaveLength(IDS.length);
+  expect((await json('saga list saga --limit=0')).sagas).toHaveLength(IDS.length);
+  expect((await json('queue dead queue --limit=0')).dead_letters).toHaveLength(1);
+});
+
+test('an agent with --resources-max=0 takes all, and keeps it despite drain --wait=0 and a crash with --grace=0', async () => {
+  const group = client.ownership.group('cells');
+  await group.add(['a', 'b', 'c']);
+  const args = wordsOf('agent own cells --name=anna --resources-max=0 --grace=0 --ttl=600');
+  const agent = spawn(process.execPath, [KVCTL, ...args], { env: cleanEnvironment() });
+  track(agent);
+  onTestFinished(() => void agent.kill('SIGKILL'));
+  await until('the agent owns all', async () => (await group.status()).workers[0]?.resources === 3, 20_000);
+  agent.kill('SIGKILL');
+  await once(agent, 'exit');
+  const { workers } = await json('ownership drain cells anna --wait=0');
+  expect(workers).toMatchObject([{ worker: 'anna', resources: 3 }]);
+});
+
+test('--max-request-bytes=0 and --max-recv-bytes=0 set no limit', async () => {
+  const value = 'x'.repeat(1_100_000);
+  for (const id of IDS.slice(0, 4)) await kvctl(`put large/${id} ${value} --max-request-bytes=0`);
+  const { stdout } = await kvctl('get large/ --prefix --print-value-only --max-recv-bytes=0');
+  expect(stdout.length).toBe(4 * (value.length + 1));
+});
