@@ -1,8 +1,8 @@
 // Saves the results of `npm run test:all`, together with the source that they are valid for.
-import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { git, newFiles } from './test-areas.mjs';
 
 /**
  * @typedef {{ commit: string, changes: string }} Source `changes` is a hash of the uncommitted changes.
@@ -11,11 +11,8 @@ import { dirname, join } from 'node:path';
 
 const FILE = join('.verify', 'test-all.json');
 
-const git = (...args) =>
-  execFileSync('git', args, { encoding: 'utf8', stdio: 'pipe', maxBuffer: Number.MAX_SAFE_INTEGER });
-
 /** @returns {Source | undefined} Undefined outside a git checkout. */
-function currentSource() {
+export function currentSource() {
   let commit;
   try {
     commit = git('rev-parse', 'HEAD').trim();
@@ -23,21 +20,22 @@ function currentSource() {
     return undefined;
   }
   const hash = createHash('sha256').update(git('diff', '--binary', '--no-ext-diff', 'HEAD'));
-  for (const file of git('ls-files', '-z', '--others', '--exclude-standard').split('\0'))
-    if (file !== '' && lstatSync(file).isFile()) hash.update(`\0${file}\0`).update(readFileSync(file));
+  for (const file of newFiles()) if (lstatSync(file).isFile()) hash.update(`\0${file}\0`).update(readFileSync(file));
   return { commit, changes: hash.digest('hex') };
 }
 
 /** @returns {Progress} */
 export const newProgress = () => ({ source: currentSource(), results: {} });
 
-/** @param {Progress} progress */
-export function saveProgress(progress) {
-  mkdirSync(dirname(FILE), { recursive: true });
+export function saveJson(file, value) {
+  mkdirSync(dirname(file), { recursive: true });
   // The rename keeps an interruption from leaving a partial file.
-  writeFileSync(`${FILE}.new`, `${JSON.stringify(progress, undefined, 2)}\n`);
-  renameSync(`${FILE}.new`, FILE);
+  writeFileSync(`${file}.new`, `${JSON.stringify(value, undefined, 2)}\n`);
+  renameSync(`${file}.new`, file);
 }
+
+/** @param {Progress} progress */
+export const saveProgress = (progress) => saveJson(FILE, progress);
 
 /**
  * Throws if there is no saved run, or if it tested another source.

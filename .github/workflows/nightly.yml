@@ -25,6 +25,7 @@ jobs:
       matrix:
         script:
           - test:workflows
+          - test:runner
           - test:release
           - test:crashes
           - test:go
@@ -35,6 +36,7 @@ jobs:
           - test:dispatch
           - test:memory
           - test:seeds
+          - test:search
           - test:mutants
     timeout-minutes: 240
     runs-on: ubuntu-latest
@@ -53,3 +55,9 @@ jobs:
           init-shell: none
       - run: npm ci
       - run: npm run ${{ matrix.script }}
+      - if: always() && matrix.script == 'test:search'
+        uses: actions/upload-artifact@v4
+        with:
+          name: search
+          path: .verify/search
+          include-hidden-files: true

@@ -1,12 +1,11 @@
 // Runs scripts/test-all.mjs on projects whose scripts are short shell commands.
 
-import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { writeFiles } from '../release/checks.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
-import { type Run, runIn } from './project.js';
+import { gitIn, type Run, runIn } from './project.js';
 
 let project: string;
 beforeEach(() => {
@@ -17,10 +16,7 @@ afterEach(() => removeFolder(project));
 const testAll = (...args: string[]): Run => runIn(project, 'test-all.mjs', args);
 const started = (): string[] => readFileSync(join(project, 'started.log'), 'utf8').trim().split('\n');
 
-function git(...args: string[]): void {
-  const settings = ['user.name=test', 'user.email=test@localhost', 'commit.gpgsign=false'].flatMap((s) => ['-c', s]);
-  execFileSync('git', [...settings, ...args], { cwd: project, stdio: 'pipe' });
-}
+const git = (...args: string[]): string => gitIn(project, ...args);
 
 /** Commits a project whose scripts log their start. */
 function commitProject(commands: Readonly<Record<string, string>>): void {

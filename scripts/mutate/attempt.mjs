@@ -1,0 +1,63 @@
+// Runs the tests that reach one mutation, cheapest first, until one fails because of it.
+
+/**
+ * @typedef {import('./test-process.mjs').Test & { file: string }} Candidate
+ * @typedef {{ active: number, affectsLoading: boolean }} Activation
+ */
+
+/** A test's own timeout counts wall-clock time, which proves nothing on a busy machine. */
+const WALL_CLOCK_TIMEOUT = /^(Test|Hook) timed out/;
+const BATCH_MS = 200;
+
+export const costMs = ({ cpuMs, idleMs }) => cpuMs + idleMs;
+
+/** The first test, and other short ones of its file, since each job loads the file again. */
+function nextBatch([first, ...others]) {
+  let totalMs = costMs(first);
+  const fits = (test) => {
+    totalMs += costMs(test);
+    return totalMs <= BATCH_MS;
+  };
+  return [first, ...others.filter((test) => test.file === first.file && fits(test))];
+}
+
+/** Whether the tests pass without the mutation, and then fail with it again. */
+async function isConfirmed(testProcess, job, activation) {
+  const passes = async () => (await testProcess.run(job)).failures.length === 0;
+  if (!(await passes())) {
+    // The failure may have left shared state behind.
+    testProcess.stop();
+    if (!(await passes())) return false;
+  }
+  const { failures } = await testProcess.run({ ...job, ...activation });
+  return failures.some(({ reason }) => !WALL_CLOCK_TIMEOUT.test(reason));
+}
+
+/**
+ * @param {import('./test-process.mjs').TestProcess} testProcess
+ * @param {Activation} activation
+ * @param {Candidate[]} candidates
+ * @param {number} budgetMs No further test starts after this much CPU and idle time.
+ * @returns {Promise<{ passed: number, unconfirmed: number, killedBy?: string }>}
+ */
+export async function attempt(testProcess, activation, candidates, budgetMs) {
+  const isDirect = ({ reached }) => Number(reached.includes(activation.active));
+  let waiting = candidates.toSorted((a, b) => isDirect(b) - isDirect(a) || costMs(a) - costMs(b));
+  const counts = { passed: 0, unconfirmed: 0 };
+  for (let spentMs = 0; waiting.length > 0 && spentMs < budgetMs; ) {
+    const { file } = waiting[0];
+    let tests = nextBatch(waiting);
+    const outcome = await testProcess.run({ file, tests, ...activation });
+    spentMs += costMs(outcome);
+    const [failure] = outcome.failures;
+    if (failure === undefined) counts.passed += outcome.passed.length;
+    else {
+      if (failure.id !== undefined) tests = tests.filter(({ id }) => id === failure.id);
+      if (await isConfirmed(testProcess, { file, tests }, activation))
+        return { ...counts, killedBy: `${file}: ${failure.name ?? 'outside of its tests'}: ${failure.reason}` };
+      counts.unconfirmed += tests.length;
+    }
+    waiting = waiting.filter((test) => !tests.includes(test));
+  }
+  return counts;
+}
