@@ -13,6 +13,7 @@ import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
 import { leaseLimits } from './limits/leases.js';
 import { placementLimits } from './limits/placement.js';
 import { recordRemovalLimits } from './limits/record-removal.js';
+import { repairLimits } from './limits/repair.js';
 import { replicationLimits } from './limits/replication.js';
 import { requestLimits } from './limits/requests.js';
 import { declaredTimelineLimits } from './limits/timelines.js';
@@ -37,6 +38,7 @@ export const declaredLimits = {
   ...recordRemovalLimits,
   ...damageLimits,
   ...diskLimits,
+  ...repairLimits,
   ...leaseCheckpointLimits,
 } as const;
 

@@ -117,8 +117,10 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
   const tracer = tracing && (await openTracer(tracing, runtime));
   const join = joinSettingsOf(settings, config, logger);
   let node: Pick<Node, 'ready' | 'stopped' | 'stop'> | undefined;
+  const starting = new AbortController();
   const stoppedEarly = signalled.then(async (signal) => {
     logger.info({ signal }, 'received signal; shutting down');
+    starting.abort();
     await node?.stop();
   });
   const machine = realMachine(config);
@@ -133,6 +135,7 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
     rootPassword,
     slowThresholds,
     tracer,
+    signal: starting.signal,
   };
   node = join === undefined ? await startNode(config, runtime, deps) : runMember(config, runtime, deps, join);
   // With automatic membership, the identity file may not exist yet, or be deleted later.

@@ -1,17 +1,39 @@
 // Disks that fail, return bad data, hang or fill up.
 
+import { readRepairRecord, writeRepairRecord } from '../../src/data-directory/repair-record.js';
 import type { DiskPart } from '../runtime/disk-holdups.js';
 import type { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
 import type { DiskFault } from './types.js';
 
 const HUNG_PARTS: readonly (readonly DiskPart[])[] = [['log', 'state'], ['log'], ['state']];
+const POLL_MS = 100;
 const RESERVE_BYTES = [0, 5_000, 50_000, Number.POSITIVE_INFINITY];
 
 /** A description of the fault and the function that ends it; undefined if the fault was not possible. */
 type Started = readonly [what: string, end: () => void] | undefined;
 
-/** Makes a disk fail or return bad data. The member may stop, and is restarted afterwards. */
+/** Whether every group has a quorum without this member, so that a peer will have a recent state. */
+function hasRedundancy(cluster: SimCluster, name: string): boolean {
+  const router = cluster.node(name)?.services.router;
+  if (router === undefined || !cluster.isPlaced || cluster.rolledBack.size > 0) return false;
+  return [router.system, ...router.groups]
+    .map(({ store }) => store.confState)
+    .every(({ voters }) => voters.length === 0 || voters.length >= 3);
+}
+
+/** Lifts the limit on repairs, as an operator would after replacing the hardware. */
+async function allowRepairs(cluster: SimCluster, name: string): Promise<void> {
+  const { disk } = cluster.machine(name);
+  const record = await readRepairRecord(`/${name}`, disk);
+  if (record.beganMs.length > 1)
+    await writeRepairRecord(`/${name}`, disk, { ...record, beganMs: record.beganMs.slice(-1) });
+}
+
+/**
+ * Makes a disk fail or return bad data. The member may stop, and is restarted afterwards. Damage to its state is not
+ * undone if it has peers: it must repair itself.
+ */
 export function breakDisk(
   cluster: SimCluster,
   name: string,
@@ -22,6 +44,7 @@ export function breakDisk(
   // Only one disk is faulty at a time: with two, a quorum could legitimately be lost permanently.
   if (cluster.sick.size > 0) return undefined;
   let what = name;
+  let isLasting = false;
   let repair = (): void => {
     disk.failure = undefined;
     disk.syncFailure = undefined;
@@ -34,14 +57,21 @@ export function breakDisk(
     const damage = disk.flipBit();
     if (damage === undefined) return undefined;
     what = `${name}, ${damage.store}`;
-    repair = damage.repair;
+    const mark = hasRedundancy(cluster, name) ? damage.mark : undefined;
+    isLasting = mark !== undefined;
+    repair = mark ?? damage.repair;
   }
   cluster.sick.add(name);
+  const recover = (): void => {
+    if (!isLasting || cluster.node(name) !== undefined) cluster.sick.delete(name);
+    else cluster.world.after(POLL_MS, recover);
+  };
   const end = (): void => {
     repair();
     // Restart the node: bad data that it has already read could still make it stop.
     cluster.crash(name);
-    cluster.sick.delete(name);
+    void allowRepairs(cluster, name);
+    recover();
     void cluster.start(name);
   };
   return [what, end];

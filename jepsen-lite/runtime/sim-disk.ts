@@ -2,12 +2,14 @@
 
 import { findBatches } from '../../src/disk/wal/recovery.js';
 import { openSegmentLog } from '../../src/disk/wal/segment-log.js';
-import { ConfigError } from '../../src/errors.js';
+import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../../src/errors.js';
 import {
+  DAMAGED_FOLDER,
   type Disk,
   type DiskLock,
   type DiskLog,
   type OrderedStore,
+  REPAIR_FOLDER,
   type SpaceReserve,
   STAMP_FILE,
 } from '../../src/runtime/ports.js';
@@ -35,6 +37,8 @@ const SLOWEST_SHARE = 0.02;
 export interface Damage {
   readonly store: string;
   repair(): void;
+  /** For damage to a store: marks it as the scrub would, so that it cannot be opened again. */
+  readonly mark?: () => void;
 }
 
 /** Two keys of equal length count as similar if this many trailing bytes match. */
@@ -82,6 +86,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   readonly #run: (fn: () => void) => void;
   #files = new Map<string, Uint8Array>();
   #stores = new Map<string, SimStoreFile>();
+  readonly #marked = new WeakSet<SimStoreFile>();
   readonly #open = new Map<string, SimStore>();
   #logs = new Map<string, Set<SimSegmentData>>();
   readonly #locks = new Map<string, DiskLock>();
@@ -140,6 +145,8 @@ export class SimDisk implements Disk, SimDiskBehaviour {
       file = new SimStoreFile();
       this.#stores.set(path, file);
     }
+    if (this.#marked.has(file))
+      return Promise.reject(new CorruptionError(path, -1, 'the scrub found damage', DAMAGE_REMEDY));
     file.open();
     const store = new SimStore(path, file, this, () => this.#open.delete(path));
     this.#open.set(path, store);
@@ -155,6 +162,17 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     this.#stores.delete(path);
   }
 
+  moveStore(from: string, to: string): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.write(from, 0, 0, true, (outcome, error) => {
+        const file = this.#stores.get(from);
+        if (file !== undefined && outcome !== 'lost') this.#stores.set(to, file).delete(from);
+        if (error === undefined) resolve();
+        else reject(error);
+      });
+    });
+  }
+
   openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {
     return openSegmentLog(this.#folderOf(path), this.#logRandom.below(2 ** 32), replay);
   }
@@ -164,7 +182,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   }
 
   clear(path: string): Promise<void> {
-    this.#stores.delete(path);
+    for (const store of [path, `${path}/${REPAIR_FOLDER}`, `${path}/${DAMAGED_FOLDER}`]) this.#stores.delete(store);
     this.#logs.delete(path);
     this.#files.delete(`${path}/${STAMP_FILE}`);
     return Promise.resolve();
@@ -274,18 +292,23 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   /** Flips a random bit in a stored value, a block file or a log. Returns undefined if it found nothing to damage. */
   flipBit(): Damage | undefined {
     const paths = [...this.#stores]
-      .filter(([, file]) => file.keys().length + file.blocks.files.size > 0)
+      .filter(([path, file]) => !path.endsWith(`/${DAMAGED_FOLDER}`) && file.keys().length + file.blocks.files.size > 0)
       .map(([path]) => path);
     for (const [path, files] of this.#logs) if ([...files].some(({ end }) => end > 0)) paths.push(path);
     const path = paths[this.#random.below(paths.length)];
     const file = path === undefined ? undefined : this.#stores.get(path);
     if (path === undefined) return undefined;
     if (file === undefined) return this.#flipBitOfLog(path);
+    const mark = (): void => void this.#marked.add(file);
     const keys = file.keys();
     const blocks = [...file.blocks.files].filter(([, { length }]) => length > 0);
     if (blocks.length > 0 && (keys.length === 0 || this.#random.float() < 0.5)) {
       const [name, { length }] = blocks[this.#random.below(blocks.length)] as [string, Buffer];
-      return { store: path, repair: file.blocks.flip(name, this.#random.below(length), 1 << this.#random.below(8)) };
+      return {
+        store: path,
+        mark,
+        repair: file.blocks.flip(name, this.#random.below(length), 1 << this.#random.below(8)),
+      };
     }
     const key = keys[this.#random.below(keys.length)];
     if (key === undefined) return undefined;
@@ -299,7 +322,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
       this.#open.get(path)?.replace(key, from, to);
     };
     put(old, bad);
-    return { store: path, repair: () => put(bad, old) };
+    return { store: path, mark, repair: () => put(bad, old) };
   }
 
   #flipBitOfLog(path: string): Damage {

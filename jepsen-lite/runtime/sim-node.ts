@@ -80,6 +80,7 @@ export class SimNode {
       openStore: (path) => alive(() => disk.openStore(path)),
       hasStore: (path) => alive(() => disk.hasStore(path)),
       removeStore: (path) => alive(() => disk.removeStore(path)),
+      moveStore: (from, to) => alive(() => disk.moveStore(from, to)),
       openLog: (path, replay) => alive(() => disk.openLog(path, replay)),
       hasLog: (path) => alive(() => disk.hasLog(path)),
       clear: (path) => alive(() => disk.clear(path)),

@@ -11,6 +11,7 @@ import { ContradictionError } from '../../src/multiraft/transport/place-check.js
 import { mayHold } from '../../src/mvcc/tables/region-checks.js';
 import type { ManagedMemberDeps } from '../../src/node/managed-member.js';
 import { type Node, startNode } from '../../src/node/node.js';
+import { REPAIR_BEGINS } from '../../src/node/repair/state-repair.js';
 import { isSettled } from '../../src/placement/replicas/planner.js';
 import type { Router } from '../../src/placement/routing/router-types.js';
 import type { ConfState } from '../../src/raft/raft-types.js';
@@ -20,6 +21,7 @@ import { SimNode } from '../runtime/sim-node.js';
 import { SimWorld } from '../runtime/sim-world.js';
 import { simEnvironment } from './environment.js';
 import { simListener } from './listener.js';
+import { nodeLogger } from './node-logger.js';
 import { RotatingKeys } from './rotating-keys.js';
 
 const CLIENT_CALL_MS = 4_000;
@@ -79,7 +81,7 @@ export class SimCluster {
   /** Set for automatic membership; see stateful-set.ts. */
   launcher: Launcher | undefined;
   readonly #events: ClusterEvents;
-  /** Nodes whose disk fails or returns bad data. They are allowed to stop by themselves. */
+  /** Nodes whose disk fails or returns bad data. Only they may stop by themselves, or repair their state. */
   readonly sick = new Set<string>();
   /** Nodes that run on an older snapshot of their volume. They may find that out and stop. */
   readonly rolledBack = new Set<string>();
@@ -268,16 +270,11 @@ export class SimCluster {
   }
 
   #logger(name: string): Logger {
-    const { log } = this.#events;
-    const write = (level: string) => (fields: LogFields, message: string) => log?.(name, level, message, fields);
-    const logger: Logger = {
-      debug: write('debug'),
-      info: write('info'),
-      warn: write('warn'),
-      error: write('error'),
-      child: () => logger,
-    };
-    return logger;
+    return nodeLogger((level, message, fields) => {
+      if (message === REPAIR_BEGINS && !this.sick.has(name))
+        this.failures.push(`${name} began a repair without injected damage: ${fields['error']}`);
+      this.#events.log?.(name, level, message, fields);
+    });
   }
 
   /** Returns the machine of a node or of clients. A client machine is created on first use. */

@@ -14,6 +14,7 @@ export interface Frame {
   answer: MemberAnswer | undefined;
   lineage: PeerLineage | undefined;
   wallMs: number;
+  chunk: SnapshotChunk | undefined;
 }
 
 /** Frame as input to the encoder: omitted fields have their zero value. */
@@ -30,13 +31,14 @@ export interface FrameInit {
   answer?: MemberAnswerInit | undefined;
   lineage?: PeerLineageInit | undefined;
   wallMs?: number | undefined;
+  chunk?: SnapshotChunkInit | undefined;
 }
 
 export const Frame: Codec<Frame, FrameInit> = {
   name: 'hexkeep.peer.v1.Frame',
-  fields: { hello: () => Hello, raft: [() => RaftMessage], calls: [() => PeerCall], replies: [() => PeerReply], refused: 'string', heartbeats: ['number'], heartbeatAcks: ['number'], beat: () => Beat, query: () => MemberQuery, answer: () => MemberAnswer, lineage: () => PeerLineage, wallMs: 'number' },
+  fields: { hello: () => Hello, raft: [() => RaftMessage], calls: [() => PeerCall], replies: [() => PeerReply], refused: 'string', heartbeats: ['number'], heartbeatAcks: ['number'], beat: () => Beat, query: () => MemberQuery, answer: () => MemberAnswer, lineage: () => PeerLineage, wallMs: 'number', chunk: () => SnapshotChunk },
   empty(): Frame {
-    return { hello: undefined, raft: [], calls: [], replies: [], refused: '', heartbeats: [], heartbeatAcks: [], beat: undefined, query: undefined, answer: undefined, lineage: undefined, wallMs: 0 };
+    return { hello: undefined, raft: [], calls: [], replies: [], refused: '', heartbeats: [], heartbeatAcks: [], beat: undefined, query: undefined, answer: undefined, lineage: undefined, wallMs: 0, chunk: undefined };
   },
   encodeTo(m: FrameInit, w: Writer): Writer {
     if (m.hello !== undefined) Hello.encodeTo(m.hello, w.uint32(10).fork()).ldelim();
@@ -59,6 +61,7 @@ export const Frame: Codec<Frame, FrameInit> = {
     if (m.answer !== undefined) MemberAnswer.encodeTo(m.answer, w.uint32(82).fork()).ldelim();
     if (m.lineage !== undefined) PeerLineage.encodeTo(m.lineage, w.uint32(90).fork()).ldelim();
     if (m.wallMs !== undefined && m.wallMs !== 0) writeNumber(w.uint32(96), m.wallMs);
+    if (m.chunk !== undefined) SnapshotChunk.encodeTo(m.chunk, w.uint32(106).fork()).ldelim();
     return w;
   },
   encode(m: FrameInit): Uint8Array {
@@ -119,8 +122,11 @@ export const Frame: Codec<Frame, FrameInit> = {
         case 96:
           m.wallMs = readUint64(r);
           break;
+        case 106:
+          m.chunk = SnapshotChunk.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Frame');
@@ -481,6 +487,7 @@ export interface MemberQuery {
   routingRules: string[];
   knowsGrowing: boolean;
   join: SignedMessage | undefined;
+  repair: RepairQuery | undefined;
 }
 
 /** MemberQuery as input to the encoder: omitted fields have their zero value. */
@@ -493,13 +500,14 @@ export interface MemberQueryInit {
   routingRules?: readonly string[] | undefined;
   knowsGrowing?: boolean | undefined;
   join?: SignedMessageInit | undefined;
+  repair?: RepairQueryInit | undefined;
 }
 
 export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
   name: 'hexkeep.peer.v1.MemberQuery',
-  fields: { clusterId: 'bigint', memberId: 'bigint', peerUrls: ['string'], partitions: 'number', hasRoutingRules: 'bool', routingRules: ['string'], knowsGrowing: 'bool', join: () => SignedMessage },
+  fields: { clusterId: 'bigint', memberId: 'bigint', peerUrls: ['string'], partitions: 'number', hasRoutingRules: 'bool', routingRules: ['string'], knowsGrowing: 'bool', join: () => SignedMessage, repair: () => RepairQuery },
   empty(): MemberQuery {
-    return { clusterId: 0n, memberId: 0n, peerUrls: [], partitions: 0, hasRoutingRules: false, routingRules: [], knowsGrowing: false, join: undefined };
+    return { clusterId: 0n, memberId: 0n, peerUrls: [], partitions: 0, hasRoutingRules: false, routingRules: [], knowsGrowing: false, join: undefined, repair: undefined };
   },
   encodeTo(m: MemberQueryInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -510,6 +518,7 @@ export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
     if (m.routingRules !== undefined) for (const v of m.routingRules) w.uint32(50).string(v);
     if (m.knowsGrowing === true) w.uint32(56).bool(m.knowsGrowing);
     if (m.join !== undefined) SignedMessage.encodeTo(m.join, w.uint32(66).fork()).ldelim();
+    if (m.repair !== undefined) RepairQuery.encodeTo(m.repair, w.uint32(74).fork()).ldelim();
     return w;
   },
   encode(m: MemberQueryInit): Uint8Array {
@@ -548,11 +557,118 @@ export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
         case 66:
           m.join = SignedMessage.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 74:
+          m.repair = RepairQuery.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberQuery');
+    return m;
+  },
+};
+
+export interface RepairQuery {
+  copies: boolean;
+  group: number;
+}
+
+/** RepairQuery as input to the encoder: omitted fields have their zero value. */
+export interface RepairQueryInit {
+  copies?: boolean | undefined;
+  group?: number | undefined;
+}
+
+export const RepairQuery: Codec<RepairQuery, RepairQueryInit> = {
+  name: 'hexkeep.peer.v1.RepairQuery',
+  fields: { copies: 'bool', group: 'number' },
+  empty(): RepairQuery {
+    return { copies: false, group: 0 };
+  },
+  encodeTo(m: RepairQueryInit, w: Writer): Writer {
+    if (m.copies === true) w.uint32(8).bool(m.copies);
+    if (m.group !== undefined && m.group !== 0) w.uint32(16).uint32(m.group);
+    return w;
+  },
+  encode(m: RepairQueryInit): Uint8Array {
+    return encodeMessage(m, RepairQuery.encodeTo);
+  },
+  decode(bytes: Uint8Array): RepairQuery {
+    return RepairQuery.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RepairQuery {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.RepairQuery');
+    const m = RepairQuery.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.copies = r.bool();
+          break;
+        case 16:
+          m.group = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.RepairQuery');
+    return m;
+  },
+};
+
+export interface ReplicaOffer {
+  group: number;
+  index: number;
+  term: number;
+}
+
+/** ReplicaOffer as input to the encoder: omitted fields have their zero value. */
+export interface ReplicaOfferInit {
+  group?: number | undefined;
+  index?: number | undefined;
+  term?: number | undefined;
+}
+
+export const ReplicaOffer: Codec<ReplicaOffer, ReplicaOfferInit> = {
+  name: 'hexkeep.peer.v1.ReplicaOffer',
+  fields: { group: 'number', index: 'number', term: 'number' },
+  empty(): ReplicaOffer {
+    return { group: 0, index: 0, term: 0 };
+  },
+  encodeTo(m: ReplicaOfferInit, w: Writer): Writer {
+    if (m.group !== undefined && m.group !== 0) w.uint32(8).uint32(m.group);
+    if (m.index !== undefined && m.index !== 0) writeNumber(w.uint32(16), m.index);
+    if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(24), m.term);
+    return w;
+  },
+  encode(m: ReplicaOfferInit): Uint8Array {
+    return encodeMessage(m, ReplicaOffer.encodeTo);
+  },
+  decode(bytes: Uint8Array): ReplicaOffer {
+    return ReplicaOffer.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ReplicaOffer {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.ReplicaOffer');
+    const m = ReplicaOffer.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.group = r.uint32();
+          break;
+        case 16:
+          m.index = readUint64(r);
+          break;
+        case 24:
+          m.term = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.ReplicaOffer');
     return m;
   },
 };
@@ -567,6 +683,7 @@ export interface MemberAnswer {
   grows: boolean;
   lineage: PeerLineage | undefined;
   join: SignedMessage | undefined;
+  offers: ReplicaOffer[];
 }
 
 /** MemberAnswer as input to the encoder: omitted fields have their zero value. */
@@ -580,13 +697,14 @@ export interface MemberAnswerInit {
   grows?: boolean | undefined;
   lineage?: PeerLineageInit | undefined;
   join?: SignedMessageInit | undefined;
+  offers?: readonly ReplicaOfferInit[] | undefined;
 }
 
 export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
   name: 'hexkeep.peer.v1.MemberAnswer',
-  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage },
+  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer] },
   empty(): MemberAnswer {
-    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined };
+    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [] };
   },
   encodeTo(m: MemberAnswerInit, w: Writer): Writer {
     if (m.refused !== undefined && m.refused.length > 0) w.uint32(10).string(m.refused);
@@ -598,6 +716,7 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
     if (m.grows === true) w.uint32(56).bool(m.grows);
     if (m.lineage !== undefined) PeerLineage.encodeTo(m.lineage, w.uint32(66).fork()).ldelim();
     if (m.join !== undefined) SignedMessage.encodeTo(m.join, w.uint32(74).fork()).ldelim();
+    if (m.offers !== undefined) for (const v of m.offers) ReplicaOffer.encodeTo(v, w.uint32(82).fork()).ldelim();
     return w;
   },
   encode(m: MemberAnswerInit): Uint8Array {
@@ -639,8 +758,11 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
         case 74:
           m.join = SignedMessage.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 82:
+          m.offers.push(ReplicaOffer.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberAnswer');

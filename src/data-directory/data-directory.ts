@@ -2,14 +2,15 @@
 
 import type { NodeConfig } from '../config.js';
 import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
-import { type KeysInUse, openDisk } from '../disk/encryption/open-disk.js';
+import { type KeysInUse, type OpenedDisk, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import type { Disk, Logger, Runtime, SpaceReserve } from '../runtime/ports.js';
+import { DAMAGED_FOLDER, type Disk, type Logger, type Runtime, type SpaceReserve } from '../runtime/ports.js';
 import { formsOf, LockedDirectory, type Places } from '../storage/locked-directory.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
 import { dataIn, type Identity, identify, identityFileIn, writeFormat } from './member-identity.js';
 import { readPasswordReset } from './password-reset-file.js';
+import { type RepairRecord, repairRecordIn, settleRepair, statePlaceOf } from './repair-record.js';
 import { spoolIn } from './spool-folder.js';
 import { refuseUnfinishedRestore, restoreMarkerIn } from './unfinished-restore.js';
 
@@ -21,6 +22,10 @@ export interface DataDirectory {
   readonly stores: Stores;
   /** Undefined if the disk keeps none. */
   readonly reserve: SpaceReserve | undefined;
+  /** The record at the time of opening. */
+  readonly repairs: RepairRecord;
+  /** The folder to which a repair moves the old state. */
+  readonly damagedState: string;
   /** The hash that `kvctl reset-root-password` has left for this start, if any. */
   readonly passwordReset: string | undefined;
   /** Bytes that the member's data occupies on disk. */
@@ -61,16 +66,13 @@ export async function openDataDirectory(
       await refuseUnfinishedRestore(dataDir, given.disk);
       await refuseOwnerlessData(directory);
       await stamps.remove();
+      await given.disk.remove(repairRecordIn(dataDir));
     }
-    const { disk, keys } = await openDisk(
-      { ...given, disk: directory.disk },
-      {
-        encryption: config.encryption,
-        ...dataIn(dataDir),
-        isNested: directory.hasNestedStore,
-        check: (...found) => stamps.check(...found),
-      },
-    );
+    const repairs = await settleRepair(directory, given.disk);
+    const { disk, keys } = await openCheckedDisk(directory, stamps, config.encryption, {
+      ...given,
+      disk: directory.disk,
+    });
     const isEncrypted = keys !== undefined;
     const runtime = { ...given, disk };
     let identity = await identify(config, runtime, firstIdentity);
@@ -91,6 +93,8 @@ export async function openDataDirectory(
       identity,
       stores,
       reserve,
+      repairs,
+      damagedState: `${statePlaceOf(directory, isEncrypted)}/${DAMAGED_FOLDER}`,
       passwordReset: await readPasswordReset(dataDir, runtime, isEncrypted ? given.disk : undefined),
       usedBytes: () => usedBytes(directory, isEncrypted),
       spareBytes: async () =>
@@ -111,6 +115,20 @@ export async function openDataDirectory(
     throw error;
   }
 }
+
+/** Checks the stamps, and adds encryption to the disk of `runtime`, which must map the directory's usual paths. */
+export const openCheckedDisk = (
+  directory: LockedDirectory,
+  stamps: Stamps,
+  encryption: NodeConfig['encryption'],
+  runtime: Runtime,
+): Promise<OpenedDisk> =>
+  openDisk(runtime, {
+    encryption,
+    ...dataIn(directory.dataDir),
+    isNested: directory.hasNestedStore,
+    check: (...found) => stamps.check(...found),
+  });
 
 /** The folders that may be on file systems of their own. */
 const volumesOf = ({ dataDir, walDir }: Places): string[] => [

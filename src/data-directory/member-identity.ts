@@ -33,6 +33,8 @@ export interface Identity {
    * joined: the members listed in the join response.
    */
   readonly members: readonly KnownMember[];
+  /** The other members' `host:port`, once `members` is outdated. A repair needs them. Earlier releases drop them. */
+  readonly peerAddresses?: readonly string[];
   /**
    * Whether members have been added, removed or given new URLs, so that the bootstrap flags no longer describe the
    * cluster.
@@ -326,6 +328,9 @@ const foundersIn = ({ initialCluster }: InitialCluster, token: string): KnownMem
 export const foundersOf = ({ joined, members }: Identity): Member[] =>
   joined ? [] : members.map((m) => ({ ...Member.empty(), ID: m.memberId, peerURLs: [...m.peerUrls] }));
 
+export const peerAddressesOf = (known: Pick<Identity, 'memberId' | 'members' | 'peerAddresses'>): readonly string[] =>
+  known.peerAddresses ?? known.members.flatMap((m) => (m.memberId === known.memberId ? [] : m.peerUrls.map(addressOf)));
+
 const hex = (id: bigint): string => id.toString(16);
 const unhex = (text: string): bigint => BigInt(`0x${text}`);
 
@@ -430,6 +435,7 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     origin: record.origin ?? '',
     lineage: parseLineage(record),
     ...(restoredFormat !== undefined && { restoredFormat }),
+    ...(Array.isArray(record.peerAddresses) && { peerAddresses: record.peerAddresses.map(String) }),
     ...(record.hasOldRecords === true && { hasOldRecords: true }),
     ...(typeof record.name === 'string' && { name: record.name }),
     ...(record.forcing === undefined ? {} : { forcing: record.forcing }),

@@ -20,7 +20,15 @@ import { avoidMappings } from './leveldb/no-mmap.js';
 import { scrubbedOpenMax, type UnverifiedTables } from './leveldb/scrub.js';
 import { type Cut, checkLevel } from './leveldb/start-check.js';
 import { lockFolder, refuseIfLocked } from './os/file-lock.js';
-import { bytesUnder, clearFolder, folderInfo, makeFolders, namesIn, removeBlockFiles } from './os/folders.js';
+import {
+  bytesUnder,
+  clearFolder,
+  folderInfo,
+  makeFolders,
+  moveStoreFiles,
+  namesIn,
+  removeBlockFiles,
+} from './os/folders.js';
 import { deviceOf, type ReserveOf, Reserves } from './os/reserves.js';
 import { syncFolder } from './os/sync.js';
 import { isSegment, RealSegmentFolder } from './wal/segment-files.js';
@@ -153,6 +161,10 @@ export class RealDisk implements Disk {
   async removeStore(path: string): Promise<void> {
     await explained(path, removeBlockFiles(path));
     await removeLevel(path);
+  }
+
+  moveStore(from: string, to: string): Promise<void> {
+    return explained(from, moveStoreFiles(from, to));
   }
 
   async openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {

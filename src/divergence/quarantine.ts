@@ -2,7 +2,7 @@
 // on its state machine.
 //
 // This contains the corruption, because only leaders pass state to other members: snapshots, reads for members without
-// a replica, and migrated keys.
+// a replica, and migrated keys. The source of a repair checks the alarm itself.
 
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
@@ -27,7 +27,7 @@ export function followCorruptAlarm(host: MultiRaft, system: Group, onQuarantined
     host.declineLeadership(isQuarantined);
     const { logger } = host.runtime;
     if (!isQuarantined) return logger.info({}, 'the CORRUPT alarm of this member was disarmed; serving clients again');
-    logger.error({}, 'this member has a CORRUPT alarm and serves no data; replace it, then disarm the alarm');
+    logger.error({}, 'this member has a CORRUPT alarm and serves no data until it is repaired from its peers');
     onQuarantined();
   };
   system.onVisible(update);

@@ -8,6 +8,7 @@
 
 import { Notice, NoticeAnswer } from '../../proto/gen/peer.js';
 import { errors } from '../errors.js';
+import { limits } from '../limits.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
 import { isQuorum } from '../raft/quorum.js';
 import type { NodeId } from '../raft/raft-types.js';
@@ -68,11 +69,6 @@ interface PeerProgress {
 const NO_GROUP = 0;
 const CLOSED_NUMBERS = 3;
 const LED_NUMBERS = 2;
-/**
- * Peers notified per heartbeat interval. Larger clusters rotate through their peers to avoid a quadratic number of
- * messages.
- */
-const PEERS_PER_BEAT = 4;
 /** Maximum number of messages in flight to one peer. */
 const IN_FLIGHT_MAX = 2;
 
@@ -93,7 +89,7 @@ export class ClosedRevisionBroadcast {
   beat(): void {
     for (const group of this.#host.groups) if (group.reads.closesRevisions) this.#renew(group);
     const peers = [...this.#host.peers];
-    const turns = Math.ceil(peers.length / PEERS_PER_BEAT);
+    const turns = Math.ceil(peers.length / limits.closedRevisionPeersPerBeat);
     this.#beats++;
     peers.forEach((peer, i) => {
       if (i % turns === this.#beats % turns) this.#notify(peer);

@@ -1,7 +1,7 @@
 // Runs all Raft groups of a node. The groups share one tick timer, one processing pass per event-loop tick and one
 // stream per peer.
 
-import type { MemberAnswerInit, MemberQuery, PeerCall } from '../../proto/gen/peer.js';
+import type { PeerCall } from '../../proto/gen/peer.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT, upgradeFinishAfterMs } from '../config.js';
 import { errors, RpcError } from '../errors.js';
@@ -22,7 +22,7 @@ import type { GroupParts } from './replica/replica-context.js';
 import { SeenRevision } from './seen-revision.js';
 import { startPeerSpans } from './timing/peer-spans.js';
 import type { Peer, ReplyFn } from './transport/peer.js';
-import { type PeerAddress, Transport } from './transport/transport.js';
+import { type PeerAddress, Transport, type TransportEvents } from './transport/transport.js';
 import type { GroupMessage } from './transport/wire.js';
 import { WriteRounds } from './write-rounds.js';
 
@@ -42,7 +42,7 @@ export interface HostOptions {
   /** Called once, on a fatal error. */
   readonly onFailure: (error: Error) => void;
   /** Responds to a query from a node that need not be a peer. */
-  readonly onQuery: (query: MemberQuery) => MemberAnswerInit;
+  readonly onQuery: TransportEvents['query'];
   /** Called when a peer reports that this member was removed. */
   readonly onRemoved: () => void;
 }
@@ -107,7 +107,7 @@ export class MultiRaft implements GroupHost<Group> {
         up: () => this.#eachGroup((group) => group.connected()),
         down: (peer) => this.#eachGroup((group) => group.peerDown(peer)),
         wantsFlush: () => this.schedule(),
-        query: (query) => options.onQuery(query),
+        query: options.onQuery,
         removed: () => options.onRemoved(),
       },
     );
@@ -193,6 +193,8 @@ export class MultiRaft implements GroupHost<Group> {
     await this.transport.admission?.prepare();
     if (this.#closed) return;
     await this.transport.listen(listen);
+    // The process may open another node, which needs the port.
+    if (this.#closed) return this.transport.close();
     for (const peer of peers) this.transport.add(peer);
     this.#tickedAtMs = this.runtime.clock.monotonicMs();
     this.#setPace(1);

@@ -86,6 +86,12 @@ function withBlockFiles(disk: OwnDisk): Disk {
     ...forwarded(disk),
     ...(disk.openReserve && { openReserve: disk.openReserve.bind(disk) }),
     ...(disk.folderInfo && { folderInfo: disk.folderInfo.bind(disk) }),
+    ...(disk.moveStore && {
+      async moveStore(from: string, to: string) {
+        if (await disk.hasStore(pagesPath(from))) await disk.moveStore?.(pagesPath(from), pagesPath(to));
+        await disk.moveStore?.(from, to);
+      },
+    }),
     lock: (path, stores) => disk.lock(path, stores),
     async openStore(path, options) {
       const store = await disk.openStore(path, options);

@@ -2,7 +2,7 @@
 
 import { addressOf, type NodeConfig } from '../config.js';
 import type { IdentityFile } from '../data-directory/identity-file.js';
-import { type Identity, markRefused } from '../data-directory/member-identity.js';
+import { type Identity, markRefused, peerAddressesOf } from '../data-directory/member-identity.js';
 import { ConfigError } from '../errors.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
@@ -54,7 +54,25 @@ export function watchMembership(options: ClusterMembershipOptions): MembershipWa
   host.transport.admitBy(admission);
   system.onVisible(() => watcher.follow());
   followVersion(options, admission);
+  recordPeers(options, watcher);
   return watcher;
+}
+
+/** Keeps the peers' addresses outside the state too, so that a member with a damaged state can find them. */
+function recordPeers(
+  { identity, identityFile, host, system }: ClusterMembershipOptions,
+  watcher: MembershipWatcher,
+): void {
+  let recorded = [...peerAddressesOf(identity)].sort();
+  let version = -1;
+  system.onVisible(() => {
+    if (system.store.memberTable.version === version || host.transport.admission?.isClosed) return;
+    version = system.store.memberTable.version;
+    const peerAddresses = watcher.peers().flatMap(({ addresses }) => addresses);
+    if (peerAddresses.sort().join() === recorded.join()) return;
+    recorded = peerAddresses;
+    identityFile.record({ peerAddresses }).catch((error) => host.fail(error));
+  });
 }
 
 /** Creates the checks by which the member proves its place in the cluster (docs/design/membership.md). */

@@ -1,5 +1,6 @@
 // Wires a node together, and starts and stops it: data directory, Raft groups, services and listeners.
 
+import type { MemberAnswerInit, MemberQuery } from '../../proto/gen/peer.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { ensureAuthentication } from '../auth/initial-root.js';
 import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
@@ -37,7 +38,7 @@ import type { MembershipWatcher } from '../placement/members/membership-watcher.
 import { checkRegion, publishRegion } from '../placement/regions/member-region.js';
 import { agreeOnRules, parseRules } from '../placement/routing/routing-rules.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
-import type { ProcessInspector, Runtime } from '../runtime/ports.js';
+import type { Link, ProcessInspector, Runtime } from '../runtime/ports.js';
 import { Revisions } from '../sequencer/sequencer.js';
 import { Health } from '../server/health.js';
 import { type ListenerDeps, type Server, startServer } from '../server/server.js';
@@ -48,6 +49,9 @@ import { watchMembership } from './cluster-membership.js';
 import { createServices } from './create-services.js';
 import type { LayoutConversion } from './layout-conversion.js';
 import { type Node, startReopening } from './reopening-node.js';
+import { RepairSource } from './repair/repair-source.js';
+import { RepairWatcher } from './repair/repair-watcher.js';
+import { needsRepair, StateRepair } from './repair/state-repair.js';
 
 export type { NodeConfig } from '../config.js';
 export type { Node } from './reopening-node.js';
@@ -73,6 +77,8 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
   readonly standbyOf?: StandbySource | undefined;
   /** Enables authentication before the member serves clients. A missing user root is created with this password. */
   readonly rootPassword?: string | undefined;
+  /** Ends a repair that delays the start, which then rejects with the damage. @internal */
+  readonly signal?: AbortSignal;
   /** @internal */
   readonly joinHooks?: JoinHooks;
 }
@@ -90,7 +96,7 @@ export interface JoinHooks {
 
 /**
  * Starts a node. Rejects with ConfigError or CorruptionError, without changing any data, if the configuration is
- * invalid, the data directory is locked or corrupt, or a port is in use.
+ * invalid, the data directory is locked or damaged beyond a repair from peers, or a port is in use.
  */
 export function startNode(config: NodeConfig, runtime: OwnRuntime, deps: NodeDeps): Promise<Node>;
 // This overload stays last, because programs obtain the type of their runtime with `Parameters<typeof startNode>`.
@@ -98,10 +104,11 @@ export function startNode(config: NodeConfig, runtime: BasicRuntime, deps: NodeD
 export async function startNode(config: NodeConfig, given: OwnRuntime | BasicRuntime, deps: NodeDeps): Promise<Node> {
   checkRegion(config.region);
   const runtime = completeRuntime(given, config);
-  return startReopening(config, runtime, deps, (each) => openNode(each, runtime, deps));
+  const repair = new StateRepair(config, runtime);
+  return startReopening(config, runtime, { ...deps, repair }, (each) => openNode(each, runtime, deps, repair));
 }
 
-async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): Promise<Node> {
+async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps, repair: StateRepair): Promise<Node> {
   const { joinHooks } = deps;
   const prepare = (identity: Identity, opened: Runtime): Promise<Identity> => {
     const force = (): Promise<Identity> => forceIfRequested(config, config.forceNewCluster === true, identity, opened);
@@ -112,10 +119,11 @@ async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps): P
   // A failed disk write never settles, so `start` alone could hang. Race it against the node's failure.
   const failed = node.stopped.then((reason) => Promise.reject(reason));
   try {
-    await Promise.race([node.start(), failed]);
+    await Promise.race([node.start(repair), failed]);
   } catch (error) {
     await node.stop();
-    throw error;
+    // The start may have failed only because the node had closed its stores.
+    throw (await node.stopped) ?? error;
   }
   return node;
 }
@@ -146,6 +154,7 @@ class RunningNode implements Node {
   #conversion: LayoutConversion | undefined;
   #watcher: MembershipWatcher | undefined;
   #manager: MembershipManager | undefined;
+  #repairSource: RepairSource | undefined;
   #standby: Standby | undefined;
   #server: Server | undefined;
   #diagnostics: Diagnostics | undefined;
@@ -188,11 +197,18 @@ class RunningNode implements Node {
       disk,
       tracer: deps.tracer,
       onFailure: (error) => this.#failed(error),
-      onQuery: (query) =>
-        (query.join && this.#manager?.respond(query.join)) ??
-        this.#watcher?.answer(query) ?? { refused: 'this member is starting; retry' },
+      onQuery: (query, link) => this.#respond(query, link),
       onRemoved: () => this.#watcher?.wasRemoved(),
     });
+  }
+
+  #respond(query: MemberQuery, link: Link): MemberAnswerInit | undefined {
+    const [watcher, source] = [this.#watcher, this.#repairSource];
+    if (watcher === undefined || source === undefined) return { refused: 'this member is starting; retry' };
+    if (query.repair?.copies) return void source.send(query, link);
+    return (
+      (query.join && this.#manager?.respond(query.join)) ?? { ...watcher.answer(query), offers: source.offers(query) }
+    );
   }
 
   get services(): NodeServices {
@@ -204,7 +220,7 @@ class RunningNode implements Node {
     return this.#clientAddresses;
   }
 
-  async start(): Promise<void> {
+  async start(repair: StateRepair): Promise<void> {
     const { partitions } = this.#identity;
     const { clock, timers } = this.#runtime;
     const revisions = partitions > 1 ? new Revisions(this.#host.seen, timers, () => clock.monotonicMs()) : undefined;
@@ -212,13 +228,18 @@ class RunningNode implements Node {
     for (let id = FIRST_PARTITION; id <= partitions; id++) groups.push(await this.#openGroup(id, revisions));
     const system = revisions === undefined ? (groups[0] as Group) : await this.#openGroup(SYSTEM_GROUP, undefined);
     revisions?.connect(system);
-    const { services, membership, conversion } = createServices({
+    // Damage that was found meanwhile has closed the node, so nothing would close what follows.
+    if (this.#stopping !== undefined) throw await this.stopped;
+    const parts = {
       config: this.#config,
       data: this.#data,
       identityFile: this.#identityFile,
       host: this.#host,
-      groups,
       system,
+    };
+    const { services, membership, conversion } = createServices({
+      ...parts,
+      groups,
       revisions,
       register: (component) => {
         this.#components.push(component);
@@ -236,11 +257,14 @@ class RunningNode implements Node {
     this.#standby = new Standby(services, this.#deps.standbyOf);
     this.#components.push(this.#standby);
     followCorruptAlarm(this.#host, system, () => health.quarantined());
+    this.#repairSource = new RepairSource(this.#host, system, this.#identity.clusterId);
+    this.#components.push(this.#repairSource, new RepairWatcher({ ...parts, jobs: services.jobs, repair }));
     const watcher = this.#watchMembership(system);
     this.#manager = this.#deps.joinHooks?.manage(services, this.#host, this.#identity);
     if (this.#manager !== undefined) this.#components.push(this.#manager);
     this.#disk.start();
     await this.#host.start(this.#config.listenPeerUrls.map(addressOf), watcher.peers());
+    if (this.#stopping !== undefined) throw await this.stopped;
     watcher.start();
     await this.#listen(this.#services, health, checks);
     this.#join(system, this.#services, health, checks).catch((error) => {
@@ -323,6 +347,7 @@ class RunningNode implements Node {
       probed: probes?.figures,
       health,
       checks,
+      repairs: this.#data.repairs,
       backup: this.#backup?.stats,
       standby: this.#standby,
       groups: [...this.#host.groups],
@@ -411,6 +436,7 @@ class RunningNode implements Node {
     if (error instanceof RemovedError && this.#deps.joinHooks?.rejoins) logger.info({}, 'stopping the removed node');
     else if (error instanceof ReopenError)
       logger.warn({}, 'reopening the stores after a write failed on the full disk');
+    else if (needsRepair(error, this.#config.dataDir)) logger.warn({}, 'stopping the node: its state needs a repair');
     else if (error instanceof ConfigError || error instanceof RemovedError)
       logger.error(
         { error: error.message },

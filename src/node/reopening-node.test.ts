@@ -25,7 +25,8 @@ it('serves the probes between attempts to reopen the stores, and frees their por
     () => Promise.reject(new DiskFullError('still full')),
     async () => stoppedBy(undefined),
   ];
-  const node = await startReopening(config, runtime, { createFront }, () => {
+  const repair = { run: () => expect.fail('a full disk needs no repair') };
+  const node = await startReopening(config, runtime, { createFront, repair }, () => {
     events.push('open');
     return attempts.shift()?.() ?? expect.fail('too many attempts');
   });

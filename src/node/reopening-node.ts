@@ -1,4 +1,5 @@
-// Starts a node again, in the same process, when a store that failed on a full disk can be reopened.
+// Starts a node again, in the same process, when a store that failed on a full disk can be reopened, and after the
+// repair of a damaged state.
 
 import type { NodeConfig } from '../config.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -8,10 +9,11 @@ import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import type { ListenerDeps } from '../server/server.js';
 import { ReopenError } from '../storage/disk-monitor.js';
+import { needsRepair, type StateRepair } from './repair/state-repair.js';
 import { whileServingProbes } from './waiting-listeners.js';
 
 export interface Node {
-  /** Replaced when the node reopens its stores after a full disk. */
+  /** Replaced when the node reopens its stores after a full disk or a repair. */
   readonly services: NodeServices;
   /** Resolves when the node has joined its cluster and serves clients; rejects if it stops before that. */
   readonly ready: Promise<void>;
@@ -40,29 +42,51 @@ export function forSuccessiveNodes(config: NodeConfig): { readonly config: NodeC
   return { config: { ...config, encryption: { ...encryption, keys: () => encryption.keys(), onChange } }, detach };
 }
 
-/** Rejects as the first call of `open` does. */
+export interface ReopeningDeps extends Pick<ListenerDeps, 'createFront'> {
+  readonly repair: Pick<StateRepair, 'run'>;
+  readonly signal?: AbortSignal;
+}
+
+/** Rejects as the first call of `open` does, unless a repair removes the cause. */
 export async function startReopening(
   given: NodeConfig,
   { timers, logger }: Pick<Runtime, 'timers' | 'logger'>,
-  { createFront }: Pick<ListenerDeps, 'createFront'>,
+  { createFront, repair, signal }: ReopeningDeps,
   open: (config: NodeConfig) => Promise<Node>,
 ): Promise<Node> {
   const { config, detach } = forSuccessiveNodes(given);
-  let node = await open(config);
-  let isStopped = false;
+  const stopping = new AbortController();
+  const stop = signal === undefined ? stopping.signal : AbortSignal.any([signal, stopping.signal]);
+  const reopensAfter = (reason: unknown): boolean =>
+    reason instanceof ReopenError || needsRepair(reason, config.dataDir);
+  // A restart after a failed liveness probe would free no space, and would begin a repair again.
+  const probed = (wait: () => Promise<void>): Promise<void> =>
+    whileServingProbes(config, { createFront, logger }, wait);
 
-  // A restart after a failed liveness probe would free no space, and a start that cannot write fails.
-  const pause = (): Promise<void> =>
-    whileServingProbes(config, { createFront, logger }, () => sleep(timers, limits.diskReopenAfterMs));
+  /** The limit on repairs bounds the recursion. */
+  const openRepaired = async (reason?: unknown): Promise<Node> => {
+    detach();
+    if (needsRepair(reason, config.dataDir)) {
+      await probed(() => repair.run(reason, stop));
+      if (stop.aborted) throw reason;
+    }
+    // With the same flags: a start without --force-new-cluster would make the next one with it force again.
+    return open(config).catch((error) =>
+      needsRepair(error, config.dataDir) ? openRepaired(error) : Promise.reject(error),
+    );
+  };
 
-  const reopen = async (): Promise<void> => {
-    for (; !isStopped; await pause()) {
-      detach();
+  let node = await openRepaired();
+  let isReopening = false;
+
+  const reopen = async (reason: unknown): Promise<void> => {
+    for (let cause = reason; !stop.aborted; await probed(() => sleep(timers, limits.diskReopenAfterMs))) {
       try {
-        // With the same flags: a start without --force-new-cluster would make the next one with it force again.
-        node = await open(config);
-        return isStopped ? await node.stop() : undefined;
+        node = await openRepaired(cause);
+        return stop.aborted ? await node.stop() : undefined;
       } catch (error) {
+        if (stop.aborted) return;
+        cause = undefined;
         if (!isFull(error)) throw error;
         logger.error({ error: (error as Error).message }, 'cannot reopen the stores; retrying');
       }
@@ -79,11 +103,13 @@ export async function startReopening(
 
   const run = async (): Promise<Error | undefined> => {
     for (;;) {
-      node.ready.then(resolveReady, (reason) => reason instanceof ReopenError || rejectReady(reason));
+      node.ready.then(resolveReady, (reason) => reopensAfter(reason) || rejectReady(reason));
       const reason = await node.stopped;
-      if (!(reason instanceof ReopenError)) return reason;
-      await reopen();
-      if (isStopped) return undefined;
+      if (!reopensAfter(reason)) return reason;
+      isReopening = true;
+      await reopen(reason);
+      isReopening = false;
+      if (stop.aborted) return undefined;
     }
   };
   const stopped = run().catch((error: Error) => error);
@@ -96,10 +122,10 @@ export async function startReopening(
       return node.services;
     },
     get clientAddresses() {
-      return node.clientAddresses;
+      return isReopening ? [] : node.clientAddresses;
     },
     async stop() {
-      isStopped = true;
+      stopping.abort();
       await node.stop();
       await stopped;
     },

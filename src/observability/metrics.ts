@@ -53,6 +53,7 @@ export interface MetricsOptions extends RequestCounters {
   readonly process?: boolean;
   readonly health?: Health;
   readonly checks?: CheckCounters;
+  readonly repairs?: { readonly completed: number; readonly completedMs: number };
   readonly standby?: StandbyLag | undefined;
   /** Undefined if the member has no backup target. */
   readonly backup?: BackupStats | undefined;
@@ -229,6 +230,16 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   addJobs(sources, services);
   sources.gauge('hexkeep_member_corrupt', 'Whether a CORRUPT alarm affects the clients of this member.', () =>
     Number(health.isCorrupt),
+  );
+  sources.counter(
+    'hexkeep_state_repairs_total',
+    'Repairs of the state of this member from its peers. The count survives restarts.',
+    () => options.repairs?.completed ?? 0,
+  );
+  sources.gauge(
+    'hexkeep_state_repair_timestamp_seconds',
+    'When the state of this member was last repaired, in seconds since the epoch, or 0.',
+    () => (options.repairs?.completedMs ?? 0) / 1_000,
   );
   if (options.standby !== undefined) addStandbyMetrics(sources, services, options.standby);
   if (options.checks !== undefined) addDivergenceMetrics(sources, options.checks);

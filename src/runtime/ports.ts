@@ -228,6 +228,9 @@ export interface DiskLock {
 
 /** The file in the folder of a store or a log that identifies the member and data directory it belongs to. */
 export const STAMP_FILE = 'stamp.json';
+/** Folders inside that of a store: the store that a repair builds, and the one that it has replaced. */
+export const REPAIR_FOLDER = 'repair';
+export const DAMAGED_FOLDER = 'damaged';
 
 export interface FolderInfo {
   /** Equal for all paths that lead to the same folder. */
@@ -271,6 +274,11 @@ export interface Disk {
   /** Durably removes the store in this folder, and leaves other files. Safe to repeat after a crash. */
   removeStore(path: string): Promise<void>;
   /**
+   * Durably moves a closed store to the folder `to`, and leaves other files. Safe to repeat after a crash. A member whose
+   * disk lacks this method is not repaired from its peers.
+   */
+  moveStore?(from: string, to: string): Promise<void>;
+  /**
    * Opens or creates a log. Unlike `openStore`, it does not detect another process that has it open. `replay` receives
    * every stored batch in order, possibly including released ones; the bytes are valid only during the call.
    */
@@ -279,6 +287,7 @@ export interface Disk {
   hasLog(path: string): Promise<boolean>;
   /**
    * Durably removes the store, the log and the ownership file (`STAMP_FILE`) in this folder, none of which may be open.
+   * It also clears `REPAIR_FOLDER` and `DAMAGED_FOLDER`.
    * Other entries are kept. The folder is kept if it has other entries, or is a symbolic link or a mount point. Safe to
    * repeat after a crash.
    */

@@ -1,6 +1,7 @@
 // The Raft log of one group. Reads include submitted writes that are not on disk yet.
 
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../errors.js';
+import { limits } from '../limits.js';
 import type { Entry, HardState } from '../raft/raft-types.js';
 import { NO_NODE } from '../raft/raft-types.js';
 import { type EntryCache, GroupEntries } from './entry-cache.js';
@@ -16,12 +17,6 @@ const NO_SNAPSHOT: LogPoint = {
   generation: 0,
   confState: { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
 };
-
-/**
- * Maximum batches read by one size-limited `entries` call. Reads block the event loop, and a batch may hold only one
- * entry of the group.
- */
-const BATCHES_READ_MAX = 64;
 
 /** The result of replaying a group's records. */
 export interface StoredGroup {
@@ -129,7 +124,7 @@ export class StoredGroupLog implements GroupLog {
     for (let index = lo; index < hi; index++) {
       let entry = this.#recent.get(index) ?? stored[index - storedFrom];
       if (entry === undefined) {
-        if (++batches > BATCHES_READ_MAX && Number.isFinite(bytesMax)) break;
+        if (++batches > limits.logBatchesReadMax && Number.isFinite(bytesMax)) break;
         stored = this.#read(index, hi - 1);
         storedFrom = index;
         entry = stored[0] as Entry;

@@ -1,12 +1,11 @@
 // Reclaims log segments. The records in the oldest segment that idle groups still need are rewritten at the end of the
 // log. So the log occupies about twice its live data, however few groups write.
 
+import { limits } from '../limits.js';
 import type { DiskLog } from '../runtime/ports.js';
 import type { LiveBytes, LogLocations } from './log-index.js';
 import { entriesIn, RecordKind, type RecordWriter, recordsOf } from './log-records.js';
 
-/** Maximum batches read in one step, however small they are, because each read is a system call. */
-const STEP_BATCHES = 64;
 const SEGMENTS_MIN = 3;
 
 /**
@@ -105,7 +104,7 @@ export class LogCleaner {
   fill(writer: RecordWriter, batch: number, bytes: number): void {
     /** The lowest and highest moved entry index of each group. */
     const moved = new Map<LogLocations, readonly [number, number]>();
-    for (let batches = 0, read = 0; batches < STEP_BATCHES && read < bytes; ) {
+    for (let batches = 0, read = 0; batches < limits.logCleaningStepBatches && read < bytes; ) {
       const [old, all] = this.#work.pop() ?? [0, []];
       if (old === 0) break;
       if (!all.some((needed) => this.#isStillIn(old, needed))) continue;

@@ -2,6 +2,7 @@
 // in order.
 
 import { firstIndex } from '../collections.js';
+import { limits } from '../limits.js';
 
 /** Bytes of live records, summed over all groups. */
 export interface LiveBytes {
@@ -11,8 +12,6 @@ export interface LiveBytes {
 /** Fields per run of consecutive entries in one batch: first index, last index, batch number, bytes. */
 const RUN = 4;
 const [FIRST, LAST, BATCH, BYTES] = [0, 1, 2, 3] as const;
-/** Number of dropped array slots at the front above which the array is compacted. */
-const DROPPED_MAX = 1_024 * RUN;
 
 export class LogLocations {
   readonly #live: LiveBytes;
@@ -152,7 +151,7 @@ export class LogLocations {
     if (this.#begin < this.#runs.length && this.#at(this.#begin, FIRST) <= index) {
       this.#runs[this.#begin + FIRST] = index + 1;
     }
-    if (this.#begin <= DROPPED_MAX && this.#begin < this.#runs.length) return;
+    if (this.#begin <= limits.logIndexDroppedSlotsMax && this.#begin < this.#runs.length) return;
     this.#runs.splice(0, this.#begin);
     this.#begin = 0;
   }

@@ -6,6 +6,7 @@
 // | 1 | group |
 // | 5 | length of the body, which starts at offset 9 |
 
+import { limits } from '../limits.js';
 import type { Entry, EntryType, HardState } from '../raft/raft-types.js';
 import { fromPointText, toPointText } from './point-text.js';
 import type { LogPoint } from './storage-types.js';
@@ -44,13 +45,10 @@ const HEAD_BYTES = 9;
 const RUN_HEAD_BYTES = 20;
 const ENTRY_HEAD_BYTES = 5;
 const HARD_STATE_BYTES = 24;
-const FIRST_BYTES = 64 * 1024;
-/** A buffer larger than this is freed after its batch. */
-const KEPT_BYTES = 4 * 1024 * 1024;
 
 /** Builds a batch in a buffer that is reused for the next batch. */
 export class RecordWriter {
-  #buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  #buffer = Buffer.allocUnsafeSlow(limits.logBufferFirstBytes);
   #length = 0;
 
   get length(): number {
@@ -63,7 +61,8 @@ export class RecordWriter {
 
   reset(): void {
     this.#length = 0;
-    if (this.#buffer.length > KEPT_BYTES) this.#buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
+    if (this.#buffer.length > limits.logBufferKeptBytes)
+      this.#buffer = Buffer.allocUnsafeSlow(limits.logBufferFirstBytes);
   }
 
   /** Writes a record header, and returns the offset of the body. */

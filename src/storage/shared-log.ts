@@ -14,11 +14,6 @@ import { Owner, RecordWriter } from './log-records.js';
 import type { GroupLog, WriteProgress } from './storage-types.js';
 import { StoredGroups } from './stored-groups.js';
 
-/** A batch of this size accepts no more writes, because reading one entry reads its whole batch. */
-const BATCH_BYTES = 1024 * 1024;
-/** Number of recently read batches that are cached. Old entries are usually read sequentially. */
-const READ_BATCHES = 4;
-
 /** Without timers the log is cleaned without pauses. */
 type Time = Pick<Runtime, 'clock'> & { readonly timers?: Pick<Timers, 'after'> };
 
@@ -188,7 +183,7 @@ export class LogStore implements WriteProgress {
     let sync = false;
     try {
       for (const queued of this.#queue) {
-        if (writer.length >= BATCH_BYTES) break;
+        if (writer.length >= limits.logBatchBytes) break;
         queued.fill(writer, batch);
         sync ||= queued.sync;
         taken++;
@@ -262,7 +257,7 @@ export class LogStore implements WriteProgress {
     // Entries that the cleaner moved into the batch in flight are already indexed there, so serve it from memory.
     if (batch === this.#batch) return Buffer.from(this.#writer.data);
     const data = this.#log.read(batch);
-    this.#read = [[batch, data] as const, ...this.#read.slice(0, READ_BATCHES - 1)];
+    this.#read = [[batch, data] as const, ...this.#read.slice(0, limits.logCachedBatches - 1)];
     return data;
   }
 }

@@ -33,8 +33,6 @@ import type {
 
 const STATE_CACHE_BYTES = 64 * 1024 * 1024;
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
-/** The memory that the groups' caches of current values may borrow, as a multiple of one group's own. */
-const SPARE_CACHES = 2;
 
 /** Rejects with CorruptionError or ConfigError if the folder is damaged or unusable. */
 export async function openStateStore(
@@ -68,7 +66,7 @@ export class StateStore implements WriteProgress {
   readonly #store: OrderedStore;
   readonly #logger: Logger | undefined;
   readonly #open: StoredGroupState[] = [];
-  readonly spareCache = new SpareMemory(SPARE_CACHES * limits.mvccCacheBytesMax);
+  readonly spareCache = new SpareMemory(limits.spareCacheFactor * limits.mvccCacheBytesMax);
   readonly rewrites = new SerialQueue();
   #onFailure: ((error: Error) => void) | undefined;
   #onCompact: (() => Promise<void>) | undefined;
@@ -389,8 +387,8 @@ class StoredGroupState implements GroupState {
     await this.#writer.write(batch, { sync: true });
   }
 
-  replace(): StateReplacement {
-    const generation = this.#generation + 1;
+  replace(generation = this.#generation + 1): StateReplacement {
+    invariant(generation > this.#generation || this.#applied.index === 0, 'a replacement would overwrite the state');
     const token = Symbol('replacement');
     this.#replacement = token;
     const cleared = this.#queueClear(generation, generation + 1);

@@ -129,9 +129,9 @@ export interface GroupState {
   /**
    * Starts to replace the whole state. Pairs go to a staging generation. `finish` activates it atomically and durably,
    * with its applied position, and removes the old generation in the background. This call cancels any unfinished
-   * earlier replacement.
+   * earlier replacement. Only an empty state may choose the `generation`; the default is the next one.
    */
-  replace(): StateReplacement;
+  replace(generation?: number): StateReplacement;
   approximateBytes(): Promise<number>;
   /**
    * Reclaims the space of removed keys (Defragment). Safe to run concurrently with any other call. Rejects if the store

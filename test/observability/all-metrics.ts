@@ -14,6 +14,7 @@ export async function allMetrics(): Promise<Metrics> {
   // `Required` makes the compiler report a new option that is missing here.
   const options: Required<Omit<MetricsOptions, 'health' | 'log' | 'state' | 'ticks' | keyof RequestCounters>> = {
     process: false,
+    repairs: { completed: 0, completedMs: 0 },
     checks: { results: { match: 0, mismatch: 0, inconclusive: 0 }, hashingMs: 0 },
     standby: { lag: undefined },
     backup: new BackupStats(),

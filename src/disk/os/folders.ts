@@ -1,11 +1,11 @@
 // Folders on real volumes. Any of them may be a symbolic link or a mount point, and may hold entries of other programs
 // that this process cannot read, such as lost+found.
 
-import { lstat, mkdir, readdir, rmdir, stat, unlink } from 'node:fs/promises';
+import { copyFile, lstat, mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ConfigError } from '../../errors.js';
 import { isMissing, systemCodeOf } from '../../runtime/io-errors.js';
-import { type FolderInfo, STAMP_FILE } from '../../runtime/ports.js';
+import { DAMAGED_FOLDER, type FolderInfo, REPAIR_FOLDER, STAMP_FILE } from '../../runtime/ports.js';
 import { BLOCK_MARKER, BLOCKS_FOLDER, isBlockFile } from '../blocks/framed-files.js';
 import { syncFolder } from './sync.js';
 
@@ -75,8 +75,38 @@ export async function removeBlockFiles(store: string): Promise<void> {
   await rmdir(folder).catch(() => {});
 }
 
+/** See `Disk.moveStore`. */
+export async function moveStoreFiles(from: string, to: string): Promise<void> {
+  await moveFiles(
+    join(from, BLOCKS_FOLDER),
+    join(to, BLOCKS_FOLDER),
+    (name) => isBlockFile(name) || BLOCK_MARKER.test(name),
+  );
+  await moveFiles(from, to, (name) => DATA_FILE.test(name));
+}
+
+async function moveFiles(from: string, to: string, isMoved: (name: string) => boolean): Promise<void> {
+  if (!(await isFolder(from))) return;
+  await makeFolders(to);
+  for (const name of (await namesIn(from)).filter(isMoved)) {
+    const [source, target] = [join(from, name), join(to, name)];
+    await rename(source, target).catch(async (error: unknown) => {
+      if (systemCodeOf(error) !== 'EXDEV') throw error;
+      await copyFile(source, target);
+      const copy = await open(target, 'r+');
+      await copy.sync().finally(() => copy.close());
+      await syncFolder(to);
+      await unlink(source);
+    });
+  }
+  await syncFolder(to);
+  await syncFolder(from);
+}
+
 /** See `Disk.clear`. */
 export async function clearFolder(path: string): Promise<void> {
+  for (const name of [REPAIR_FOLDER, DAMAGED_FOLDER])
+    if (await isFolder(join(path, name))) await clearFolder(join(path, name));
   await removeBlockFiles(path);
   const isOurs = (name: string): boolean => DATA_FILE.test(name) || name === STAMP_FILE || name === `${STAMP_FILE}.new`;
   const names = (await namesIn(path)).filter(isOurs);
@@ -103,7 +133,7 @@ export async function bytesUnder(path: string, enoughBytes = Number.POSITIVE_INF
       const size = known?.get(name) ?? (await stat(join(path, name)).catch(() => undefined))?.size;
       if (size !== undefined && known?.has(name) === false) known.set(name, size);
       bytes += size ?? 0;
-    } else if (entry.isDirectory() && name !== RESERVE_FOLDER)
+    } else if (entry.isDirectory() && name !== RESERVE_FOLDER && name !== DAMAGED_FOLDER)
       bytes += await bytesUnder(join(path, name), enoughBytes - bytes);
   }
   return bytes;

@@ -1,6 +1,7 @@
 // Tracks what a replica knows without contacting the leader: its closed revision, at or below which it will apply no
 // more writes, and the time up to which it has applied all acknowledged writes.
 
+import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 
 /**
@@ -11,9 +12,6 @@ interface Closing {
   readonly index: number;
   readonly revision: number;
 }
-
-/** Maximum claims per group that wait for their index. Beyond that, a new claim replaces the newest one. */
-const WAITING_MAX = 4;
 
 /** Tracks the revision at or below which one group's replica on this node will apply no more writes. */
 export type ClosedRevision = Pick<ClosedRevisionTracker, 'revision' | 'asOfMs' | 'reached' | 'onAdvance'>;
@@ -67,7 +65,7 @@ export class ClosedRevisionTracker {
   /** Records the leader's guarantee that no entry after `index` has a revision at or below `revision`. */
   told(index: number, revision: number): void {
     if (revision <= this.#closed) return;
-    if (this.#waiting.length === WAITING_MAX) this.#waiting.pop();
+    if (this.#waiting.length === limits.closedRevisionsWaitingMax) this.#waiting.pop();
     this.#waiting.push({ index, revision });
     this.applied();
   }

@@ -57,9 +57,6 @@ export interface Pending {
  */
 const ELSEWHERE = Number.MAX_SAFE_INTEGER;
 
-/** Maximum bytes of forwarded commands per request. */
-const FORWARD_BYTES_MAX = 1024 * 1024;
-
 export class Proposals {
   readonly #self: NodeId;
   readonly #pending = new PassingMap<number, Pending>();
@@ -412,7 +409,7 @@ export class Proposer {
     const isTogether = isEnabled(peer, features.submitMany);
     // Send writes and other commands separately: writes may wait for a transaction, and must not delay the others.
     for (const part of this.#splitByKind(all)) {
-      for (const batch of splitBySize(part, isTogether ? FORWARD_BYTES_MAX : 0)) this.#submit(peer, batch);
+      for (const batch of splitBySize(part, isTogether ? limits.forwardBytesMax : 0)) this.#submit(peer, batch);
     }
   }
 
@@ -481,7 +478,7 @@ export class Proposer {
 }
 
 /** Splits a batch into parts that each fit in one request. With `bytesMax` 0, every command gets its own. */
-function* splitBySize(batch: Pending[], bytesMax = FORWARD_BYTES_MAX): Iterable<Pending[]> {
+function* splitBySize(batch: Pending[], bytesMax = limits.forwardBytesMax): Iterable<Pending[]> {
   let part: Pending[] = [];
   let bytes = 0;
   for (const pending of batch) {

@@ -73,8 +73,8 @@ export interface TransportOptions {
 export interface TransportEvents extends PeerEvents {
   up(peer: NodeId): void;
   down(peer: NodeId): void;
-  /** Responds to a query from a node that need not be a peer; see queryMember. */
-  query(query: MemberQuery): MemberAnswerInit;
+  /** Responds to a query from a node that need not be a peer; see queryMember. Undefined takes over the stream. */
+  query(query: MemberQuery, link: Link): MemberAnswerInit | undefined;
   /** Called when a peer reports that this member was removed from the cluster. */
   removed(): void;
 }
@@ -351,8 +351,9 @@ export class Transport {
   }
 
   #respond(link: Link, query: MemberQuery, lineage: PeerLineage | undefined): void {
-    const answer = { ...this.#events.query(query), lineage: this.#admission?.describe(query.memberId) };
-    link.send(Frame.encode({ answer }));
+    const answer = this.#events.query(query, link);
+    if (answer === undefined) return;
+    link.send(Frame.encode({ answer: { ...answer, lineage: this.#admission?.describe(query.memberId) } }));
     link.close();
     if (lineage !== undefined && query.clusterId === this.#clusterId) this.#admission?.examine(lineage);
   }

@@ -49,6 +49,7 @@ function scene(initial: readonly PeerAddress[] = []) {
       routingRules: [],
       knowsGrowing: true,
       join: undefined,
+      repair: undefined,
       ...query,
     });
   return { following, table, updates, sendQuery, removals: () => removals, changes: () => changes };

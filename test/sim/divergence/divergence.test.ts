@@ -1,10 +1,12 @@
-// A replica whose state was modified outside the log is detected, stops serving and leading, and can be replaced.
+// A replica whose state was modified outside the log is detected, stops serving and leading, and is repaired or replaced.
 
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../../src/config.js';
+import { readRepairRecord, writeRepairRecord } from '../../../src/data-directory/repair-record.js';
 import type { NodeServices } from '../../../src/kv/node-services.js';
+import { limits } from '../../../src/limits.js';
 import { currentKey, decodeCurrent, encodeCurrent, Tag } from '../../../src/mvcc/format/state-records.js';
 import { Health } from '../../../src/server/health.js';
 import type { GroupState } from '../../../src/storage/storage-types.js';
@@ -49,8 +51,12 @@ class Scenario extends SimCluster {
     return alarms.filter(({ alarm }) => alarm === AlarmType.CORRUPT).map(({ memberID }) => memberID);
   }
 
-  /** Rewrites the record of KEY on one member's disk, with a valid checksum. */
-  async setOnDisk(name: string, value: string): Promise<void> {
+  /** Rewrites the record of KEY on one member's disk, with a valid checksum. By default it has used up its repairs. */
+  async setOnDisk(name: string, value: string, mayRepair = false): Promise<void> {
+    const { disk, clock } = this.machine(name);
+    const beganMs = Array.from({ length: limits.repairsMax }, () => clock.wallMs());
+    this.sick.add(name);
+    if (!mayRepair) await writeRepairRecord(`/${name}`, disk, { beganMs, completed: 0, completedMs: 0 });
     const { state } = this.servicesOf(name).router.forKey(KEY).store as unknown as { state: GroupState };
     const current = decodeCurrent(
       KEY,
@@ -80,7 +86,26 @@ describe.each<[string, Partial<NodeConfig>]>([
   ['the default layout', { partitions: 0, grows: true }],
   ['four partitions', { partitions: 4 }],
 ])('a corrupt leader with %s', (_, layout) => {
-  it('is quarantined while the others serve, until it is repaired and disarmed', async () => {
+  it('repairs itself once, when no quorum needs its vote, and disarms its alarm', async () => {
+    const cluster = await Scenario.begin({ ...layout, corruptCheckMs: 5_000 });
+    const bad = cluster.keyLeader;
+    const [good = '', other = ''] = cluster.names.filter((name) => name !== bad);
+    const record = () => readRepairRecord(`/${bad}`, cluster.machine(bad).disk);
+    await cluster.setOnDisk(bad, 'evil', true);
+    await cluster.untilAlarm(good, 8_000);
+    cluster.crash(other);
+    await cluster.world.advance(10_000);
+    expect((await record()).beganMs).toEqual([]);
+    await cluster.restart(other);
+    await cluster.world.advance(15_000);
+    expect(cluster.alarmsAt(good)).toEqual([]);
+    expect(await record()).toMatchObject({ completed: 1, cause: 'diverged' });
+    expect(String((await cluster.wait(cluster.via(bad).kv.get(KEY)))?.value)).toBe('good');
+    expect(cluster.failures).toEqual([]);
+    cluster.closeClients();
+  });
+
+  it('is quarantined while the others serve, if it may not repair itself', async () => {
     const cluster = await Scenario.begin({ ...layout, corruptCheckMs: 5_000 });
     const bad = cluster.keyLeader;
     const [good = '', other = ''] = cluster.names.filter((name) => name !== bad);

@@ -1,0 +1,91 @@
+// Finds the peers that can supply snapshots for a repair, and copies a snapshot from one of them.
+
+import { Frame, type ReplicaOffer } from '../../../proto/gen/peer.js';
+import { crc32 } from '../../checksum.js';
+import { addressOf, type NodeConfig } from '../../config.js';
+import { type Identity, peerAddressesOf } from '../../data-directory/member-identity.js';
+import { errors, RemovedError } from '../../errors.js';
+import { areDifferentHistories, EARLIER_RELEASE, lineageOf } from '../../multiraft/transport/lineage.js';
+import { queryMember } from '../../multiraft/transport/member-query.js';
+import { importRecords } from '../../mvcc/history/segments/segment-transfer.js';
+import { decodeChunk } from '../../mvcc/state-transfer.js';
+import type { Runtime } from '../../runtime/ports.js';
+import type { Position } from '../../storage/prefixed-records.js';
+import type { GroupLog, GroupState, StateReplacement } from '../../storage/storage-types.js';
+import { FrameReader } from './frame-reader.js';
+
+export interface Offer extends ReplicaOffer {
+  readonly address: string;
+}
+
+/** Whether a replica with this log can start from a state at this position: no entry is missing or contradicted. */
+export function continues(log: GroupLog, { index, term }: Position): boolean {
+  const commit = Math.max(log.hardState.commit, log.firstIndex - 1);
+  return index <= commit ? log.term(index) === term : term >= (log.term(commit) ?? 0);
+}
+
+/** A state that the log does not contain needs a newer generation, as after any snapshot (reconcile.ts). */
+const generationFor = (log: GroupLog, { index, term }: Position): number =>
+  (log.snapshot().generation ?? 0) + (log.term(index) === term ? 0 : 1);
+
+export class RepairClient {
+  /** The member table is part of the damaged state, so these come from the identity, the flags and other members. */
+  readonly addresses: Set<string>;
+  /** The result of the last query, with the newest states first. */
+  offers: readonly Offer[] = [];
+  readonly #dataDir: string;
+  readonly #identity: Identity;
+  readonly #runtime: Runtime;
+
+  constructor({ dataDir, initialCluster, name }: NodeConfig, identity: Identity, runtime: Runtime) {
+    this.#dataDir = dataDir;
+    this.#identity = identity;
+    this.#runtime = runtime;
+    const named = initialCluster.flatMap((member) => (member.name === name ? [] : member.peerUrls));
+    this.addresses = new Set([...peerAddressesOf(identity), ...named.map(addressOf)]);
+  }
+
+  /** Releases before 0.3.0 offer nothing. Rejects with RemovedError. */
+  async query(): Promise<void> {
+    const offers = await Promise.all([...this.addresses].map((address) => this.#offersAt(address)));
+    this.offers = offers.flat().sort((a, b) => b.index - a.index);
+  }
+
+  async #offersAt(address: string): Promise<Offer[]> {
+    const { clusterId, memberId, lineage = EARLIER_RELEASE } = this.#identity;
+    const response = await queryMember(this.#runtime, address, { clusterId, memberId, repair: {} });
+    if (response?.clusterId !== clusterId || response.lineage === undefined) return [];
+    if (response.lineage.memberId === memberId || areDifferentHistories(lineage, lineageOf(response.lineage)))
+      return [];
+    if (response.removed) throw new RemovedError(memberId.toString(16), this.#dataDir);
+    for (const learned of peerAddressesOf({ memberId, members: response.members })) this.addresses.add(learned);
+    return response.offers.map((offer) => ({ ...offer, address }));
+  }
+
+  /** Resolves when the empty `state` durably holds the snapshot. After an RpcError it can be repeated. */
+  async copy(address: string, log: GroupLog, state: GroupState, signal: AbortSignal): Promise<void> {
+    const { clusterId, memberId } = this.#identity;
+    const link = this.#runtime.network.dial(address);
+    const frames = new FrameReader(link, this.#runtime.timers);
+    signal.addEventListener('abort', frames.close);
+    try {
+      link.send(Frame.encode({ query: { clusterId, memberId, repair: { copies: true, group: log.group } } }));
+      let replacement: StateReplacement | undefined;
+      for (let seq = 0; ; seq++) {
+        signal.throwIfAborted();
+        const { chunk } = await frames.next();
+        if (chunk?.meta === undefined) throw errors.snapshotChunkWithoutMetadata();
+        if (chunk.seq !== seq) throw errors.snapshotChunkOutOfOrder();
+        if (crc32(chunk.data) !== chunk.crc32) throw errors.snapshotChunkDamaged();
+        if (!continues(log, chunk.meta)) throw errors.snapshotNotAccepted();
+        replacement ??= state.replace(generationFor(log, chunk.meta));
+        if (chunk.last) return await replacement.finish(chunk.meta);
+        await importRecords(replacement, decodeChunk(chunk.data));
+        link.send(Frame.encode({ chunk: { seq } }));
+      }
+    } finally {
+      signal.removeEventListener('abort', frames.close);
+      frames.close();
+    }
+  }
+}
