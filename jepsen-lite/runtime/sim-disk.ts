@@ -92,6 +92,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   readonly #locks = new Map<string, DiskLock>();
   /** Incremented at each crash. Operations that were in flight before a crash never complete. */
   #life = 0;
+  #readsInstantly = false;
   /** Multiplies the duration of writes. */
   slowness = 1;
   readonly holdups = new DiskHoldups((fn) => this.#later(0, fn));
@@ -269,7 +270,14 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   }
 
   /** Resolves after a random delay, like a read on a thread pool, so other operations in flight may overtake it. */
+  /** Until the present event and its promise callbacks have run, reads take no time and draw no random number. */
+  readInstantly(): void {
+    this.#readsInstantly = true;
+    queueMicrotask(() => process.nextTick(() => (this.#readsInstantly = false)));
+  }
+
   read<T>(found: T): Promise<T> {
+    if (this.#readsInstantly) return Promise.resolve(found);
     return new Promise((resolve) => this.#later(this.#readMs(), () => resolve(found)));
   }
 

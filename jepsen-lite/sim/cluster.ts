@@ -16,6 +16,7 @@ import { isSettled } from '../../src/placement/replicas/planner.js';
 import type { Router } from '../../src/placement/routing/router-types.js';
 import type { ConfState } from '../../src/raft/raft-types.js';
 import type { LogFields, Logger, Runtime } from '../../src/runtime/ports.js';
+import { ClusterChecks } from '../checking/cluster.js';
 import { SimNetwork } from '../runtime/sim-network.js';
 import { SimNode } from '../runtime/sim-node.js';
 import { SimWorld } from '../runtime/sim-world.js';
@@ -87,6 +88,7 @@ export class SimCluster {
   readonly rolledBack = new Set<string>();
   /** Invariant violations, such as a node that stopped by itself without a reason. */
   readonly failures: string[] = [];
+  readonly checks: ClusterChecks;
 
   constructor(seed: number, size: number, config: Partial<NodeConfig> = {}, events: ClusterEvents = {}) {
     this.world = new SimWorld(seed);
@@ -96,6 +98,8 @@ export class SimCluster {
     for (const name of this.names) this.nodes.set(name, new SimNode(name, this.world, this.network));
     this.#config = config;
     this.#events = events;
+    const isIntact = (name: string): boolean => this.serves(name) && !this.#emptied.has(name) && !this.sick.has(name);
+    this.checks = new ClusterChecks(this, () => [...this.#running].filter(([name]) => isIntact(name)));
   }
 
   get partitions(): number {
@@ -429,18 +433,6 @@ export class SimCluster {
   /** Whether a leader has appended a write that the replicas had to refuse because of its revision. */
   get refusesWrites(): boolean {
     return [...this.#routers().values()].some(({ groups }) => groups.some(({ store }) => store.revisionsRefused > 0));
-  }
-
-  /** Keys, on any member, for which the key index and the stored data disagree about existence. */
-  async misplacedKeys(): Promise<string[]> {
-    const groups = [...this.#routers()].flatMap(([name, router]) => router.groups.map((group) => ({ name, group })));
-    const found = await Promise.all(
-      groups.map(async ({ name, group }) => ({
-        name,
-        key: group.isHere ? await group.store.misplacedKey() : undefined,
-      })),
-    );
-    return found.flatMap(({ name, key }) => (key === undefined ? [] : [`${key} at ${name}`]));
   }
 
   /** Whether every group matches the member and placement tables, and no other member holds a replica of it. */

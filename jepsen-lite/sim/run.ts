@@ -245,7 +245,7 @@ class SimRun {
     let found: readonly string[] | undefined;
     const comparing = this.#changeAndCompact(clients[0] as Client).then(async (revision) => {
       found = await Promise.all(clients.map((client) => hashAt(client, revision)));
-      for (const key of await this.#cluster.misplacedKeys()) this.fail(`the key index is wrong about ${key}`);
+      await this.#cluster.checks.now();
     });
     await this.#ends('comparing the members', HASH_MS, comparing);
     for (const machine of this.#cluster.nodes.values()) machine.disk.slowness = 1;

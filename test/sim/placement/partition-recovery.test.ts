@@ -111,7 +111,8 @@ class Scene {
     await this.cluster.world.advance(3_000);
     expect(this.cluster.failures).toEqual([]);
     expect(this.cluster.refusesWrites).toBe(false);
-    expect(await this.wait(this.cluster.misplacedKeys())).toEqual([]);
+    await this.wait(this.cluster.checks.now());
+    expect(this.cluster.failures).toEqual([]);
     const expected = await this.values();
     for (const name of this.survivors) {
       const { kvs } = await this.wait(this.on([name]).kv.prefix('k', { serializable: true }));
