@@ -2,7 +2,7 @@
 // that this process cannot read, such as lost+found.
 
 import { copyFile, lstat, mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { ConfigError } from '../../errors.js';
 import { isMissing, systemCodeOf } from '../../runtime/io-errors.js';
 import { DAMAGED_FOLDER, type FolderInfo, REPAIR_FOLDER, STAMP_FILE } from '../../runtime/ports.js';
@@ -15,6 +15,9 @@ const DATA_FILE =
 
 /** Holds the space that a member sets aside, which is not data (volume-reserve.ts). */
 export const RESERVE_FOLDER = 'reserve';
+
+/** Whether `path` is `folder` or below it. It does not follow links. */
+export const isWithin = (path: string, folder: string): boolean => join(path, sep).startsWith(join(folder, sep));
 
 /** Avoids mkdir's `recursive` option, which loops forever on a file system that always returns ENOENT (/proc). */
 export async function makeFolders(path: string): Promise<void> {

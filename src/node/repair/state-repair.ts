@@ -4,7 +4,6 @@
 // Invariants: the entries, terms and votes in the log do not change, so to Raft a repair is a restart. The old state
 // does not change until the new one is complete and durable.
 
-import { normalize, sep } from 'node:path';
 import { systemGroupOf } from '../../backup/offline/stopped-replica.js';
 import type { NodeConfig } from '../../config.js';
 import { openCheckedDisk } from '../../data-directory/data-directory.js';
@@ -16,6 +15,7 @@ import {
   statePlaceOf,
   writeRepairRecord,
 } from '../../data-directory/repair-record.js';
+import { isWithin } from '../../disk/os/folders.js';
 import { relocatedDisk } from '../../disk/relocated-disk.js';
 import { DivergedError, notRepaired, repairObstacles } from '../../errors/repair-errors.js';
 import { CorruptionError, DAMAGE_REMEDY, messageOf, RemovedError, RpcError } from '../../errors.js';
@@ -35,8 +35,9 @@ export const REPAIR_BEGINS = 'the state of this member is damaged or has diverge
 export function needsRepair(error: unknown, dataDir: string): error is CorruptionError | DivergedError {
   if (error instanceof DivergedError) return true;
   if (!(error instanceof CorruptionError) || error.remedy !== DAMAGE_REMEDY) return false;
-  const isIn = (folder: string): boolean => (normalize(error.file) + sep).startsWith(normalize(folder) + sep);
-  return error.file === 'member/state' || formsOf(`${dataDir}/member/state`).some(isIn);
+  return (
+    error.file === 'member/state' || formsOf(`${dataDir}/member/state`).some((folder) => isWithin(error.file, folder))
+  );
 }
 
 /** The repairs of one process, whose nodes follow one another. */

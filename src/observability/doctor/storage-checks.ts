@@ -143,7 +143,8 @@ export const alarms: Check = (evidence) => {
       severity: Severity.CRITICAL,
       summary: `The ${alarm} alarm is active for ${namesText(members)}.`,
       cause: 'Its data differs from that of the other replicas.',
-      action: 'Keep a copy of its data directory, replace the member, and then run "kvctl alarm disarm".',
+      action:
+        'The member repairs itself from its peers and disarms the alarm. If its log says that it cannot, keep a copy of its data directory, replace the member, and then run "kvctl alarm disarm".',
       members,
     };
   });

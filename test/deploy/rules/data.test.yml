@@ -34,6 +34,22 @@ tests:
               summary: Replicas in hexkeep hold different data.
               runbook: docs/guide/runbooks.md#hexkeepcorruption
 
+  - name: a member repairs its state
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_state_repair_timestamp_seconds{job="hexkeep", instance="a"}'
+        values: '0x5 330x70'
+    alert_rule_test:
+      - { alertname: HexkeepStateRepaired, eval_time: 5m, exp_alerts: [] }
+      - alertname: HexkeepStateRepaired
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hexkeep, instance: a }
+            exp_annotations:
+              summary: The state of a was damaged, and has been repaired from its peers.
+              runbook: docs/guide/runbooks.md#hexkeepstaterepaired
+      - { alertname: HexkeepStateRepaired, eval_time: 70m, exp_alerts: [] }
+
   - name: another member takes over the backup, then stops
     interval: 1m
     input_series:

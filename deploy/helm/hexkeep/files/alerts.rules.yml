@@ -161,6 +161,12 @@ groups:
         annotations:
           summary: Replicas in {{ $labels.job }} hold different data.
           runbook: docs/guide/runbooks.md#hexkeepcorruption
+      - alert: HexkeepStateRepaired
+        expr: time() - (hexkeep_state_repair_timestamp_seconds > 0) < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: The state of {{ $labels.instance }} was damaged, and has been repaired from its peers.
+          runbook: docs/guide/runbooks.md#hexkeepstaterepaired
       # The backup metrics exist only if a backup target is configured.
       - alert: HexkeepBackupStopped
         expr: sum by (job, cluster) (hexkeep_backup_active) == 0
