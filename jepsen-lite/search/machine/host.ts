@@ -1,5 +1,6 @@
 // The simulated machine of a replica.
 
+import type { Logger, Runtime } from '../../../src/runtime/ports.js';
 import type { SimDiskBehaviour } from '../../runtime/disk-behaviour.js';
 import { SimNetwork } from '../../runtime/sim-network.js';
 import { SimNode } from '../../runtime/sim-node.js';
@@ -12,6 +13,7 @@ export class Host extends SimNode {
   readonly #world: SimWorld;
   readonly #dice: Dice;
   readonly #latencyMsMax: number;
+  readonly #tickMs: number;
   readonly #inbox: (() => void)[] = [];
 
   constructor(name: string, world: SimWorld, dice: Dice) {
@@ -19,9 +21,20 @@ export class Host extends SimNode {
     this.#world = world;
     this.#dice = dice;
     this.#latencyMsMax = dice.pick([0.05, 0.5, 0.5, 5]);
+    this.#tickMs = dice.pick([0, 0.02, 0.2, 1]);
     const behaviour: SimDiskBehaviour = this.disk;
     behaviour.entriesPerRead = dice.pick([3, 30, 1_000]);
     this.disk.slowness = dice.pick([0.1, 1, 1, 10]);
+  }
+
+  /** An event-loop tick takes time here. Otherwise background work that only yields would never overlap a disk read. */
+  override runtime(logger?: Logger): Runtime {
+    const runtime = super.runtime(logger);
+    const { timers } = runtime;
+    const { life } = this;
+    const defer = (fn: () => void): void =>
+      void this.#world.after(this.#tickMs, () => life === this.life && this.run(fn));
+    return { ...runtime, timers: { ...timers, defer } };
   }
 
   override run(fn: () => void): void {

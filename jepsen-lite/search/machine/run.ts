@@ -3,21 +3,32 @@
 
 import type { LimitName } from '../../../src/limits.js';
 import { SimWorld } from '../../runtime/sim-world.js';
-import { drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
+import { type DrawnLimits, drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
 import { show } from '../model/difference.js';
-import { Dice, drawProfile, type Profile } from '../model/profile.js';
+import { Dice, drawBusyProfile, drawProfile, type Profile } from '../model/profile.js';
 import { Workload } from '../model/workload.js';
 import type { SeedResult } from '../types.js';
 import { ACTION_RATES, type Action, ReplicaPair } from './replica-pair.js';
 
 type Trace = (line: string) => void;
 
-/** The load ends after this many requests, simulated events and changes of keys together. */
-const STEPS = 40_000;
+/** The load ends after this many responses, simulated events and changes of keys together. */
+const STEPS = { varied: 15_000, busy: 100_000 };
+/** The share of seeds with a busy profile, which runs with production limits except for a small cache. */
+const BUSY_SHARE = 0.25;
+/** These make a small store behave like a large one. Many other limits matter only then, so they are tight more often. */
+const SIZE_LIMITS: readonly LimitName[] = [
+  'mvccCacheBytesMax',
+  'massDeletionKeys',
+  'historyRevisionEventsMax',
+  'inlineValueBytesMax',
+  'segmentBytes',
+];
 /** A seed is stuck if no request ends for this long. */
 const STUCK_MS = 1_000_000;
 
 export interface MachineOptions {
+  /** The length of a short run, which never has a busy profile. */
   readonly steps?: number;
   /** Replaces these parts of the seed's profile. */
   readonly profile?: Partial<Profile>;
@@ -26,19 +37,23 @@ export interface MachineOptions {
 }
 
 export function runSeed(seed: number, trace?: Trace, options: MachineOptions = {}): Promise<SeedResult> {
-  const drawn = drawLimits(seed, { members: 2, always: options.tightLimits ?? [] });
   const dice = new Dice(seed);
+  const isBusy = options.steps === undefined && dice.chance(BUSY_SHARE);
+  const { steps = isBusy ? STEPS.busy : STEPS.varied, tightLimits = SIZE_LIMITS.filter(() => dice.chance(0.5)) } =
+    options;
+  const profile = { ...(isBusy ? drawBusyProfile(dice) : drawProfile(dice)), ...options.profile };
+  const drawn: DrawnLimits = isBusy
+    ? { shared: { mvccCacheBytesMax: dice.scale(50_000, 10_000_000) }, members: [] }
+    : drawLimits(seed, { members: 2, always: tightLimits });
   // Here this limit sets only the size of watch responses and their fragments.
   if (dice.chance(0.5)) drawn.shared.requestBytesMax = dice.scale(200, 20_000);
   trace?.(`limits ${JSON.stringify(drawn)}`);
-  return withDrawnLimits(drawn, () => run(new SimWorld(seed), dice, options, trace));
+  return withDrawnLimits(drawn, () => run(new SimWorld(seed), dice, profile, steps, trace));
 }
 
-async function run(world: SimWorld, dice: Dice, options: MachineOptions, log?: Trace): Promise<SeedResult> {
+async function run(world: SimWorld, dice: Dice, profile: Profile, steps: number, log?: Trace): Promise<SeedResult> {
   const trace = log && ((line: string): void => log(`${world.nowMs.toFixed(2)} ${line}`));
-  const profile = { ...drawProfile(dice), ...options.profile };
   const rates = dice.swarm(ACTION_RATES);
-  const { steps = STEPS } = options;
   const stepsPerAction = steps / Object.values(rates).reduce((sum, rate) => sum + rate);
   trace?.(`profile ${show({ ...profile, rates }, 5_000)}`);
 
@@ -53,7 +68,7 @@ async function run(world: SimWorld, dice: Dice, options: MachineOptions, log?: T
   let nextActionStep = dice.float() * stepsPerAction;
   const search = async (): Promise<SeedResult> => {
     await workload.run(() => {
-      const step = calls.length + pair.events + history.size;
+      const step = workload.responses + pair.events + history.size;
       if (step >= nextActionStep) {
         begin(dice.weighted(rates));
         // Some actions follow each other closely, so that they overlap.

@@ -95,12 +95,17 @@ export interface Profile {
   readonly leases: number;
   readonly watchStreams: number;
   readonly watchesPerStream: number;
+  /** The probability that a request is followed by an action on a watch stream. */
+  readonly watchActionChance: number;
   readonly weights: Readonly<Record<RequestKind, number>>;
   readonly chances: Readonly<Record<Option, number>>;
 }
 
 export function drawProfile(dice: Dice): Profile {
   const weights = dice.swarm(REQUEST_WEIGHTS);
+  // These start background work, which some seeds should have all the time.
+  for (const kind of ['deleteMany', 'revoke', 'compact'] as const)
+    if (dice.chance(0.2)) weights[kind] = dice.scale(2, 8);
   return {
     callers: dice.scale(2, 100),
     pauseMsMax: dice.pick([0, 0, 1, 10, 100]),
@@ -112,7 +117,31 @@ export function drawProfile(dice: Dice): Profile {
     leases: dice.scale(1, 12),
     watchStreams: dice.scale(0, 4),
     watchesPerStream: dice.scale(1, 10),
+    watchActionChance: dice.pick([0.005, 0.05, 0.05, 0.5]),
     weights: { ...weights, put: Math.max(1, weights.put) },
     chances: dice.swarm(OPTION_CHANCES),
+  };
+}
+
+/** Like a busy cluster: many callers and keys, and mostly requests for one key. It reaches the production limits. */
+export function drawBusyProfile(dice: Dice): Profile {
+  const profile = drawProfile(dice);
+  const { weights, chances } = profile;
+  return {
+    ...profile,
+    callers: dice.scale(100, 500),
+    pauseMsMax: 0,
+    keys: dice.scale(500, 20_000),
+    valueBytesMax: dice.scale(4, 1_000),
+    watchStreams: dice.below(2),
+    watchActionChance: 0.001,
+    weights: { ...weights, get: dice.scale(1_000, 10_000), put: 1_000, compareAndSet: 10 * weights.compareAndSet },
+    chances: {
+      ...chances,
+      past: chances.past / 20,
+      filter: chances.filter / 20,
+      ignore: chances.ignore / 20,
+      idempotent: chances.idempotent / 5,
+    },
   };
 }

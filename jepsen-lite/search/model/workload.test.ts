@@ -31,7 +31,7 @@ async function anomaliesWith({
   };
   const profile = {
     ...drawProfile(dice),
-    ...{ callers: 4, pauseMsMax: 0, keys: 8, leases: 2, watchStreams: 3 },
+    ...{ callers: 4, pauseMsMax: 0, keys: 8, leases: 2, watchStreams: 3, watchActionChance: 0.05 },
     weights: { ...REQUEST_WEIGHTS, revoke: 3 },
     chances: { ...OPTION_CHANCES, shortTtl: 0, slowWatch: 0 },
   };

@@ -34,8 +34,6 @@ const RETRIES_MAX = 3;
 const RETRY_WINDOW_MS = 10_000;
 /** How long the target may take to serve a request or to deliver events once the faults have ended. */
 const SETTLE_MS = 600_000;
-/** The probability that a request is followed by an action on a watch stream, for each stream. */
-const WATCH_ACTION_CHANCE = 0.02;
 
 const REFUSAL_BY_MESSAGE = new Map(REFUSALS.map((name) => [errors[name]().message, name]));
 
@@ -72,13 +70,19 @@ export class Workload {
     else target.observe((event) => this.#observed(event));
   }
 
+  /** The number of responses so far, including those of watches. */
+  get responses(): number {
+    return this.#ticks - this.calls.length;
+  }
+
   /** Runs the callers until `isOver` returns true and their requests have ended. The world must advance meanwhile. */
   async run(isOver: () => boolean | Promise<boolean>): Promise<void> {
     const { world, dice, profile } = this.#options;
     const runCaller = async (_: unknown, caller: number): Promise<void> => {
       for (let last: Call | undefined; this.anomalies.length === 0 && !(await isOver()); ) {
         last = await this.#call(this.#generator.next(last), caller);
-        if (dice.chance(WATCH_ACTION_CHANCE * profile.watchStreams)) this.#useStream(dice.below(profile.watchStreams));
+        if (profile.watchStreams > 0 && dice.chance(profile.watchActionChance))
+          this.#useStream(dice.below(profile.watchStreams));
         if (!Number.isFinite(last.end)) await sleep(world, RETRY_MS);
         else if (profile.pauseMsMax > 0) await sleep(world, dice.float() * profile.pauseMsMax);
       }
