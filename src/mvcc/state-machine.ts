@@ -201,12 +201,11 @@ export class MvccStore extends MvccReads {
   }
 
   /**
-   * Applies committed entries in order. A confChange entry only advances the applied index; the host passes its
-   * configuration to `setConfState`. Reads see the effects, and `onApplied` listeners are called, before anything is on
-   * disk. Changes are flushed after a delay, or when a scan needs them. Rejects if a flush has failed; the node must
-   * then stop.
+   * Applies committed entries in order. A confChange entry comes alone, with the resulting `conf`. Reads see the effects,
+   * and `onApplied` listeners are called, before anything is on disk. Changes are flushed after a delay, or when a scan
+   * needs them. Rejects if a flush has failed; the node must then stop.
    */
-  async apply(entries: readonly Entry[]): Promise<void> {
+  async apply(entries: readonly Entry[], conf?: ConfState): Promise<void> {
     const { memory } = this;
     while (this.#exclusive !== undefined) await this.#exclusive;
     this.#isApplying = true;
@@ -227,6 +226,8 @@ export class MvccStore extends MvccReads {
             await unread.read();
           }
         }
+        // No flush may come between the two: a restart or a snapshot's receiver would apply the change a second time.
+        if (conf !== undefined) memory.registry.conf = conf;
         memory.appliedIndex = entry.index;
         memory.appliedTerm = entry.term;
         memory.midway = false;
@@ -328,6 +329,7 @@ export class MvccStore extends MvccReads {
     this.memory.registry.routing.change(this.memory.batch, table);
   }
 
+  /** Sets the initial Raft configuration of a group that starts for the first time. */
   setConfState(conf: ConfState): void {
     this.memory.registry.conf = conf;
   }

@@ -13,7 +13,6 @@ describe('a configuration change', () => {
     let synced = (): void => {};
     const store = {
       appliedIndex: 0,
-      setConfState: () => {},
       apply: async (entries: readonly Entry[]) => {
         store.appliedIndex = entries.at(-1)?.index ?? 0;
         seen.push(`applied ${store.appliedIndex}`);

@@ -171,8 +171,14 @@ export class Applier {
     if (entries.length === 0 || this.#stopped) return;
     if (this.#queue.length === 0) this.#queue = entries.slice();
     else for (const entry of entries) this.#queue.push(entry);
+    this.#start();
+  }
+
+  #start(): void {
     this.#running ??= this.#run().finally(() => {
       this.#running = undefined;
+      // Entries may have been added since the loop found the queue empty.
+      if (this.#queue.length > 0) this.#start();
     });
   }
 
@@ -191,8 +197,9 @@ export class Applier {
     try {
       while (this.#queue.length > 0) {
         const batch = this.#nextBatch();
-        const written = this.#store.apply(batch);
-        if (batch[0]?.type === EntryType.confChange) {
+        const conf = batch[0]?.type === EntryType.confChange ? this.#raft.applyConfChange(batch[0]) : undefined;
+        const written = this.#store.apply(batch, conf);
+        if (conf !== undefined) {
           await written;
           await this.#events.configured();
         } else {
@@ -216,7 +223,6 @@ export class Applier {
     const queue = this.#queue;
     const first = queue[0] as Entry;
     const isConf = first.type === EntryType.confChange;
-    if (isConf) this.#store.setConfState(this.#raft.applyConfChange(first));
     const end = isConf ? 1 : queue.findIndex((entry) => entry.type === EntryType.confChange);
     if (end === -1 || end === queue.length) {
       this.#queue = [];
