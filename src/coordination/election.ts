@@ -11,7 +11,7 @@ import { createdAt, leave, write } from '../queue/place.js';
 import type { Subscription, SubscriptionRange } from '../watch/hub.js';
 import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './dependencies.js';
 import { Queue, sessionLease } from './queue.js';
-import { commit, firstCreated, snapshotUnder } from './queue-store.js';
+import { commit, firstCreated, readNewestUnder, snapshotUnder } from './queue-store.js';
 
 /**
  * Receives the leader's key-value and the revision at which it was seen. A returned promise delays the next call
@@ -62,11 +62,10 @@ export function createElectionService(services: CoordinationServices) {
     /** Returns the current leader. Throws electionNoLeader if there is none. */
     async leader(name: Uint8Array): Promise<{ kv: KeyValue; revision: number }> {
       const prefix = candidatePrefix(name);
-      const snapshot = await snapshotUnder(services, prefix);
-      const kv = await firstCreated(snapshot, prefix);
+      const { response: kv, revision } = await readNewestUnder(services, prefix, (now) => firstCreated(now, prefix));
       if (kv === undefined) throw errors.electionNoLeader();
       queue.foreignKeys.inspect(prefix, [kv]);
-      return { kv, revision: snapshot.revision };
+      return { kv, revision };
     },
 
     /** Sends the current leader, if any, and each later change to `sink`. Resolves when `signal` is aborted. */

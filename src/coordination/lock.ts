@@ -8,7 +8,7 @@ import { type Admission, candidateKey, candidatePrefix, exclusive } from '../que
 import { createdAt, leave } from '../queue/place.js';
 import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './dependencies.js';
 import { Queue } from './queue.js';
-import { commit, snapshotUnder } from './queue-store.js';
+import { commit, readNewestUnder } from './queue-store.js';
 
 export interface LockAcquisition {
   readonly name: Uint8Array;
@@ -55,9 +55,9 @@ export class Locks {
   async #isTaken({ name, lease, admission }: LockAcquisition): Promise<boolean> {
     const prefix = candidatePrefix(name);
     const own = candidateKey(prefix, admission, lease);
-    const snapshot = await snapshotUnder(this.#services, prefix);
-    const { kvs } = await snapshot.range({ ...RangeRequest.empty(), ...admission.counts(prefix), keysOnly: true });
-    return kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length > admission.beside;
+    const request = { ...RangeRequest.empty(), ...admission.counts(prefix), keysOnly: true };
+    const { response } = await readNewestUnder(this.#services, prefix, (now) => now.range(request));
+    return response.kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length > admission.beside;
   }
 
   /**

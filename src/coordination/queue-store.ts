@@ -2,7 +2,7 @@
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import type { TxnRequestInit } from '../../proto/gen/rpc.js';
-import { RangeRequest, type RangeResponse, SortOrder, SortTarget, TxnRequest } from '../../proto/gen/rpc.js';
+import { RangeRequest, SortOrder, SortTarget, TxnRequest } from '../../proto/gen/rpc.js';
 import { errors, invariant } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { localOrRemote, ReplicaView } from '../multiraft/remote/replica-view.js';
@@ -12,6 +12,7 @@ import type { Routes } from '../placement/routing/router-types.js';
 import { candidatesUnder } from '../queue/candidate.js';
 import { foundBy } from '../queue/place.js';
 import { throttleWrite } from '../txn/move-throttle.js';
+import { readAt } from '../txn/read-retries.js';
 import { newestSnapshot, type ReadSnapshot } from '../txn/read-snapshots.js';
 import type { CoordinationServices } from './dependencies.js';
 
@@ -52,9 +53,17 @@ function readUnder<T>(
 export const snapshotUnder = (services: CoordinationServices, prefix: Uint8Array): Promise<ReadSnapshot> =>
   readUnder(services, prefix, (groups) => newestSnapshot(groups, services.revisions));
 
+/** Runs `read` on such a snapshot, and on a new one if that is compacted meanwhile. */
+export const readNewestUnder = <T>(
+  services: CoordinationServices,
+  prefix: Uint8Array,
+  read: (snapshot: ReadSnapshot) => Promise<T>,
+): Promise<{ response: T; revision: number }> => readAt(() => snapshotUnder(services, prefix), read);
+
 /**
  * Reads all candidates from the local replica if possible, otherwise from the leaders. `entered` is the revision at
  * which the caller joined the queue; a replica that was added to this node since then may not have applied it yet.
+ * Such a replica may also be behind the node's watches, so the read includes all changes up to revision `watchedAfter`.
  * Rejects with RpcError.
  */
 export function readCandidates(
@@ -62,19 +71,20 @@ export function readCandidates(
   prefix: Uint8Array,
   keysOnly: boolean,
   entered = 0,
+  watchedAfter = 0,
 ): Promise<readonly KeyValue[]> {
   const request = { ...RangeRequest.empty(), ...candidatesUnder(prefix), keysOnly };
   return readUnder(services, prefix, async (groups, routes) => {
     const [group, ...others] = groups;
     // Revisions are cluster-wide, so they order the candidates even across partitions.
-    const { kvs }: RangeResponse =
-      group === undefined || others.length > 0
-        ? await (await newestSnapshot(groups, services.revisions)).range(request)
-        : await localOrRemote(
-            upToDateReplica(group, routes, entered),
-            (store) => store.range(request),
-            async () => (await group.reader.range(request)).response,
-          );
+    if (group === undefined || others.length > 0)
+      return (await readNewestUnder(services, prefix, (now) => now.range(request))).response.kvs;
+    const isBehindWatch = watchedAfter > 0 && group.closed.revision < watchedAfter;
+    const { kvs } = await localOrRemote(
+      isBehindWatch ? undefined : upToDateReplica(group, routes, entered),
+      (store) => store.range(request),
+      async () => (await group.reader.range(request)).response,
+    );
     return kvs;
   });
 }

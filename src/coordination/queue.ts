@@ -177,9 +177,15 @@ export class Place implements QueueStore {
     await commit(this.#queue.services, this.key, leave(this.key, state), SERVER);
   }
 
-  async look(): Promise<View> {
+  async look(watchedAfter = 0): Promise<View> {
     const { admission, lease } = this.#request;
-    const all = await readCandidates(this.#queue.services, this.#prefix, admission.beside === 0, this.createRevision);
+    const all = await readCandidates(
+      this.#queue.services,
+      this.#prefix,
+      admission.beside === 0,
+      this.createRevision,
+      watchedAfter,
+    );
     // A lease that queues for the same lock in both shared and exclusive mode would wait for itself.
     const otherKey = candidateKey(this.#prefix, admission === shared ? exclusive : shared, lease);
     if (this.#queue.kind === 'lock' && all.some(({ key }) => isSame(key, otherKey))) throw errors.heldInOtherMode();
@@ -242,7 +248,7 @@ export class Place implements QueueStore {
       if (signal.aborted) return aborted();
       // Read the queue again after subscribing, so that either the watch or the read sees any change since the previous
       // read.
-      this.look().then(
+      this.look(subscription.startRevision - 1).then(
         (now) => {
           const isSameQueue = now.ahead.length === ahead.length && now.ahead[0]?.modRevision === ahead[0]?.modRevision;
           if (!isSameQueue) settle(resolve);

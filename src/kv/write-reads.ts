@@ -13,9 +13,9 @@ import type { HistoryPin } from '../mvcc/read/pinned-history.js';
 import type { RangeSource } from '../mvcc/read/range-streams.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { CallContext } from '../rpc/handlers.js';
+import { rereading } from '../txn/read-retries.js';
 import type { NodeServices } from './node-services.js';
 import { RangeEncoder } from './range-encoder.js';
-import { rereading } from './read-txn.js';
 import { groupsOfTxn } from './request-helpers.js';
 import { ENCODED_READS, OBJECT_READS, ReadSizes } from './txn-reads.js';
 

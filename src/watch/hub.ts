@@ -48,7 +48,7 @@ export interface SubscriptionListener {
 export type WatchStream = Pick<Stream, 'request' | 'refuse' | 'drained' | 'close' | 'watchers'>;
 
 /** A watch inside the node. `close` is idempotent, and the listener is not called after it returns. */
-export type Subscription = Pick<LocalSubscription, 'close'>;
+export type Subscription = Pick<LocalSubscription, 'close' | 'startRevision'>;
 
 export type WatchHub = Pick<
   Hub,
@@ -160,7 +160,7 @@ export class Hub implements StreamHost, ReroutingHost {
     // Start at the feed's position, not at the newest known revision, because the subscriber may read a replica that is
     // behind that.
     const startRevision = range.startRevision > 0 ? range.startRevision : feed.lastRevision + 1;
-    const subscription = new LocalSubscription(listener, () => this.#subscriptions.delete(subscription));
+    const subscription = new LocalSubscription(startRevision, listener, () => this.#subscriptions.delete(subscription));
     this.#subscriptions.add(subscription);
     subscription.start(
       new Watcher(0, feed, subscription, { span, startRevision, prevKv: false, noPut: false, noDelete: false }),
@@ -306,10 +306,13 @@ class LocalSubscription implements Receiver {
   readonly isStalled = false;
   readonly watchers: Watcher[] = [];
   lagging = 0;
+  /** The first revision whose events the listener gets. */
+  readonly startRevision: number;
   readonly #listener: SubscriptionListener;
   readonly #closed: () => void;
 
-  constructor(listener: SubscriptionListener, closed: () => void) {
+  constructor(startRevision: number, listener: SubscriptionListener, closed: () => void) {
+    this.startRevision = startRevision;
     this.#listener = listener;
     this.#closed = closed;
   }

@@ -32,18 +32,20 @@ export function track<T>(promise: Promise<T>): Watched<T> {
 }
 
 export class Coordinated {
-  readonly cluster = new FakeCluster();
-  readonly store: FakeStore = this.cluster.leader.store;
+  readonly cluster: FakeCluster;
+  readonly store: FakeStore;
   readonly kinds: Locks;
   readonly locks: LockService;
   readonly elections: ElectionService;
   readonly subscriptions: () => number;
 
-  /** `leases`: the IDs of leases that exist from the start. */
-  constructor(leases: readonly bigint[]) {
+  /** `leases`: the IDs of leases that exist from the start. Watches get the events of `watched`. */
+  constructor(leases: readonly bigint[], cluster = new FakeCluster(), watched = cluster.leader) {
+    this.cluster = cluster;
+    this.store = cluster.leader.store;
     const { router, host } = this.cluster.leader;
     const { runtime } = host;
-    const watch = createWatchHub({ router, runtime });
+    const watch = createWatchHub({ router: watched.router, runtime });
     const services = {
       router,
       runtime,
@@ -58,7 +60,7 @@ export class Coordinated {
     this.locks = createLockService(this.kinds);
     this.elections = createElectionService(services);
     this.subscriptions = () => watch.watchers;
-    for (const id of leases) this.store.grantLease(id, 1_000);
+    for (const id of leases) for (const { store } of cluster.members) store.grantLease(id, 1_000);
   }
 
   settle(): Promise<void> {
