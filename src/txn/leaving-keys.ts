@@ -198,7 +198,9 @@ export class LeavingKeys {
     const [ahead, extra] = [this.#ahead, Math.min(2 * this.#scanExtra, limits.movePageScanExtraKeysMax)];
     this.#scanExtra = 0;
     const isEnough = ahead?.isScanLimit !== true || extra <= limits.movePageScanKeys;
-    return ahead?.table === move.view.table && isEnough ? this.#current(move, ahead) : this.#read(move, query, extra);
+    return ahead?.table === move.view.table && isEnough
+      ? this.#current(move, ahead, query)
+      : this.#read(move, query, extra);
   }
 
   /**
@@ -235,19 +237,25 @@ export class LeavingKeys {
     return { kvs, end: undefined };
   }
 
-  /** Updates the read-ahead with the keys that have changed since. */
-  #current({ view, ranges }: Move, ahead: ReadAhead): Found {
+  /** Updates the read-ahead with the keys that have changed since. Reads no more of them than fit in a page. */
+  #current({ view, ranges }: Move, ahead: ReadAhead, query: TxnMove): Found {
     const { kvs, end, changed } = ahead;
     if (changed.size === 0) return ahead;
     const { id, store } = this.#group;
     const isAmongThem = (key: Uint8Array): boolean =>
       (end === undefined || Buffer.compare(key, end) < 0) && isAmong(ranges, key) && view.next.partitionOf(key) !== id;
-    const newer = [...changed].flatMap((name) => {
-      const kv = isAmongThem(fromName(name)) ? store.current(name)?.kv : undefined;
-      return kv ?? [];
-    });
-    const all = [...kvs.filter(({ key }) => !changed.has(toName(key))), ...newer];
-    return { ...ahead, kvs: all.sort((a, b) => Buffer.compare(a.key, b.key)) };
+    const read = new Map(kvs.map((kv) => [toName(kv.key), kv]));
+    const names = new Set([...read.keys(), ...[...changed].filter((name) => isAmongThem(fromName(name)))]);
+    const page: KeyValue[] = [];
+    let bytes = 0;
+    for (const name of [...names].sort()) {
+      if (isFull(query, page.length, bytes)) return { kvs: page, end: fromName(name) };
+      const kv = changed.has(name) ? store.current(name)?.kv : read.get(name);
+      if (kv === undefined) continue;
+      page.push(kv);
+      bytes += sizeOf(kv);
+    }
+    return { ...ahead, kvs: page };
   }
 
   #page({ next }: RoutingView, { kvs, end, isScanLimit = false }: Found, query: TxnMove): TxnMovingInit {
