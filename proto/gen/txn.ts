@@ -504,6 +504,7 @@ export interface TxnRead {
   range: RangeRequest | undefined;
   at: number;
   writes: WriteId[];
+  withoutValues: number;
 }
 
 /** TxnRead as input to the encoder: omitted fields have their zero value. */
@@ -514,13 +515,14 @@ export interface TxnReadInit {
   range?: RangeRequestInit | undefined;
   at?: number | undefined;
   writes?: readonly WriteIdInit[] | undefined;
+  withoutValues?: number | undefined;
 }
 
 export const TxnRead: Codec<TxnRead, TxnReadInit> = {
   name: 'hexkeep.txn.v1.TxnRead',
-  fields: { name: () => TxnName, keys: ['bytes'], leases: ['bigint'], range: () => RangeRequest, at: 'number', writes: [() => WriteId] },
+  fields: { name: () => TxnName, keys: ['bytes'], leases: ['bigint'], range: () => RangeRequest, at: 'number', writes: [() => WriteId], withoutValues: 'number' },
   empty(): TxnRead {
-    return { name: undefined, keys: [], leases: [], range: undefined, at: 0, writes: [] };
+    return { name: undefined, keys: [], leases: [], range: undefined, at: 0, writes: [], withoutValues: 0 };
   },
   encodeTo(m: TxnReadInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
@@ -533,6 +535,7 @@ export const TxnRead: Codec<TxnRead, TxnReadInit> = {
     if (m.range !== undefined) RangeRequest.encodeTo(m.range, w.uint32(34).fork()).ldelim();
     if (m.at !== undefined && m.at !== 0) writeNumber(w.uint32(40), m.at);
     if (m.writes !== undefined) for (const v of m.writes) WriteId.encodeTo(v, w.uint32(50).fork()).ldelim();
+    if (m.withoutValues !== undefined && m.withoutValues !== 0) w.uint32(56).uint32(m.withoutValues);
     return w;
   },
   encode(m: TxnReadInit): Uint8Array {
@@ -570,8 +573,11 @@ export const TxnRead: Codec<TxnRead, TxnReadInit> = {
         case 50:
           m.writes.push(WriteId.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 56:
+          m.withoutValues = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnRead');

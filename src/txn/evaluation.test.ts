@@ -4,16 +4,18 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { CompareResult, CompareTarget, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
-import { TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
+import { TxnFrozen, TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { RpcError } from '../errors.js';
 import { limits } from '../limits.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { checkTxn } from '../mvcc/eval/request-checks.js';
 import { encodeCommand, stamp } from '../mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { type ApplyResult, byPlace, CommandKind, type MvccEvent } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
 import { type Evaluated, Evaluation, type PartitionState, type Partitions } from './evaluation.js';
+import { freezeStates, readFrozen } from './frozen-states.js';
 
 const SELF = 1n;
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
@@ -57,6 +59,21 @@ function partitionsOf(states: readonly State[]): Partitions {
     forKey: (key) => states[partitionOf(key) - 1] as State,
     forRange: (key, end) => (end.length === 0 ? [states[partitionOf(key) - 1] as State] : states),
   };
+}
+
+/** The prepared partitions as a coordinator without replicas reads them. */
+function remotely(name: TxnName, requests: readonly TxnRequest[], states: readonly State[]) {
+  const groups = states.map(({ id, store }) => {
+    const callLeader = async (_: unknown, body: Uint8Array) => TxnFrozen.encode(await readFrozen(group, body));
+    const group = { id, store, callLeader } as unknown as GroupHandle;
+    return { group, replica: undefined };
+  });
+  return freezeStates(
+    name,
+    requests.map((request) => ({ request, once: undefined })),
+    groups,
+    partitionsOf(states),
+  );
 }
 
 class Generator {
@@ -147,8 +164,12 @@ describe('a cross-partition transaction', () => {
       let ranges = 0;
       let effects = 0;
       let refusals = 0;
-      for (let seed = 1; seed <= (form === 'keys' ? 5 : 15); seed++) {
+      for (let seed = 1; seed <= (form === 'keys' ? 7 : 15); seed++) {
         if (form === 'ranges') Object.assign(limits, { massDeletionKeys: seed === 1 ? 1 : 0 });
+        Object.assign(limits, {
+          massDeletionBytes: seed % 2 === 0 ? 0 : usual.massDeletionBytes,
+          txnReadPageKeys: seed,
+        });
         const random = new SimRandom(seed);
         const generator = new Generator(random);
         const whole = await State.open(0);
@@ -156,14 +177,18 @@ describe('a cross-partition transaction', () => {
         const partitions = partitionsOf(states);
         for (let number = 1; number <= 60; number++) {
           const begin = whole.store.revision;
-          const evaluation = new Evaluation(partitions, states, begin, form === 'ranges');
           const decided: Evaluated[] = [];
           const first = begin + 1 + random.below(3);
           const count = 1 + random.below(4);
-          for (let i = 0; i < count; i++) {
-            // A transaction that shares a batch never reads at an explicit revision.
-            const request = TxnRequest.decode(TxnRequest.encode(generator.txn(begin, 0, count === 1)));
-            if (!isValid(request)) continue;
+          // A transaction that shares a batch never reads at an explicit revision.
+          const requests = Array.from({ length: count }, () =>
+            TxnRequest.decode(TxnRequest.encode(generator.txn(begin, 0, count === 1))),
+          ).filter(isValid);
+          const name = { term: 1, number };
+          for (const state of states) await state.apply(CommandKind.txnPrepare, TxnName.encode(name));
+          const frozen = number % 2 === 0 ? await remotely(name, requests, states) : { partitions, states };
+          const evaluation = new Evaluation(frozen.partitions, frozen.states, begin, form === 'ranges');
+          for (const [i, request] of requests.entries()) {
             const revision = first + decided.length;
             const found = await evaluation.run(request, revision).catch((error: unknown) => {
               if (error instanceof RpcError) return error.message;
@@ -188,16 +213,14 @@ describe('a cross-partition transaction', () => {
             if (hasRanges) break;
           }
           effects += decided.length;
-          const name = { term: 1, number };
           const last = first + decided.length - 1;
           for (const state of states) {
             const changes = decided.flatMap(({ changes: made }, i) =>
               (made.get(state.id) ?? []).map((change) => ({ ...change, earlier: decided.length - 1 - i })),
             );
-            if (decided.length === 0) continue;
-            await state.apply(CommandKind.txnPrepare, TxnName.encode(name));
             const outcome = { name, state: TxnState.COMMITTED, revision: last, changes };
-            await state.apply(CommandKind.txnCommit, TxnOutcome.encode(outcome), last);
+            if (decided.length === 0) await state.apply(CommandKind.txnAbort, TxnName.encode(name));
+            else await state.apply(CommandKind.txnCommit, TxnOutcome.encode(outcome), last);
           }
           for (const key of KEYS) {
             const here = partitions.forKey(Buffer.from(key)).store.current(key);

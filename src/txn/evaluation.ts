@@ -1,35 +1,19 @@
 // Evaluates a batch of transactions in order against several partitions, as if they were one store. Each transaction
 // sees the changes of the earlier ones and gets its own revision. All the partitions are prepared, so their state
-// cannot change. The coordinator reads from local replicas where it can, and otherwise from the participants' leaders.
+// cannot change.
 
-import type { KeyValue } from '../../proto/gen/kv.js';
-import {
-  RangeRequest,
-  type RangeResponse,
-  type RequestOp,
-  type TxnRequest,
-  type TxnResponse,
-} from '../../proto/gen/rpc.js';
-import {
-  type TxnAnswer,
-  type TxnChange,
-  TxnFrozen,
-  type TxnFrozenInit,
-  type TxnName,
-  TxnRead,
-} from '../../proto/gen/txn.js';
+import { RangeRequest, type RequestOp, type TxnRequest, type TxnResponse } from '../../proto/gen/rpc.js';
+import type { TxnAnswer, TxnChange } from '../../proto/gen/txn.js';
+import { EMPTY } from '../../proto/wire.js';
 import { fromName, toName } from '../bytes.js';
-import { errors, invariant, RpcError } from '../errors.js';
+import { errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
-import type { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { evaluateTxn, finish } from '../mvcc/eval/evaluate.js';
 import { CappedRanges } from '../mvcc/eval/range-collector.js';
-import { hasOverlappingWrites, leasesOfPut, putsOf, spansOf } from '../mvcc/eval/request-checks.js';
+import { hasOverlappingWrites, spansOf } from '../mvcc/eval/request-checks.js';
 import { ResponseReads } from '../mvcc/eval/response-reads.js';
 import { type Changed, Overlay, type Scan, type Visit } from '../mvcc/eval/scan.js';
 import { type BaseState, WriteTxn } from '../mvcc/eval/write-txn.js';
-import { keyAfter } from '../mvcc/format/feed.js';
 import { rangeContains } from '../mvcc/format/key-range.js';
 import { encodeTxn } from '../mvcc/format/long-responses.js';
 import type { Current } from '../mvcc/format/state-records.js';
@@ -37,8 +21,7 @@ import { visitAll } from '../mvcc/read/command-reads.js';
 import { merged as mergedScan } from '../mvcc/read/range-streams.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
 import { CommandKind, type TakeKeys } from '../mvcc/state-machine-types.js';
-import { IdempotencyTable, type IdempotencyTableView } from '../mvcc/tables/idempotency-table.js';
-import { nameIn } from '../mvcc/tables/txn-table.js';
+import type { IdempotencyTableView } from '../mvcc/tables/idempotency-table.js';
 import { groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import type { WaitingTxn } from './batch-types.js';
@@ -92,6 +75,17 @@ export class Evaluation {
       current: (name) => {
         const latest = this.#latest.get(name);
         return latest === undefined ? partitions.forKey(fromName(name)).store.current(name) : latest;
+      },
+      withoutValue: (name) => {
+        const current = this.#base.current(name);
+        // The key is copied, because it may share its memory with the value.
+        return (
+          current && {
+            kv: { ...current.kv, key: fromName(name), value: EMPTY },
+            sub: current.sub,
+            separateBytes: current.kv.value.length,
+          }
+        );
       },
       acceptsLease: (id, name) => partitions.forKey(fromName(name)).store.acceptsLease(id),
     };
@@ -234,7 +228,7 @@ export async function evaluateBatch(
 ): Promise<BatchResult> {
   const outcomes: { txn: WaitingTxn; outcome: TxnAnswer | RpcError }[] = [];
   const effects: Evaluated[] = [];
-  const bytes = { changes: 0, answers: 0 };
+  const bytes = { changes: 0, answers: 0, replaced: 0 };
   const endAt = (at: number): BatchResult => ({
     outcomes,
     rest: txns.slice(at),
@@ -272,7 +266,9 @@ export async function evaluateBatch(
         effects.push(evaluated);
       }
       outcomes.push({ txn, outcome: { response, revision: evaluation.revision } });
-      if (hasRanges) return endAt(at + 1);
+      // The transactions hold the versions that they replace until the batch ends.
+      bytes.replaced += evaluated.txn.replacedBytes;
+      if (hasRanges || bytes.replaced > limits.massDeletionBytes) return endAt(at + 1);
     } catch (error) {
       if (!(error instanceof RpcError) || errors.replicaGone.is(error)) throw error;
       // H9: a sender with a different routing table attached the lease to other partitions, so the lease may well
@@ -303,174 +299,4 @@ export function highestRequestedRevision(request: TxnRequest): number {
   const ofOp = (op: RequestOp): number =>
     op.requestTxn === undefined ? (op.requestRange?.revision ?? 0) : highestRequestedRevision(op.requestTxn);
   return Math.max(0, ...request.success.map(ofOp), ...request.failure.map(ofOp));
-}
-
-interface Frozen {
-  readonly states: readonly PartitionState[];
-  /** Maps keys to `states`. */
-  readonly partitions: Partitions;
-  /** The highest revision of any of the partitions. */
-  readonly revision: number;
-}
-
-export interface FrozenGroup {
-  readonly group: GroupHandle;
-  /** The local replica, if it has applied the partition's prepare entry. */
-  readonly replica: ReplicaView | undefined;
-}
-
-type BatchRequest = Pick<WaitingTxn, 'request' | 'once'>;
-
-/** Makes the state of each prepared partition readable, locally or through its leader. Rejects with RpcError. */
-export async function freezeStates(
-  name: TxnName,
-  txns: readonly BatchRequest[],
-  groups: readonly FrozenGroup[],
-  all: Partitions,
-): Promise<Frozen> {
-  const states = await Promise.all(
-    groups.map(async ({ group, replica }): Promise<PartitionState> => {
-      if (replica !== undefined) return { id: group.id, store: localState(replica) };
-      const state = new RemoteState(name, group);
-      await state.load(txns, all);
-      return { id: group.id, store: state };
-    }),
-  );
-  const byId = new Map(states.map((state) => [state.id, state]));
-  const stateOf = ({ id }: { readonly id: number }): PartitionState => {
-    const state = byId.get(id);
-    invariant(state !== undefined, `a transaction reads partition ${id}, which is not prepared`);
-    return state;
-  };
-  return {
-    states,
-    partitions: {
-      forKey: (key) => stateOf(all.forKey(key)),
-      forRange: (key, rangeEnd, revision) => all.forRange(key, rangeEnd, revision).map(stateOf),
-    },
-    revision: Math.max(...states.map(({ store }) => store.revision)),
-  };
-}
-
-/** A partition's state in a local replica. Every method throws replicaGone once the replica is removed. */
-const localState = (replica: ReplicaView): PartitionState['store'] => ({
-  revision: replica.store.revision,
-  compactRevision: replica.store.compactRevision,
-  answers: { find: (id, kind, request) => replica.store.answers.find(id, kind, request) },
-  current: (name) => replica.store.current(name),
-  acceptsLease: (id) => replica.store.acceptsLease(id),
-  count: (range) => replica.store.rangeFast({ ...range, countOnly: true })?.count,
-  rangeAt: (range, revision, take) => replica.read((store) => store.rangeAt(range, revision, take)),
-});
-
-/**
- * A partition's state, read from its leader. `load` prefetches everything that is accessed synchronously; ranges are
- * fetched on demand.
- */
-class RemoteState {
-  readonly #name: TxnName;
-  readonly #group: GroupHandle;
-  readonly #current = new Map<string, Current | null>();
-  readonly answers = new IdempotencyTable();
-  #leases: ReadonlySet<bigint> = new Set();
-  revision = 0;
-  compactRevision = -1;
-
-  constructor(name: TxnName, group: GroupHandle) {
-    this.#name = name;
-    this.#group = group;
-  }
-
-  async load(txns: readonly BatchRequest[], partitions: Partitions): Promise<void> {
-    const isMine = (key: Uint8Array): boolean => partitions.forKey(key).id === this.#group.id;
-    const names = new Set<string>();
-    const leases = new Set<bigint>();
-    for (const { request } of txns) {
-      for (const { key, rangeEnd } of spansOf(request)) {
-        if (rangeEnd.length === 0 && isMine(key)) names.add(toName(key));
-      }
-      for (const put of putsOf(request)) if (isMine(put.key)) for (const lease of leasesOfPut(put)) leases.add(lease);
-    }
-    const writes = txns.flatMap(({ once }) => once?.id ?? []);
-    const fetched = await this.#fetch({ keys: [...names].map(fromName), leases: [...leases], writes });
-    this.answers.storeCopied(fetched.answers, 0);
-    for (const name of names) this.#current.set(name, null);
-    for (const kv of fetched.kvs) this.#current.set(toName(kv.key), { kv, sub: 0 });
-    this.#leases = new Set(fetched.leases);
-    this.revision = fetched.revision;
-    this.compactRevision = fetched.compactRevision;
-  }
-
-  async #fetch(what: Partial<TxnRead>): Promise<TxnFrozen> {
-    const body = TxnRead.encode({ name: this.#name, ...what });
-    return TxnFrozen.decode(await this.#group.callLeader(PeerMethod.txnRead, body, limits.txnPrepareTimeoutMs));
-  }
-
-  current(name: string): Current | null {
-    const current = this.#current.get(name);
-    invariant(current !== undefined, 'a transaction reads a key that was not fetched');
-    return current;
-  }
-
-  acceptsLease(id: bigint): boolean {
-    return this.#leases.has(id);
-  }
-
-  /** Reads in pages, in key order. Sets `count` only for `countOnly`, and never sets `more`. */
-  async rangeAt(range: RangeRequest, revision: number, take?: TakeKeys): Promise<RangeResponse> {
-    const at = revision === NEWEST ? 0 : revision;
-    const page = { ...range, countOnly: false, keysOnly: range.keysOnly || range.countOnly };
-    const response: RangeResponse = { header: undefined, kvs: [], more: false, count: 0 };
-    let left = range.limit > 0 && !range.countOnly ? range.limit : Number.POSITIVE_INFINITY;
-    for (
-      let limit = range.countOnly ? 1 : Math.min(left, limits.txnReadPageKeys);
-      limit > 0;
-      limit = Math.min(left, limits.txnReadPageKeys)
-    ) {
-      const { kvs, count } = await this.#fetch({ range: { ...page, limit }, at });
-      // A leader of an earlier release sends no count, so its keys are counted here.
-      if (range.countOnly && count > 0) return { ...response, count: response.count + count };
-      if (range.countOnly) response.count += kvs.length;
-      else if (take === undefined) response.kvs.push(...kvs);
-      else await take(kvs);
-      if (kvs.length < limit || range.rangeEnd.length === 0) break;
-      page.key = keyAfter((kvs.at(-1) as KeyValue).key);
-      left -= limit;
-    }
-    return response;
-  }
-}
-
-/**
- * Serves a coordinator's read of a prepared partition. Runs on the partition's leader, which has applied all entries of
- * earlier terms.
- */
-export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Promise<TxnFrozenInit> {
-  const read = TxnRead.decode(body);
-  const isPrepared = (): boolean => store.txns.isPrepared(nameIn(read));
-  if (!isPrepared()) throw errors.txnEnded();
-  const { revision, compactRevision } = store;
-  const { range, at, keys, leases } = read;
-  if (range === undefined) {
-    const kvs = keys.map((key) => store.current(toName(key))?.kv).filter((kv) => kv !== undefined);
-    // Include the keys' current leases, because a put may keep them (`ignoreLease`).
-    const named = new Set([...leases, ...kvs.map(({ lease }) => lease)]);
-    const answers = read.writes.flatMap((id) => store.answers.known(id) ?? []);
-    return { kvs, leases: [...named].filter((id) => store.acceptsLease(id)), revision, compactRevision, answers };
-  }
-  const kvs: KeyValue[] = [];
-  let bytes = 0;
-  const take: TakeKeys = (batch) => {
-    for (const kv of batch) {
-      bytes += kv.key.length + kv.value.length + CHANGE_BYTES;
-      kvs.push(kv);
-    }
-    if (bytes > limits.txnResponseBytesMax) throw errors.txnTooLarge();
-    return undefined;
-  };
-  const response = await store.rangeAt(range, at === 0 ? NEWEST : at, take);
-  take(response.kvs);
-  // The transaction may have committed or aborted during the read.
-  if (!isPrepared()) throw errors.txnEnded();
-  return { kvs, revision, compactRevision, count: response.count };
 }

@@ -1,20 +1,25 @@
-import { expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { OnceWrite } from '../../proto/gen/answers.js';
-import { LeaseGrantRequest, PutRequest, TxnRequest } from '../../proto/gen/rpc.js';
+import { CompareTarget, LeaseGrantRequest, PutRequest, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import { TxnFrozen, TxnName } from '../../proto/gen/txn.js';
+import { encodeInteger } from '../../proto/integers.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { limits } from '../limits.js';
 import type { PeerMethod } from '../multiraft/group-handle.js';
 import { encodeCommand, stamp } from '../mvcc/format/command.js';
 import { openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
-import { Evaluation, freezeStates, type Partitions, readFrozen } from './evaluation.js';
+import { Evaluation, type Partitions } from './evaluation.js';
+import { freezeStates, readFrozen } from './frozen-states.js';
 import type { TxnGroup } from './participant.js';
+
+type Command = [kind: CommandKind, payload: Uint8Array, revision: number];
 
 const name = { term: 1, number: 1 };
 
 /** A partition that applies these commands and is then prepared. The coordinator has no replica of it. */
-async function frozenAfter(commands: readonly [CommandKind, Uint8Array, number][]) {
+async function frozenAfter(commands: readonly Command[]) {
   const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, sequenced: true });
   const all = [...commands, [CommandKind.txnPrepare, TxnName.encode(name), 0] as const];
   const entries = all.map(([kind, payload, revision], i) => {
@@ -54,4 +59,76 @@ it('I4: the stored response of another user is not returned for the same idempot
   };
   expect(await askAs('anna')).toBe(5);
   await expect(askAs('bob')).rejects.toThrow('already used for a different write');
+});
+
+describe('large stored values', () => {
+  const usual = { ...limits };
+  afterEach(() => void Object.assign(limits, usual));
+  const keys = Array.from({ length: 20 }, (_, i) => Buffer.from(`k${10 + i}`));
+  const value = Buffer.alloc(1_000, 'v');
+  const puts = keys.map((key, i): Command => [CommandKind.put, PutRequest.encode({ key, value }), 2 + i]);
+  const range = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') };
+
+  async function evaluate(init: TxnRequestInit, commands = puts) {
+    const request = TxnRequest.decode(TxnRequest.encode(init));
+    const { partitions, states } = await (await frozenAfter(commands))([{ request, once: undefined }]);
+    return { states, ...(await new Evaluation(partitions, states, 50, true).run(request, 51)) };
+  }
+
+  it('are not fetched for keys that are only replaced, deleted or compared by version', async () => {
+    const { states, response } = await evaluate({
+      compare: keys.map((key) => ({ key, target: CompareTarget.VERSION, version: 1 })),
+      success: keys.map((key, i) => (i % 2 === 0 ? { requestPut: { key } } : { requestDeleteRange: { key } })),
+    });
+    expect(response.succeeded).toBe(true);
+    expect(keys.map((key) => states[0]?.store.current(String(key))?.kv.value.length)).toEqual(keys.map(() => 0));
+  });
+
+  it('are fetched for every operation that uses them', async () => {
+    const counter = Buffer.from('n');
+    const success = [
+      { requestRange: { key: keys[1] } },
+      { requestPut: { key: keys[2], prevKv: true } },
+      { requestDeleteRange: { key: keys[3], prevKv: true } },
+      { requestTxn: { success: [{ requestPut: { key: keys[4], ignoreValue: true } }] } },
+      { requestAdd: { key: counter, delta: 1n } },
+    ];
+    const { response, changes } = await evaluate(
+      { compare: [{ key: keys[0], target: CompareTarget.VALUE, value }], success },
+      [...puts, [CommandKind.put, PutRequest.encode({ key: counter, value: encodeInteger(7n) }), 40]],
+    );
+    expect(response.responses).toMatchObject([
+      { responseRange: { kvs: [{ value }] } },
+      { responsePut: { prevKv: { value } } },
+      { responseDeleteRange: { prevKvs: [{ value }] } },
+      {},
+      { responseAdd: { sum: 8n } },
+    ]);
+    expect(changes.get(1)?.[2]).toMatchObject({ key: keys[4], value });
+  });
+
+  it('are not all retained by the transaction that replaces them', async () => {
+    Object.assign(limits, { massDeletionBytes: 1_500 });
+    const { txn } = await evaluate(
+      {
+        compare: keys.map((key) => ({ key, target: CompareTarget.VALUE, value })),
+        success: [
+          ...keys.map((key) => ({ requestPut: { key } })),
+          { requestDeleteRange: { key: Buffer.from('m'), rangeEnd: Buffer.from('n') } },
+        ],
+      },
+      [...puts, [CommandKind.put, PutRequest.encode({ key: Buffer.from('m1'), value }), 40]],
+    );
+    expect(txn.changes.map(({ kv }) => kv.version)).toEqual([...keys.map(() => 2), 0]);
+    expect(txn.replacedBytes).toBe(2_000);
+  });
+
+  it('are compared and deleted with prevKv although a page of them exceeds one message', async () => {
+    Object.assign(limits, { txnResponseBytesMax: 5_000, applyReadBytesMax: 1_000 });
+    const { response } = await evaluate({
+      compare: [{ ...range, target: CompareTarget.VALUE, value }],
+      success: [{ requestDeleteRange: { ...range, prevKv: true } }],
+    });
+    expect(response.responses[0]?.responseDeleteRange?.deleted).toBe(20);
+  });
 });

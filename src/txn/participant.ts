@@ -20,7 +20,7 @@ import type { RevisionAssigner } from '../multiraft/replica/revision-assigner.js
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import type { Runtime, Timer, Timers } from '../runtime/ports.js';
-import { readFrozen } from './evaluation.js';
+import { readFrozen } from './frozen-states.js';
 import { LeavingKeys } from './leaving-keys.js';
 
 /** A partition's group. */

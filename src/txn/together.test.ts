@@ -1,6 +1,6 @@
 // Transactions that share a two-phase commit.
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { CompareResult, CompareTarget } from '../../proto/gen/rpc.js';
 import { TxnDecision } from '../../proto/gen/txn.js';
 import { TxnCluster } from '../../test/support/fakes/txn-cluster.js';
@@ -39,6 +39,17 @@ describe('a cross-partition transaction', () => {
       [true, 14],
     ]);
     expect(['a', 'b', 'c'].map((key) => cluster.value(key))).toEqual(['3@13', '4@14', '4@14']);
+    expect(cluster.kinds('system').filter((kind) => kind === CommandKind.txnDecide)).toHaveLength(2);
+  });
+
+  it('ends its batch once that holds many bytes of replaced values', async () => {
+    const { scheduler } = await start();
+    const { massDeletionBytes } = limits;
+    onTestFinished(() => void Object.assign(limits, { massDeletionBytes }));
+    Object.assign(limits, { massDeletionBytes: 300 });
+    const txns = Array.from({ length: 5 }, () => cluster.put(['a', 'b'], 'v'.repeat(100)));
+    await scheduler.settle();
+    expect(txns.every(({ value }) => value?.response.succeeded)).toBe(true);
     expect(cluster.kinds('system').filter((kind) => kind === CommandKind.txnDecide)).toHaveLength(2);
   });
 

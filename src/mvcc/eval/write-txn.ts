@@ -166,6 +166,8 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   #skipValue(name: string): void {
     if (this.replacedBytes <= limits.massDeletionBytes || this.#base.withoutValue === undefined) return;
     if (this.#changeOf(name) !== undefined) return;
+    // A coordinator gets the keys of a range without their values, and cannot read one of them again.
+    if (this.#lastReadName === name && this.#lastRead?.kv.value.length === 0) return;
     this.#lastRead = this.#base.withoutValue(name);
     this.#lastReadName = name;
   }

@@ -1,0 +1,215 @@
+// Lets the coordinator read prepared partitions: from local replicas where it can, and otherwise from their leaders.
+
+import type { KeyValue } from '../../proto/gen/kv.js';
+import { CompareTarget, type RangeRequest, type RangeResponse, type TxnRequest } from '../../proto/gen/rpc.js';
+import { TxnFrozen, type TxnFrozenInit, type TxnName, TxnRead } from '../../proto/gen/txn.js';
+import { EMPTY } from '../../proto/wire.js';
+import { fromName, toName } from '../bytes.js';
+import { errors, invariant } from '../errors.js';
+import { limits } from '../limits.js';
+import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
+import type { ReplicaView } from '../multiraft/remote/replica-view.js';
+import { valuesRead } from '../mvcc/eval/range-response.js';
+import { leasesOfPut, putsOf, spansOf } from '../mvcc/eval/request-checks.js';
+import { keyAfter } from '../mvcc/format/feed.js';
+import type { Current } from '../mvcc/format/state-records.js';
+import type { TakeKeys } from '../mvcc/state-machine-types.js';
+import { IdempotencyTable } from '../mvcc/tables/idempotency-table.js';
+import { nameIn } from '../mvcc/tables/txn-table.js';
+import type { WaitingTxn } from './batch-types.js';
+import { NEWEST, type PartitionState, type Partitions } from './evaluation.js';
+import { CHANGE_BYTES } from './txn-changes.js';
+
+interface Frozen {
+  readonly states: readonly PartitionState[];
+  /** Maps keys to `states`. */
+  readonly partitions: Partitions;
+  /** The highest revision of any of the partitions. */
+  readonly revision: number;
+}
+
+export interface FrozenGroup {
+  readonly group: GroupHandle;
+  /** The local replica, if it has applied the partition's prepare entry. */
+  readonly replica: ReplicaView | undefined;
+}
+
+type BatchRequest = Pick<WaitingTxn, 'request' | 'once'>;
+
+/** Makes the state of each prepared partition readable, locally or through its leader. Rejects with RpcError. */
+export async function freezeStates(
+  name: TxnName,
+  txns: readonly BatchRequest[],
+  groups: readonly FrozenGroup[],
+  all: Partitions,
+): Promise<Frozen> {
+  const states = await Promise.all(
+    groups.map(async ({ group, replica }): Promise<PartitionState> => {
+      if (replica !== undefined) return { id: group.id, store: localState(replica) };
+      const state = new RemoteState(name, group);
+      await state.load(txns, all);
+      return { id: group.id, store: state };
+    }),
+  );
+  const byId = new Map(states.map((state) => [state.id, state]));
+  const stateOf = ({ id }: { readonly id: number }): PartitionState => {
+    const state = byId.get(id);
+    invariant(state !== undefined, `a transaction reads partition ${id}, which is not prepared`);
+    return state;
+  };
+  return {
+    states,
+    partitions: {
+      forKey: (key) => stateOf(all.forKey(key)),
+      forRange: (key, rangeEnd, revision) => all.forRange(key, rangeEnd, revision).map(stateOf),
+    },
+    revision: Math.max(...states.map(({ store }) => store.revision)),
+  };
+}
+
+/** A partition's state in a local replica. Every method throws replicaGone once the replica is removed. */
+const localState = (replica: ReplicaView): PartitionState['store'] => ({
+  revision: replica.store.revision,
+  compactRevision: replica.store.compactRevision,
+  answers: { find: (id, kind, request) => replica.store.answers.find(id, kind, request) },
+  current: (name) => replica.store.current(name),
+  acceptsLease: (id) => replica.store.acceptsLease(id),
+  count: (range) => replica.store.rangeFast({ ...range, countOnly: true })?.count,
+  rangeAt: (range, revision, take) => replica.read((store) => store.rangeAt(range, revision, take)),
+});
+
+/** The keys of the compares and operations, in any branch, that use a stored value. */
+function* keysOfUsedValues({ compare, success, failure }: TxnRequest): Generator<Uint8Array> {
+  for (const { key, target } of compare) if (target === CompareTarget.VALUE) yield key;
+  for (const { requestRange, requestPut, requestDeleteRange, requestAdd, requestTxn } of [...success, ...failure]) {
+    if (requestRange !== undefined && valuesRead(requestRange) > 0) yield requestRange.key;
+    if (requestPut?.prevKv || requestPut?.ignoreValue) yield requestPut.key;
+    if (requestDeleteRange?.prevKv) yield requestDeleteRange.key;
+    if (requestAdd !== undefined) yield requestAdd.key;
+    if (requestTxn !== undefined) yield* keysOfUsedValues(requestTxn);
+  }
+}
+
+/**
+ * A partition's state, read from its leader. `load` prefetches everything that is accessed synchronously; ranges are
+ * fetched on demand.
+ */
+class RemoteState {
+  readonly #name: TxnName;
+  readonly #group: GroupHandle;
+  readonly #current = new Map<string, Current | null>();
+  readonly answers = new IdempotencyTable();
+  #leases: ReadonlySet<bigint> = new Set();
+  revision = 0;
+  compactRevision = -1;
+
+  constructor(name: TxnName, group: GroupHandle) {
+    this.#name = name;
+    this.#group = group;
+  }
+
+  async load(txns: readonly BatchRequest[], partitions: Partitions): Promise<void> {
+    const isMine = (key: Uint8Array): boolean => partitions.forKey(key).id === this.#group.id;
+    const names = new Set<string>();
+    const leases = new Set<bigint>();
+    for (const { request } of txns) {
+      for (const { key, rangeEnd } of spansOf(request)) {
+        if (rangeEnd.length === 0 && isMine(key)) names.add(toName(key));
+      }
+      for (const put of putsOf(request)) if (isMine(put.key)) for (const lease of leasesOfPut(put)) leases.add(lease);
+    }
+    const writes = txns.flatMap(({ once }) => once?.id ?? []);
+    const valued = new Set(txns.flatMap(({ request }) => [...keysOfUsedValues(request)].map(toName)));
+    const plain = [...names].filter((name) => !valued.has(name));
+    const keys = [...plain, ...[...names].filter((name) => valued.has(name))].map(fromName);
+    const fetched = await this.#fetch({ keys, withoutValues: plain.length, leases: [...leases], writes });
+    this.answers.storeCopied(fetched.answers, 0);
+    for (const name of names) this.#current.set(name, null);
+    for (const kv of fetched.kvs) this.#current.set(toName(kv.key), { kv, sub: 0 });
+    this.#leases = new Set(fetched.leases);
+    this.revision = fetched.revision;
+    this.compactRevision = fetched.compactRevision;
+  }
+
+  async #fetch(what: Partial<TxnRead>): Promise<TxnFrozen> {
+    const body = TxnRead.encode({ name: this.#name, ...what });
+    return TxnFrozen.decode(await this.#group.callLeader(PeerMethod.txnRead, body, limits.txnPrepareTimeoutMs));
+  }
+
+  current(name: string): Current | null {
+    const current = this.#current.get(name);
+    invariant(current !== undefined, 'a transaction reads a key that was not fetched');
+    return current;
+  }
+
+  acceptsLease(id: bigint): boolean {
+    return this.#leases.has(id);
+  }
+
+  /** Reads in pages, in key order. Sets `count` only for `countOnly`, and never sets `more`. */
+  async rangeAt(range: RangeRequest, revision: number, take?: TakeKeys): Promise<RangeResponse> {
+    const at = revision === NEWEST ? 0 : revision;
+    const page = { ...range, countOnly: false, keysOnly: range.keysOnly || range.countOnly };
+    const response: RangeResponse = { header: undefined, kvs: [], more: false, count: 0 };
+    let left = range.limit > 0 && !range.countOnly ? range.limit : Number.POSITIVE_INFINITY;
+    let pageKeys: number = limits.txnReadPageKeys;
+    for (let limit = range.countOnly ? 1 : Math.min(left, pageKeys); limit > 0; limit = Math.min(left, pageKeys)) {
+      const fetched = await this.#fetch({ range: { ...page, limit }, at }).catch((error: unknown) => {
+        if (limit === 1 || !errors.txnTooLarge.is(error)) throw error;
+        return undefined;
+      });
+      if (fetched === undefined) {
+        // The values are too large for one message. Each failed attempt reads a whole one, so the page shrinks quickly.
+        pageKeys = Math.floor(Math.sqrt(limit));
+        continue;
+      }
+      const { kvs, count } = fetched;
+      // A leader of an earlier release sends no count, so its keys are counted here.
+      if (range.countOnly && count > 0) return { ...response, count: response.count + count };
+      if (range.countOnly) response.count += kvs.length;
+      else if (take === undefined) response.kvs.push(...kvs);
+      else await take(kvs);
+      if (kvs.length < limit || range.rangeEnd.length === 0) break;
+      page.key = keyAfter((kvs.at(-1) as KeyValue).key);
+      left -= limit;
+    }
+    return response;
+  }
+}
+
+/**
+ * Serves a coordinator's read of a prepared partition. Runs on the partition's leader, which has applied all entries of
+ * earlier terms.
+ */
+export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Promise<TxnFrozenInit> {
+  const read = TxnRead.decode(body);
+  const isPrepared = (): boolean => store.txns.isPrepared(nameIn(read));
+  if (!isPrepared()) throw errors.txnEnded();
+  const { revision, compactRevision } = store;
+  const { range, at, keys, leases } = read;
+  if (range === undefined) {
+    const kvs = keys.flatMap((key, at) => {
+      const kv = store.current(toName(key))?.kv;
+      return kv === undefined ? [] : at < read.withoutValues ? { ...kv, key, value: EMPTY } : kv;
+    });
+    // Include the keys' current leases, because a put may keep them (`ignoreLease`).
+    const named = new Set([...leases, ...kvs.map(({ lease }) => lease)]);
+    const answers = read.writes.flatMap((id) => store.answers.known(id) ?? []);
+    return { kvs, leases: [...named].filter((id) => store.acceptsLease(id)), revision, compactRevision, answers };
+  }
+  const kvs: KeyValue[] = [];
+  let bytes = 0;
+  const take: TakeKeys = (batch) => {
+    for (const kv of batch) {
+      bytes += kv.key.length + kv.value.length + CHANGE_BYTES;
+      kvs.push(kv);
+    }
+    if (bytes > limits.txnResponseBytesMax) throw errors.txnTooLarge();
+    return undefined;
+  };
+  const response = await store.rangeAt(range, at === 0 ? NEWEST : at, take);
+  take(response.kvs);
+  // The transaction may have committed or aborted during the read.
+  if (!isPrepared()) throw errors.txnEnded();
+  return { kvs, revision, compactRevision, count: response.count };
+}
