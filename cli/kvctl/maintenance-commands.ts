@@ -215,15 +215,17 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     summary: 'Downloads a backup of the whole cluster',
     description: [
       '--endpoints must name exactly one member. An existing <file> is replaced once the download is complete.',
-      'With --data-dir it reads stopped members instead, without changing them, and first shows what may be lost.',
+      'With --data-dir it reads stopped members instead, without changing them, and shows what may be lost.',
       'That needs space for a temporary copy of the directories next to <file>.',
+      'If their state is damaged, --accept-data-loss saves the intact keys without history, and lists the others.',
+      'Values that may be outdated are saved separately, in <file>.unconfirmed.',
     ].join('\n'),
     examples: [
       'kvctl snapshot save backup.db --endpoints=10.0.0.1:2379',
       'kvctl snapshot save rescue.db --data-dir=/mnt/node1 --data-dir=/mnt/node4 --dry-run',
     ],
     flags: [
-      switchFlag('accept-data-loss', 'save the rest if a partition is unreachable, or is in no --data-dir'),
+      switchFlag('accept-data-loss', 'save the rest if a partition is unreachable, damaged, or in no --data-dir'),
       new Flag('data-dir', 'list', '', 'read the data directory of a stopped member; may be repeated'),
       new Flag('data-encryption-key-file', 'string', '', 'decrypt the data directories with the keys in this file'),
       switchFlag('dry-run', 'with --data-dir: only show what may be lost'),

@@ -17,6 +17,7 @@ import type {
 } from '../runtime/ports.js';
 import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './leveldb/level-store.js';
 import { avoidMappings } from './leveldb/no-mmap.js';
+import { salvageLevel } from './leveldb/salvage.js';
 import { scrubbedOpenMax, type UnverifiedTables } from './leveldb/scrub.js';
 import { type Cut, checkLevel } from './leveldb/start-check.js';
 import { lockFolder, refuseIfLocked } from './os/file-lock.js';
@@ -142,6 +143,7 @@ export class RealDisk implements Disk {
 
   async openStore(path: string, options?: StoreOptions): Promise<OrderedStore> {
     await makeFolder(path);
+    if (options?.salvage !== undefined) return explained(path, salvageLevel(path, options.salvage));
     // Only a member opens a reserve. An offline tool would end before the scrub has verified what it has read.
     const isScrubbed = options?.onDamage !== undefined && this.#reserves !== undefined;
     const unverified: UnverifiedTables = { countMax: isScrubbed ? scrubbedOpenMax() : 0, tables: [] };

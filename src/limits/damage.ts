@@ -12,6 +12,6 @@ export const damageLimits = {
   checkedIndexesMax: fixed(1_000, REAL_DISK),
   /** Bytes of tables that the check of a scan verifies in one event-loop tick. */
   checkStepBytes: fixed(512 * KiB, REAL_DISK),
-  /** Records in one write of a rescue. */
-  rescueWriteRecords: fixed(1_000, REAL_DISK),
+  /** Consecutive damaged blocks of a segment after which a rescue can still find the next one. */
+  salvageSkippedBlocksMax: fixed(256, REAL_DISK),
 };

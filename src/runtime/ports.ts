@@ -127,6 +127,8 @@ export interface StoreFiles extends BlockFiles {
    * one is before the file's declared end.
    */
   intactBlocks(file: string): Promise<Buffer[]>;
+  /** The intact blocks of a damaged file, by number. */
+  salvageBlocks?(file: string): Promise<(Buffer | undefined)[]>;
 }
 
 /**
@@ -161,7 +163,25 @@ export interface OrderedStore {
   close(): Promise<void>;
 }
 
+/** The keys in [start, end), as latin1 strings. */
+export interface LostRecords {
+  readonly start: string;
+  readonly end: string;
+}
+
+export const ALL_RECORDS: LostRecords = { start: '', end: '\uffff' };
+
+/** What a salvaged store lacks. The records that it has are those of one prefix of its writes. */
+export interface Salvage {
+  /** A key in these ranges that has no record may have had one. */
+  readonly lost: LostRecords[];
+  /** Whether there are signs that later writes are missing. */
+  mayBeOutdated: boolean;
+}
+
 export interface StoreOptions {
+  /** Opens what is intact in a damaged store, and records here what is not. That destroys the store, so use a copy. */
+  readonly salvage?: Salvage;
   readonly cacheBytes?: number;
   readonly writeBufferBytes?: number;
   /** Tables that stay open, and so mapped into memory. LevelDB's default is 990, and its minimum 64. */

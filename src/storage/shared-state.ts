@@ -207,7 +207,7 @@ type Owner = Pick<
 >;
 
 const GROUP_MAX = 0xffffffff;
-const POINTER_GENERATION = 0xffffffff;
+export const POINTER_GENERATION = 0xffffffff;
 const NO_NAME = Buffer.alloc(0);
 const UPGRADE_BATCH_RECORDS = 1_000;
 

@@ -7,14 +7,20 @@ import { ConfigError } from '../../errors.js';
 import { areDifferentHistories, EARLIER_RELEASE } from '../../multiraft/transport/lineage.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { LockedDirectory, type Places } from '../../storage/locked-directory.js';
+import { openLogStore } from '../../storage/shared-log.js';
+import { openStateStore } from '../../storage/shared-state.js';
 import { Stamps } from '../../storage/stamps.js';
-import { openStores } from '../../storage/stores.js';
-import { checkReplica, newestReplicas, openReplicas, type StoppedReplica } from './stopped-replica.js';
+import type { GroupLog } from '../../storage/storage-types.js';
+import { type ReplicaLoss, rebuild } from '../rescue/rebuild.js';
+import { Rescue } from '../rescue/rescue.js';
+import { checkReplica, hasData, newestReplicas, openReplicas, type StoppedReplica } from './stopped-replica.js';
 import { SurvivingData } from './surviving-data.js';
 
 export interface MemberCopy extends Places {
   /** The original data directory, for messages. */
   readonly original: string;
+  /** Rescues what is intact in the state. A `replaced` state is the one that a repair has set aside. */
+  readonly damage?: 'found' | 'replaced' | undefined;
 }
 
 function checkSameCluster(a: StoppedReplica, b: StoppedReplica): void {
@@ -34,10 +40,11 @@ export async function withStoppedMembers<T>(
   copies: readonly MemberCopy[],
   encryption: EncryptionConfig | undefined,
   on: Runtime,
-  use: (data: SurvivingData) => Promise<T>,
+  use: (data: SurvivingData, rescue: Rescue | undefined) => Promise<T>,
 ): Promise<T> {
   const closers: (() => Promise<void>)[] = [];
   const members: StoppedReplica[][] = [];
+  const losses = new Map<GroupLog, ReplicaLoss | undefined>();
   try {
     for (const copy of copies) {
       const { dataDir, original } = copy;
@@ -57,19 +64,31 @@ export async function withStoppedMembers<T>(
       if (identity.forcing === 'applying' || identity.forcing === 'installing') {
         throw new ConfigError(`${original} holds an interrupted --force-new-cluster: start the member to complete it`);
       }
-      const stores = await openStores(`${dataDir}/member`, { ...on, disk });
-      closers.push(() => stores.state.close().finally(() => stores.log.close()));
-      const replicas = await openReplicas(original, identity, stores);
+      const state = await openStateStore({ ...on, disk }, `${dataDir}/member/${copy.damage ? 'rebuilt' : 'state'}`);
+      closers.push(() => state.close());
+      const log = await openLogStore({ ...on, disk }, `${dataDir}/member/log`);
+      closers.push(() => log.close());
+      const replicas = await openReplicas(original, identity, { state, log });
       for (const [other] of members) checkSameCluster(other as StoppedReplica, replicas[0] as StoppedReplica);
       members.push(replicas);
-      await failingWithLog(stores.log, async () => {
-        for (const replica of replicas) await checkReplica(replica);
-      });
+      if (copy.damage === undefined) {
+        await failingWithLog(log, async () => {
+          for (const replica of replicas) await checkReplica(replica);
+        });
+        continue;
+      }
+      const salvage = { lost: [], mayBeOutdated: copy.damage === 'replaced' };
+      const store = await disk.openStore(`${dataDir}/member/state`, { salvage });
+      closers.push(() => store.close());
+      for (const replica of replicas.filter(hasData)) losses.set(replica.log, await rebuild(replica, store, salvage));
     }
-    const all = members.flat();
-    const data = await SurvivingData.open((all[0] as StoppedReplica).identity, newestReplicas(all), on);
+    const all = members.flat().map((replica) => ({ ...replica, lastIndex: losses.get(replica.log)?.lastIndex }));
+    // Of replicas with equal logs the last one is chosen, which should be one without a loss.
+    const chosen = newestReplicas(all.toSorted((a, b) => Number(!losses.get(a.log)) - Number(!losses.get(b.log))));
+    const data = await SurvivingData.open((all[0] as StoppedReplica).identity, chosen, on);
     closers.push(() => data.close());
-    return await use(data);
+    const chosenLosses = new Map([...chosen].map(([group, { log }]) => [group, losses.get(log)]));
+    return await use(data, losses.size > 0 ? await Rescue.of(data, chosenLosses) : undefined);
   } finally {
     // The copies are discarded, so an error while closing them must not hide the result.
     for (const close of closers.reverse()) await close().catch(() => {});

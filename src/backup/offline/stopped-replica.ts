@@ -24,6 +24,8 @@ export interface StoppedReplica {
   readonly identity: Identity;
   readonly log: GroupLog;
   readonly state: GroupState;
+  /** The last entry that may be applied. Default: the end of the log. */
+  readonly lastIndex?: number | undefined;
 }
 
 /** The group that holds members and users. */
@@ -56,17 +58,18 @@ export function newestReplicas(replicas: readonly StoppedReplica[]): Map<number,
   return new Map(oldestFirst.map((replica) => [replica.group, replica]));
 }
 
-function* entriesFrom(log: GroupLog, first: number): Generator<readonly Entry[]> {
-  for (let index = first; index <= log.lastIndex; ) {
-    const entries = log.entries(index, log.lastIndex + 1, READ_BYTES);
+function* entriesFrom(log: GroupLog, first: number, last = log.lastIndex): Generator<readonly Entry[]> {
+  for (let index = first; index <= last; ) {
+    const entries = log.entries(index, last + 1, READ_BYTES);
     index += entries.length;
     yield entries;
   }
 }
 
-export function* commandsFrom(log: GroupLog, first: number): Generator<Command> {
+export function* commandsFrom(log: GroupLog, first: number): Generator<Command & { readonly index: number }> {
   for (const entries of entriesFrom(log, first)) {
-    for (const { type, data } of entries) if (type === EntryType.normal && data.length > 0) yield decodeCommand(data);
+    for (const { type, data, index } of entries)
+      if (type === EntryType.normal && data.length > 0) yield { ...decodeCommand(data), index };
   }
 }
 
@@ -95,7 +98,7 @@ export async function replay(replica: StoppedReplica, { timers }: Runtime): Prom
       const table = firstTable([], grows);
       if (table !== undefined) store.seedRouting(table);
     }
-    for (const entries of entriesFrom(log, state.appliedIndex + 1)) await store.apply(entries);
+    for (const entries of entriesFrom(log, state.appliedIndex + 1, replica.lastIndex)) await store.apply(entries);
     return store;
   } catch (error) {
     await store.close().catch(() => {});

@@ -5,6 +5,7 @@
 
 import { crc32 } from '@node-rs/crc32';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { BlockPlace, BlockRun, StoreFiles } from '../../runtime/ports.js';
 import type { StoreWrites } from '../leveldb/write-order.js';
 
@@ -58,6 +59,33 @@ function contentAt(data: Buffer, at: number, nameSum: number, number: number): B
   if (end > data.length) return undefined;
   const content = data.subarray(at + HEAD_BYTES, end);
   return checksumOf(nameSum, number, content) === data.readUInt32LE(at + 4) ? content : undefined;
+}
+
+/** Whether the lengths from `at` on look like those of three frames, or of the last ones. */
+function mayBeFrame(data: Buffer, at: number): boolean {
+  for (let frames = 0, next = at; frames < 3 && next + HEAD_BYTES <= data.length; frames++) {
+    const length = data.readUInt32LE(next);
+    next += HEAD_BYTES + length;
+    if (length === 0 || next > data.length) return false;
+  }
+  return true;
+}
+
+/** Finds the intact frames of a file. After damage, neither the place nor the number of the next one is known. */
+function salvageFrames(data: Buffer, nameSum: number): (Buffer | undefined)[] {
+  const blocks: (Buffer | undefined)[] = [];
+  for (let at = 0, end = 0; at + HEAD_BYTES < data.length; at = Math.max(at + 1, end)) {
+    if (at > end && at !== end + HEAD_BYTES + data.readUInt32LE(end) && !mayBeFrame(data, at)) continue;
+    const last = blocks.length + Math.min((at - end) / HEAD_BYTES, limits.salvageSkippedBlocksMax);
+    for (let number = blocks.length; number <= last; number++) {
+      const content = contentAt(data, at, nameSum, number);
+      if (content === undefined) continue;
+      blocks[number] = content;
+      end = at + HEAD_BYTES + content.length;
+      break;
+    }
+  }
+  return blocks;
 }
 
 export class FramedFiles implements StoreFiles {
@@ -131,6 +159,16 @@ export class FramedFiles implements StoreFiles {
     const end = await this.#walk(file, Number.POSITIVE_INFINITY, (block) => blocks.push(block));
     if (end < bytes) throw this.#damaged(file, end, NOT_INTACT);
     return blocks;
+  }
+
+  async salvageBlocks(file: string): Promise<(Buffer | undefined)[]> {
+    const parts: Buffer[] = [];
+    for (let at = 0; ; ) {
+      const [part] = await this.#raw.read([{ file, at, bytes: WALK_BYTES, isBackground: true }], (data) => data);
+      if (!part?.length) return salvageFrames(Buffer.concat(parts), crc32(file));
+      parts.push(part);
+      at += part.length;
+    }
   }
 
   /** Rejects with CorruptionError unless the file's extent is intact, its damage is harmless, or it is removed or replaced meanwhile. */

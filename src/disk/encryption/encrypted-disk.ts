@@ -1,10 +1,12 @@
 // A Disk wrapper that encrypts everything it stores.
 
 import { limits } from '../../limits.js';
-import type { Disk, DiskLock, DiskLog, OrderedStore, Random, StoreOptions } from '../../runtime/ports.js';
+import type { Disk, DiskLock, DiskLog, OrderedStore, Random, Salvage, StoreOptions } from '../../runtime/ports.js';
 import { SerialQueue } from '../../runtime/serial.js';
+import { EncryptedFiles } from './encrypted-files.js';
 import { EncryptedLog, openBatch } from './encrypted-log.js';
 import { EncryptedStore } from './encrypted-store.js';
+import { salvageEncrypted } from './salvage.js';
 import { type DataKeys, Sealer } from './sealer.js';
 
 const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
@@ -50,6 +52,7 @@ export class EncryptedDisk implements Disk {
   }
 
   async openStore(path: string, options: StoreOptions = {}): Promise<OrderedStore> {
+    if (options.salvage !== undefined) return this.#salvage(path, options.salvage);
     const { cacheBytes = DEFAULT_CACHE_BYTES, ...rest } = options;
     const inner = { ...rest, cacheBytes: INNER_CACHE_BYTES, compression: false };
     const store = await this.#disk.openStore(encryptedPath(path), inner);
@@ -58,6 +61,23 @@ export class EncryptedDisk implements Disk {
       return await EncryptedStore.open(store, this.#sealer(path, store.path), { pageBytes, tableBytes, cacheBytes });
     } catch (error) {
       await store.close();
+      throw error;
+    }
+  }
+
+  /** The records are copied to another store. The block files stay in the inner one. */
+  async #salvage(path: string, salvage: Salvage): Promise<OrderedStore> {
+    const ofInner: Salvage = { lost: [], mayBeOutdated: false };
+    const inner = await this.#disk.openStore(encryptedPath(path), { salvage: ofInner });
+    let close = (): Promise<void> => inner.close();
+    try {
+      const [sealer, target] = [this.#sealer(path, inner.path), await this.openStore(`${path}-salvaged`)];
+      const closeTarget = target.close.bind(target);
+      close = () => closeTarget().finally(() => inner.close());
+      await salvageEncrypted(inner, ofInner, sealer, target, salvage);
+      return Object.assign(target, { files: new EncryptedFiles(inner, sealer), close });
+    } catch (error) {
+      await close();
       throw error;
     }
   }

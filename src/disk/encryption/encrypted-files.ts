@@ -56,6 +56,11 @@ export class EncryptedFiles implements StoreFiles {
     return this.#open({ file, number: 0 }, await this.#files.intactBlocks(file));
   }
 
+  async salvageBlocks(file: string): Promise<(Buffer | undefined)[]> {
+    const blocks = (await this.#files.salvageBlocks?.(file)) ?? [];
+    return blocks.map((sealed, number) => sealed && this.#sealer.find(associatedDataOf(file, number), sealed));
+  }
+
   #open({ file, number }: Pick<BlockRun, 'file' | 'number'>, blocks: readonly Buffer[]): Buffer[] {
     return blocks.map((sealed, i) => {
       // The read has skipped a damaged block.

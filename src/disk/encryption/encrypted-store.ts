@@ -31,7 +31,7 @@ export interface EncryptedStoreOptions {
 }
 
 /** The key of the root record. It sorts between recent writes and large values. */
-const TREE_KEY = Buffer.from('tree');
+export const TREE_KEY = Buffer.from('tree');
 const FORMAT = 1;
 /**
  * While the previous in-memory table is being merged, the new one may grow to this multiple of `tableBytes`. Then
@@ -41,7 +41,7 @@ const TABLE_FACTOR = 2;
 const EMPTY = new Ref(0, EMPTY_LEAF, 0);
 
 /** The stored description of the current tree. */
-interface TreeRecord {
+export interface TreeRecord {
   readonly format: number;
   /** Page number of the root, or 0 if the tree is empty. */
   readonly page: number;

@@ -6,7 +6,7 @@ import { crc32c } from '@node-rs/crc32';
 
 const BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;
-const BATCH_HEAD_BYTES = 12;
+export const BATCH_HEAD_BYTES = 12;
 /** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
 /** A sector that ends in this many zeros may have been left unwritten by a power failure. */

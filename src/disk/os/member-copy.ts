@@ -1,10 +1,10 @@
 // Copies the files of a stopped member without changing them. Opening a store recovers and rewrites it, so tools that
 // must leave a data directory as it is work on a copy.
 
-import { access, chmod, constants, copyFile, mkdir, readdir, stat, symlink } from 'node:fs/promises';
+import { access, chmod, constants, copyFile, mkdir, readdir, rm, stat, symlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigError } from '../../errors.js';
-import type { DiskLock } from '../../runtime/ports.js';
+import { type DiskLock, STAMP_FILE } from '../../runtime/ports.js';
 import { lockFolder } from './file-lock.js';
 
 const LOCK_FILE = 'LOCK';
@@ -61,4 +61,10 @@ export async function copyStoppedFolder(from: string, to: string, signal?: Abort
   } finally {
     for (const lock of locks) await lock?.release();
   }
+}
+
+/** Replaces the store in the folder `to` of a copy by the one in `from`, which has no stamp. */
+export async function replaceCopiedStore(from: string, to: string, signal?: AbortSignal): Promise<void> {
+  for (const name of await readdir(to)) if (name !== STAMP_FILE) await rm(join(to, name), { recursive: true });
+  await copyStoppedFolder(from, to, signal);
 }
