@@ -88,7 +88,7 @@ export class Keys {
   async cache(prefix: Bytes, options: CacheOptions = {}): Promise<NearCache> {
     checkOptions(options, cacheOptions);
     const cache = await NearCache.open(this.#connection, this.kv, this.watch, prefix, options);
-    this.#children.add(cache);
+    if (!cache.signal.aborted) this.#children.add(cache);
     cache.signal.addEventListener('abort', () => this.#children.delete(cache), { once: true });
     return cache;
   }

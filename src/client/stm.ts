@@ -84,7 +84,8 @@ export class StmAttempt {
   readonly #writes = new Map<string, Write>();
   readonly #included: ((options: CallOptions) => StmPart | Promise<StmPart>)[] = [];
   #parts: readonly StmPart[] = [];
-  #hasEnded = false;
+  /** The included parts may still write. A later write would be lost, or be committed without its neighbours. */
+  #phase: 'running' | 'including' | 'committing' = 'running';
   /** 0 until the first response, and constant afterwards. */
   #revision = 0;
 
@@ -139,14 +140,19 @@ export class StmAttempt {
       throw new TypeError('options.lease and options.keepLease are mutually exclusive');
     const name = nameOf(bytes);
     const lease = options.lease ?? (options.keepLease === false ? 0n : this.#writes.get(name)?.lease);
-    this.#writes.set(name, { key: bytes, value: toBytes(value, 'value'), lease });
+    this.#write(name, { key: bytes, value: toBytes(value, 'value'), lease });
   }
 
   delete(key: Bytes): void;
   delete(key: Bytes, ...rest: unknown[]): void {
     const bytes = toBytes(key);
     trailingOptions(rest, {});
-    this.#writes.set(nameOf(bytes), { key: bytes, value: undefined, lease: 0n });
+    this.#write(nameOf(bytes), { key: bytes, value: undefined, lease: 0n });
+  }
+
+  #write(name: string, write: Write): void {
+    if (this.#phase === 'committing') throw attemptEnded();
+    this.#writes.set(name, write);
   }
 
   /**
@@ -155,14 +161,15 @@ export class StmAttempt {
    */
   include(part: (options: CallOptions) => StmPart | Promise<StmPart>): void {
     check('part', part, callback);
-    if (this.#hasEnded) throw new TypeError('the attempt has ended: use it only inside the function of atomically');
+    if (this.#phase !== 'running') throw attemptEnded();
     this.#included.push(part);
   }
 
   /** Resolves to false if a key that was read has changed. Rejects with FAILED_PRECONDITION if a guard does not hold. */
   async commit(): Promise<boolean> {
-    this.#hasEnded = true;
+    this.#phase = 'including';
     if (this.#included.length > 0) this.#parts = await Promise.all(this.#included.map((part) => part(this.#options)));
+    this.#phase = 'committing';
     this.#guards.push(...this.#parts.flatMap(({ guard = [] }) => guard));
     // An attempt without writes cannot conflict, because all its reads saw one revision.
     const isReadOnly = this.#writes.size === 0 && this.#parts.length === 0;
@@ -248,6 +255,8 @@ function operationOf({ key, value, lease }: Write, currentLease: bigint): Reques
   return op.put(key, value, lease === undefined ? { keepLease: currentLease !== 0n } : { lease });
 }
 
+const attemptEnded = (): TypeError =>
+  new TypeError('the attempt has ended: use it only inside the function of atomically');
 const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;
 /** The revision of the first read has been compacted, or the member that served a later read does not have it. */
 const isRevisionMissing = (error: unknown): boolean => errors.compacted.is(error) || errors.futureRevision.is(error);

@@ -29,6 +29,7 @@ import {
   type StreamOptions,
   type UnaryOptions,
 } from './options.js';
+import { waitForShared } from './serial.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { backoffMs, pause, whenAborted } from './timing.js';
 import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
@@ -235,10 +236,14 @@ export class EndpointsConnection implements OwnConnection {
     const login = needsToken(path) ? this.#login : undefined;
     let hasRenewed = false;
     for (let attempt = 0; ; attempt++) {
-      const identity = login === undefined ? undefined : await login.metadata();
+      const identity =
+        login === undefined
+          ? undefined
+          : (login.present ?? (await this.#waitFor(login.metadata(), deadlineMs, options)));
       const preferred = allowsStale ? this.#nearestFor(key) : attempt === 0 ? this.#leaderOf(key) : undefined;
       const chosen = (attempt === 0 ? options.endpoint : undefined) ?? preferred;
       const endpoint = chosen ?? this.#endpoints.usable() ?? (await this.#endpoints.connected(deadlineMs, signal));
+      if (this.#closed) throw clientErrors.closed();
       if (options.route !== undefined) options.route.endpoint = endpoint;
       const attemptDeadlineMs = mayRepeat() ? this.#earlierDeadline(deadlineMs, kind) : deadlineMs;
       const attemptOptions =
@@ -269,7 +274,7 @@ export class EndpointsConnection implements OwnConnection {
       const isTransient = code === Code.unavailable || (hung && attemptDeadlineMs < deadlineMs);
       if (isTransient) this.#routes?.suspect();
       if (isRepeatable && isTransient && deadlineMs - this.environment.nowMs() > this.#describeTimeoutMs)
-        await this.#fetchCapabilities();
+        await this.#waitFor(this.#fetchCapabilities(), deadlineMs, signal && { signal });
       if (!failure.retryable && !(mayRepeat() && isTransient)) throw failure;
       const { retryAfterMs } = failure;
       const backoff = backoffMs(this.environment, attempt, RETRY_PAUSE_MS_MIN, RETRY_PAUSE_MS_MAX);
@@ -279,6 +284,13 @@ export class EndpointsConnection implements OwnConnection {
       if (this.#closed || this.environment.nowMs() + pauseMs >= deadlineMs) throw failure;
       await pause(this.environment, pauseMs, signal);
     }
+  }
+
+  /** Waits for a request that all calls share. That has the default timeout, so only a shorter one needs a timer. */
+  #waitFor<T>(shared: Promise<T>, deadlineMs: number, { signal, timeoutMs }: UnaryOptions = {}): Promise<T> {
+    const isShorter = timeoutMs !== undefined && timeoutMs < this.#callTimeoutMs;
+    const leftMs = isShorter ? Math.max(0, deadlineMs - this.environment.nowMs()) : undefined;
+    return waitForShared(this.environment, shared, { signal, timeoutMs: leftMs }, 'the login is still in progress');
   }
 
   async #authenticate({ username, password }: Credentials): Promise<string> {
@@ -339,14 +351,17 @@ export class EndpointsConnection implements OwnConnection {
     let endpoint: Endpoint;
     const nearest = STANDING_STREAMS.has(method.path) ? this.#nearest : undefined;
     try {
-      identity = this.#login === undefined ? undefined : await this.#login.metadataOfStream();
+      identity =
+        this.#login === undefined
+          ? undefined
+          : await this.#waitFor(this.#login.metadataOfStream(), Number.POSITIVE_INFINITY, signal && { signal });
       endpoint = this.#endpoints.usable() ?? (await this.#endpoints.connected(Number.POSITIVE_INFINITY, signal));
       if (nearest !== undefined) {
         // A stream stays at its endpoint, so the choice is worth waiting for.
         await nearest.measured();
-        if (this.#closed) throw clientErrors.closed();
-        endpoint = nearest.pick() ?? endpoint;
       }
+      if (this.#closed) throw clientErrors.closed();
+      endpoint = nearest?.pick() ?? endpoint;
     } catch (error) {
       throw withCallerStack(error);
     }

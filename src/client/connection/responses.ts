@@ -45,6 +45,7 @@ export async function* responsesOf<Req, ReqInit, Res, ResInit>(
     timer?.cancel();
   };
   try {
+    if (signal?.aborted === true) throw withCallerStack(interrupted());
     stream.send(request);
     stream.finish();
     for (;;) {

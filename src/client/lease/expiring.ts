@@ -5,6 +5,7 @@ import { KVService, LeaseService, type PutRequestInit, type PutResponse } from '
 import { Code, errors, RpcError } from '../../errors.js';
 import type { Connection } from '../connection/connection.js';
 import type { CallOptions } from '../connection/options.js';
+import { sharingTimeout } from '../connection/serial.js';
 
 const SALT_MAX = 2 ** 31 - 1;
 
@@ -45,11 +46,7 @@ export async function putExpiring(
       () => {},
       () => {}, // The lease expires anyway.
     );
-  const startedMs = environment.nowMs();
-  const remainingOptions = (): CallOptions =>
-    options.timeoutMs === undefined
-      ? options
-      : { ...options, timeoutMs: options.timeoutMs - (environment.nowMs() - startedMs) };
+  const remainingOptions = sharingTimeout(environment, options);
   try {
     await connection
       .unary(LeaseService.leaseGrant, { TTL: ttlSeconds, ID: lease }, 'read', options)

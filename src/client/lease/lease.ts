@@ -86,6 +86,8 @@ export class Leases {
   readonly #keepAlives: KeepAlives;
   readonly #sessionKeepAlives: KeepAlives;
   readonly #sessions = new Set<Session>();
+  /** Counts the calls of `close`, which also apply to the sessions that are being opened. */
+  #closings = 0;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -233,11 +235,13 @@ export class Leases {
     const { graceMs = ttlSeconds < ETCD_TTL_SECONDS_MIN ? ttlSeconds * 1_000 : undefined, ...call } = rest;
     // The TTL is counted from before the request, so the lease always expires earlier on the client than on the server.
     const sentAtMs = this.#connection.environment.nowMs();
+    const closings = this.#closings;
     const before = this.#connection.incarnation;
     const grant = graceMs === undefined ? this.grant : this.#grantFractional;
     const granted = await (lease === undefined
       ? grant.call(this, ttlSeconds, call)
       : this.#adopt(lease, graceMs, call));
+    if (this.#closings !== closings) throw withCallerStack(clientErrors.closed());
     const keepAlives = graceMs === undefined ? this.#keepAlives : this.#sessionKeepAlives;
     // The renewal of an adopted lease is retried until it succeeds in the current incarnation.
     const incarnation = lease === undefined ? before : this.#connection.incarnation;
@@ -271,6 +275,7 @@ export class Leases {
 
   /** Abandons all sessions without revoking their leases. */
   close(): void {
+    this.#closings++;
     for (const session of [...this.#sessions]) session.abandon();
     this.#keepAlives.close();
     this.#sessionKeepAlives.close();

@@ -66,6 +66,8 @@ export class Session {
   /** When the newest successful renewal was sent. */
   #renewedAtMs = Number.NEGATIVE_INFINITY;
   #expiry: ClientTimer | undefined;
+  /** Set while the first call of `close` is in progress. */
+  #isClosing = false;
 
   /** `sentAtMs` is when the grant request was sent. The lease cannot have started earlier. */
   constructor(
@@ -187,9 +189,16 @@ export class Session {
    * RpcError if the revocation is not confirmed.
    */
   async close(options?: CallOptions): Promise<void> {
+    // An overlapping call must not resolve before the lease is revoked.
+    if (this.#isClosing) return this.#revoke(cleanupOptions(options, callOptions));
     if (this.#abort.signal.aborted) return;
-    this.#end(clientErrors.sessionClosed());
-    await this.#revoke(cleanupOptions(options, callOptions));
+    this.#isClosing = true;
+    try {
+      this.#end(clientErrors.sessionClosed());
+      await this.#revoke(cleanupOptions(options, callOptions));
+    } finally {
+      this.#isClosing = false;
+    }
   }
 
   async #revoke(options: CallOptions = {}): Promise<void> {

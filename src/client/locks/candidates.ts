@@ -87,13 +87,14 @@ const aheadRequest = (admission: Admission, prefix: Uint8Array): RangeRequestIni
 
 type PlacesBySession = WeakMap<Session, Map<string, Place>>;
 
-/** All namespaces of a client share one table, because they can reach the same lock under different names. */
-const placesByClient = new WeakMap<Connection, PlacesBySession>();
+/** All namespaces of a client share this state, because they can reach the same lock under different names. */
+const stateByClient = new WeakMap<Connection, { readonly places: PlacesBySession; readonly lateWrites: LateWrites }>();
 
 /** @internal */
 export class Candidates {
   readonly #connection: Connection;
   readonly #watches: Watches;
+  /** Takes absolute keys. It uses the client's own watches, which outlast those of a namespace. */
   readonly #lateWrites: LateWrites;
   /**
    * The queue entries of each session, by the lock's absolute name. A session has only one key per name. Two holders in
@@ -105,15 +106,20 @@ export class Candidates {
     this.#connection = connection;
     this.#watches = watches;
     const root = connection.namespace?.root ?? connection;
-    this.#places = placesByClient.get(root) ?? new WeakMap();
-    placesByClient.set(root, this.#places);
-    this.#lateWrites = new LateWrites(watches, {
+    const state = stateByClient.get(root) ?? { places: new WeakMap(), lateWrites: this.#newLateWrites() };
+    stateByClient.set(root, state);
+    this.#places = state.places;
+    this.#lateWrites = state.lateWrites;
+  }
+
+  #newLateWrites(): LateWrites {
+    return new LateWrites(this.#watches, {
       isClaimed: (session, key) => {
         const places = [...(this.#places.get(session)?.values() ?? [])];
-        return places.some((place) => nameOf(absoluteKeyOf(place.key)) === this.#absoluteName(key));
+        return places.some((place) => nameOf(absoluteKeyOf(place.key)) === nameOf(key));
       },
       read: async (key, { signal }) => {
-        const read = () => connection.unary(KVService.range, { key }, 'read', { signal });
+        const read = () => this.#connection.unary(KVService.range, { key }, 'read', { signal });
         const { kvs, header } = await persistently(this.environment, signal, read);
         return { kv: kvs[0], revision: header?.revision ?? 0 };
       },
@@ -159,7 +165,11 @@ export class Candidates {
     const { admission, name, session } = candidacy;
     const prefix = candidatePrefix(name);
     const request = aheadRequest(admission, prefix);
-    const { kvs, more } = await this.#connection.unary(KVService.range, request, 'read', { signal });
+    const { kvs, more } = await this.#connection
+      .unary(KVService.range, request, 'read', { signal })
+      .catch((error: unknown) => {
+        throw signal.aborted ? asCanceled(signal.reason) : error;
+      });
     const own = candidateKey(prefix, admission, session.lease);
     if (kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length <= admission.beside)
       return this.#enter(candidacy, false, signal, listeners);
@@ -186,6 +196,7 @@ export class Candidates {
     signal: AbortSignal,
     { onQueued, onBlocked }: QueueListeners,
   ): Promise<Entry | undefined> {
+    if (signal.aborted) throw asCanceled(signal.reason);
     const place = this.#claim(candidacy);
     const { session, key, prefix, admission } = place;
     const blocking = new BlockingKeys(prefix, onBlocked);
@@ -243,7 +254,8 @@ export class Candidates {
       }
       const token = existing.createRevision;
       // A key whose deletion is in flight cannot be reused: it is deleted and created again.
-      if (!this.#lateWrites.isDoomed(existing)) return { token, isOld: true, isAdmitted: false };
+      if (!this.#lateWrites.isDoomed({ ...existing, key: absoluteKeyOf(key) }))
+        return { token, isOld: true, isAdmitted: false };
       await this.#remove({ key, token }, { signal });
     }
   }
@@ -366,7 +378,8 @@ export class Candidates {
   #leave(place: Place, revision: number): void {
     if (place.left) return;
     place.left = true;
-    const { session, key, name } = place;
+    const { session, name } = place;
+    const key = absoluteKeyOf(place.key);
     this.#lateWrites.left(session, key, revision);
     this.#places.get(session)?.delete(this.#absoluteName(name));
     if (place.uncertain) this.#lateWrites.expect(session, key, revision + 1);
@@ -389,5 +402,6 @@ async function nextEvent(watch: Watcher, signal: AbortSignal): Promise<void> {
   if (!(await firstEvent(watch))) throw asCanceled(signal.reason);
 }
 
-const asCanceled = (reason: unknown): RpcError =>
+/** The error of a wait whose signal has aborted with `reason`. */
+export const asCanceled = (reason: unknown): RpcError =>
   reason instanceof RpcError ? reason : clientErrors.waitCanceled(reason);

@@ -25,7 +25,7 @@ function setup(answers: (RpcError | boolean)[]) {
   const unary = async () => {
     const answer = answers.shift();
     if (answer instanceof RpcError) throw answer;
-    return { succeeded: answer };
+    return { succeeded: answer, responses: [] };
   };
   const elections = new Elections({ environment, unary } as unknown as Connection, candidates, {} as Watches);
   const session = { signal: new AbortController().signal, alive: true, lease: 7n } as unknown as Session;

@@ -6,18 +6,20 @@ import { clientErrors, errors } from '../../errors.js';
 import { candidatePrefix, exclusive, type Watched } from '../../queue/candidate.js';
 import { explainForeignKey } from '../../queue/foreign-key.js';
 import { type ObservedStore, observe, type Sighting } from '../../queue/observe.js';
-import { write } from '../../queue/place.js';
+import { foundBy, write } from '../../queue/place.js';
 import { signal as abortSignal, callback, checkOptions } from '../arguments.js';
 import { type Bytes, toBytes } from '../bytes.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
+import { Serial, sharingTimeout } from '../connection/serial.js';
 import { persistently } from '../connection/timing.js';
 import type { Session } from '../lease/session.js';
+import { when } from '../txn.js';
 import type { Watches, WatchOptions } from '../watch/watch.js';
 import { WatchCompactedError } from '../watch/watcher.js';
 import { BlockingKeys } from './blocked.js';
-import type { Candidates, Entry } from './candidates.js';
+import { asCanceled, type Candidates, type Entry } from './candidates.js';
 import { checkWaiter, Held, patiently, type WaitOptions, waitOptions } from './held.js';
 
 export class Elections {
@@ -52,10 +54,10 @@ export class Elections {
    */
   async #proclaimFirst(leadership: Leadership, value: Bytes, signal: AbortSignal): Promise<void> {
     try {
-      await persistently(this.#connection.environment, signal, () => leadership.proclaim(value));
+      await persistently(this.#connection.environment, signal, (call) => leadership.proclaim(value, call));
     } catch (error) {
       await leadership.resign().catch(() => {}); // A failed resignation is retried in the background.
-      throw error;
+      throw signal.aborted ? asCanceled(signal.reason) : error;
     }
   }
 
@@ -132,19 +134,40 @@ interface Observation extends Sighting {
 
 export class Leadership extends Held {
   readonly #connection: Connection;
+  readonly #proclamations: Serial;
+  /** The key's mod revision as of the last response. */
+  #modRevision = this.token;
 
   constructor(connection: Connection, candidates: Candidates, entry: Entry, session: Session) {
     super(candidates, entry, session);
+    this.#proclamations = new Serial(connection.environment);
     this.#connection = connection;
   }
 
-  /** Changes the value that observers see. Rejects with `election: not leader` if the leadership is lost. */
+  /**
+   * Changes the value that observers see. Overlapping calls take effect in order. Rejects with `election: not leader` if
+   * the leadership is lost.
+   */
   async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
     checkOptions(options, callOptions);
     const request = write(this.key, this.token, toBytes(value, 'value'), this.lease);
-    // The write is conditional on the leadership and idempotent, so it is retried like a read.
-    const { succeeded } = await this.#connection.unary(KVService.txn, request, 'read', options);
-    if (!succeeded) throw errors.electionNotLeader();
+    const remaining = sharingTimeout(this.#connection.environment, options);
+    await this.#proclamations.run(options, async () => {
+      for (;;) {
+        // The comparison keeps a delayed attempt from undoing a later call, so the write can be retried like a read.
+        const compare = [...(request.compare ?? []), when.modRevision(this.key, '=', this.#modRevision)];
+        const response = await this.#connection.unary(KVService.txn, { ...request, compare }, 'read', remaining());
+        if (response.succeeded) {
+          this.#modRevision = response.header?.revision ?? 0;
+          return;
+        }
+        const found = foundBy(response);
+        // If the key is unchanged, the guard has failed because the cluster was restored.
+        if (found?.createRevision !== this.token || found.modRevision === this.#modRevision)
+          throw errors.electionNotLeader();
+        this.#modRevision = found.modRevision;
+      }
+    });
   }
 
   /** Resigns, so that the next candidate becomes the leader. It does nothing if the leadership is already lost. */

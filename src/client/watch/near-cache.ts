@@ -129,7 +129,8 @@ export class NearCache implements Disposable {
       const followed = await snapshotThenWatch(kv, watches, prefix, cache.signal, options.timeoutMs);
       cache.#replace(followed);
       const subject = `the cache of ${JSON.stringify(Buffer.from(prefix).toString())}`;
-      void cache.#follow(followed.watch, reporterOf(subject, options.onError));
+      // A cache whose watch was closed under it is no longer current.
+      void cache.#follow(followed.watch, reporterOf(subject, options.onError)).finally(() => cache.close());
       return cache;
     } catch (error) {
       cache.close();

@@ -78,7 +78,8 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   #queuedBytes = 0;
   #suspended = false;
   #end: RpcError | 'closed' | undefined;
-  #wake: (() => void) | undefined;
+  /** The loops that wait for a batch. If there are several, each batch goes to one of them. */
+  readonly #waiting: (() => void)[] = [];
   #pieces: Event[] = [];
   #confirm: (() => void) | undefined;
   #finished: (() => void) | undefined;
@@ -155,11 +156,15 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#queue.push(batch);
     this.#queuedEvents += batch.events.length + 1;
     this.#queuedBytes += bytes;
-    this.#wake?.();
+    this.#wake();
     if (!this.#suspended && (this.#queuedEvents > QUEUED_EVENTS_MAX || this.#queuedBytes > QUEUED_BYTES_MAX)) {
       this.#suspended = true;
       this.#owner.suspend(this);
     }
+  }
+
+  #wake(): void {
+    while (this.#waiting.length > 0) this.#waiting.shift()?.();
   }
 
   #take(): WatchBatch | undefined {
@@ -192,7 +197,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#finished = undefined;
     if (reason === 'closed' || reason instanceof WatchRestoredError) this.#queue = [];
     this.#confirm?.();
-    this.#wake?.();
+    this.#wake();
   }
 
   /**
@@ -219,10 +224,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
         }
         if (this.#end === 'closed') return;
         if (this.#end !== undefined) throw withCallerStack(this.#end);
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
-        this.#wake = undefined;
+        await new Promise<void>((resolve) => this.#waiting.push(resolve));
       }
     } finally {
       this.close();

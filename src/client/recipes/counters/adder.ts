@@ -2,12 +2,13 @@
 
 import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { decodeInteger, encodeInteger } from '../../../../proto/integers.js';
-import { Code, clientErrors, errors } from '../../../errors.js';
+import { clientErrors, errors } from '../../../errors.js';
 import { nameOf } from '../../bytes.js';
 import { withCallerStack } from '../../caller-stack.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions, WriteOptions } from '../../connection/options.js';
-import { backoffMs, pause, unlessAborted, withCancellation } from '../../connection/timing.js';
+import { Serial } from '../../connection/serial.js';
+import { backoffMs, pause } from '../../connection/timing.js';
 import { Kv } from '../../kv.js';
 import { op, when } from '../../txn.js';
 
@@ -42,23 +43,12 @@ export class Deadline {
 
   /** The options of the next request. */
   get options(): CallOptions {
-    if (this.#options.timeoutMs === undefined) return this.#options;
-    return { ...this.#options, timeoutMs: this.#atMs - this.#connection.environment.nowMs() };
+    return this.#options.timeoutMs === undefined ? this.#options : this.waitOptions;
   }
 
-  /** Waits for `earlier`. Rejects if the time is up or the caller cancels first. */
-  async waitFor(earlier: Promise<unknown>): Promise<void> {
-    const { environment } = this.#connection;
-    const { signal } = this.#options;
-    const timedOut = () =>
-      clientErrors.requestAborted(Code.deadlineExceeded, 'earlier adds to the key are still in progress', false);
-    try {
-      await withCancellation(environment, [signal], this.#atMs - environment.nowMs(), timedOut, (stop) =>
-        unlessAborted(earlier, stop),
-      );
-    } catch (error) {
-      throw withCallerStack(signal?.aborted === true ? clientErrors.canceled() : error);
-    }
+  /** The options of a wait, which has a timeout even if the caller gave none. */
+  get waitOptions(): CallOptions {
+    return { ...this.#options, timeoutMs: this.#atMs - this.#connection.environment.nowMs() };
   }
 
   /** Waits after a conflict. Rejects with ABORTED if little time is left, because a write that times out may be applied. */
@@ -73,8 +63,10 @@ export class Deadline {
 export class Adder {
   readonly connection: Connection;
   readonly kv: Kv;
-  /** Resolves when all compare-and-set loops that have been started for a key have ended. */
-  readonly #loops = new Map<string, Promise<unknown>>();
+  /** Callbacks that end the pauses of waiting rate limiters. @internal */
+  readonly waiting = new Set<() => void>();
+  /** The compare-and-set loops in progress, by key. */
+  readonly #loops = new Map<string, Serial>();
   #fallbackUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(connection: Connection) {
@@ -106,14 +98,14 @@ export class Adder {
   /** Runs one compare-and-set loop at a time for each key, so that the calls of one process do not conflict. */
   #inTurn(addition: Addition, deadline: Deadline): Promise<number | undefined> {
     const name = nameOf(addition.key);
-    const earlier = this.#loops.get(name);
-    const run = () => this.#compareAndSet(addition, deadline);
-    const sum = earlier === undefined ? run() : deadline.waitFor(earlier).then(run);
-    const ended: Promise<unknown> = Promise.allSettled([earlier, sum]).then(() => {
-      if (this.#loops.get(name) === ended) this.#loops.delete(name);
-    });
-    this.#loops.set(name, ended);
-    return sum;
+    const loops =
+      this.#loops.get(name) ?? new Serial(this.connection.environment, 'earlier adds to the key are still in progress');
+    this.#loops.set(name, loops);
+    return loops
+      .run(deadline.waitOptions, () => this.#compareAndSet(addition, deadline))
+      .finally(() => {
+        if (this.#loops.get(name)?.isIdle === true) this.#loops.delete(name);
+      });
   }
 
   #commit(request: TxnRequestInit, options: WriteOptions): Promise<TxnResponse> {

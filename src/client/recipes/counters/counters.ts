@@ -68,6 +68,7 @@ export class Counters {
   /** Abandons all mergeable counters. */
   close(): void {
     for (const counter of [...this.#mergeable]) counter.abandon();
+    for (const wake of this.#adder.waiting) wake();
   }
 }
 

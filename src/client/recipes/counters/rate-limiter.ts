@@ -6,7 +6,7 @@ import { decodeInteger } from '../../../../proto/integers.js';
 import { clientErrors, errors } from '../../../errors.js';
 import { check, checkOptions } from '../../arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { backoffMs, pause } from '../../connection/timing.js';
+import { backoffMs, untilWoken } from '../../connection/timing.js';
 import { op, when } from '../../txn.js';
 import { type Adder, Deadline } from './adder.js';
 
@@ -95,7 +95,14 @@ export class RateLimiter {
       Number.isFinite(giveUpMs) ? { ...rest, timeoutMs: giveUpMs - environment.nowMs() } : rest;
     for (let attempt = 0; !(await this.tryAcquire(permits, remaining())); attempt++) {
       const pauseMs = backoffMs(environment, attempt, WAIT_PAUSE_MS_MIN, pauseMsMax);
-      await pause(environment, Math.max(0, Math.min(pauseMs, giveUpMs - environment.nowMs())), options.signal);
+      // The next request reports an aborted signal or a closed client.
+      if (options.signal?.aborted === true || this.#adder.connection.closed) continue;
+      await untilWoken(
+        environment,
+        this.#adder.waiting,
+        Math.max(0, Math.min(pauseMs, giveUpMs - environment.nowMs())),
+        options.signal,
+      );
       if (environment.nowMs() >= giveUpMs) throw clientErrors.notAcquired(timeoutMs);
     }
   }

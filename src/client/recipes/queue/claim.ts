@@ -3,6 +3,7 @@
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import type { CallOptions } from '../../connection/options.js';
+import { Serial } from '../../connection/serial.js';
 import { persistently } from '../../connection/timing.js';
 import { bindKey } from '../../guard.js';
 import type { Session } from '../../lease/session.js';
@@ -27,9 +28,12 @@ export class Claim {
   /** How this process ended the claim, if it is known to have done so. */
   outcome: 'acknowledged' | 'returned' | undefined;
   readonly #space: Space;
+  /** Of overlapping calls that end the claim, the first decides. */
+  readonly #endings: Serial;
 
   constructor(space: Space, session: Session, job: Claimed) {
     this.#space = space;
+    this.#endings = new Serial(space.environment);
     this.session = session;
     this.job = job;
   }
@@ -92,9 +96,11 @@ export class Claim {
       // An earlier request may have been applied. The job is then in the state that the caller wanted.
       return succeeded || (isRetry && (outcome === 'returned' || responses[0]?.responseRange?.count === 0));
     };
-    const { signal: lifetime } = this.session;
-    const hasEnded = await within(environment, lifetime, options, (signal) => persistently(environment, signal, send));
-    if (!hasEnded) throw queueErrors.claimLost(this.job.id);
-    this.outcome = outcome;
+    await within(environment, this.session.signal, options, (signal) =>
+      this.#endings.run({ signal }, async () => {
+        if (this.outcome === undefined && (await persistently(environment, signal, send))) this.outcome ??= outcome;
+        if (this.outcome !== outcome) throw queueErrors.claimLost(this.job.id);
+      }),
+    );
   }
 }

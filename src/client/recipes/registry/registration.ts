@@ -6,6 +6,7 @@ import { jsonText, textOf } from '../../bytes.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
+import { Serial } from '../../connection/serial.js';
 import { backoffMs, pause, whenAborted } from '../../connection/timing.js';
 import type { Kv } from '../../kv.js';
 import type { Leases } from '../../lease/lease.js';
@@ -47,12 +48,12 @@ export class Registration<T = unknown> implements AsyncDisposable {
   #isRegistered = false;
   /** Aborted to make the background loop compare the key with `#value` again. */
   #wake = new AbortController();
-  /** The latest write. One runs at a time. */
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #writes: Serial;
 
   private constructor(context: RegistryContext, key: Uint8Array, info: T, options: RegisterOptions) {
     this.#context = context;
     this.#key = key;
+    this.#writes = new Serial(context.connection.environment);
     this.#options = options;
     this.#value = Buffer.from(jsonText('info', info));
   }
@@ -154,9 +155,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
   }
 
   #write(takesOver: boolean): Promise<number> {
-    const written = this.#writing.then(() => this.#reconcile(takesOver));
-    this.#writing = written.catch(() => {});
-    return written;
+    return this.#writes.run({}, () => this.#reconcile(takesOver));
   }
 
   /**
