@@ -1,0 +1,203 @@
+// The `library` search world: the tasks of several applications use the client library concurrently on a simulated
+// cluster. Each seed draws its activities, its cluster, its faults, and how often calls are aborted and clients closed.
+
+import type { Client } from '../../../src/client/index.js';
+import { SimRandom } from '../../runtime/random.js';
+import { enableAuthentication } from '../../sim/authentication.js';
+import { SimCluster } from '../../sim/cluster.js';
+import { drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
+import type { SeedResult } from '../types.js';
+import { type Activity, Application } from './application.js';
+import { counter, mergeableCounter, rateLimiter, sequence } from './counters.js';
+import { injectFault } from './faults.js';
+import { ownership, registry } from './groups.js';
+import { changeOf } from './history.js';
+import { caches, reads, watches, writes } from './keys.js';
+import { locks, sessions } from './locks.js';
+import { outbox, queue, sagas } from './messages.js';
+import { Scene } from './scene.js';
+import { bank, programs } from './transactions.js';
+
+/** The activities of one theme use the same keys or sessions. */
+export const THEMES = {
+  transactions: [programs, bank, writes],
+  reads: [writes, reads, watches, caches],
+  locks: [locks, sessions],
+  counters: [counter, sequence, mergeableCounter, rateLimiter],
+  queues: [queue, sessions],
+  workflows: [outbox, sagas, sessions],
+  groups: [registry, ownership],
+};
+export type Theme = keyof typeof THEMES;
+
+export interface Plan {
+  readonly themes: readonly Theme[];
+  readonly members: number;
+  readonly partitions: number;
+  readonly hasFaults: boolean;
+  /** Drawn limits make a request much more expensive, and few of them are visible to a client. */
+  readonly drawsLimits?: boolean;
+  /** The steps of all tasks together. */
+  readonly steps: number;
+}
+
+/** Simulated time without a finished step, after which a run counts as stuck. */
+const STUCK_MS = 90_000;
+/** Time for delayed requests to arrive, for elections, and for the timers of closed clients. */
+const SETTLE_MS = 6_000;
+
+export function planOf(seed: number): Plan {
+  const random = new SimRandom(seed);
+  const all = Object.keys(THEMES) as Theme[];
+  return {
+    themes: Array.from({ length: 1 + random.below(3) }, () => all[random.below(all.length)] as Theme),
+    members: random.float() < 0.5 ? 1 : 3,
+    partitions: random.float() < 0.75 ? 1 : 3,
+    hasFaults: random.float() < 0.6,
+    drawsLimits: random.float() < 0.2,
+    steps: 400,
+  };
+}
+
+class Run {
+  readonly #scene: Scene;
+  readonly #plan: Plan;
+  readonly #machines: readonly string[];
+  /** Includes the closed ones. */
+  readonly #apps: Application[] = [];
+  readonly #current = new Map<string, Application>();
+  /** Its machine has no faults. */
+  readonly #observer: Client;
+  #steps = 0;
+  #progress = { phase: 'setup', atMs: 0 };
+
+  constructor(scene: Scene, plan: Plan) {
+    this.#scene = scene;
+    this.#plan = plan;
+    this.#machines = ['a', 'b', 'c'].slice(scene.random.below(3));
+    this.#observer = scene.cluster.client('observer', { retryWrites: true, callTimeoutMs: 30_000 });
+  }
+
+  /** Advances the simulation until the run ends or has an anomaly. */
+  async drive(): Promise<void> {
+    const scene = this.#scene;
+    this.#run().catch(scene.report);
+    while (this.#progress.phase !== 'done' && scene.anomalies.length === 0) {
+      await scene.cluster.world.advance(100);
+      if (scene.nowMs - this.#progress.atMs < STUCK_MS) continue;
+      const calls = this.#apps.flatMap(({ name, pending }) => [...pending].map(({ what }) => `${name} ${what}`));
+      scene.report(`no progress in ${this.#progress.phase}; calls in progress: ${calls.join(', ') || 'none'}`);
+    }
+  }
+
+  #enter(phase: string): void {
+    this.#progress = { phase, atMs: this.#scene.nowMs };
+  }
+
+  get #isRunning(): boolean {
+    return this.#steps < this.#plan.steps && this.#scene.anomalies.length === 0;
+  }
+
+  async #run(): Promise<void> {
+    const [scene, observer] = [this.#scene, this.#observer];
+    const keys = scene.namespace === '' ? observer : observer.namespace(scene.namespace);
+    this.#record((await keys.kv.put('start', '')).revision).catch(scene.report);
+    for (let i = 0; i < 2; i++) scene.leases.push((await observer.lease.grant(100_000)).id);
+    const creators = new Set(this.#plan.themes.flatMap((theme) => THEMES[theme]));
+    const activities = [...creators].map((create) => ({ name: create.name, ...create(scene) }));
+    const steps = activities
+      .flatMap((one) => one.steps)
+      .flatMap((step) => (scene.chance(0.3) ? [step, step, step] : step));
+    const closeShare = scene.pick([0, 0.003, 0.015]);
+    const tasks = Array.from({ length: scene.pick([4, 8, 20]) }, () => this.#task(steps, closeShare));
+    await Promise.all([...tasks, scene.hasFaults && this.#injectFaults(), scene.chance(0.5) && this.#compact()]);
+
+    if (this.#plan.drawsLimits) restoreCatchUpSpeed();
+    if (scene.hasFaults) await scene.sleep(SETTLE_MS);
+    for (const { name, finish } of activities) {
+      this.#enter(`the end of ${name}`);
+      await finish?.(keys, await observer.lease.session(60));
+    }
+    this.#enter('the final checks');
+    for (const app of this.#apps) app.close();
+    await scene.sleep(SETTLE_MS / 2);
+    const { revision } = await keys.kv.put('end', '');
+    await scene.until(() => scene.history.revision >= revision);
+    scene.runChecks();
+    this.#enter('done');
+  }
+
+  async #record(startRevision: number): Promise<void> {
+    const scene = this.#scene;
+    for await (const { events } of this.#observer.watch.prefix('', { startRevision })) {
+      for (const change of events.map(changeOf)) {
+        scene.trace?.(`revision ${change.revision}: ${change.key} = ${change.value}`);
+        scene.expect(change.key.startsWith(scene.namespace), `${change.key} is outside the namespace`);
+        scene.history.add({ ...change, key: change.key.slice(scene.namespace.length) });
+      }
+    }
+  }
+
+  #appOn(machine: string): Application {
+    const known = this.#current.get(machine);
+    if (known?.isClosed === false) return known;
+    const app = new Application(this.#scene, machine);
+    this.#current.set(machine, app);
+    this.#apps.push(app);
+    return app;
+  }
+
+  async #task(steps: Activity['steps'], closeShare: number): Promise<void> {
+    const scene = this.#scene;
+    const machine = scene.pick(this.#machines);
+    while (this.#isRunning) {
+      this.#steps++;
+      const app = this.#appOn(machine);
+      await scene.pick(steps)(app);
+      this.#enter('the steps');
+      await scene.delay();
+      if (scene.chance(closeShare)) app.close();
+    }
+  }
+
+  /** Waits for a random number of steps, so that a slow run gets no more disturbances than a fast one. */
+  async #afterSomeSteps(): Promise<boolean> {
+    const due = this.#steps + 1 + this.#scene.random.below(this.#plan.steps / 6);
+    while (this.#isRunning && this.#steps < due) await this.#scene.sleep(10);
+    return this.#isRunning;
+  }
+
+  async #injectFaults(): Promise<void> {
+    while (await this.#afterSomeSteps()) await injectFault(this.#scene, this.#machines);
+  }
+
+  /** Compacts only what the history has recorded. */
+  async #compact(): Promise<void> {
+    const scene = this.#scene;
+    while (await this.#afterSomeSteps()) {
+      if (scene.history.revision === scene.compacted) continue;
+      scene.compacted = scene.history.revision;
+      scene.trace?.(`compact ${scene.compacted}`);
+      await this.#observer.kv
+        .compact(scene.compacted)
+        .catch((error: unknown) => scene.hasFaults || scene.report(error));
+    }
+  }
+}
+
+export function runSeed(seed: number, trace?: (line: string) => void, plan = planOf(seed)): Promise<SeedResult> {
+  trace?.(JSON.stringify(plan));
+  const run = async (): Promise<SeedResult> => {
+    const cluster = new SimCluster(seed, plan.members, { partitions: plan.partitions });
+    const scene = new Scene(cluster, plan.hasFaults, trace);
+    try {
+      await cluster.startAll();
+      if (scene.chance(0.25)) await enableAuthentication(cluster);
+      await new Run(scene, plan).drive();
+      return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies] };
+    } finally {
+      cluster.closeClients();
+    }
+  };
+  return plan.drawsLimits ? withDrawnLimits(drawLimits(seed, { members: plan.members, effects: [] }), run) : run();
+}

@@ -1,0 +1,109 @@
+// What the activities of one seed share: random choices, the model, and the anomalies.
+
+import { sleep } from '../../../src/runtime/sleep.js';
+import type { SimRandom } from '../../runtime/random.js';
+import type { SimCluster } from '../../sim/cluster.js';
+import { History } from './history.js';
+
+/** The prefix of the keys that reads, writes, transactions, watches and caches share. */
+export const DATA = 'data';
+
+export class Scene {
+  readonly cluster: SimCluster;
+  readonly random: SimRandom;
+  readonly history = new History();
+  readonly anomalies: string[] = [];
+  readonly hasFaults: boolean;
+  /** The share of calls that get a short timeout or are aborted. */
+  readonly impatience: number;
+  /** The namespace of all applications; empty for none. */
+  readonly namespace: string;
+  /** In key order. They may lie in different partitions. */
+  readonly dataKeys: readonly string[];
+  readonly trace: ((line: string) => void) | undefined;
+  operations = 0;
+  /** The highest revision whose compaction has been requested. */
+  compacted = 0;
+  /** Leases that outlast the run. */
+  readonly leases: bigint[] = [];
+  readonly #checks: (() => void)[] = [];
+  #acknowledged = 0;
+  #ids = 0;
+
+  constructor(cluster: SimCluster, hasFaults: boolean, trace?: (line: string) => void) {
+    this.cluster = cluster;
+    this.random = cluster.world.randomOf('applications');
+    this.hasFaults = hasFaults;
+    this.impatience = this.pick([0, 0.03, 0.2]);
+    this.namespace = this.pick(['', 'app-', 'app/']);
+    this.dataKeys = Array.from({ length: this.pick([2, 4, 10]) }, (_, i) => `${DATA}${i}/x`);
+    this.trace = trace && ((line) => trace(`${this.nowMs.toFixed(2)} ${line}`));
+  }
+
+  get nowMs(): number {
+    return this.cluster.world.nowMs;
+  }
+
+  /** A linearizable read that starts now must reflect this revision. */
+  get floor(): number {
+    return Math.max(this.#acknowledged, this.history.revision);
+  }
+
+  acknowledge(revision: number): void {
+    this.#acknowledged = Math.max(this.#acknowledged, revision);
+  }
+
+  /** Returns a higher number each time, so it also orders events. */
+  nextId(): number {
+    return ++this.#ids;
+  }
+
+  chance(probability: number): boolean {
+    return this.random.float() < probability;
+  }
+
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.random.below(choices.length)] as T;
+  }
+
+  sleep(ms: number): Promise<void> {
+    return sleep(this.cluster.world, ms);
+  }
+
+  /** Waits for a few microtasks, for part of a round trip, or for several round trips. */
+  async delay(): Promise<void> {
+    const msMax = this.pick([0, 0, 1, 3, 15]);
+    if (msMax > 0) return this.sleep(this.random.float() * msMax);
+    for (let ticks = this.random.below(12); ticks > 0; ticks--) await undefined;
+  }
+
+  /** Starts `action` between 1 and `countMax` times at once. */
+  overlapping<T>(countMax: number, action: () => Promise<T>): Promise<T[]> {
+    return Promise.all(Array.from({ length: 1 + this.random.below(countMax) }, action));
+  }
+
+  /** Polls until `holds`. The run's time limit reports a condition that never does. */
+  async until(holds: () => boolean | Promise<boolean>): Promise<void> {
+    while (!(await holds())) await this.sleep(200);
+  }
+
+  readonly report = (error: unknown): void => {
+    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    this.trace?.(`anomaly: ${text}`);
+    this.anomalies.push(text);
+  };
+
+  /** An assertion for callbacks whose exceptions the library would catch. */
+  expect(holds: boolean, anomaly: string): void {
+    if (!holds) this.report(anomaly);
+  }
+
+  /** Runs `check` when the history is complete. */
+  later(check: () => void): void {
+    this.#checks.push(check);
+  }
+
+  runChecks(): void {
+    for (const check of this.#checks) check();
+  }
+}

@@ -1,0 +1,28 @@
+// Short runs of the `library` search world, with and without faults for each part of the library.
+
+import { expect, it } from 'vitest';
+import { runSeed, THEMES, type Theme } from '../../../jepsen-lite/search/library/run.js';
+
+const STEPS = 100;
+
+const cases = (Object.keys(THEMES) as Theme[]).flatMap((theme, i) => [
+  { seed: 2 * i + 1, theme, hasFaults: false },
+  { seed: 2 * i + 2, theme, hasFaults: true },
+]);
+
+it.each(cases)(
+  'concurrent use of $theme matches the model (faults: $hasFaults)',
+  async ({ seed, theme, hasFaults }) => {
+    const plan = { themes: [theme], members: hasFaults ? 3 : 1, partitions: 1, hasFaults, steps: STEPS };
+    const { operations, anomalies } = await runSeed(seed, undefined, plan);
+    expect(anomalies).toEqual([]);
+    expect(operations).toBeGreaterThan(STEPS / 2);
+  },
+);
+
+it('a seed repeats exactly', async () => {
+  const plan = { themes: Object.keys(THEMES) as Theme[], members: 1, partitions: 1, hasFaults: true, steps: 30 };
+  const traces: string[][] = [[], []];
+  for (const lines of traces) await runSeed(1, (line) => lines.push(line), plan);
+  expect(traces[1]).toEqual(traces[0]);
+});
