@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { makePlan, type Plan } from './plan.js';
 import { runPlan } from './run.js';
-import { reduce, shrink } from './shrink.js';
+import { reduce, reduceLimits, shrink } from './shrink.js';
 import { summarize } from './summary.js';
 
 describe('delta debugging', () => {
@@ -59,4 +59,12 @@ describe('shrinking a plan', () => {
       expect(anomalies.map(({ name }) => name)).not.toContain('unfenced-overwrite');
     }
   });
+});
+
+it('keeps only the member limits that a failure needs', async () => {
+  const members = [1, 2].map((n) => ({ rangeBatchKeys: n, flushRecords: n, segmentBytes: n }));
+  expect(await reduceLimits(members, async ([, second]) => second?.flushRecords === 2)).toEqual([
+    { flushRecords: 1 },
+    { flushRecords: 2 },
+  ]);
 });

@@ -5,6 +5,7 @@ import type { Plan } from './plan.js';
 import { runPlan } from './run.js';
 import type { FoundAnomaly } from './summary.js';
 import { summarize } from './summary.js';
+import type { TightLimits } from './tight-limits.js';
 
 interface Shrunk {
   readonly plan: Plan;
@@ -20,8 +21,8 @@ const kindsOf = (anomalies: readonly FoundAnomaly[]): Set<string> =>
   new Set(anomalies.map((a) => `${a.workload} ${a.checker} ${a.name}`));
 
 /**
- * Returns a plan with as few workloads and faults as can be found in `runsMax` runs that still shows one of the
- * failures of `plan`. Returns undefined if `plan` does not fail.
+ * Returns a plan with as few workloads, faults and member limits as can be found in `runsMax` runs that still shows
+ * one of the failures of `plan`. Returns undefined if `plan` does not fail.
  */
 export async function shrink(
   plan: Plan,
@@ -52,7 +53,18 @@ export async function shrink(
     if (best.workloads.length > 1) await fails({ ...best, workloads: best.workloads.filter((w) => w !== name) });
   }
   await reduce(best.faults, (faults) => fails({ ...best, faults }));
+  await reduceLimits(plan.memberLimits ?? [], (memberLimits) => fails({ ...best, memberLimits }));
   return { plan: best, anomalies, runs };
+}
+
+/** Removes the limits that `fails` does not need, each from all members at once. */
+export async function reduceLimits(
+  members: readonly TightLimits[],
+  fails: (members: readonly TightLimits[]) => Promise<boolean>,
+): Promise<TightLimits[]> {
+  const only = (names: readonly string[]): TightLimits[] =>
+    members.map((all) => Object.fromEntries(Object.entries(all).filter(([name]) => names.includes(name))));
+  return only(await reduce([...new Set(members.flatMap(Object.keys))], (names) => fails(only(names))));
 }
 
 /** ddmin: finds a small sublist of `items` for which `fails` holds. */
