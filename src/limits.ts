@@ -16,13 +16,13 @@ import { recordRemovalLimits } from './limits/record-removal.js';
 import { repairLimits } from './limits/repair.js';
 import { replicationLimits } from './limits/replication.js';
 import { requestLimits } from './limits/requests.js';
-import { declaredTimelineLimits } from './limits/timelines.js';
+import { timelineLimits } from './limits/timelines.js';
 import { transactionLimits } from './limits/transactions.js';
-import { declaredUsageLimits } from './limits/usage.js';
+import { usageLimits } from './limits/usage.js';
 import { watchLimits } from './limits/watches.js';
 
 export const declaredLimits = {
-  ...declaredTimelineLimits,
+  ...timelineLimits,
   ...requestLimits,
   ...transactionLimits,
   ...replicationLimits,
@@ -33,7 +33,7 @@ export const declaredLimits = {
   ...hashCheckLimits,
   ...encryptionLimits,
   ...placementLimits,
-  ...declaredUsageLimits,
+  ...usageLimits,
   ...conversionLimits,
   ...recordRemovalLimits,
   ...damageLimits,

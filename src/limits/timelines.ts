@@ -1,9 +1,9 @@
 // Limits of the checks that keep two timelines apart (docs/design/backup.md).
 
-import { fixed, local, SAFETY, valuesOf } from './declare.js';
+import { fixed, local, SAFETY } from './declare.js';
 import { MiB } from './units.js';
 
-export const declaredTimelineLimits = {
+export const timelineLimits = {
   /** The newest revisions that a consumer compares with its source before it resumes, and the size of their events. */
   trailRevisionsMax: fixed(4_096, SAFETY),
   trailBytesMax: fixed(16 * MiB, SAFETY),
@@ -15,5 +15,3 @@ export const declaredTimelineLimits = {
   /** Keys whose versions `backup verify` follows. Of a larger cluster it follows a sample. */
   verifiedKeysMax: fixed(500_000, SAFETY),
 } as const;
-
-export const timelineLimits = valuesOf(declaredTimelineLimits);

@@ -1,7 +1,7 @@
 // Limits of the usage reports (docs/design/observability.md). Use them through src/limits.ts.
 
-import { fixed, REPORTING, valuesOf } from './declare.js';
-export const declaredUsageLimits = {
+import { fixed, REPORTING } from './declare.js';
+export const usageLimits = {
   /** Levels of a prefix tree, when keys are split at a separator and when each byte is a level. */
   usageDepthMax: fixed(6, REPORTING),
   usageByteDepthMax: fixed(24, REPORTING),
@@ -68,5 +68,3 @@ export const declaredUsageLimits = {
   /** Reports that wait on one member: for root, and for all other users together. Each queue computes one at a time. */
   trafficReportsWaitingMax: fixed(64, REPORTING),
 } as const;
-
-export const usageLimits = valuesOf(declaredUsageLimits);

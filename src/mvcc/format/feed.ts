@@ -8,9 +8,6 @@ export type View = Pick<StateSnapshot, 'iterate'>;
 
 export type Entry = readonly [key: Uint8Array, value: Uint8Array];
 
-/** Approximate bytes of values in a batch that is merged from several scans. Other work can run between batches. */
-export const BATCH_BYTES = 256 * 1024;
-
 /**
  * Yields all entries of an iterator in batches, then closes it. A batch ends after the first `wanted` entries, so a
  * caller that stops there has read no others.
