@@ -205,7 +205,10 @@ export class KeyMoves {
     const decided = { plannedOn, parts: changesOf(page.keys), revision, route, copied };
     // Throttling starts with this step and blocks writers, so report 'behind' to have the next batch of keys moved
     // immediately.
-    if (throttled && !table.throttled) return { decided, positions, outcome: 'behind' };
+    if (throttled && !table.throttled) {
+      // Rare branch: a key migration starts to throttle writers
+      return { decided, positions, outcome: 'behind' };
+    }
     return {
       decided,
       positions,

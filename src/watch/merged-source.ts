@@ -224,6 +224,7 @@ export class MergedSource implements FeedSource {
   }
 
   #openGap(end: number): void {
+    // Rare branch: merged watches fall back to history
     this.#gapEnd = Math.max(this.#gapEnd, end);
     this.#waitingBytes = 0;
     for (const part of this.#parts) {

@@ -71,6 +71,7 @@ export async function readHistory(
           out.push(last);
         }
         if (omitsLarge && total - totalBefore >= limits.historyRevisionEventsMax) {
+          // Rare branch: a large revision is left out of a history read
           return [...out.slice(0, -1), { revision, events: [], isOmitted: true }];
         }
         last.events.push(event);

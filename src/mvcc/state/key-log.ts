@@ -27,6 +27,7 @@ export class KeyLog {
     this.#revisions.push(isCreated ? revision : -revision);
     this.#bytes += ENTRY_BYTES + name.length;
     if (this.#bytes <= limits.keyLogBytesMax) return;
+    // Rare branch: the key log drops its older half
     const dropped = Math.ceil(this.#names.length / 2);
     this.#floor = Math.abs(this.#revisions.splice(0, dropped).at(-1) as number);
     for (const old of this.#names.splice(0, dropped)) this.#bytes -= ENTRY_BYTES + old.length;

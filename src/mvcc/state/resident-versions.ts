@@ -59,7 +59,11 @@ export class ResidentVersions {
    * without an unflushed change still has the version that was read.
    */
   fill(name: string, current: Current | null, epoch: number): void {
-    if (epoch === this.#epoch && this.#changeOf(name) === undefined) this.#cache.set(name, current);
+    if (epoch !== this.#epoch || this.#changeOf(name) !== undefined) {
+      // Rare branch: a disk read is outdated when it completes
+      return;
+    }
+    this.#cache.set(name, current);
   }
 
   change(name: string, current: Current | null, isNew: boolean): void {
