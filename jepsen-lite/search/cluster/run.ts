@@ -11,16 +11,28 @@ import { ClusterTarget } from './cluster-target.js';
 import { operate } from './operator.js';
 import { drawScenario } from './scenario.js';
 
-const REQUESTS = 5_000;
+const KEYS_MAX = 500;
+const VALUE_BYTES_MAX = 4_000;
 /** Longer than the workload waits, so that it reports what is missing. */
 const FINISH_MS = 1_000_000;
 
-export async function runSeed(seed: number, trace?: (line: string) => void): Promise<SeedResult> {
+export async function runSeed(
+  seed: number,
+  trace?: (line: string) => void,
+  requestsMax = Infinity,
+): Promise<SeedResult> {
   const dice = new Dice(seed);
   const scenario = drawScenario(seed, dice);
   const { plan, config } = scenario;
-  // Many callers share each round of consensus, which makes a request cheap.
-  const profile = { ...drawProfile(dice), callers: dice.scale(16, 200), pauseMsMax: dice.pick([0, 0, 5]) };
+  const drawn = drawProfile(dice);
+  const profile = {
+    ...drawn,
+    keys: Math.min(drawn.keys, KEYS_MAX),
+    valueBytesMax: Math.min(drawn.valueBytesMax, VALUE_BYTES_MAX),
+    // Many callers share each round of consensus, which makes a request cheap.
+    callers: dice.scale(16, 200),
+    pauseMsMax: dice.pick([0, 0, 5]),
+  };
   trace?.(JSON.stringify({ ...scenario, profile }));
   let result: SeedResult = { operations: 0, anomalies: [] };
   const load = (cluster: SimCluster): Load => {
@@ -31,7 +43,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
     const workload = new Workload({ world, target, dice, profile, trace });
     return {
       async run() {
-        const bursts = new Bursts(world, plan, dice, REQUESTS);
+        const bursts = new Bursts(world, plan, dice, Math.min(scenario.requests, requestsMax));
         await Promise.all([workload.run(() => bursts.isOver()), operate(cluster, scenario, dice)]);
       },
       async finish() {

@@ -31,10 +31,14 @@ const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
 ];
 /** Wall clocks start here, so that they stay positive after a step back. */
 const EPOCH_MS = Date.UTC(2026, 0);
+const REQUESTS_MAX = 5_000;
+/** This many tight limits make a request about twice as expensive. */
+const LIMITS_PER_DOUBLING = 30;
 
 export interface Scenario {
   readonly plan: Plan;
   readonly config: Partial<NodeConfig>;
+  readonly requests: number;
   readonly changesRules: boolean;
   /** Whether nothing explains a timeout or an unavailable member. */
   readonly isUndisturbed: boolean;
@@ -61,7 +65,10 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
   const { shared, members } = drawLimits(seed, { members: nodes, effects });
   const hasShortLog = dice.chance(0.6);
   const changesRules = partitions > 1 && dice.chance(0.3);
+  const encrypted = dice.chance(0.05);
+  const cost = (1 + Object.keys(members[0] ?? {}).length / LIMITS_PER_DOUBLING) * (encrypted ? 2 : 1);
   return {
+    requests: Math.round(REQUESTS_MAX / cost),
     plan: {
       seed,
       nodes,
@@ -72,7 +79,7 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
       workloads: [],
       snapshotCount: hasShortLog ? 40 + dice.below(400) : 10_000,
       catchUpEntries: hasShortLog ? 5 + dice.below(100) : 5_000,
-      encrypted: dice.chance(0.1),
+      encrypted,
       recordsTimes: true,
       epochMs: EPOCH_MS,
       ...(dice.chance(0.15) && { upgradeAtMs: dice.below(safetyMs) }),
