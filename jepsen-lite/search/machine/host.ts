@@ -24,7 +24,7 @@ export class Host extends SimNode {
     this.#tickMs = dice.pick([0, 0.02, 0.2, 1]);
     const behaviour: SimDiskBehaviour = this.disk;
     behaviour.entriesPerRead = dice.pick([3, 30, 1_000]);
-    this.disk.slowness = dice.pick([0.1, 1, 1, 10]);
+    this.disk.slowness = dice.pick([0.02, 0.1, 1, 10]);
   }
 
   /** An event-loop tick takes time here. Otherwise background work that only yields would never overlap a disk read. */

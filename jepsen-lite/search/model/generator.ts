@@ -18,7 +18,7 @@ import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../../src/bytes.js';
 import { LEASE_TTL_SECONDS_MAX } from './checker.js';
 import { COMPARED_FIELDS } from './evaluation.js';
-import { type Bounds, EVERYTHING, type History } from './history.js';
+import { type Bounds, countWhile, EVERYTHING, type History, spanOf } from './history.js';
 import type { Dice, Option, Profile, RequestKind } from './profile.js';
 import type { Call, Request } from './target.js';
 import { operation, TXN_OPS_MAX, withoutConflicts } from './validation.js';
@@ -51,6 +51,8 @@ export class Generator {
   readonly #ended: Set<bigint>;
   #compacted = 1;
   #recentKey = 0;
+  /** The keys that the last revocation or range deletion was expected to delete. Later requests race with it for them. */
+  #contended: readonly Uint8Array[] = [];
   #recentWatch: WatchCreateRequest | undefined;
   #serial = 0;
 
@@ -77,7 +79,12 @@ export class Generator {
       return { method: 'range', request: { ...last.request, key, revision } };
     }
     if (this.#ended.size > 0 && this.#dice.chance(0.2)) return this.#grant(this.#dice.pick([...this.#ended]));
-    return this.#requests[this.#dice.weighted(this.#profile.weights)]();
+    const next = this.#requests[this.#dice.weighted(this.#profile.weights)]();
+    if (this.#dice.chance(0.03)) this.#contended = [];
+    if (next.method === 'leaseRevoke') this.#contended = this.#history.keysOfLease(next.request.ID, this.revision);
+    if (next.method === 'deleteRange' && next.request.rangeEnd.length > 0)
+      this.#contended = this.#history.range(spanOf(next.request), this.revision).map(({ key }) => key);
+    return next;
   }
 
   /** Follows leases and compactions, so that most requests succeed. */
@@ -153,6 +160,10 @@ export class Generator {
   }
 
   #keyIndex(): number {
+    if (this.#contended.length > 0 && this.uses('contendedKey')) {
+      const key = this.#dice.pick(this.#contended);
+      return countWhile(this.#keys, (other) => Buffer.compare(other, key) < 0);
+    }
     const { length } = this.#keys;
     // The prime spreads the favoured keys over the key space.
     if (!this.uses('recentKey'))

@@ -71,6 +71,7 @@ export const OPTION_CHANCES = {
   nested: 0.1,
   rangeInTxn: 0.15,
   wide: 0.05,
+  contendedKey: 0.6,
   recentKey: 0.15,
   integer: 0.2,
   idempotent: 0.15,
@@ -109,7 +110,7 @@ export function drawProfile(dice: Dice): Profile {
   return {
     callers: dice.scale(2, 100),
     pauseMsMax: dice.pick([0, 0, 1, 10, 100]),
-    keys: dice.scale(4, dice.chance(0.1) ? 5_000 : 400),
+    keys: dice.chance(0.3) ? dice.scale(4, 5_000) : dice.scale(20, 300),
     folders: dice.scale(1, 12),
     keyPaddingBytes: dice.chance(0.2) ? dice.scale(1, 300) : 0,
     skew: dice.pick([1, 1, 2, 5]),
