@@ -8,6 +8,8 @@
 /** A test's own timeout counts wall-clock time, which proves nothing on a busy machine. */
 const WALL_CLOCK_TIMEOUT = /^(Test|Hook) timed out/;
 const BATCH_MS = 200;
+/** A test that takes this many times the budget is left out. */
+const OVERRUN_MAX = 3;
 
 export const costMs = ({ cpuMs, idleMs }) => cpuMs + idleMs;
 
@@ -42,7 +44,9 @@ async function isConfirmed(testProcess, job, activation) {
  */
 export async function attempt(testProcess, activation, candidates, budgetMs) {
   const isDirect = ({ reached }) => Number(reached.includes(activation.active));
-  let waiting = candidates.toSorted((a, b) => isDirect(b) - isDirect(a) || costMs(a) - costMs(b));
+  let waiting = candidates
+    .filter((test) => costMs(test) < OVERRUN_MAX * budgetMs)
+    .sort((a, b) => isDirect(b) - isDirect(a) || costMs(a) - costMs(b));
   const counts = { passed: 0, unconfirmed: 0 };
   for (let spentMs = 0; waiting.length > 0 && spentMs < budgetMs; ) {
     const { file } = waiting[0];

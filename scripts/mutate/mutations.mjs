@@ -18,8 +18,8 @@ import { parseSync } from 'rolldown/utils';
 const OPERATORS = { '<': '<=', '<=': '<', '>': '>=', '>=': '>', '+': '-', '-': '+', '*': '/', '/': '*' };
 const FUNCTIONS = { 'Math.min': 'Math.max', 'Math.max': 'Math.min' };
 const COMPARISONS = ['===', '!==', '<', '<=', '>', '>=', 'instanceof', 'in'];
-/** Assertions, coverage marks and log lines do not change a correct program's results. `super` cannot be removed. */
-const IGNORED_CALL = /^(assert\w*|invariant|mark|reached|super)$|\b(log|logger)\??\.(trace|debug|info|warn|error)$/;
+/** Assertions and log lines do not change a correct program's results. `super` cannot be removed. */
+const IGNORED_CALL = /^(assert\w*|invariant|super)$|\b(log|logger)\??\.(trace|debug|info|warn|error)$/;
 
 const isText = (node) =>
   node.type === 'TemplateLiteral' ||

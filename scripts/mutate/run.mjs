@@ -41,9 +41,9 @@ function stagesOf(copy, paths) {
   return [
     own('unit tests', /^(?!test\/)/),
     own('simulated scenarios', /^test\/sim\//),
+    { name: 'other areas', files: tests.filter(isInProcess), applies: (f, result) => !isOwn(f, result), share: 1 },
     ...copy.worldTests.map((file) => ({ name: dirname(file), files: [file], applies: always, share: 1 })),
     own('tests with real processes', /^test\/(?!sim\/)/),
-    { name: 'other areas', files: tests.filter(isInProcess), applies: (f, result) => !isOwn(f, result), share: 1 },
   ];
 }
 
