@@ -1,6 +1,7 @@
 // A replica of a group without Raft: an entry is committed as soon as it is appended to a shared array. Each replica
 // applies the array at its own pace, and the leader never changes.
 
+import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../../src/errors.js';
 import type { GroupHandle, LeaderHandler, Leadership, PeerMethod } from '../../../src/multiraft/group-handle.js';
 import { ReplicaReader } from '../../../src/multiraft/remote/replica-reader.js';
@@ -8,13 +9,16 @@ import { ClosedRevisionTracker } from '../../../src/multiraft/replica/closed-rev
 import { encodeCommand } from '../../../src/mvcc/format/command.js';
 import type { MvccStore } from '../../../src/mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../../../src/mvcc/state-machine-types.js';
-import { type Entry, EntryType, type NodeId, type RaftStatus } from '../../../src/raft/raft-types.js';
+import { firstConf } from '../../../src/raft/conf-change.js';
+import { type ConfState, type Entry, EntryType, type NodeId, type RaftStatus } from '../../../src/raft/raft-types.js';
 import { SerialQueue } from '../../../src/runtime/serial.js';
 import type { Dice } from '../model/profile.js';
 import type { Host } from './host.js';
 
 export const [GROUP, LEADER, FOLLOWER] = [1, 1n, 2n];
 const TERM = 1;
+
+const isConfChange = ({ type }: Entry): boolean => type === EntryType.confChange;
 
 export class SharedLog {
   readonly entries: Entry[] = [];
@@ -27,6 +31,19 @@ export class SharedLog {
     this.entries.push({ term: TERM, index, type: EntryType.normal, data: encodeCommand(kind, origin, index, payload) });
     for (const replica of this.replicas.values()) replica.wake();
     return index;
+  }
+
+  /** The only voter of the new configuration is the entry's index, so a state shows which entry it has applied last. */
+  appendConfChange(): void {
+    this.entries.push({ term: TERM, index: this.entries.length + 1, type: EntryType.confChange, data: EMPTY });
+    for (const replica of this.replicas.values()) replica.wake();
+  }
+
+  /** Throws unless `conf` is the configuration after the entry at `index`. */
+  checkConf(index: number, { voters }: ConfState): void {
+    const expected = this.entries.slice(0, index).findLast(isConfChange)?.index ?? 0;
+    if (Number(voters[0] ?? 0) !== expected)
+      throw new Error(`the state at entry ${index} has the configuration of entry ${voters} instead of ${expected}`);
   }
 }
 
@@ -81,7 +98,9 @@ export class LogGroup implements GroupHandle {
       const from = this.store.appliedIndex;
       const entries = log.entries.slice(from, from + 1 + dice.below(this.#entriesPerBatchMax));
       if (!this.isRunning) return;
-      if (entries.length > 0) await this.store.apply(entries);
+      const confAt = entries.findIndex(isConfChange);
+      if (confAt === 0) await this.store.apply(entries.slice(0, 1), firstConf([BigInt(from + 1)]));
+      else if (entries.length > 0) await this.store.apply(confAt < 0 ? entries : entries.slice(0, confAt));
       this.#isAwake = false;
       this.#applied();
     };

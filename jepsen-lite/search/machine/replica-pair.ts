@@ -19,7 +19,16 @@ import { FOLLOWER, LEADER, SharedLog } from './log-group.js';
 import { Replica } from './replica.js';
 
 /** How often a typical seed starts each action. */
-export const ACTION_RATES = { crash: 3, restart: 1, snapshot: 2, convert: 1.5, defragment: 2, hash: 1, check: 3 };
+export const ACTION_RATES = {
+  crash: 3,
+  restart: 1,
+  snapshot: 2,
+  convert: 1.5,
+  defragment: 2,
+  confChange: 10,
+  hash: 1,
+  check: 3,
+};
 export type Action = keyof typeof ACTION_RATES;
 
 export class ReplicaPair implements Target {
@@ -138,6 +147,7 @@ export class ReplicaPair implements Target {
       await store.convert(store.layout === 'segments' && this.#dice.chance(0.5) ? 'records' : 'segments');
     },
     defragment: ({ store }) => store.defragment(),
+    confChange: async () => this.#log.appendConfChange(),
     hash: (follower) => this.#compareHashes(follower),
     check: (replica) => this.#check(replica),
   };

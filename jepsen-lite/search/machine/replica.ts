@@ -32,6 +32,7 @@ export class Replica {
     const state = await states.openGroup(GROUP);
     const mayUseSegments = (): boolean => isEnabled(store, features.segments);
     const store: MvccStore = await openMvcc({ self, state, quotaBytes: 0, logger, timers, mayUseSegments });
+    parts.log.checkConf(store.appliedIndex, store.confState);
     return new Replica(parts, runtime, state, store);
   }
 
@@ -53,7 +54,8 @@ export class Replica {
       await sleep(host.runtime().timers, afterMs);
       await source.host.enter();
       await source.group.readIndex();
-      const { index, term, chunks } = await source.store.exportSnapshot();
+      const { index, term, confState, chunks } = await source.store.exportSnapshot();
+      this.#parts.log.checkConf(index, confState);
       const received: Uint8Array[] = [];
       for await (const chunk of chunks) received.push(chunk);
       await host.enter();

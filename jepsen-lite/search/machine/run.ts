@@ -20,6 +20,8 @@ const BUSY_SHARE = 0.25;
 const SIZE_LIMITS: readonly LimitName[] = [
   'mvccCacheBytesMax',
   'massDeletionKeys',
+  'massDeletionSliceKeys',
+  'flushRecords',
   'historyRevisionEventsMax',
   'inlineValueBytesMax',
   'segmentBytes',
@@ -38,9 +40,12 @@ export interface MachineOptions {
 
 export function runSeed(seed: number, trace?: Trace, options: MachineOptions = {}): Promise<SeedResult> {
   const dice = new Dice(seed);
+  const tightShare = dice.pick([0, 0.5, 0.9, 0.9]);
   const isBusy = options.steps === undefined && dice.chance(BUSY_SHARE);
-  const { steps = isBusy ? STEPS.busy : STEPS.varied, tightLimits = SIZE_LIMITS.filter(() => dice.chance(0.5)) } =
-    options;
+  const {
+    steps = isBusy ? STEPS.busy : STEPS.varied,
+    tightLimits = SIZE_LIMITS.filter(() => dice.chance(tightShare)),
+  } = options;
   const profile = { ...(isBusy ? drawBusyProfile(dice) : drawProfile(dice)), ...options.profile };
   const drawn: DrawnLimits = isBusy
     ? { shared: { mvccCacheBytesMax: dice.scale(50_000, 10_000_000) }, members: [] }
