@@ -37,6 +37,8 @@ export interface RawFiles {
   readSync(span: Span): Buffer | undefined;
   /** Passes each span's bytes to `decode` as they arrive, in any order. */
   read<T>(spans: readonly Span[], decode: (data: Buffer | undefined, index: number) => T): Promise<T[]>;
+  /** Makes later reads use the file that has this name now. */
+  reopen?(file: string): void;
   list(): Promise<string[]>;
   remove(files: readonly string[]): Promise<void>;
 }
@@ -177,7 +179,10 @@ export class FramedFiles implements StoreFiles {
     if (extent === undefined) return;
     const { bytes } = extent;
     const end = await this.#walk(file, bytes, () => {});
-    if (end >= bytes || (await extent.isDamageHarmless?.())) return;
+    if (end >= bytes) return;
+    // An open descriptor would still read a file that has been deleted or replaced.
+    this.#raw.reopen?.(file);
+    if (await extent.isDamageHarmless?.()) return;
     if (this.#extents.get(file) === extent) throw this.#damaged(file, end, NOT_INTACT);
   }
 

@@ -158,6 +158,10 @@ export class RealFiles implements RawFiles {
     throw new CorruptionError(join(this.path, file), at, 'part of the file is unreadable', DAMAGE_REMEDY);
   }
 
+  reopen(file: string): void {
+    this.#descriptors.forget(file);
+  }
+
   list(): Promise<string[]> {
     return blockFilesIn(dirname(this.path));
   }

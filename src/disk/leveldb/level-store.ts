@@ -172,6 +172,7 @@ class LevelStore implements OrderedStore {
         this.#check?.follow();
         return this.#tables();
       },
+      missingFile: () => this.#check?.missingFile(),
       openTablesMax: scrubbedOpenMax(),
       unverified,
       blocks: new BlockScrub(this.files),

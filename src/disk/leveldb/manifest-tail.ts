@@ -1,7 +1,7 @@
 // Follows the manifest of an open LevelDB, which starts a new one only when it is opened.
 
-import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, fstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { applyEdit, emptyManifest, type ListedTable, records } from './manifest.js';
 import { damaged } from './table-format.js';
 
@@ -35,6 +35,21 @@ export class ManifestTail {
       throw damaged(this.#file, this.#end, `the manifest cannot be read (${(error as Error).message})`);
     }
     return added;
+  }
+
+  /** The first file besides the tables that the next start would find missing or truncated. */
+  missingFile(): string | undefined {
+    const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? -1;
+    const folder = dirname(this.#file);
+    const [current, log] = [
+      join(folder, 'CURRENT'),
+      join(folder, `${String(this.#manifest.log).padStart(6, '0')}.log`),
+    ];
+    // LevelDB extends the manifest before it deletes a log, so the log is checked first.
+    const [logBytes, manifestBytes] = [sizeOf(log), sizeOf(this.#file)];
+    if (manifestBytes < this.#end) return this.#file;
+    if (logBytes < 0 && manifestBytes === this.#end) return log;
+    return sizeOf(current) > 0 ? undefined : current;
   }
 
   lists(table: number): boolean {

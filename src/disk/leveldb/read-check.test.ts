@@ -98,13 +98,18 @@ it('a read fails after a compaction has copied the damage into a table with vali
 });
 
 it.each([
-  ['deleted', unlinkSync],
-  ['truncated', (file: string) => truncateSync(file, 100)],
-])('a %s table that nobody reads is reported in the next round', async (_, damage) => {
-  const { folder, table } = await filled(new SimRandom(1));
+  ['deleted', '.ldb'],
+  ['truncated', '.ldb'],
+  ['truncated', 'MANIFEST'],
+  ['deleted', 'CURRENT'],
+  ['deleted', '.log'],
+])('a %s %s file that nobody reads is reported in the next round', async (how, kind) => {
+  const { folder } = await filled(new SimRandom(1));
   const reported: Error[] = [];
   const store = await openLevel(folder, { onDamage: (error) => reported.push(error) }, false);
   onTestFinished(() => store.close());
-  damage(table);
-  await vi.waitFor(() => expect(reported[0]).toMatchObject({ file: table }), 5_000);
+  const file = join(folder, readdirSync(folder).find((name) => name.includes(kind)) as string);
+  if (how === 'deleted') unlinkSync(file);
+  else truncateSync(file, 20);
+  await vi.waitFor(() => expect(reported[0]).toMatchObject({ file }), 5_000);
 });

@@ -71,6 +71,11 @@ export class ReadCheck {
     }
   }
 
+  missingFile(): string | undefined {
+    this.follow();
+    return this.#manifest.missingFile();
+  }
+
   #overlapping(first: string, last: string): Table[] {
     this.follow();
     this.#scrub.refuseIfTableDamaged();

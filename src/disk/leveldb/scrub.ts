@@ -37,6 +37,8 @@ export interface ScrubOptions {
   readonly openTablesMax: number;
   /** The scrub closes them. */
   readonly unverified?: UnverifiedTables['tables'] | undefined;
+  /** A file of LevelDB other than a table that is missing or truncated. */
+  readonly missingFile?: () => string | undefined;
   readonly blocks?: BlockScrub;
   /** Called for the first corruption found. After `start` that is repeated, because nobody may be listening yet. */
   readonly onDamage: (error: CorruptionError) => void;
@@ -97,6 +99,7 @@ export class LevelScrub {
       await this.#releaseMerged(names);
       this.#track(names);
       await this.#verifyModified();
+      this.#checkOtherFiles();
       let bytes = 0;
       for (const [name, table] of [...this.#tables]) {
         const isDue = this.#round - table.round >= limits.scrubRestRounds;
@@ -182,6 +185,16 @@ export class LevelScrub {
       const size = this.#tables.get(name)?.size ?? sizes.get(Number.parseInt(name, 10));
       if (size !== undefined) this.track(name, size);
     }
+  }
+
+  /** This damage needs no marker, because every start checks these files. */
+  #checkOtherFiles(): void {
+    const file = this.#options.missingFile?.();
+    if (file === undefined) return;
+    this.#damage = damaged(file, -1, 'the file is missing or truncated');
+    this.#isReported = true;
+    this.#options.onDamage(this.#damage);
+    throw this.#damage;
   }
 
   /** LevelDB never changes a complete table, so another program has written to these. */

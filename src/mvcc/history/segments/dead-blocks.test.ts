@@ -1,6 +1,6 @@
 // Damages random blocks on a real disk, and compares the replica with an intact one that applies the same commands.
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest } from '../../../../proto/gen/rpc.js';
@@ -59,7 +59,18 @@ async function written(seed: number) {
     writeFileSync(`${folder}/segments/${file}`, bytes);
   };
   const scrub = (): Promise<void> => (level.files as FramedFiles).verify(file);
-  return { random, state, replica, intact, dead, live: [...current.values()], damage, scrub, failures };
+  return {
+    path: `${folder}/segments/${file}`,
+    random,
+    state,
+    replica,
+    intact,
+    dead,
+    live: [...current.values()],
+    damage,
+    scrub,
+    failures,
+  };
 }
 
 it.each([1, 2, 3, 4])('damage in compacted changes has no effect (seed %i)', async (seed) => {
@@ -94,6 +105,12 @@ it('damage in a live change is found among dead ones', async () => {
   await expect(scrub()).rejects.toThrow(CorruptionError);
   await expect(contentOf(replica)).rejects.toThrow(CorruptionError);
   expect(failures).toHaveLength(1);
+});
+
+it('a deleted segment with live changes is found although it is still open', async () => {
+  const { path, scrub } = await written(7);
+  rmSync(path);
+  await expect(scrub()).rejects.toThrow(path);
 });
 
 it('a view from before the compaction does not skip the change', async () => {
