@@ -200,7 +200,7 @@ describe('usage errors', () => {
 });
 
 describe('help', () => {
-  const commands = ['sim', 'run', 'soak', 'replay', 'mutants', 'report'];
+  const commands = ['sim', 'search', 'run', 'soak', 'replay', 'mutants', 'report'];
   let results: ReturnType<typeof callAll> = [];
   beforeAll(() => {
     results = callAll(commands.map((name) => [name, '--help']));

@@ -89,7 +89,7 @@ describe('a search', { timeout: 60_000 }, () => {
     for (const folder of ['src/auth', 'src/mvcc']) {
       for (const path of [folder, `dist/${folder}`]) mkdirSync(join(root, path), { recursive: true });
       writeFileSync(join(root, folder, 'a.ts'), source);
-      writeFileSync(join(root, 'dist', folder, 'a.js'), code);
+      writeFileSync(join(root, 'dist', folder, 'a.js'), `${code}//# sourceMappingURL=a.js.map`);
       writeFileSync(join(root, 'dist', folder, 'a.js.map'), JSON.stringify(map));
     }
     const url = pathToFileURL(`${root}/`);

@@ -211,7 +211,10 @@ export class MergedSource implements FeedSource {
       for (const event of batch.events) this.#waitingBytes += mvccEventBytes(event);
       // The buffer is full because some partition has not advanced for too long. Drop it and let the watchers read from
       // history.
-      if (this.#waitingBytes > limits.watchMergeBufferBytesMax) this.#openGap(this.#newest);
+      if (this.#waitingBytes > limits.watchMergeBufferBytesMax) {
+        // Rare branch: the buffer of merged watches overflows
+        this.#openGap(this.#newest);
+      }
     }
     this.demand(batch.revision);
     this.#schedule();
@@ -224,7 +227,6 @@ export class MergedSource implements FeedSource {
   }
 
   #openGap(end: number): void {
-    // Rare branch: merged watches fall back to history
     this.#gapEnd = Math.max(this.#gapEnd, end);
     this.#waitingBytes = 0;
     for (const part of this.#parts) {

@@ -48,9 +48,9 @@ export class Coverage {
   #instrument(root: URL, file: string): [url: string, code: string] {
     const url = new URL(`dist/${file.replace(/ts$/, 'js')}`, root);
     const [built, source] = [readFileSync(url, 'utf8'), readFileSync(new URL(file, root), 'utf8')];
+    // The build replaces one module with a bundle of a dependency, which has no source map.
+    if (!built.includes('//# sourceMappingURL=')) return [url.href, built];
     const map = new SourceMap(JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')));
-    // The build replaces one module with a bundle of a dependency.
-    if (map.payload.sources.length > 1) return [url.href, built];
     const { code, probes } = instrument(built, this.#places.length);
     const lost = marksIn(source).find((name) => !probes.some(({ kind, label }) => kind === 'mark' && label === name));
     if (lost !== undefined) throw new Error(`${file}: the mark "${lost}" must precede a statement in a block`);
