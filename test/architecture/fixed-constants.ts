@@ -132,7 +132,6 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'backup/standby/own-trail.ts STEP_REVISIONS',
     'disk/encryption/changes.ts FIRST_BYTES',
     'disk/wal/segment-log.ts FREE_MAX',
-    'kv/read-txn.ts ATTEMPTS_MAX REREADS_MAX',
     'kv/response-bounds.ts CONCURRENT_MIN',
     'multiraft/closed-revision-broadcast.ts IN_FLIGHT_MAX',
     'multiraft/remote/replica-reader.ts ATTEMPTS_MAX',
@@ -149,6 +148,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'server/limits/usage.ts FRESH_MS',
     'storage/key-space.ts SHORT_BYTES',
     'storage/log-cleaner.ts SEGMENTS_MIN',
+    'txn/read-retries.ts ATTEMPTS_MAX REREADS_MAX',
   ],
   'It only decides whether a buffer or a computed value is reused.': [
     'disk/encryption/sealer.ts DERIVED_MAX',
