@@ -27,9 +27,10 @@ export const watchLimits = {
   watchCatchUpEvents: local(1_000, [1, 20]),
   /**
    * In a catch-up batch, a large event counts as one more event for each multiple of this size, so that a batch fits in a
-   * stream's free buffer. Events that do not fit must be read again.
+   * stream's free buffer. Events that do not fit must be read again. Members must agree on it: a watch weighs a
+   * batch from another member again, to learn whether it is complete.
    */
-  watchCatchUpEventBytes: local(2 * KiB, [8, 200], 'slows'),
+  watchCatchUpEventBytes: shared(2 * KiB, [64, 500]),
   /**
    * Bytes of watch events buffered until every partition has confirmed that it has no earlier events; beyond this,
    * watches catch up from stored history instead.
