@@ -1,6 +1,6 @@
 // Limits of watches and change streams. Use them through src/limits.ts.
 
-import { CONTRACT, fixed, local, SETTING } from './declare.js';
+import { CONTRACT, fixed, local, SETTING, shared } from './declare.js';
 import { KiB, MiB } from './units.js';
 
 export const watchLimits = {
