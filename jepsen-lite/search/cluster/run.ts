@@ -27,6 +27,14 @@ export async function runSeed(
   const drawn = drawProfile(dice);
   const profile = {
     ...drawn,
+    // Leases and compactions span partitions, and the usual mix has few of them in a run of this length.
+    weights: {
+      ...drawn.weights,
+      ...(dice.chance(0.3) && { grant: 4, revoke: 4, keepAlive: 8, timeToLive: 4, leases: 1 }),
+      ...(dice.chance(0.3) && { compact: 4 }),
+    },
+    chances: { ...drawn.chances, ...(dice.chance(0.3) && { lease: 0.7, shortTtl: 0.7 }) },
+    watchStreams: dice.below(6),
     keys: Math.min(drawn.keys, KEYS_MAX),
     valueBytesMax: Math.min(drawn.valueBytesMax, VALUE_BYTES_MAX),
     // Many callers share each round of consensus, which makes a request cheap.

@@ -62,10 +62,12 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
     ...schedule(nodes >= 3 && replicationFactor === 3 && dice.chance(0.2), MEMBER_FAULTS),
   ];
   const effects = (['slows', 'rejects'] as const).filter(() => dice.chance(0.2));
-  const { shared, members } = drawLimits(seed, { members: nodes, effects });
+  const drawn = drawLimits(seed, { members: nodes, effects });
   const hasShortLog = dice.chance(0.6);
   const changesRules = partitions > 1 && dice.chance(0.3);
   const encrypted = dice.chance(0.05);
+  // Production limits allow the most requests.
+  const { shared, members } = dice.chance(0.3) ? { shared: {}, members: [] } : drawn;
   const cost = (1 + Object.keys(members[0] ?? {}).length / LIMITS_PER_DOUBLING) * (encrypted ? 2 : 1);
   return {
     requests: Math.round(REQUESTS_MAX / cost),
