@@ -21,10 +21,10 @@ export class Host extends SimNode {
     this.#world = world;
     this.#dice = dice;
     this.#latencyMsMax = dice.pick([0.05, 0.5, 0.5, 5]);
-    this.#tickMs = dice.pick([0, 0.02, 0.2, 1]);
+    this.#tickMs = dice.pick([0, 0.005, 0.05, 0.5]);
     const behaviour: SimDiskBehaviour = this.disk;
     behaviour.entriesPerRead = dice.pick([3, 30, 1_000]);
-    this.disk.slowness = dice.pick([0.02, 0.1, 1, 10]);
+    this.disk.slowness = dice.pick([0.1, 1, 10, 30]);
   }
 
   /** An event-loop tick takes time here. Otherwise background work that only yields would never overlap a disk read. */

@@ -15,13 +15,12 @@ type Trace = (line: string) => void;
 /** The load ends after this many responses, simulated events and changes of keys together. */
 const STEPS = { varied: 15_000, busy: 100_000 };
 /** The share of seeds with a busy profile, which runs with production limits except for a small cache. */
-const BUSY_SHARE = 0.25;
+const BUSY_SHARE = 0.1;
 /** These make a small store behave like a large one. Many other limits matter only then, so they are tight more often. */
 const SIZE_LIMITS: readonly LimitName[] = [
   'mvccCacheBytesMax',
   'massDeletionKeys',
   'massDeletionSliceKeys',
-  'flushRecords',
   'historyRevisionEventsMax',
   'inlineValueBytesMax',
   'segmentBytes',

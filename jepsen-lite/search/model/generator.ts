@@ -78,6 +78,8 @@ export class Generator {
       const revision = last.request.revision > 0 ? last.request.revision : (last.response.header?.revision ?? 0);
       return { method: 'range', request: { ...last.request, key, revision } };
     }
+    if (last?.method === 'leaseGrant' && last.response && this.uses('fillLease'))
+      return this.#putMany(1 + this.#dice.below(TXN_OPS_MAX), last.response.ID);
     if (this.#ended.size > 0 && this.#dice.chance(0.2)) return this.#grant(this.#dice.pick([...this.#ended]));
     const next = this.#requests[this.#dice.weighted(this.#profile.weights)]();
     if (this.#dice.chance(0.03)) this.#contended = [];
@@ -126,7 +128,7 @@ export class Generator {
     get: () => ({ method: 'range', request: this.#range(false) }),
     list: () => ({ method: 'range', request: this.#range(true) }),
     put: () => ({ method: 'put', request: this.#put(this.#key(), this.#profile.valueBytesMax) }),
-    putMany: () => this.#putMany(),
+    putMany: () => this.#putMany(this.#dice.scale(2, TXN_OPS_MAX), this.uses('lease') ? this.#lease() : 0n),
     delete: () => ({ method: 'deleteRange', request: this.#delete(false) }),
     deleteMany: () => ({ method: 'deleteRange', request: this.#delete(true) }),
     add: () => txn([operation({ requestAdd: this.#add() })]),
@@ -251,9 +253,9 @@ export class Generator {
     return { key, value, lease, prevKv: this.uses('prevKv'), ignoreValue, ignoreLease };
   }
 
-  #putMany(): Request {
+  #putMany(count: number, lease: bigint): Request {
     const at = this.#dice.below(this.#keys.length);
-    const { lease, prevKv } = this.#put(EMPTY, 0);
+    const prevKv = this.uses('prevKv');
     const put = (key: Uint8Array): RequestOp =>
       operation({
         requestPut: {
@@ -265,7 +267,7 @@ export class Generator {
           ignoreLease: false,
         },
       });
-    return txn(this.#keys.slice(at, at + this.#dice.scale(2, TXN_OPS_MAX)).map(put));
+    return txn(this.#keys.slice(at, at + count).map(put));
   }
 
   #delete(isRange: boolean): DeleteRangeRequest {
@@ -296,7 +298,7 @@ export class Generator {
       const ops = times(dice.scale(0, depth === 0 ? 8 : 3), () => this.#operation(depth, mayWrite));
       return ops.length < 2 || dice.chance(0.05) ? ops : withoutConflicts(ops);
     };
-    const compare = times(dice.scale(0, 4), () => this.#compare(this.#bounds(this.uses('rangeInTxn'))));
+    const compare = times(dice.scale(0, 8), () => this.#compare(this.#bounds(this.uses('rangeInTxn'))));
     return { compare, success: branch(), failure: branch() };
   }
 

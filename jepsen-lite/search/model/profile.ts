@@ -58,6 +58,7 @@ export const REQUEST_WEIGHTS = {
 
 export const OPTION_CHANCES = {
   lease: 0.4,
+  fillLease: 1,
   shortTtl: 0.1,
   prevKv: 0.2,
   ignore: 0.04,
@@ -104,13 +105,14 @@ export interface Profile {
 
 export function drawProfile(dice: Dice): Profile {
   const weights = dice.swarm(REQUEST_WEIGHTS);
+  if (dice.chance(0.4)) weights.txn = 100;
   // These start background work, which some seeds should have all the time.
   for (const kind of ['deleteMany', 'revoke', 'compact'] as const)
-    if (dice.chance(0.2)) weights[kind] = dice.scale(2, 8);
+    if (dice.chance(0.3)) weights[kind] = dice.scale(2, 8);
   return {
     callers: dice.scale(2, 100),
     pauseMsMax: dice.pick([0, 0, 1, 10, 100]),
-    keys: dice.chance(0.3) ? dice.scale(4, 5_000) : dice.scale(20, 300),
+    keys: dice.chance(0.3) ? dice.scale(4, 5_000) : dice.scale(60, 600),
     folders: dice.scale(1, 12),
     keyPaddingBytes: dice.chance(0.2) ? dice.scale(1, 300) : 0,
     skew: dice.pick([1, 1, 2, 5]),

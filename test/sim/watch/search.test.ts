@@ -1,0 +1,14 @@
+// Short seeds of the search world `machine`, with many watches on few keys.
+
+import { expect, it } from 'vitest';
+import { runSeed } from '../../../jepsen-lite/search/machine/run.js';
+
+it.each(Array.from({ length: 5 }, (_, i) => i + 101))('watches match the model: seed %i', async (seed) => {
+  const { operations, anomalies } = await runSeed(seed, undefined, {
+    steps: 3_000,
+    profile: { callers: 2, pauseMsMax: 100, keys: 8, watchStreams: 4, watchesPerStream: 6, watchActionChance: 1 },
+    tightLimits: ['historyRevisionEventsMax', 'massDeletionKeys'],
+  });
+  expect(anomalies).toEqual([]);
+  expect(operations).toBeGreaterThan(20);
+});
