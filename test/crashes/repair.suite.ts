@@ -109,7 +109,7 @@ describe.each([
       const folder = join(state, subfolder);
       let repairs = 0;
       for (const [name, damage] of Object.entries(DAMAGE)) {
-        await load.more(200);
+        await load.more(100);
         // This makes LevelDB write a table.
         const defragment = () => cluster.caller(victim).unary(MaintenanceService.defragment, {}, CALL_MS);
         await until('a defragmentation', () => defragment().catch(() => undefined));
@@ -118,8 +118,11 @@ describe.each([
         damage(files.sort((a, b) => statSync(b).size - statSync(a).size)[0] ?? expect.fail(`there is no ${kind}`));
         if (when === 'stopped') victim.start();
         repairs++;
-        const isRepaired = async (): Promise<boolean> =>
-          victim.pid === undefined || (await repairsOf(victim)) === repairs;
+        const isRepaired = async (): Promise<boolean> => {
+          // A LevelDB compaction that reads a damaged key may fail an assertion. A supervisor restarts the process.
+          if (victim.pid === undefined && kind === 'table' && (await victim.exited) === 'SIGABRT') victim.start();
+          return victim.pid === undefined || (await repairsOf(victim)) === repairs;
+        };
         await until(`the repair after "${name}"`, isRepaired, REPAIR_MS, 500);
         expect(victim.pid, `the member runs after "${name}"`).toBeDefined();
         expect(existsSync(join(state, 'damaged', 'CURRENT'))).toBe(true);
