@@ -43,6 +43,12 @@ export async function readRepairRecord(dataDir: string, disk: Disk): Promise<Rep
 export const writeRepairRecord = (dataDir: string, disk: Disk, record: RepairRecord): Promise<void> =>
   disk.writeFile(repairRecordIn(dataDir), Buffer.from(`${JSON.stringify(record)}\n`));
 
+/** Whether the state's folder may hold only a part of a state. An unreadable record must not prevent a rescue. */
+export async function isMovingState(dataDir: string, disk: Disk): Promise<boolean> {
+  const record = await readRepairRecord(dataDir, disk).catch(() => undefined);
+  return record?.step === 'moveOld' || record?.step === 'moveNew';
+}
+
 /** The actual location of the state. */
 export const statePlaceOf = (directory: LockedDirectory, isEncrypted: boolean): string =>
   directory.placeOf(isEncrypted ? encryptedPath(directory.state) : directory.state);

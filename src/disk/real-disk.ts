@@ -18,7 +18,7 @@ import type {
 import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './leveldb/level-store.js';
 import { avoidMappings } from './leveldb/no-mmap.js';
 import { salvageLevel } from './leveldb/salvage.js';
-import { scrubbedOpenMax, type UnverifiedTables } from './leveldb/scrub.js';
+import { markUnverified, scrubbedOpenMax, type UnverifiedTables } from './leveldb/scrub.js';
 import { type Cut, checkLevel } from './leveldb/start-check.js';
 import { lockFolder, refuseIfLocked } from './os/file-lock.js';
 import {
@@ -149,6 +149,7 @@ export class RealDisk implements Disk {
     const unverified: UnverifiedTables = { countMax: isScrubbed ? scrubbedOpenMax() : 0, tables: [] };
     try {
       await Promise.all([prepareLevel(path, unverified), isScrubbed && avoidMappings()]);
+      await markUnverified(path, unverified.tables.length > 0);
       return await openLevel(path, options, this.#sync, await this.#reserveOf(path), unverified.tables);
     } catch (error) {
       await Promise.allSettled(unverified.tables.map(({ handle }) => handle.close()));

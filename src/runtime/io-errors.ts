@@ -106,7 +106,8 @@ export function explainRead(path: string, error: unknown): unknown {
   const [, file = path, what = message] =
     /^(?:IO error|Corruption): (.*\/\d+\.(?:ldb|sst|log)): (.*)$/s.exec(message) ?? [];
   const errno = systemCodeOf(error);
-  const isDamage = code === 'LEVEL_CORRUPTION' || errno === 'EINVAL' || errno === 'ENOENT';
+  const isUnreadable = errno === 'EIO' && /\/\d+\.(?:ldb|sst)$/.test(file);
+  const isDamage = code === 'LEVEL_CORRUPTION' || isUnreadable || errno === 'EINVAL' || errno === 'ENOENT';
   return isDamage
     ? new CorruptionError(file, -1, `the file is damaged (${what})`, DAMAGE_REMEDY)
     : explainCode(file, errno, what);

@@ -1,5 +1,8 @@
 // The open-file limit of this process.
 
+/** The fraction of the limit that client connections leave for the tables and block files of the state. */
+export const STORE_SHARE = 1 / 5;
+
 let known: number | undefined;
 
 /**

@@ -184,7 +184,7 @@ export interface StoreOptions {
   readonly salvage?: Salvage;
   readonly cacheBytes?: number;
   readonly writeBufferBytes?: number;
-  /** Tables that stay open, and so mapped into memory. LevelDB's default is 990, and its minimum 64. */
+  /** Tables that stay open, each with a descriptor or a mapping. At least 64; by default up to 990. */
   readonly openTablesMax?: number | undefined;
   /** Default true. Compression is not worth its cost for short-lived data. */
   readonly compression?: boolean;

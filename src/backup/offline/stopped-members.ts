@@ -2,6 +2,7 @@
 
 import type { EncryptionConfig } from '../../config.js';
 import { dataIn, type Identity, readIdentity } from '../../data-directory/member-identity.js';
+import { isMovingState } from '../../data-directory/repair-record.js';
 import { openDisk } from '../../disk/encryption/open-disk.js';
 import { ConfigError } from '../../errors.js';
 import { areDifferentHistories, EARLIER_RELEASE } from '../../multiraft/transport/lineage.js';
@@ -50,6 +51,8 @@ export async function withStoppedMembers<T>(
       const { dataDir, original } = copy;
       const directory = await LockedDirectory.lock(copy, on.disk);
       closers.push(() => directory.release());
+      if (await isMovingState(dataDir, on.disk))
+        throw new ConfigError(`${original} holds an interrupted repair: start the member to complete it`);
       const stamps = new Stamps(directory);
       const { disk } = await openDisk(
         { ...on, disk: directory.disk },

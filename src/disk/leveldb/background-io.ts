@@ -27,6 +27,8 @@ const TABLES_MAX = 128;
 const OPEN_FILES_MIN = 8_192;
 const PIECE_BYTES = { min: 256 * 1024, max: 2 * 1024 * 1024 };
 
+export const heldTablesMax = (openFiles: number): number => (openFiles < OPEN_FILES_MIN ? 0 : TABLES_MAX);
+
 const isLog = (name: string): boolean => /^\d+\.log$/.test(name);
 const isTable = (name: string): boolean => /^\d+\.ldb$/.test(name);
 const newestFirst = (a: string, b: string): number => Number.parseInt(b, 10) - Number.parseInt(a, 10);
@@ -49,7 +51,7 @@ export class LevelFiles {
   constructor(folder: string, sync: boolean, openFiles: number) {
     this.#folder = folder;
     this.#sync = sync;
-    this.#tablesMax = openFiles < OPEN_FILES_MIN ? 0 : TABLES_MAX;
+    this.#tablesMax = heldTablesMax(openFiles);
   }
 
   /** Called on every write to the store, to start or prolong polling. */

@@ -6,7 +6,7 @@ import type { AbstractSnapshot } from 'abstract-level';
 import { ClassicLevel } from 'classic-level';
 import { asBuffer } from '../../bytes.js';
 import { CorruptionError, errors } from '../../errors.js';
-import { explainFull, explainOpenFailure, explainRead, inUse, isFull } from '../../runtime/io-errors.js';
+import { explainFull, explainOpenFailure, explainRead, inUse, isFull, systemCodeOf } from '../../runtime/io-errors.js';
 import { openFilesMax } from '../../runtime/open-file-limit.js';
 import type {
   KeyRange,
@@ -28,6 +28,7 @@ import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './defragment.js'
 import { FrozenView } from './frozen-view.js';
 import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
 import { lookUp } from './lookup.js';
+import { cachedTablesMax } from './open-tables.js';
 import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
 import { checkedScan, ReadCheck } from './read-check.js';
 import { LevelScrub, scrubbedOpenMax, type UnverifiedTables } from './scrub.js';
@@ -71,7 +72,7 @@ export async function openLevel(
     cacheSize: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
     compression: options.compression ?? true,
     writeBufferSize: writeBufferOf(options, Math.random()),
-    ...(options.openTablesMax === undefined ? {} : { maxOpenFiles: options.openTablesMax + OTHER_FILES }),
+    maxOpenFiles: (options.openTablesMax ?? cachedTablesMax(openFilesMax())) + OTHER_FILES,
   });
   try {
     await db.open();
@@ -221,10 +222,12 @@ class LevelStore implements OrderedStore {
     if (this.#closing === undefined) this.#check?.follow();
   };
 
-  /** LevelDB fails all writes once a compaction has met a damaged or missing table. */
+  /** LevelDB fails all writes once a compaction has met a damaged, unreadable or missing table. */
   readonly #writeFailed = (error: unknown): never => {
     const explained = explainRead(this.path, error);
-    throw explained instanceof CorruptionError ? explained : error;
+    if (!(explained instanceof CorruptionError)) throw error;
+    // A table that is not in use was being written, so no stored data is damaged.
+    throw systemCodeOf(error) === 'EIO' && !this.#check?.isInUse(explained.file) ? error : explained;
   };
 
   iterate(range: KeyRange): StoreIterator {

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../os/temporary-folder.js';
 import { openLevel } from './level-store.js';
@@ -7,16 +7,18 @@ const TABLES = 100;
 /** LevelDB's smallest write buffer. Each larger value gets a table of its own. */
 const BUFFER_BYTES = 64 * 1024;
 
-it('maps at most openTablesMax tables into memory', async () => {
+it('keeps at most openTablesMax tables open, as mappings or as descriptors', async () => {
   const folder = await temporaryFolder('tables-');
   const options = { writeBufferBytes: BUFFER_BYTES, compression: false };
   const keys = Array.from({ length: TABLES }, (_, i) => Buffer.of(1, i));
-  const mappedAfterReads = async (openTablesMax?: number): Promise<number> => {
+  const openAfterReads = async (openTablesMax?: number): Promise<number> => {
     const store = await openLevel(folder, { ...options, openTablesMax }, false);
     for (const key of keys) expect(store.getSync(key)).toHaveLength(BUFFER_BYTES);
     const maps = readFileSync('/proc/self/maps', 'utf8').split('\n');
+    const links = readdirSync('/proc/self/fd').map((fd) => `/proc/self/fd/${fd}`);
+    const open = links.flatMap((link) => (existsSync(link) ? readlinkSync(link) : []));
     await store.close();
-    return maps.filter((line) => line.includes(folder)).length;
+    return [...maps, ...open].filter((line) => line.includes(folder) && line.endsWith('.ldb')).length;
   };
   try {
     const store = await openLevel(folder, options, false);
@@ -26,8 +28,8 @@ it('maps at most openTablesMax tables into memory', async () => {
       await batch.write({ sync: false });
     }
     await store.close();
-    expect(await mappedAfterReads(64)).toBeLessThanOrEqual(64);
-    expect(await mappedAfterReads()).toBeGreaterThan(64);
+    expect(await openAfterReads(64)).toBeLessThanOrEqual(64);
+    expect(await openAfterReads()).toBeGreaterThan(64);
   } finally {
     await removeFolder(folder);
   }

@@ -6,7 +6,7 @@
 // blocks with valid checksums. LevelDB appends to its manifest before it uses a table, so the manifest names all of them.
 
 import { closeSync, openSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setImmediate as nextTick } from 'node:timers/promises';
 import { asBuffer, fromName, toName } from '../../bytes.js';
 import { firstIndex } from '../../collections.js';
@@ -74,6 +74,11 @@ export class ReadCheck {
   missingFile(): string | undefined {
     this.follow();
     return this.#manifest.missingFile();
+  }
+
+  isInUse(file: string): boolean {
+    this.follow();
+    return this.#manifest.lists(Number.parseInt(basename(file), 10));
   }
 
   #overlapping(first: string, last: string): Table[] {
@@ -151,8 +156,7 @@ export class ReadCheck {
   #failed(table: Table, error: unknown): void {
     let reason = error;
     if (isMissing(error) && (error as NodeJS.ErrnoException).syscall === 'open') {
-      this.follow();
-      if (!this.#manifest.lists(table.number)) return;
+      if (!this.isInUse(table.file)) return;
       reason = damaged(table.file, -1, 'the file is missing');
     } else if (systemCodeOf(error) === 'EIO') reason = damaged(table.file, -1, 'part of the table is unreadable');
     if (reason instanceof CorruptionError) this.#scrub.found(tableName(table.number), reason);

@@ -4,7 +4,7 @@
 // evidence. So the scrub keeps tables open, and verifies each one a last time after LevelDB has unlinked it.
 
 import { fstatSync } from 'node:fs';
-import { type FileHandle, open, readdir } from 'node:fs/promises';
+import { type FileHandle, open, readdir, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CorruptionError } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -19,6 +19,18 @@ import { damaged, type OpenTable, openTableSync, verifyOpenTable, verifyTable } 
 /** An empty file that records damage in the table with that number, so that it is not forgotten when the table is gone. */
 export const DAMAGE_MARKER = /^\d+\.damaged$/;
 export const TABLE_FILE = /^\d+\.(?:ldb|sst)$/;
+
+/**
+ * An empty file that exists while an open store has tables that were not verified since its start. A damaged table can fail
+ * an assertion in LevelDB before the scrub reaches it, at every start. So a start that finds this file verifies all tables.
+ */
+export const UNVERIFIED_MARKER = 'UNVERIFIED';
+
+/** Never rejects, because a member must also start on a full disk. The marker need not survive a power failure. */
+export function markUnverified(folder: string, isUnverified: boolean): Promise<void> {
+  const file = join(folder, UNVERIFIED_MARKER);
+  return (isUnverified ? writeFile(file, '', { mode: 0o600 }) : unlink(file)).catch(() => {});
+}
 
 /** How many tables the scrub of a store may keep open. */
 export const scrubbedOpenMax = (): number => Math.floor(openFilesMax() * limits.scrubOpenShareMax);
@@ -72,11 +84,13 @@ export class LevelScrub {
   /** Whether the damage has been recorded on disk, as far as possible, and reported. */
   #isReported = false;
   #isClosed = false;
+  #hasUnverified: boolean;
 
   constructor(options: ScrubOptions) {
     this.#options = options;
     for (const { name, ...table } of options.unverified ?? []) this.#tables.set(name, { ...table, round: UNVERIFIED });
     this.#openCount = this.#tables.size;
+    this.#hasUnverified = this.#tables.size > 0;
   }
 
   /** Runs rounds until the scrub is closed, the first one after `delayMs`. */
@@ -111,6 +125,7 @@ export class LevelScrub {
         await this.#verify(name, table);
         bytes += table.size;
       }
+      await this.#unmarkIfVerified();
       const damage = await this.#options.blocks?.round(this.#round, () => this.#isClosed);
       if (damage === undefined) return;
       await this.#report(...damage);
@@ -163,7 +178,14 @@ export class LevelScrub {
     await this.releaseMerged().catch(() => {});
     await this.#queue.run(async () => {
       for (const [name, table] of this.#tables) await this.#release(name, table);
+      await this.#unmarkIfVerified();
     });
+  }
+
+  async #unmarkIfVerified(): Promise<void> {
+    if (!this.#hasUnverified || [...this.#tables.values()].some(({ round }) => round === UNVERIFIED)) return;
+    this.#hasUnverified = false;
+    await markUnverified(this.#options.folder, false);
   }
 
   /** `task` gets the names of the table files that exist when it starts. */

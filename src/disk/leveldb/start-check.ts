@@ -21,7 +21,7 @@ import {
 } from './log-format.js';
 import { readableLogs } from './log-order.js';
 import { type Manifest, readManifest } from './manifest.js';
-import { DAMAGE_MARKER, TABLE_FILE, type UnverifiedTables } from './scrub.js';
+import { DAMAGE_MARKER, TABLE_FILE, UNVERIFIED_MARKER, type UnverifiedTables } from './scrub.js';
 import { checkLength, damaged, readable, verifyTable } from './table-format.js';
 
 /** LevelDB creates this manifest for an empty database, and replaces it as soon as it opens that database. */
@@ -140,12 +140,12 @@ async function checkTables(
   unverified: UnverifiedTables | undefined,
 ): Promise<void> {
   const isSmall = [...live.values()].reduce((sum, size) => sum + size, 0) <= limits.startVerifiedBytesMax;
-  const wasDamaged = names.some((name) => DAMAGE_MARKER.test(name));
+  const mayBeDamaged = names.some((name) => DAMAGE_MARKER.test(name) || name === UNVERIFIED_MARKER);
   // LevelDB itself reports a table that is listed in the manifest but missing.
   const tables = names
     .filter((name) => TABLE_FILE.test(name) && live.has(numberOf(name)))
     .sort((a, b) => numberOf(b) - numberOf(a));
-  const left = tables.splice(0, isSmall || wasDamaged ? 0 : (unverified?.countMax ?? 0));
+  const left = tables.splice(0, isSmall || mayBeDamaged ? 0 : (unverified?.countMax ?? 0));
   for (const name of tables) await verifyTable(join(folder, name), live.get(numberOf(name)) as number);
   const opened = left.map(async (name) => {
     const [file, size] = [join(folder, name), live.get(numberOf(name)) as number];

@@ -1,15 +1,49 @@
 // Copies the files of a stopped member without changing them. Opening a store recovers and rewrites it, so tools that
 // must leave a data directory as it is work on a copy.
 
-import { access, chmod, constants, copyFile, mkdir, readdir, rm, stat, symlink } from 'node:fs/promises';
+import {
+  access,
+  chmod,
+  constants,
+  copyFile,
+  mkdir,
+  open,
+  readdir,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigError } from '../../errors.js';
+import { systemCodeOf } from '../../runtime/io-errors.js';
 import { type DiskLock, STAMP_FILE } from '../../runtime/ports.js';
 import { lockFolder } from './file-lock.js';
 
 const LOCK_FILE = 'LOCK';
 /** The folders that a member creates in `member`, in a store and in a WAL directory. Others belong to other programs. */
 const OWN_FOLDER = /^(?:lock|wal\.lock|encrypted|segments|(?:log|state)(?:\.encrypted)?)$/;
+
+/** Zeros in these files fail a checksum. In a log they could pass for its end. */
+const TABLE_OR_SEGMENT = /(?:\.ldb|segments[/\\][\d-]+)$/;
+const PAGE_BYTES = 4096;
+
+/** Yields the content of a file, with zeros for the pages that the disk cannot read. */
+async function* readablePages(path: string): AsyncGenerator<Buffer> {
+  const file = await open(path, 'r');
+  try {
+    const { size } = await file.stat();
+    for (let at = 0; at < size; at += PAGE_BYTES) {
+      const page = Buffer.alloc(Math.min(PAGE_BYTES, size - at));
+      await file.read(page, 0, page.length, at).catch((error: unknown) => {
+        if (systemCodeOf(error) !== 'EIO') throw error;
+      });
+      yield page;
+    }
+  } finally {
+    await file.close();
+  }
+}
 
 /** The size and modification time of each file, by relative path. Follows links, because any folder may be one. */
 async function filesIn(root: string, folder = '', found = new Map<string, string>()): Promise<Map<string, string>> {
@@ -54,7 +88,10 @@ export async function copyStoppedFolder(from: string, to: string, signal?: Abort
     for (const path of [...files.keys()].filter((one) => !isLock(one))) {
       signal?.throwIfAborted();
       await mkdir(dirname(join(to, path)), { recursive: true, mode: 0o700 });
-      await copyFile(join(from, path), join(to, path), constants.COPYFILE_FICLONE);
+      await copyFile(join(from, path), join(to, path), constants.COPYFILE_FICLONE).catch((error: unknown) => {
+        if (systemCodeOf(error) !== 'EIO' || !TABLE_OR_SEGMENT.test(path)) throw error;
+        return writeFile(join(to, path), readablePages(join(from, path)), { signal });
+      });
       await chmod(join(to, path), 0o600);
     }
     if ([...(await filesIn(from))].join() !== [...files].join()) throw running(from);

@@ -4,10 +4,8 @@
 import type { Socket } from 'node:net';
 import { ConfigError } from '../../errors.js';
 import type { ConnectionCounts } from '../../rpc/handlers.js';
-import { openFilesMax } from '../../runtime/open-file-limit.js';
+import { openFilesMax, STORE_SHARE } from '../../runtime/open-file-limit.js';
 
-/** Fraction of the descriptor limit that LevelDB uses for table files (see its env_posix.cc). */
-const TABLES_SHARE = 1 / 5;
 /**
  * Descriptors reserved for everything else: logs, files being written, peers, listeners, probes, connections being
  * rejected and Node itself. etcd reserves the same number.
@@ -24,7 +22,7 @@ export function connectionsFor(openFiles: number): number {
       `this process may open ${openFiles} files, but needs at least ${OPEN_FILES_MIN}: raise the limit, for example with ulimit -n 65536`,
     );
   }
-  return Math.floor(openFiles * (1 - TABLES_SHARE)) - RESERVED;
+  return Math.floor(openFiles * (1 - STORE_SHARE)) - RESERVED;
 }
 
 /** @internal */
