@@ -13,8 +13,6 @@ import type { Timeline } from './timeline.js';
 import { isSerializable, operationOf, violations, type Write, writesOf } from './validation.js';
 
 export const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
-/** A read of the newest state gives up once this many compactions have overtaken it. */
-const OVERTAKING_COMPACTIONS = 3;
 
 const RESPONSE_FIELDS = {
   range: 'responseRange',
@@ -124,12 +122,6 @@ export class Checker {
   #mayRefuse(call: Call<KvMethod>, op: RequestOp): boolean {
     const timeline = this.#timeline;
     const { refusal } = call;
-    if (
-      refusal === 'compacted' &&
-      writesOf(op).length === 0 &&
-      timeline.compactionsDuring(call) >= OVERTAKING_COMPACTIONS
-    )
-      return true;
     const explains = (base: number): boolean => {
       const { refusals, leases, oldestRead } = new Evaluation(this.#history, base, op);
       if (refusal === 'compacted') return timeline.mayBeCompactedAt(oldestRead + 1, call);
