@@ -49,6 +49,8 @@ export const watchLimits = {
   watchKeptHistoryCheckMs: local(50, [10, 30]),
   /** Sent responses at the front of a stream's queue, above which its array is compacted. */
   watchSentSlotsMax: local(1_000, [0, 4]),
+  /** How long a stream's events wait for a progress response that must precede them. After that, the response waits. */
+  watchProgressDeferralMsMax: local(1_000, [1, 100], 'slows'),
   watchProgressIntervalMs: fixed(600_000, SETTING),
   /** How often to check whether the watches that replay history from earlier routing rules have caught up. */
   watchReplayCheckMs: local(500, [10, 100]),

@@ -250,6 +250,10 @@ export class Hub implements StreamHost, ReroutingHost {
     this.#streams.delete(stream);
   }
 
+  get timers(): StreamHost['timers'] {
+    return this.#runtime.timers;
+  }
+
   nowMs(): number {
     return this.#runtime.clock.monotonicMs();
   }

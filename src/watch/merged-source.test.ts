@@ -284,17 +284,51 @@ describe('progress', () => {
     expect(await taken()).toEqual(['-1@2']);
   });
 
-  it('on request is followed by the position of a watch whose partition is further', async () => {
-    client.create('a');
-    client.create('b');
-    await taken();
-    a.number([{ put: 'a' }]);
-    client.progress();
-    await taken();
-    b.put('b');
-    expect(await taken()).toEqual(['1@3 +b=']);
-    a.apply();
-    expect(await taken()).toEqual(['0@2 +a=', '-1@2', '1@3']);
+  describe('on request, if one partition stays ahead of another,', () => {
+    beforeEach(async () => {
+      client.create('a');
+      client.create('b');
+      await taken();
+      a.number([{ put: 'a' }]);
+      client.progress();
+      await taken();
+      a.number([{ put: 'a' }]);
+      b.put('b');
+      a.apply(1);
+      expect(await taken()).toEqual(['1@4 +b=', '0@2 +a=']);
+      b.put('b');
+      expect(await taken()).toEqual([]);
+    });
+
+    it('is sent between the events up to its revision and the later ones', async () => {
+      a.number([{ put: 'a' }]);
+      a.apply();
+      expect(await taken()).toEqual(['0@3 +a=', '-1@4', '1@5 +b=', '0@6 +a=']);
+    });
+
+    it('delays events only for a limited time', async () => {
+      await cluster.scheduler.advance(limits.watchProgressDeferralMsMax);
+      b.put('b');
+      expect(await taken()).toEqual(['1@5 +b=', '1@6 +b=']);
+      a.apply();
+      expect(await taken()).toEqual(['0@3 +a=', '-1@6']);
+    });
+
+    it('does not make a watch lag', async () => {
+      b.put('b', 'v'.repeat(limits.watchStreamBufferBytesMax / 2));
+      expect(await taken()).toHaveLength(1);
+      a.apply();
+      expect(await taken()).toEqual(['0@3 +a=', '-1@6']);
+    });
+
+    it('covers neither a new watch nor a cancelled one that lacks events', async () => {
+      client.cancel(1);
+      client.create('b', { startRevision: 1 });
+      client.progress();
+      client.cancel(0);
+      const later = ['1@5 +b=', '1@5 canceled', '2@5 created', '2@5 +b= +b=', '-1@5'];
+      expect(await taken()).toEqual(['0@5 canceled', '-1@4', ...later]);
+    });
   });
 
   it('is sent for each of repeated requests', async () => {

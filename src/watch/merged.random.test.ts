@@ -69,8 +69,10 @@ class Run {
     const to = this.pick(this.clients);
     const { known } = this.cluster;
     const key = this.pick(KEYS);
-    const end = this.pick([undefined, '\0', 'd', 'z']);
-    const start = this.pick([0, 1 + this.random.below(known), known + this.random.below(10)]);
+    // The first client's watches follow different partitions, and nothing else delays its progress responses.
+    const isPlain = to === this.clients[0];
+    const end = isPlain ? undefined : this.pick([undefined, '\0', 'd', 'z']);
+    const start = isPlain ? 0 : this.pick([0, 1 + this.random.below(known), known + this.random.below(10)]);
     const watch: ExpectedWatch = {
       id: to.nextId++,
       key,
@@ -91,6 +93,7 @@ class Run {
     const c = this.pick(this.clients);
     const { partition } = this;
     const dice = this.random.below(100);
+    if (dice % 4 === 0) this.clients[0]?.client.progress();
     if (dice < 38) this.write();
     else if (dice < 50) this.watch();
     else if (dice < 60) partition.apply(1 + this.random.below(3));

@@ -3,7 +3,7 @@ import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { KeyValue } from '../../proto/gen/kv.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import { Outbox } from './outbox.js';
-import { eventBytes, response, toWireEvent } from './response.js';
+import { eventBytes, toWireEvent } from './response.js';
 import type { Watcher } from './watcher.js';
 
 it('sends the events, large revisions and progress of each watch in the order in which they were queued', () => {
@@ -29,7 +29,7 @@ it('sends the events, large revisions and progress of each watch in the order in
       prev: undefined,
     };
     const wire = toWireEvent(event, false);
-    if (action === 0) outbox.progress(response(watcher.id, revision));
+    if (action === 0) outbox.progress(watcher.id, revision);
     else if (action === 1)
       outbox.events(watcher, revision, { events: [event], wire: [wire], bytes: eventBytes(wire) }, false);
     else outbox.event(watcher, revision, event, watcher.id === 0);

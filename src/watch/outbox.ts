@@ -27,6 +27,14 @@ type Item = EventsItem | WatchResponse;
 
 const isEvents = (item: Item): item is EventsItem => 'watcher' in item;
 
+/** The responses that must follow a progress response for `revision`, which cannot be sent yet. */
+interface Deferred {
+  readonly revision: number;
+  readonly items: Item[];
+  /** The watch IDs of `items`. Every later response with one of them is deferred too, which keeps their order. */
+  readonly ids: Set<number>;
+}
+
 export class Outbox {
   readonly #sink: Sink;
   #items: Item[] = [];
@@ -39,6 +47,8 @@ export class Outbox {
   #bytes = 0;
   #controls = 0;
   #blocked = false;
+  #revision = 0;
+  #deferred: Deferred | undefined;
 
   constructor(sink: Sink) {
     this.#sink = sink;
@@ -58,6 +68,11 @@ export class Outbox {
     return this.#controls;
   }
 
+  /** The highest revision of the events and progress responses that were ever queued. */
+  get revision(): number {
+    return this.#revision;
+  }
+
   get empty(): boolean {
     return this.#sent === this.#items.length && this.#pieces.length === 0;
   }
@@ -71,8 +86,9 @@ export class Outbox {
     const wire = toWireEvent(event, watcher.prevKv);
     const bytes = eventBytes(wire);
     this.#bytes += bytes;
+    if (revision > this.#revision) this.#revision = revision;
     const open = this.#open.get(watcher);
-    if (open !== undefined) {
+    if (open !== undefined && this.#isLater(open.revision) === this.#isLater(revision)) {
       invariant(revision >= open.revision, `watch: revision ${revision} queued behind ${open.revision}`);
       // A new response begins only between revisions.
       if (open.revision === revision || open.bytes < limits.requestBytesMax) {
@@ -84,28 +100,59 @@ export class Outbox {
     }
     const item: EventsItem = { watcher, fragment, events: [wire], revision, bytes };
     this.#open.set(watcher, item);
-    this.#items.push(item);
+    this.#push(item, watcher.id, this.#isLater(revision));
   }
 
   /** Queues a large revision as a response of its own, which no later event joins. */
   events(watcher: Watcher, revision: number, { wire, bytes }: SharedEvents, fragment: boolean): void {
     this.#bytes += bytes;
     this.#open.delete(watcher);
-    this.#items.push({ watcher, fragment, events: wire, revision, bytes });
+    this.#revision = Math.max(this.#revision, revision);
+    this.#push({ watcher, fragment, events: wire, revision, bytes }, watcher.id, this.#isLater(revision));
   }
 
   control(message: WatchResponse): void {
     this.#controls++;
-    this.#items.push(message);
+    this.#push(message, message.watchId, message.created);
   }
 
   /**
    * Queues a progress response, which says that everything up to its revision is delivered. Later events must not join
    * an earlier response, because the client sets its position to that revision when it reads this one.
    */
-  progress(message: WatchResponse): void {
+  progress(watchId: number, revision: number): void {
     this.#open.clear();
-    this.control(message);
+    this.#revision = Math.max(this.#revision, revision);
+    this.#controls++;
+    this.#items.push(response(watchId, revision));
+  }
+
+  /** Until `release`, sends no events above `revision` and nothing of new watches. Progress responses precede those. */
+  deferAbove(revision: number): void {
+    invariant(this.#deferred === undefined && revision >= this.#revision, 'watch: later events are already queued');
+    this.#deferred = { revision, items: [], ids: new Set() };
+  }
+
+  /** Whether the watcher's further responses are deferred, whatever their revision. */
+  defers({ id }: Watcher): boolean {
+    return this.#deferred?.ids.has(id) ?? false;
+  }
+
+  release(): void {
+    for (const item of this.#deferred?.items ?? []) this.#items.push(item);
+    this.#deferred = undefined;
+  }
+
+  #isLater(revision: number): boolean {
+    return this.#deferred !== undefined && revision > this.#deferred.revision;
+  }
+
+  #push(item: Item, id: number, isLater: boolean): void {
+    const deferred = this.#deferred;
+    if (deferred !== undefined && (isLater || deferred.ids.has(id))) {
+      deferred.ids.add(id);
+      deferred.items.push(item);
+    } else this.#items.push(item);
   }
 
   unblock(): void {

@@ -7,6 +7,7 @@ import { limits } from '../limits.js';
 import { watchSpan } from '../mvcc/format/key-range.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
+import type { Timer, Timers } from '../runtime/ports.js';
 import { Outbox, type Sink } from './outbox.js';
 import { response, type SharedEvents } from './response.js';
 import { type Feed, type Receiver, Watcher } from './watcher.js';
@@ -28,6 +29,7 @@ export interface WatchSink extends Sink {
 
 /** What a stream needs from the hub. */
 export interface StreamHost {
+  readonly timers: Pick<Timers, 'after'>;
   feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number, without?: readonly number[]): Feed;
   /** The first revision at or after this one that no restore has abandoned. */
   notAbandoned(revision: number): number;
@@ -51,8 +53,6 @@ interface Watch {
   readonly heldBytes: number;
   /** Monotonic time of this watch's last response. */
   lastSentMs: number;
-  /** The client has, or is about to get, everything up to this revision, and would resume after it. */
-  position: number;
   /** A progress notification is due once the feed reaches this revision. */
   progressAt: number | undefined;
 }
@@ -77,6 +77,8 @@ export class Stream implements Receiver {
    * request starves.
    */
   #progressNext: number | undefined;
+  /** Set while the outbox defers the events above `#progressAt`. It ends the deferral if that takes too long. */
+  #deferral: Timer | undefined;
   #closed = false;
   #isScheduled = false;
   /** While the transport is full: since when the client has accepted nothing. */
@@ -128,6 +130,7 @@ export class Stream implements Receiver {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#deferral?.cancel();
     for (const { watcher } of [...this.#byId.values()]) this.#drop(watcher);
     this.#host.streamClosed(this);
   }
@@ -167,19 +170,13 @@ export class Stream implements Receiver {
   }
 
   events(watcher: Watcher, revision: number, shared: SharedEvents): void {
-    this.#outbox.events(watcher, revision, shared, this.#advance(watcher, revision)?.fragment ?? false);
+    this.#outbox.events(watcher, revision, shared, this.#byWatcher.get(watcher)?.fragment ?? false);
     this.#schedule();
   }
 
   event(watcher: Watcher, revision: number, event: MvccEvent): void {
-    this.#outbox.event(watcher, revision, event, this.#advance(watcher, revision)?.fragment ?? false);
+    this.#outbox.event(watcher, revision, event, this.#byWatcher.get(watcher)?.fragment ?? false);
     this.#schedule();
-  }
-
-  #advance(watcher: Watcher, revision: number): Watch | undefined {
-    const watch = this.#byWatcher.get(watcher);
-    if (watch !== undefined && revision > watch.position) watch.position = revision;
-    return watch;
   }
 
   compacted(watcher: Watcher, compactRevision: number, reason = ''): void {
@@ -234,18 +231,14 @@ export class Stream implements Receiver {
     if (watch === undefined || watcher.state !== 'synced' || this.#outbox.blocked || this.#outbox.holds(watcher))
       return;
     const now = this.#host.nowMs();
-    if (now - watch.lastSentMs < intervalMs) return;
+    if (now - watch.lastSentMs < intervalMs || this.#deferral !== undefined) return;
+    const { feed } = watcher;
     watch.progressAt ??= this.#host.known();
     if (this.#waitsFor(watcher, watch.progressAt)) return;
     watch.progressAt = undefined;
     watch.lastSentMs = now;
-    this.#reportProgress(watch);
+    this.#outbox.progress(watcher.id, feed.lastRevision);
     this.#schedule();
-  }
-
-  #reportProgress(watch: Watch): void {
-    watch.position = watch.watcher.feed.lastRevision;
-    this.#outbox.progress(response(watch.watcher.id, watch.position));
   }
 
   /**
@@ -289,7 +282,6 @@ export class Stream implements Receiver {
       progressNotify,
       heldBytes,
       lastSentMs: this.#host.nowMs(),
-      position: watcher.nextRevision - 1,
       progressAt: undefined,
     };
     this.#byId.set(watcher.id, watch);
@@ -343,34 +335,61 @@ export class Stream implements Receiver {
 
   #wantProgress(at: number): void {
     if (this.#progressAt === undefined) this.#progressAt = at;
-    else if (at > this.#progressAt) this.#progressNext = at;
+    // A watch that was created during a deferral does not get the pending response.
+    else if (at > this.#progressAt || this.#deferral !== undefined) this.#progressNext = at;
   }
 
   /**
    * Responds to the pending progress request if possible. All events up to the reported revision precede the response
    * in the outbox, because all watches are synced and a feed queues a revision's events as soon as it advances to it.
+   * No later event precedes it: etcd's Go client moves every watch to that revision, also backwards.
    */
   #respondToProgressRequest(): void {
     const at = this.#progressAt;
-    if (at === undefined || this.lagging > 0) return;
-    let revision = Number.MAX_SAFE_INTEGER;
+    if (at === undefined) return;
+    if (this.#deferral !== undefined) return this.#respondBeforeDeferred(at);
+    if (this.lagging > 0) return;
+    let revision = this.size === 0 ? this.#host.revision() : Number.MAX_SAFE_INTEGER;
+    let furthest = this.#outbox.revision;
     let behind = false;
     for (const watcher of this.#byWatcher.keys()) {
       revision = Math.min(revision, watcher.feed.lastRevision);
+      furthest = Math.max(furthest, watcher.nextRevision - 1);
       if (this.#waitsFor(watcher, at)) behind = true;
     }
     if (behind) return;
-    const ahead = [...this.#byWatcher.values()].filter(({ position }) => position > revision);
-    // Their responses must not pile up for a client that does not read.
-    if (ahead.length > 0 && this.#outbox.blocked) return;
-    const next = this.#progressNext;
-    this.#progressAt = next !== undefined && next > revision ? next : undefined;
+    if ((this.#progressNext ?? 0) <= Math.max(revision, furthest)) this.#progressNext = undefined;
+    if (revision >= furthest) return this.#respond(revision);
+    // Under load, some partition is always ahead, so its events must wait for the others. That begins only now that
+    // all have reached `at`, so that an unavailable partition does not delay them at every request.
+    this.#progressAt = furthest;
+    this.#outbox.deferAbove(furthest);
+    this.#deferral = this.#host.timers.after(limits.watchProgressDeferralMsMax, () => {
+      this.#endDeferral();
+      this.#schedule();
+    });
+    this.#respondBeforeDeferred(furthest);
+  }
+
+  #respondBeforeDeferred(at: number): void {
+    const behind = [...this.watchers].filter((watcher) => watcher.position <= at && !this.#outbox.defers(watcher));
+    for (const { feed } of behind) if (feed.lastRevision < at) feed.whenAt(at, this);
+    if (behind.length === 0) this.#respond(at);
+    // Deferred events must not fill the buffer, because the watches would lag and a compaction could cancel them.
+    if (behind.length === 0 || this.#outbox.bytes >= limits.watchStreamBufferBytesMax / 2) this.#endDeferral();
+  }
+
+  #endDeferral(): void {
+    this.#deferral?.cancel();
+    this.#deferral = undefined;
+    this.#outbox.release();
+  }
+
+  #respond(revision: number): void {
+    this.#progressAt = this.#progressNext;
     this.#progressNext = undefined;
     if (this.#progressAt !== undefined) this.#schedule();
-    this.#outbox.progress(response(NO_WATCH, this.#byWatcher.size === 0 ? this.#host.revision() : revision));
-    for (const watch of this.#byWatcher.values()) watch.position = revision;
-    // etcd's Go client moves every watch to that revision, also backwards, and would get events twice after a reconnection.
-    for (const watch of ahead) this.#reportProgress(watch);
+    this.#outbox.progress(NO_WATCH, revision);
   }
 
   #resume(): void {

@@ -187,8 +187,8 @@ export const stateMutants: readonly Mutant[] = [
       { file: 'src/watch/watch-stream.ts', find: '    if (behind) return;\n', replace: '' },
       {
         file: 'src/watch/watch-stream.ts',
-        find: 'this.#byWatcher.size === 0 ? this.#host.revision() : revision));',
-        replace: 'this.#host.revision()));',
+        find: 'if (revision >= furthest) return this.#respond(revision);',
+        replace: 'if (revision >= 0) return this.#respond(this.#host.revision());',
       },
     ],
     hint: { workloads: ['watch'], partitions: 4 },

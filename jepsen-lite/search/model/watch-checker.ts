@@ -13,8 +13,6 @@ interface Watch {
   readonly span: Span;
   /** Everything below this revision has been delivered. */
   next: number;
-  /** What a response to a progress request has reported, until the watch's next response. */
-  reported?: number | undefined;
   /** The events of an unfinished series of fragments. */
   readonly pending: Event[];
 }
@@ -78,13 +76,9 @@ export class WatchChecker {
     if (response.created || watchId === NO_WATCH || (response.canceled && compactRevision === 0)) this.operations++;
     if (response.created) return this.#created(response, revision);
     if (watchId === NO_WATCH)
-      return [...this.#watches.values()].map((one) => this.#streamProgress(one, revision)).find(Boolean);
+      return [...this.#watches.values()].map((one) => this.#progress(one, revision)).find(Boolean);
     const watch = this.#watches.get(watchId);
     if (watch === undefined) return 'the watch does not exist';
-    const { reported } = watch;
-    watch.reported = undefined;
-    if (reported !== undefined && events.length === 0 && !response.canceled) return this.#progress(watch, revision);
-    if (reported !== undefined && reported < watch.next - 1) return `progress has gone back to revision ${reported}`;
     if (response.canceled) {
       this.#watches.delete(watchId);
       if (watch.pending.length > 0) return 'it is cancelled between two fragments';
@@ -117,12 +111,6 @@ export class WatchChecker {
     const next = request.startRevision > 0 ? request.startRevision : revision + 1;
     this.#watches.set(watchId, { request, span, next, pending: [] });
     return undefined;
-  }
-
-  /** It has the revision of the slowest partition. For a watch that is further, the next response must correct it. */
-  #streamProgress(watch: Watch, revision: number): string | undefined {
-    watch.reported = revision;
-    return revision < watch.next - 1 ? undefined : this.#progress(watch, revision);
   }
 
   #progress(watch: Watch, revision: number): string | undefined {

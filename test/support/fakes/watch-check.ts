@@ -86,15 +86,18 @@ function checkShape(w: ExpectedWatch, own: readonly WatchResponse[]): void {
   expect(inFragments).toBe(false);
 }
 
-/** Checks that, for the watches it covers, a progress notification for revision R follows all events up to R. */
+/** Checks that, for the watches it covers, a progress notification for revision R follows all events up to R, and no others. */
 export function checkProgress(watches: readonly ExpectedWatch[], responses: readonly WatchResponse[]): void {
   const told = new Map<number, number>();
   const open = new Set<number>();
+  let delivered = 0;
   for (const r of responses) {
+    delivered = Math.max(delivered, r.events.at(-1)?.kv?.modRevision ?? 0);
     if (r.created) open.add(r.watchId);
     for (const e of r.events) expect(e.kv!.modRevision).toBeGreaterThan(told.get(r.watchId) ?? 0);
     if (r.created || r.canceled || r.events.length > 0) continue;
     const revision = r.header!.revision;
+    if (r.watchId === -1) expect(revision).toBeGreaterThanOrEqual(Math.max(delivered, ...told.values()));
     if (r.watchId === -1) for (const id of open) told.set(id, Math.max(told.get(id) ?? 0, revision));
     else {
       expect(watches.some((w) => w.id === r.watchId)).toBe(true);
