@@ -19,7 +19,7 @@ export type Scan = { readonly key: Uint8Array; readonly end: Uint8Array; readonl
   /** The reader may stop after `wanted` versions. */
   | { readonly kind: 'visit'; readonly wanted: number; readonly visit: Visit }
   /** Reads all newest versions, in key order, because they are being deleted. It may end once `consume` returns false. */
-  | { readonly kind: 'delete'; consume(name: string, current: Current): boolean }
+  | { readonly kind: 'delete'; consume(name: string, current: Current): unknown }
 );
 
 export type Evaluation<T> = Generator<Scan, T, void>;

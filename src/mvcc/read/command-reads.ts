@@ -22,7 +22,8 @@ export function readKnown(versions: Versions, scan: Scan): boolean {
   const known = versions.known(key, end, scan.kind === 'visit' ? scan.wanted : undefined);
   if (known === undefined) return false;
   if (scan.kind === 'visit') known.every(scan.visit);
-  else known.map((kv) => toName(kv.key)).every((name) => scan.consume(name, versions.replaced(name) as Current));
+  else
+    known.map((kv) => toName(kv.key)).every((name) => scan.consume(name, versions.replaced(name) as Current) !== false);
   return true;
 }
 
@@ -35,7 +36,7 @@ export async function readNewest(versions: Versions, scan: Scan): Promise<void> 
     await visitAll(keyValuesOf(versions.scan(key, end, { wanted: scan.wanted })), scan.visit);
   else
     for await (const batch of versions.scan(key, end))
-      if (!batch.every((one) => scan.consume(toName(one.kv.key), one))) return;
+      if (!batch.every((one) => scan.consume(toName(one.kv.key), one) !== false)) return;
 }
 
 export async function* keyValuesOf(scan: AsyncIterable<readonly Current[]>): AsyncGenerator<KeyValue[]> {
