@@ -95,6 +95,8 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   #readsInstantly = false;
   /** Multiplies the duration of writes. */
   slowness = 1;
+  /** Multiplies the share of reads that are slow. */
+  slowReads = 1;
   readonly holdups = new DiskHoldups((fn) => this.#later(0, fn));
   /** If set, every write fails with this error and stores nothing. */
   failure: Error | undefined;
@@ -282,7 +284,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   }
 
   #readMs(): number {
-    const kind = this.#readRandom.float();
+    const kind = this.#readRandom.float() / this.slowReads;
     const mostMs = kind < SLOWEST_SHARE ? SLOWEST_READ_MS : kind < SLOW_SHARE ? SLOW_READ_MS : READ_MS;
     return (0.05 + 0.95 * this.#readRandom.float()) * mostMs;
   }

@@ -25,6 +25,7 @@ export class Host extends SimNode {
     const behaviour: SimDiskBehaviour = this.disk;
     behaviour.entriesPerRead = dice.pick([3, 30, 1_000]);
     this.disk.slowness = dice.pick([0.1, 1, 10, 30]);
+    this.disk.slowReads = dice.pick([1, 3, 6]);
   }
 
   /** An event-loop tick takes time here. Otherwise background work that only yields would never overlap a disk read. */

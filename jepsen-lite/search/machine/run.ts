@@ -3,28 +3,65 @@
 
 import type { LimitName } from '../../../src/limits.js';
 import { SimWorld } from '../../runtime/sim-world.js';
-import { type DrawnLimits, drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
+import {
+  type DrawnLimits,
+  drawLimits,
+  restoreCatchUpSpeed,
+  tightValues,
+  withDrawnLimits,
+} from '../../sim/tight-limits.js';
 import { show } from '../model/difference.js';
-import { Dice, drawBusyProfile, drawProfile, type Profile } from '../model/profile.js';
+import { Dice, drawBusyProfile, drawContendedProfile, drawProfile, type Profile } from '../model/profile.js';
 import { Workload } from '../model/workload.js';
 import type { SeedResult } from '../types.js';
 import { ACTION_RATES, type Action, ReplicaPair } from './replica-pair.js';
 
 type Trace = (line: string) => void;
 
-/** The load ends after this many responses, simulated events and changes of keys together. */
-const STEPS = { varied: 15_000, busy: 100_000 };
-/** The share of seeds with a busy profile, which runs with production limits except for a small cache. */
-const BUSY_SHARE = 0.1;
 /** These make a small store behave like a large one. Many other limits matter only then, so they are tight more often. */
 const SIZE_LIMITS: readonly LimitName[] = [
   'mvccCacheBytesMax',
+  'spareCacheFactor',
   'massDeletionKeys',
   'massDeletionSliceKeys',
   'historyRevisionEventsMax',
   'inlineValueBytesMax',
   'segmentBytes',
 ];
+
+interface SeedKind {
+  /** The load ends after this many responses, simulated events and changes of keys together. */
+  readonly steps: number;
+  profile(dice: Dice): Profile;
+  limits(seed: number, dice: Dice): DrawnLimits;
+}
+
+const SHARES = { varied: 4, contended: 5, busy: 1 };
+const KINDS: Record<keyof typeof SHARES, SeedKind> = {
+  varied: {
+    steps: 15_000,
+    profile: drawProfile,
+    limits: (seed, dice) => {
+      const tightShare = dice.pick([0, 0.5, 0.9, 0.9]);
+      return drawLimits(seed, { members: 2, always: SIZE_LIMITS.filter(() => dice.chance(tightShare)) });
+    },
+  },
+  // Other tight limits would turn off many of the paths that a large store takes.
+  contended: {
+    steps: 15_000,
+    profile: drawContendedProfile,
+    limits: (_, dice) => {
+      const isTight = (): boolean => dice.chance(0.8);
+      return { shared: {}, members: [1, 2].map(() => tightValues(SIZE_LIMITS.filter(isTight), dice)) };
+    },
+  },
+  busy: {
+    steps: 100_000,
+    profile: drawBusyProfile,
+    limits: (_, dice) => ({ shared: { mvccCacheBytesMax: dice.scale(50_000, 10_000_000) }, members: [] }),
+  },
+};
+
 /** A seed is stuck if no request ends for this long. */
 const STUCK_MS = 1_000_000;
 
@@ -39,16 +76,10 @@ export interface MachineOptions {
 
 export function runSeed(seed: number, trace?: Trace, options: MachineOptions = {}): Promise<SeedResult> {
   const dice = new Dice(seed);
-  const tightShare = dice.pick([0, 0.5, 0.9, 0.9]);
-  const isBusy = options.steps === undefined && dice.chance(BUSY_SHARE);
-  const {
-    steps = isBusy ? STEPS.busy : STEPS.varied,
-    tightLimits = SIZE_LIMITS.filter(() => dice.chance(tightShare)),
-  } = options;
-  const profile = { ...(isBusy ? drawBusyProfile(dice) : drawProfile(dice)), ...options.profile };
-  const drawn: DrawnLimits = isBusy
-    ? { shared: { mvccCacheBytesMax: dice.scale(50_000, 10_000_000) }, members: [] }
-    : drawLimits(seed, { members: 2, always: tightLimits });
+  const kind = KINDS[dice.weighted(options.steps === undefined ? SHARES : { ...SHARES, busy: 0 })];
+  const { steps = kind.steps, tightLimits } = options;
+  const profile = { ...kind.profile(dice), ...options.profile };
+  const drawn = tightLimits ? drawLimits(seed, { members: 2, always: tightLimits }) : kind.limits(seed, dice);
   // Here this limit sets only the size of watch responses and their fragments.
   if (dice.chance(0.5)) drawn.shared.requestBytesMax = dice.scale(200, 20_000);
   trace?.(`limits ${JSON.stringify(drawn)}`);

@@ -79,7 +79,7 @@ export class Generator {
       return { method: 'range', request: { ...last.request, key, revision } };
     }
     if (last?.method === 'leaseGrant' && last.response && this.uses('fillLease'))
-      return this.#putMany(1 + this.#dice.below(TXN_OPS_MAX), last.response.ID);
+      return this.#putMany(1 + this.#dice.below(this.#profile.keysPerPutMax), last.response.ID);
     if (this.#ended.size > 0 && this.#dice.chance(0.2)) return this.#grant(this.#dice.pick([...this.#ended]));
     const next = this.#requests[this.#dice.weighted(this.#profile.weights)]();
     if (this.#dice.chance(0.03)) this.#contended = [];
@@ -128,7 +128,8 @@ export class Generator {
     get: () => ({ method: 'range', request: this.#range(false) }),
     list: () => ({ method: 'range', request: this.#range(true) }),
     put: () => ({ method: 'put', request: this.#put(this.#key(), this.#profile.valueBytesMax) }),
-    putMany: () => this.#putMany(this.#dice.scale(2, TXN_OPS_MAX), this.uses('lease') ? this.#lease() : 0n),
+    putMany: () =>
+      this.#putMany(this.#dice.scale(2, this.#profile.keysPerPutMax), this.uses('lease') ? this.#lease() : 0n),
     delete: () => ({ method: 'deleteRange', request: this.#delete(false) }),
     deleteMany: () => ({ method: 'deleteRange', request: this.#delete(true) }),
     add: () => txn([operation({ requestAdd: this.#add() })]),

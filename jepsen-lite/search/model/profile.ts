@@ -2,6 +2,7 @@
 // testing): in an even mix, deletions keep the store small and scans keep it flushed, which hides bugs.
 
 import { SimRandom } from '../../runtime/random.js';
+import { TXN_OPS_MAX } from './validation.js';
 
 export class Dice extends SimRandom {
   chance(probability: number): boolean {
@@ -83,6 +84,9 @@ export const OPTION_CHANCES = {
 export type RequestKind = keyof typeof REQUEST_WEIGHTS;
 export type Option = keyof typeof OPTION_CHANCES;
 
+/** Requests that use a few keys, weighted by the variety of their shapes. */
+const KEY_REQUESTS = { get: 1, list: 1, put: 1, delete: 1, compareAndSet: 1, readTxn: 2, txn: 5 };
+
 export interface Profile {
   readonly callers: number;
   /** The longest pause of a caller between two requests. */
@@ -91,6 +95,8 @@ export interface Profile {
   /** Keys begin with `a/`, `b/` and so on, except for a few with unusual bytes. At most 26. */
   readonly folders: number;
   readonly keyPaddingBytes: number;
+  /** The most keys of a transaction that only puts. */
+  readonly keysPerPutMax: number;
   /** 1 picks keys uniformly, and higher values favour a few. */
   readonly skew: number;
   readonly valueBytesMax: number;
@@ -115,6 +121,7 @@ export function drawProfile(dice: Dice): Profile {
     keys: dice.chance(0.3) ? dice.scale(4, 5_000) : dice.scale(60, 600),
     folders: dice.scale(1, 12),
     keyPaddingBytes: dice.chance(0.2) ? dice.scale(1, 300) : 0,
+    keysPerPutMax: dice.pick([10, 30, TXN_OPS_MAX]),
     skew: dice.pick([1, 1, 2, 5]),
     valueBytesMax: dice.scale(4, dice.chance(0.1) ? 40_000 : 400),
     leases: dice.scale(1, 12),
@@ -146,5 +153,30 @@ export function drawBusyProfile(dice: Dice): Profile {
       ignore: chances.ignore / 20,
       idempotent: chances.idempotent / 5,
     },
+  };
+}
+
+/**
+ * One kind of background work starts all the time, and a few other kinds of requests use the keys that it works on. A
+ * race needs several coincidences, which a wide mix of requests rarely produces.
+ */
+export function drawContendedProfile(dice: Dice): Profile {
+  const profile = drawProfile(dice);
+  const weights = { ...profile.weights };
+  for (const kind in weights) weights[kind as RequestKind] /= 100;
+  weights[dice.weighted({ revoke: 2, deleteMany: 1, compact: 1 })] = dice.scale(2, 6);
+  weights.putMany += 1;
+  for (let kinds = 0; kinds < 3; kinds++) weights[dice.weighted(KEY_REQUESTS)] += 10;
+  return {
+    ...profile,
+    callers: dice.scale(2, 16),
+    pauseMsMax: 0,
+    keys: dice.scale(200, 1_000),
+    leases: dice.scale(4, 20),
+    keysPerPutMax: dice.scale(4, 30),
+    valueBytesMax: dice.scale(4, 100),
+    watchStreams: dice.below(2),
+    weights,
+    chances: { ...profile.chances, contendedKey: 0.9, fillLease: 1 },
   };
 }
