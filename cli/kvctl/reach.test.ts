@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
+import { REPAIRING, STARTING, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
 import { limits } from '../../src/limits.js';
 import { diagnoseEndpoint, explainTimeout } from './reach.js';
 
@@ -34,4 +35,16 @@ it('waits for a health check that itself waits for a partition', async () => {
     else setTimeout(() => response.end('{"health":"false","reason":"partition 1"}'), limits.healthReadTimeoutMs + 50);
   });
   expect(await diagnoseEndpoint(endpoint, undefined)).toContain('unhealthy (partition 1)');
+});
+
+it.each([
+  [STARTING, 'belongs to no cluster yet'],
+  [REPAIRING, 'is repairing its state'],
+  [WAITING_FOR_SPACE, 'its disk is full'],
+])('explains a server that has only probes, because %s', async (reason, expected) => {
+  const endpoint = await serve(({ url }, response) => {
+    if (url === '/health') response.writeHead(503).end(JSON.stringify({ health: 'false', reason }));
+    else response.writeHead(404).end();
+  });
+  expect(await diagnoseEndpoint(endpoint, undefined)).toContain(expected);
 });

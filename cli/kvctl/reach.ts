@@ -6,6 +6,7 @@ import { parseEndpoint } from '../../src/client/connection/endpoints.js';
 import { createSecurer } from '../../src/client/connection/tls.js';
 import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
+import { REPAIRING, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
 import { explainTlsError } from '../../src/errors.js';
 import { groupText, listText } from '../../src/observability/doctor/wording.js';
 
@@ -109,10 +110,10 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
     if (!hasVersion && version.status !== NOT_FOUND) return NO_SERVER;
     const { body } = await httpGetter(address, used, RESPONSE_BYTES_MAX, LEADERS_TIMEOUT_MS)('/health');
     const isUnhealthy = /"health":\s*"false"/.test(body);
-    // A node that waits to found or join a cluster serves only the probes.
-    if (!hasVersion) return isUnhealthy ? NO_CLUSTER : NO_SERVER;
-    if (!isUnhealthy) return undefined;
+    if (!isUnhealthy) return hasVersion ? undefined : NO_SERVER;
     const reason = /"reason":\s*"([^"]+)"/.exec(body)?.[1];
+    // A node that waits for a cluster, a repair or disk space serves only the probes.
+    if (!hasVersion) return [REPAIRING, WAITING_FOR_SPACE].find((known) => known === reason) ?? NO_CLUSTER;
     return `the server is running but unhealthy${reason === undefined ? '' : ` (${reason})`}: check that a quorum of members is running`;
   } catch (error) {
     return (error as Error).message;

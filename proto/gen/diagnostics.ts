@@ -404,6 +404,7 @@ export interface MemberReport {
   diskStall: string;
   isDiskFull: boolean;
   conversionProblem: string;
+  repair: RepairReport | undefined;
 }
 
 /** MemberReport as input to the encoder: omitted fields have their zero value. */
@@ -433,13 +434,14 @@ export interface MemberReportInit {
   diskStall?: string | undefined;
   isDiskFull?: boolean | undefined;
   conversionProblem?: string | undefined;
+  repair?: RepairReportInit | undefined;
 }
 
 export const MemberReport: Codec<MemberReport, MemberReportInit> = {
   name: 'hexkeep.diagnostics.v1.MemberReport',
-  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string' },
+  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string', repair: () => RepairReport },
   empty(): MemberReport {
-    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '' };
+    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '', repair: undefined };
   },
   encodeTo(m: MemberReportInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -467,6 +469,7 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
     if (m.diskStall !== undefined && m.diskStall.length > 0) w.uint32(258).string(m.diskStall);
     if (m.isDiskFull === true) w.uint32(264).bool(m.isDiskFull);
     if (m.conversionProblem !== undefined && m.conversionProblem.length > 0) w.uint32(322).string(m.conversionProblem);
+    if (m.repair !== undefined) RepairReport.encodeTo(m.repair, w.uint32(330).fork()).ldelim();
     return w;
   },
   encode(m: MemberReportInit): Uint8Array {
@@ -556,11 +559,75 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
         case 322:
           m.conversionProblem = r.string();
           break;
+        case 330:
+          m.repair = RepairReport.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40,41]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.MemberReport');
+    return m;
+  },
+};
+
+export interface RepairReport {
+  completed: number;
+  completedMs: number;
+  cause: string;
+  oldStatePath: string;
+}
+
+/** RepairReport as input to the encoder: omitted fields have their zero value. */
+export interface RepairReportInit {
+  completed?: number | undefined;
+  completedMs?: number | undefined;
+  cause?: string | undefined;
+  oldStatePath?: string | undefined;
+}
+
+export const RepairReport: Codec<RepairReport, RepairReportInit> = {
+  name: 'hexkeep.diagnostics.v1.RepairReport',
+  fields: { completed: 'number', completedMs: 'number', cause: 'string', oldStatePath: 'string' },
+  empty(): RepairReport {
+    return { completed: 0, completedMs: 0, cause: '', oldStatePath: '' };
+  },
+  encodeTo(m: RepairReportInit, w: Writer): Writer {
+    if (m.completed !== undefined && m.completed !== 0) w.uint32(8).uint32(m.completed);
+    if (m.completedMs !== undefined && m.completedMs !== 0) writeNumber(w.uint32(16), m.completedMs);
+    if (m.cause !== undefined && m.cause.length > 0) w.uint32(26).string(m.cause);
+    if (m.oldStatePath !== undefined && m.oldStatePath.length > 0) w.uint32(34).string(m.oldStatePath);
+    return w;
+  },
+  encode(m: RepairReportInit): Uint8Array {
+    return encodeMessage(m, RepairReport.encodeTo);
+  },
+  decode(bytes: Uint8Array): RepairReport {
+    return RepairReport.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RepairReport {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.RepairReport');
+    const m = RepairReport.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.completed = r.uint32();
+          break;
+        case 16:
+          m.completedMs = readUint64(r);
+          break;
+        case 26:
+          m.cause = r.string();
+          break;
+        case 34:
+          m.oldStatePath = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.RepairReport');
     return m;
   },
 };

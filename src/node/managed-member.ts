@@ -4,6 +4,7 @@
 import type { NodeConfig } from '../config.js';
 import { discardMember, joinRecordIn, readJoinRecord, writeJoinRecord } from '../data-directory/join-record.js';
 import { foundingIdentity, type Identity } from '../data-directory/member-identity.js';
+import { STARTING } from '../errors/waiting-reasons.js';
 import { invariant, RemovedError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import type { MultiRaft } from '../multiraft/host.js';
@@ -192,7 +193,9 @@ class ManagedMember {
       isStopped: () => this.#isStopped,
     });
     const { createFront } = this.#deps;
-    const entry = await whileServingProbes(config, { createFront, logger: runtime.logger }, () => candidate.run());
+    const entry = await whileServingProbes(config, { createFront, logger: runtime.logger }, STARTING, () =>
+      candidate.run(),
+    );
     if (entry === undefined) throw new StoppedError();
     return entry;
   }

@@ -368,6 +368,7 @@ class RunningNode implements Node {
       slowRequests: requests.slow,
       log: this.#data.stores.log,
       backup: this.#backup && { stats: this.#backup.stats, schedule: this.#deps.backup },
+      repairs: { ...this.#data.repairs, oldStatePath: this.#data.damagedState },
       inspector: this.#deps.inspector,
     });
     this.#components.push(diagnostics);

@@ -2,6 +2,7 @@
 // repair of a damaged state.
 
 import type { NodeConfig } from '../config.js';
+import { REPAIRING, WAITING_FOR_SPACE } from '../errors/waiting-reasons.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import { isFull } from '../runtime/io-errors.js';
@@ -60,14 +61,15 @@ export async function startReopening(
   const reopensAfter = (reason: unknown): boolean =>
     reason instanceof ReopenError || needsRepair(reason, config.dataDir);
   // A restart after a failed liveness probe would free no space, and would begin a repair again.
-  const probed = (wait: () => Promise<void>): Promise<void> =>
-    whileServingProbes(config, { createFront, logger }, wait);
+  const probed = (reason: string, wait: () => Promise<void>): Promise<void> =>
+    whileServingProbes(config, { createFront, logger }, reason, wait);
+  const waitForSpace = (): Promise<void> => probed(WAITING_FOR_SPACE, () => sleep(timers, limits.diskReopenAfterMs));
 
   /** The limit on repairs bounds the recursion. */
   const openRepaired = async (reason?: unknown): Promise<Node> => {
     detach();
     if (needsRepair(reason, config.dataDir)) {
-      await probed(() => repair.run(reason, stop));
+      await probed(REPAIRING, () => repair.run(reason, stop));
       if (stop.aborted) throw reason;
     }
     // With the same flags: a start without --force-new-cluster would make the next one with it force again.
@@ -80,7 +82,7 @@ export async function startReopening(
   let isReopening = false;
 
   const reopen = async (reason: unknown): Promise<void> => {
-    for (let cause = reason; !stop.aborted; await probed(() => sleep(timers, limits.diskReopenAfterMs))) {
+    for (let cause = reason; !stop.aborted; await waitForSpace()) {
       try {
         node = await openRepaired(cause);
         return stop.aborted ? await node.stop() : undefined;

@@ -2,6 +2,7 @@
 // partition in use have a quorum. /health, /readyz, gRPC health and the metrics all report this. Only the metrics include the
 // partitions that placement rules keep in other regions.
 
+import { STARTING } from '../errors/waiting-reasons.js';
 import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
@@ -27,8 +28,6 @@ interface Probe {
   /** Monotonic time until which `result` is reused; infinite while the probe runs. */
   reuseUntilMs: number;
 }
-
-export const STARTING = 'the member has not joined its cluster yet';
 
 export const namePartitions = (ids: readonly number[]): string =>
   `${ids.length === 1 ? 'partition' : 'partitions'} ${ids.join(', ')}`;

@@ -1,6 +1,7 @@
 // Plain HTTP on the client port: /health, /version, /metrics, and the probes.
 
 import { AlarmType } from '../../proto/gen/rpc.js';
+import { STARTING } from '../errors/waiting-reasons.js';
 import { errors } from '../errors.js';
 import { activeAlarms } from '../kv/alarms.js';
 import { plain } from '../net/listener/exchange.js';
@@ -8,7 +9,7 @@ import type { HttpRequest, HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 import { clusterVersionOf, reportedBy } from '../version.js';
 import type { Api } from './api.js';
 import { CORS } from './gateway/over-http.js';
-import { namePartitions, STARTING } from './health.js';
+import { namePartitions } from './health.js';
 import { isLearnerHere } from './interceptor.js';
 
 /** The part of observability/ that these endpoints need. */

@@ -1,9 +1,10 @@
 // Responds to OPTIONS requests: the CORS preflights of browsers, and the default health checks of HAProxy.
 
+import { STARTING } from '../errors/waiting-reasons.js';
 import { OPTIONS_OF_ANY_PATH, plain } from '../net/listener/exchange.js';
 import type { HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 import { CORS } from './gateway/over-http.js';
-import { type Health, STARTING } from './health.js';
+import type { Health } from './health.js';
 
 /**
  * As in etcd, the response is 200 for every path, whatever the member's health. A member that has not joined responds

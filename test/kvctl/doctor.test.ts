@@ -168,3 +168,28 @@ test('without any member, the exit code is 2', async () => {
     stderr: expect.stringContaining('connection refused'),
   });
 });
+
+test('a repair is reported while it waits for peers, and when it is complete', async () => {
+  const state = join(member(0).options.dataDir, 'member/state.encrypted');
+  const manifest = join(state, readFileSync(join(state, 'CURRENT'), 'utf8').trim());
+  const bytes = readFileSync(manifest);
+  bytes.writeUInt8(bytes.readUInt8(10) ^ 1, 10);
+  writeFileSync(manifest, bytes);
+  member(0).start();
+  await until('the repair', () => member(0).log.includes('waiting for a peer with a healthy replica'));
+  const probe = (path: string): Promise<Response> => fetch(`http://${member(0).endpoint}${path}`);
+  expect((await probe('/livez')).status).toBe(200);
+  expect(await (await probe('/readyz')).text()).toBe('the member is repairing its state from its peers\n');
+  expect((await kvctl('doctor --command-timeout=200ms')).stderr).toContain('is repairing its state');
+
+  for (const i of [1, 2]) member(i).start();
+  await member(0).ready();
+  expect(JSON.parse((await kvctl(`doctor -w json ${ROOT}`)).stdout).findings).toContainEqual(
+    expect.objectContaining({
+      check: 'state-repair',
+      members: ['n1'],
+      cause: expect.stringContaining(manifest),
+      action: expect.stringContaining(`${state}/damaged`),
+    }),
+  );
+}, 60_000);

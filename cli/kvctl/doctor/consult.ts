@@ -1,6 +1,6 @@
 // Gets a diagnosis from the endpoints. It asks all of them at once, because any one may hang or be cut off.
 
-import { DiagnosticsService, type DoctorResponse, type Finding, Severity } from '../../../proto/gen/diagnostics.js';
+import { DiagnosticsService, type DoctorResponse } from '../../../proto/gen/diagnostics.js';
 import { ClusterService } from '../../../proto/gen/rpc.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
 import { Code, errors, statusOfError } from '../../../src/errors.js';
@@ -13,6 +13,7 @@ import { withProgress } from '../progress.js';
 import { diagnoseEndpoint, fetchMetrics } from '../reach.js';
 import { errorText } from '../rpc-error.js';
 import { fromUtf8, inline } from '../text.js';
+import { type EndpointTrouble, isRepairing, withEndpoints } from './endpoint-findings.js';
 import { diagnoseFromMetrics } from './from-metrics.js';
 
 /** How long the other endpoints have after the first response. */
@@ -68,29 +69,12 @@ const isRefusal = (error: unknown): boolean =>
 const troubleAt = (context: Context, endpoint: string): Promise<string | undefined> =>
   diagnoseEndpoint(endpoint, tlsOptions(context.global, [endpoint]));
 
-async function endpointFindings(
-  context: Context,
-  silent: readonly Attempt[],
-  best: DoctorResponse,
-): Promise<Finding[]> {
-  // The endpoint of a member that is down is no further problem.
-  const severity = best.membersResponding < best.members ? Severity.NOTE : Severity.WARNING;
-  const findings = silent.map(async ({ endpoint }) => {
+async function troublesAt(context: Context, attempts: readonly Attempt[]): Promise<EndpointTrouble[]> {
+  const troubles = attempts.map(async ({ endpoint }) => {
     const trouble = await troubleAt(context, endpoint);
-    if (trouble === undefined) return [];
-    const action = 'If its member is running, check --endpoints, its --listen-client-urls and the network.';
-    const summary = `The endpoint ${endpoint} is not usable from here.`;
-    return {
-      check: 'endpoint',
-      severity,
-      summary,
-      cause: `Probing it failed: ${trouble}.`,
-      action,
-      members: [],
-      memberIds: [],
-    };
+    return trouble === undefined ? [] : { endpoint, trouble };
   });
-  return (await Promise.all(findings)).flat();
+  return (await Promise.all(troubles)).flat();
 }
 
 async function metricsOf(context: Context, endpoint: string): Promise<[string, string][]> {
@@ -154,13 +138,8 @@ export async function consult(context: Context): Promise<Diagnosis> {
   if (best?.response !== undefined) {
     const { connection } = best;
     const response = await awaitUsage(connection, best.response);
-    const more = await endpointFindings(
-      context,
-      attempts.filter((attempt) => attempt.response === undefined),
-      response,
-    );
-    const findings = [...response.findings, ...more].sort((a, b) => b.severity - a.severity);
-    return { response: { ...response, findings }, connection, metrics: new Map() };
+    const silent = attempts.filter((attempt) => attempt.response === undefined);
+    return { response: withEndpoints(response, await troublesAt(context, silent)), connection, metrics: new Map() };
   }
   const refused = attempts.find(({ error }) => isRefusal(error));
   if (refused !== undefined) {
@@ -174,5 +153,7 @@ export async function consult(context: Context): Promise<Diagnosis> {
     Date.now(),
   );
   if (response === undefined) throw await explainFailure(context, attempts, metrics.size > 0);
-  return { response, connection: undefined, metrics };
+  const silent = attempts.filter(({ endpoint }) => !metrics.has(endpoint));
+  const repairing = (await troublesAt(context, silent)).filter(isRepairing);
+  return { response: withEndpoints(response, repairing), connection: undefined, metrics };
 }

@@ -1,6 +1,12 @@
 // What one member knows about its own condition.
 
-import type { BackupReport, GroupReport, MemberReport, SlowRequest } from '../../../proto/gen/diagnostics.js';
+import type {
+  BackupReport,
+  GroupReport,
+  MemberReport,
+  RepairReport,
+  SlowRequest,
+} from '../../../proto/gen/diagnostics.js';
 import { type BackupSchedule, type BackupStats, backupLimits } from '../../backup/continuous/settings.js';
 import { CODE_NAMES } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
@@ -27,6 +33,7 @@ export interface ReporterSources {
   readonly slowRequests: Pick<SlowRequests, 'recent'>;
   readonly log: { readonly writePendingMs: number };
   readonly backup?: { readonly stats: BackupStats; readonly schedule: BackupSchedule | undefined } | undefined;
+  readonly repairs?: (Omit<RepairReport, 'cause'> & { readonly cause?: string }) | undefined;
   readonly inspector?: ProcessInspector | undefined;
 }
 
@@ -107,7 +114,15 @@ export class Reporter {
       diskStall: this.#services.disks?.stall ?? '',
       isDiskFull: this.#services.disks?.isFull === true,
       conversionProblem: this.#conversionProblem(),
+      repair: this.#repairReport(),
     };
+  }
+
+  #repairReport(): RepairReport | undefined {
+    const { repairs } = this.#sources;
+    if (repairs === undefined || repairs.completed === 0) return undefined;
+    const { completed, completedMs, cause = '', oldStatePath } = repairs;
+    return { completed, completedMs: Math.round(completedMs), cause, oldStatePath };
   }
 
   #conversionProblem(): string {

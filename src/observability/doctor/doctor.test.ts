@@ -118,6 +118,9 @@ const slow = (ms: number) => ({
   ],
 });
 const backup = { isActive: true, lagMs: 500, lastFullMs: NOW_MS - HOUR_MS, fullIntervalMs: 6 * HOUR_MS };
+const repaired = (ageMs: number, cause: string, completed = 1): Scene => ({
+  report: { 2: { repair: { completed, completedMs: NOW_MS - ageMs, cause, oldStatePath: 'state/damaged' } } },
+});
 const expiring = (ms: number): Scene => ({
   report: { 2: { certificates: [{ use: 'peer', expiresMs: NOW_MS + ms }] } },
 });
@@ -345,6 +348,10 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     { report: { 2: { backup: { ...backup, lastDivergenceMs: NOW_MS - 2 * HOUR_MS } } } },
     [],
   ],
+  ['a recent repair', repaired(HOUR_MS, 'state/5.ldb'), ['warning state-repair n2'], 'damage in state/5.ldb.'],
+  ['a third repair', repaired(2 * HOUR_MS, 'state/5.ldb', 3), ['note state-repair n2'], '3 repairs in total'],
+  ['a repaired divergence', repaired(7 * DAY_MS, 'diverged'), ['note state-repair n2'], 'state/damaged, and report'],
+  ['a repair over a week ago', repaired(8 * DAY_MS, 'diverged'), []],
   ['no backup writer', { report: { 0: { backup: {} } } }, ['warning backup']],
   ['a certificate for another year', expiring(365 * DAY_MS), []],
   [

@@ -34,6 +34,7 @@ import {
   needsStoredUsage,
   noFsync,
   quota,
+  stateRepair,
 } from './storage-checks.js';
 
 /** Causes come before their symptoms, and findings of equal severity keep this order. Scripts match on the names. */
@@ -48,6 +49,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   compaction,
   'disk-space': diskSpace,
   conversion,
+  'state-repair': stateRepair,
   'slow-disk': slowDisk,
   'slow-link': slowLink,
   'large-ranges': largeRanges,

@@ -116,7 +116,7 @@ function describeAbsence(evidence: Evidence, member: AbsentMember): Omit<Problem
   return {
     summary: `Member ${name} is down.`,
     cause: `No member that responded is connected to it${downMs > 0 ? `, for at least ${durationText(downMs)}` : ''}.`,
-    action: `Read its log and start it again, or fix its network.${replace}`,
+    action: `Read its log. Unless it is repairing its state, start it again or fix its network.${replace}`,
   };
 }
 

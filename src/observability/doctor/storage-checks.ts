@@ -32,6 +32,9 @@ const BACKUP_LAG_MS_WARNING = 60_000;
 const BACKUP_LAG_MS_CRITICAL = HOUR_MS;
 /** As long as the alert HexkeepBackupDiverged fires. */
 const DIVERGENCE_REPORTED_MS = HOUR_MS;
+/** As long as the alert HexkeepStateRepaired fires. */
+const REPAIR_WARNING_MS = HOUR_MS;
+const REPAIR_REPORTED_MS = 7 * DAY_MS;
 const CERTIFICATE_MS_WARNING = 30 * DAY_MS;
 const CERTIFICATE_MS_CRITICAL = 7 * DAY_MS;
 
@@ -268,3 +271,22 @@ export const conversion: Check = ({ reports }) =>
       action: 'If it lacks space, free some or enlarge its disk. Otherwise read its log. It retries by itself.',
       members: [report],
     }));
+
+export const stateRepair: Check = ({ reports }) =>
+  reports.flatMap((report) => {
+    if (report.repair === undefined) return [];
+    const { completed, completedMs, cause, oldStatePath } = report.repair;
+    const ageMs = Math.max(0, report.timeMs - completedMs);
+    if (ageMs > REPAIR_REPORTED_MS) return [];
+    const hasDiverged = cause === 'diverged';
+    const reason = hasDiverged ? 'Its data differed from that of the other replicas.' : `It found damage in ${cause}.`;
+    return {
+      severity: ageMs > REPAIR_WARNING_MS ? Severity.NOTE : Severity.WARNING,
+      summary: `Member ${report.name} repaired its state from its peers ${durationText(ageMs)} ago.`,
+      cause: completed > 1 ? `${reason} It has needed ${completed} repairs in total.` : reason,
+      action: hasDiverged
+        ? `Keep a copy of the old state in ${oldStatePath}, and report a bug.`
+        : `Check its disk and memory (dmesg, SMART), and replace hardware that fails again. You may delete the old state in ${oldStatePath}.`,
+      members: [report],
+    };
+  });

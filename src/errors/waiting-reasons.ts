@@ -1,0 +1,5 @@
+// Why a process that serves only its probes is not ready. kvctl matches on these texts.
+
+export const STARTING = 'the member has not joined its cluster yet';
+export const REPAIRING = 'the member is repairing its state from its peers';
+export const WAITING_FOR_SPACE = 'the member cannot reopen its stores, because its disk is full';
