@@ -272,18 +272,21 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     // Only logs of earlier releases have transactions that delete a key after they have put it. The lowest is last.
     const puts = this.#changesIn(bounds).flatMap(([name, kv]) => (kv === undefined ? [] : [name]));
     puts.sort().reverse();
+    // Remembered, because a sweep may change the result of `isLarge` while the stopped scan closes.
+    let isStopped = false;
     const consume = (name: string, current: Current): boolean => {
       while (puts.length > 0 && (puts.at(-1) as string) < name) this.deleteKey(puts.pop() as string);
       this.#lastReadName = name;
       this.#lastRead = current;
       this.deleteKey(name);
-      return !isLarge();
+      isStopped ||= isLarge();
+      return !isStopped;
     };
     for (const part of this.#undeleted(bounds.key, bounds.rangeEnd)) {
       yield { kind: 'delete', ...scanOf(part), consume };
-      if (!isLarge()) continue;
+      if (!isStopped) continue;
       [this.changes.length, this.#nextSub] = [changes, nextSub];
-      this.#latest = byName(this.changes);
+      this.#latest = changes > 1 ? byName(this.changes) : undefined;
       return false;
     }
     for (const name of puts.reverse()) this.deleteKey(name);
