@@ -3,7 +3,9 @@
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { projectFolder } from '../real/project.js';
+import { Search, type SearchOptions } from '../search/search.js';
 import type { SmallWorld } from '../sim/pool.js';
 import type { FoundAnomaly } from '../sim/summary.js';
 import { buildMutant, inTemporaryFolder } from './build.js';
@@ -107,7 +109,9 @@ async function find(mutant: Mutant, main: string, control: string, options: Muta
   const seedsMax = options.seedsMax * (mutant.hint?.world === undefined ? 1 : CORE_SEEDS);
   const missed = (anomaly: string): Outcome => ({ found: false, seed: seedsMax, anomaly, checker: '' });
   const search = (copy: string, first: number, seeds: number): Promise<readonly FoundAnomaly[] | undefined> =>
-    anomaliesOf([copy, ...argumentsOf({ first, seeds, hint: mutant.hint })], timeoutMs);
+    mutant.hint?.search === undefined
+      ? anomaliesOf([copy, ...argumentsOf({ first, seeds, hint: mutant.hint })], timeoutMs)
+      : anomaliesInWorld(copy, mutant.hint.search, { first, seeds, durationMs: timeoutMs });
   for (let first = 1; first <= seedsMax; ) {
     const anomalies = await search(main, first, seedsMax - first + 1);
     if (anomalies === undefined) return missed(`timed out after ${Math.round(timeoutMs / 1_000)} s`);
@@ -143,6 +147,32 @@ async function anomaliesOf(args: readonly string[], timeoutMs: number): Promise<
   } catch {
     throw new MutantError(`the simulation did not print JSON as its last line: ${lastLine(stdout)}`);
   }
+}
+
+/** Like `anomaliesOf`, for a search world of the copy whose program is `main`. */
+async function anomaliesInWorld(
+  main: string,
+  name: string,
+  extent: Pick<SearchOptions, 'first' | 'seeds' | 'durationMs'>,
+): Promise<readonly FoundAnomaly[] | undefined> {
+  let found: FoundAnomaly[] = [];
+  const search = new Search({
+    ...extent,
+    worlds: [{ name, url: new URL(`search/${name}/run.js`, pathToFileURL(main)).href }],
+    jobs: 1,
+    onAnomalies: (_, seed, anomalies) => {
+      found = anomalies.map((message) => ({
+        seed,
+        workload: name,
+        name,
+        message,
+        checker: `the search world \`${name}\``,
+      }));
+      void search.stop();
+    },
+  });
+  await search.run();
+  return found.length > 0 || search.totals[0]?.seeds === extent.seeds ? found : undefined;
 }
 
 export function argumentsOf({

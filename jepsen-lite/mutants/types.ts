@@ -41,6 +41,8 @@ export interface Hint {
   readonly allFaults?: boolean;
   /** A small world, which simulates one component (see `sim --help`). Default: whole clusters. */
   readonly world?: SmallWorld;
+  /** A world of `search`, which then replaces `sim` and the other hints. */
+  readonly search?: string;
   /** Number of partitions in the cluster. Default: 1. */
   readonly partitions?: number;
   /** The cluster starts with one partition and grows to `partitions`. */

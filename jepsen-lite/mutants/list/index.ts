@@ -8,6 +8,7 @@ import { joiningMutants } from './joining.js';
 import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
 import { queueMutants } from './queue.js';
+import { raceMutants } from './races.js';
 import { regionsMutants } from './regions.js';
 import { segmentsMutants } from './segments.js';
 import { stateMutants } from './state.js';
@@ -17,6 +18,7 @@ import { usersMutants } from './users.js';
 export const MUTANTS: readonly Mutant[] = [
   ...consensusMutants,
   ...stateMutants,
+  ...raceMutants,
   ...segmentsMutants,
   ...disksMutants,
   ...partitionsMutants,
