@@ -23,6 +23,7 @@ const SIZE_LIMITS: readonly LimitName[] = [
   'mvccCacheBytesMax',
   'spareCacheFactor',
   'massDeletionKeys',
+  'massDeletionBytes',
   'massDeletionSliceKeys',
   'historyRevisionEventsMax',
   'inlineValueBytesMax',

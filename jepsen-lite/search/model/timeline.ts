@@ -71,8 +71,4 @@ export class Timeline {
   mustBeCompactedAt(revision: number, call: Timing): boolean {
     return this.#compactions.some((one) => one.request.revision >= revision && one.end < call.start);
   }
-
-  compactionsDuring(call: Timing): number {
-    return this.#compactions.filter(({ start, end }) => start < call.end && end > call.start).length;
-  }
 }
