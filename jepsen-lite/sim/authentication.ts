@@ -8,9 +8,9 @@ import { regions } from '../workloads/regions.js';
 import { restore } from '../workloads/restore.js';
 import type { SimCluster } from './cluster.js';
 
-const ROOT = { username: 'root', password: 'the password of root' };
+export const ROOT = { username: 'root', password: 'the password of root' };
 /** May read and write every key, and nothing else. */
-const APPLICATION = { username: 'app', password: 'the password of app' };
+export const APPLICATION = { username: 'app', password: 'the password of app' };
 /** Workloads that send administrative requests. The others run as APPLICATION, so that permissions are checked. */
 const ADMINISTRATIVE: readonly string[] = [backup.name, regions.name, restore.name];
 /** Enabling waits for the authorization leases of all members. */

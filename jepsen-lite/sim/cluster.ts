@@ -10,7 +10,7 @@ import type { GroupHandle } from '../../src/multiraft/group-handle.js';
 import { ContradictionError } from '../../src/multiraft/transport/place-check.js';
 import { mayHold } from '../../src/mvcc/tables/region-checks.js';
 import type { ManagedMemberDeps } from '../../src/node/managed-member.js';
-import { type Node, startNode } from '../../src/node/node.js';
+import { type Node, type NodeDeps, startNode } from '../../src/node/node.js';
 import { REPAIR_BEGINS } from '../../src/node/repair/state-repair.js';
 import { isSettled } from '../../src/placement/replicas/planner.js';
 import type { Router } from '../../src/placement/routing/router-types.js';
@@ -61,7 +61,9 @@ export class SimCluster {
   readonly #ready = new WeakSet<Node>();
   readonly #keys = new Map<string, RotatingKeys>();
   readonly #clients: Pick<Client, 'close'>[] = [];
-  readonly #config: Partial<NodeConfig>;
+  #config: Partial<NodeConfig>;
+  /** Further dependencies of a node, from its next start on. */
+  depsOf: (name: string) => Partial<NodeDeps> = () => ({});
   /** The `--region` of nodes, by name, from their next start on. */
   readonly regions = new Map<string, string>();
   /** Called when the machine of a new member has been created. */
@@ -90,10 +92,12 @@ export class SimCluster {
   readonly failures: string[] = [];
   readonly checks: ClusterChecks;
 
-  constructor(seed: number, size: number, config: Partial<NodeConfig> = {}, events: ClusterEvents = {}) {
-    this.world = new SimWorld(seed);
-    this.network = new SimNetwork(this.world);
-    this.names = Array.from({ length: size }, (_, i) => `n${i + 1}`);
+  /** Given a cluster instead of a seed, it shares that cluster's world and network, and names its nodes s1, s2 and so on. */
+  constructor(seed: number | SimCluster, size: number, config: Partial<NodeConfig> = {}, events: ClusterEvents = {}) {
+    const isFirst = typeof seed === 'number';
+    this.world = isFirst ? new SimWorld(seed) : seed.world;
+    this.network = isFirst ? new SimNetwork(this.world) : seed.network;
+    this.names = Array.from({ length: size }, (_, i) => `${isFirst ? 'n' : 's'}${i + 1}`);
     this.#founders = this.names;
     for (const name of this.names) this.nodes.set(name, new SimNode(name, this.world, this.network));
     this.#config = config;
@@ -105,6 +109,11 @@ export class SimCluster {
   get partitions(): number {
     const { grows = false, partitions = 1 } = this.#config;
     return grows ? limits.partitionsGrownMax : partitions;
+  }
+
+  /** Changes the settings of all nodes, from their next start on. */
+  reconfigure(changes: Partial<NodeConfig>): void {
+    this.#config = { ...this.#config, ...changes };
   }
 
   /** The settings of a node, for a process on another machine. */
@@ -209,6 +218,7 @@ export class SimCluster {
       const node = await startNode(this.#configOf(name), runtime, {
         createFront: simListener(runtime),
         processMetrics: false,
+        ...this.depsOf(name),
       });
       if (machine.life !== life) return;
       this.#running.set(name, node);

@@ -16,8 +16,8 @@ export async function restoreInPlace(
   for (const name of cluster.names) {
     const machine = cluster.machine(name);
     machine.disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
-    const { dataDir, clusterToken, initialCluster } = cluster.copyOfConfig(name);
-    const member = { name, dataDir, clusterToken, initialCluster, partitions: 0 };
+    const { dataDir, clusterToken, initialCluster, encryption } = cluster.copyOfConfig(name);
+    const member = { name, dataDir, clusterToken, initialCluster, encryption, partitions: 0 };
     await restore(await open(), { ...member, bumpRevision: 0, markCompacted: false, ...how }, machine.runtime());
   }
   for (const name of cluster.names) void cluster.start(name);

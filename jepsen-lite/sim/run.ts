@@ -51,7 +51,8 @@ export interface RunOptions {
   /** Overrides the settings that follow from the plan. */
   readonly config?: Partial<NodeConfig>;
   /** A run with a load has no last fault, so its cluster need not survive one. */
-  readonly load?: (cluster: SimCluster) => Load;
+  readonly load?: (cluster: SimCluster) => Promise<Load>;
+  readonly depsOf?: SimCluster['depsOf'];
 }
 
 export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<RunResult> {
@@ -123,6 +124,7 @@ class SimRun {
       ...options.config,
     };
     this.#cluster = new SimCluster(plan.seed, founders, config, this.#trace?.clusterEvents);
+    if (options.depsOf !== undefined) this.#cluster.depsOf = options.depsOf;
     this.#cluster.world.epochMs = plan.epochMs ?? 0;
     this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
     this.#cluster.pipelining = plan.pipelining ?? false;
@@ -163,7 +165,7 @@ class SimRun {
     this.#beginMs = world.nowMs;
     this.#watchRoles();
     const running = await this.#prepare();
-    const load = this.#options.load?.(this.#cluster);
+    const load = await this.#options.load?.(this.#cluster);
     this.#nemesis = new SimNemesis(this.#cluster, (band, begins) => this.#trace?.fault(band, begins), joining);
     this.#nemesis.schedule(this.#plan.faults);
     if (this.#plan.upgradeAtMs !== undefined) finishUpgrade(this.#cluster, this.#plan.upgradeAtMs);

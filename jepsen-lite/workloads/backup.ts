@@ -20,7 +20,7 @@ interface Saved {
   readonly revision: number;
   /** The member had no quorum and sent its local state, which may be stale. */
   readonly unconfirmed: boolean;
-  /** The account keys that were live at that revision. */
+  /** The keys with the prefix that were live at that revision. */
   readonly live: ReadonlyMap<string, KeyValue>;
 }
 
@@ -67,10 +67,14 @@ function asRead({ f, type, value }: { f: string; type: string; value: Json }): {
   return { f: 'read', value: type === 'ok' ? (value as { balances: Json }).balances : null };
 }
 
-async function save(world: World, { maintenance }: Client, prefix: string): Promise<Saved> {
+function save(world: World, { maintenance }: Client, prefix: string): Promise<Saved> {
   const late = new AbortController();
   void world.sleep(SNAPSHOT_MS).then(() => late.abort());
-  const file = new SnapshotReader('the snapshot', maintenance.snapshot({ signal: late.signal }));
+  return keysOfSnapshot(maintenance.snapshot({ signal: late.signal }), prefix);
+}
+
+export async function keysOfSnapshot(pieces: AsyncIterable<Uint8Array>, prefix: string): Promise<Saved> {
+  const file = new SnapshotReader('the snapshot', pieces);
   const live = new Map<string, KeyValue>();
   /** Per key, the revision at which it migrated from another partition. */
   const arrived = new Map<string, number>();

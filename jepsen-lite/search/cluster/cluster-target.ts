@@ -11,6 +11,7 @@ import { simEnvironment } from '../../sim/environment.js';
 import type { Dice } from '../model/profile.js';
 import type { Metadata, Request, Response, Target, WatchConnection, WatchListener } from '../model/target.js';
 import { isSerializable } from '../model/validation.js';
+import type { Logins } from './logins.js';
 import type { Scenario } from './scenario.js';
 
 const METHODS = { ...KVService, ...LeaseService };
@@ -19,15 +20,19 @@ const CALL_MS = 4_000;
 const SETTINGS = { keepaliveTimeMs: 0, keepaliveTimeoutMs: 0, connectTimeoutMs: 0 };
 const TRANSIENT: readonly Code[] = [Code.unavailable, Code.deadlineExceeded, Code.resourceExhausted];
 
+export const isTransient = (error: unknown): boolean => error instanceof RpcError && TRANSIENT.includes(error.code);
+
 export class ClusterTarget implements Target {
   readonly isOnePartition: boolean;
   readonly #cluster: SimCluster;
   readonly #scenario: Scenario;
   readonly #dice: Dice;
   readonly #runtime: Runtime;
+  readonly #logins: Logins;
   readonly #channels = new Map<string, Channel>();
 
-  constructor(cluster: SimCluster, scenario: Scenario, dice: Dice) {
+  constructor(cluster: SimCluster, scenario: Scenario, dice: Dice, logins: Logins) {
+    this.#logins = logins;
     this.isOnePartition = scenario.plan.partitions === 1;
     this.#cluster = cluster;
     this.#scenario = scenario;
@@ -47,16 +52,18 @@ export class ClusterTarget implements Target {
     const { path, request, response, requestStream } = METHODS[one.method];
     const body = request.encode(one.request as never);
     const isBounded = isSerializable(one) && this.#dice.chance(0.3);
-    const sent = isBounded ? { [MAX_STALENESS_MS]: `${this.#dice.scale(0, 1_000)}` } : metadata;
+    const sent = {
+      ...metadata,
+      ...this.#logins.for(one),
+      ...(isBounded && { [MAX_STALENESS_MS]: `${this.#dice.scale(0, 1_000)}` }),
+    };
     const { clock, timers } = this.#runtime;
     return new Promise((resolve, reject) => {
       const done = (error: RpcError | undefined, bytes?: Uint8Array): void =>
         bytes === undefined ? reject(error ?? new Error('there is no response')) : resolve(response.decode(bytes));
       if (!requestStream) return void this.#anyChannel().unary(path, body, clock.monotonicMs() + CALL_MS, done, sent);
-      const stream = this.#anyChannel().stream(path, false, {
-        onMessage: (bytes) => done(undefined, bytes),
-        onEnd: done,
-      });
+      const onMessage = (bytes: Uint8Array): void => done(undefined, bytes);
+      const stream = this.#anyChannel().stream(path, false, { onMessage, onEnd: done }, sent);
       stream.send(body);
       stream.finish();
       timers.after(CALL_MS, () => {
@@ -70,14 +77,19 @@ export class ClusterTarget implements Target {
     if (!(error instanceof RpcError)) return false;
     // A compaction has overtaken the reads of a write, or the channel is still connecting.
     if (error.code === Code.alreadyExists || error.message === 'No connection established') return true;
-    return !this.#scenario.isUndisturbed && TRANSIENT.includes(error.code);
+    return !this.#scenario.isUndisturbed && isTransient(error);
   }
 
   watch(listener: WatchListener): WatchConnection {
-    const stream = this.#anyChannel().stream(WatchService.watch.path, this.#dice.chance(0.5), {
-      onMessage: (bytes): void => void (listener.response(WatchResponse.decode(bytes)) || stream.pause()),
-      onEnd: () => listener.ended(),
-    });
+    const stream = this.#anyChannel().stream(
+      WatchService.watch.path,
+      this.#dice.chance(0.5),
+      {
+        onMessage: (bytes): void => void (listener.response(WatchResponse.decode(bytes)) || stream.pause()),
+        onEnd: () => listener.ended(),
+      },
+      this.#logins.root,
+    );
     return {
       send: (request) => stream.send(WatchRequest.encode(request)),
       resume: stream.resume,

@@ -1,35 +1,87 @@
-// Administrative requests beside the workload. Any of them may fail, but none may change what the workload sees.
+// Administrative requests beside the workload. Any of them may fail, but none may change what the workload sees. What they
+// return is compared with the model once that is complete.
 
 import { RoutingService } from '../../../proto/gen/hexkeep.js';
-import { sleep } from '../../../src/runtime/sleep.js';
-import type { SimCluster } from '../../sim/cluster.js';
-import type { Dice } from '../model/profile.js';
-import type { Scenario } from './scenario.js';
+import { EventType } from '../../../proto/gen/kv.js';
+import { TimeService } from '../../../proto/gen/time.js';
+import type { Client } from '../../../src/client/index.js';
+import { getOrAdd } from '../../../src/collections.js';
+import { keysOfSnapshot } from '../../workloads/backup.js';
+import { type Activity, PREFIXES, type Scene } from './scene.js';
 
-/** The first folders of the workload's keys. */
-const PREFIXES = ['a/', 'b/', 'c/'];
-
-export async function operate(cluster: SimCluster, { plan, changesRules }: Scenario, dice: Dice): Promise<void> {
-  const { world } = cluster;
-  const endMs = world.nowMs + plan.safetyMs;
-  const weights = { ...dice.swarm({ defragment: 1, hash: 1, snapshot: 1 }), rule: changesRules ? 8 : 0, nothing: 1 };
-  while (world.nowMs < endMs) {
-    const client = cluster.client('operator', { endpoints: [`${dice.pick(cluster.names)}:2379`] });
-    const prefix = Buffer.from(dice.pick(PREFIXES));
-    const actions: Record<keyof typeof weights, () => Promise<unknown>> = {
-      defragment: () => client.maintenance.defragment(),
-      hash: () => client.maintenance.hashKv(),
-      async snapshot() {
-        for await (const _piece of client.maintenance.snapshot());
-      },
-      rule: () =>
-        dice.chance(0.6)
-          ? client.call(RoutingService.add, { rule: { prefix, segments: 1 } }, 'write')
-          : client.call(RoutingService.remove, { prefix }, 'write'),
-      async nothing() {},
-    };
+export function operator(scene: Scene): Activity {
+  const { cluster, dice, history, scenario } = scene;
+  const checks: (() => void)[] = [];
+  const hashes = new Map<string, number>();
+  const weights = {
+    ...dice.swarm({ defragment: 1, hash: 1, snapshot: 1, lastDeletion: 2 }),
+    rule: scenario.changesRules ? 10 : 0,
+    nothing: 1,
+  };
+  const clientOf = (name: string): Client => cluster.client('operator', { endpoints: [`${name}:2379`] });
+  const actions: Record<keyof typeof weights, (client: Client) => Promise<unknown>> = {
+    defragment: (client) => client.maintenance.defragment(),
+    async hash(client) {
+      const { revision } = history;
+      const other = clientOf(dice.pick(cluster.names));
+      const both = await Promise.all([client, other].map((one) => one.maintenance.hashKv(revision))).finally(() =>
+        other.close(),
+      );
+      for (const { hash, compactRevision } of both) {
+        const what = `the hash from revision ${compactRevision} to ${revision}`;
+        scene.expect(
+          what,
+          hash,
+          getOrAdd(hashes, what, () => hash),
+        );
+      }
+    },
+    async snapshot(client) {
+      const { revision, unconfirmed, live } = await keysOfSnapshot(client.maintenance.snapshot(), '');
+      const kvs = [...live.values()].sort((a, b) => Buffer.compare(a.key, b.key));
+      if (!unconfirmed)
+        checks.push(() => scene.expect(`the snapshot at revision ${revision}`, kvs, scene.keysAt(revision)));
+    },
+    async lastDeletion(client) {
+      const { revision } = history;
+      const deletions = history.revisions
+        .flatMap(({ changes }) => changes)
+        .filter(({ type, name }) => type === EventType.DELETE && history.get(name, revision) === undefined);
+      if (deletions.length === 0) return;
+      const { name, kv } = dice.pick(deletions);
+      const expected = deletions.findLast((one) => one.name === name)?.kv.modRevision ?? 0;
+      const found = await client.call(TimeService.lastDeletion, { key: kv.key, revision }, 'read');
+      checks.push(() => {
+        if (!scene.mayBeCompactedAt(expected))
+          scene.expect(`the last deletion of ${name} at ${revision}`, found.revision, expected);
+      });
+    },
+    rule(client) {
+      const prefix = Buffer.from(dice.pick(PREFIXES));
+      return dice.chance(0.6)
+        ? client.call(RoutingService.add, { rule: { prefix, segments: 1 } }, 'write')
+        : client.call(RoutingService.remove, { prefix }, 'write');
+    },
+    async nothing() {},
+  };
+  const act = (): void => {
+    const client = clientOf(dice.pick(cluster.names));
     const close = (): void => client.close();
-    void actions[dice.weighted(weights)]().then(close, close);
-    await sleep(world, dice.scale(20, 2_000));
-  }
+    void actions[dice.weighted(weights)](client).then(close, close);
+  };
+  const restart = async (): Promise<void> => {
+    await scene.sleep(dice.below(1_500));
+    const name = dice.pick(cluster.names);
+    scene.trace?.(`${name} gets SIGTERM`);
+    await scene.stop(name);
+    if (cluster.names.includes(name)) void cluster.start(name);
+  };
+  return {
+    async run() {
+      await Promise.all([scene.repeat(2_000, act), scenario.restarts && scene.repeat(1_000, restart)]);
+    },
+    async check() {
+      for (const check of checks) check();
+    },
+  };
 }

@@ -8,8 +8,15 @@ import { Workload } from '../model/workload.js';
 import type { SeedResult } from '../types.js';
 import { Bursts } from './bursts.js';
 import { ClusterTarget } from './cluster-target.js';
-import { operate } from './operator.js';
+import { logIn } from './logins.js';
+import { operator } from './operator.js';
+import { runProcedure } from './procedures.js';
+import { quotas } from './quotas.js';
 import { drawScenario } from './scenario.js';
+import { Scene } from './scene.js';
+import { standby } from './standby.js';
+import { CheckingTracer } from './tracer.js';
+import { userChanges } from './user-changes.js';
 
 const KEYS_MAX = 500;
 const VALUE_BYTES_MAX = 4_000;
@@ -32,6 +39,8 @@ export async function runSeed(
       ...drawn.weights,
       ...(dice.chance(0.3) && { grant: 4, revoke: 4, keepAlive: 8, timeToLive: 4, leases: 1 }),
       ...(dice.chance(0.3) && { compact: 4 }),
+      // A standby stops for good if its source compacts what it lacks.
+      ...(scenario.hasStandby && dice.chance(0.6) && { compact: 0 }),
     },
     chances: { ...drawn.chances, ...(dice.chance(0.3) && { lease: 0.7, shortTtl: 0.7 }) },
     watchStreams: dice.below(6),
@@ -42,23 +51,42 @@ export async function runSeed(
     pauseMsMax: dice.pick([0, 0, 5]),
   };
   trace?.(JSON.stringify({ ...scenario, profile }));
-  let result: SeedResult = { operations: 0, anomalies: [] };
-  const load = (cluster: SimCluster): Load => {
+  const result = { operations: 0, anomalies: [] as string[] };
+  const tracer = scenario.isTraced ? new CheckingTracer(dice, result.anomalies) : undefined;
+  const load = async (cluster: SimCluster): Promise<Load> => {
     const { world } = cluster;
     const disks: SimDiskBehaviour[] = [...cluster.nodes.values()].map(({ disk }) => disk);
     for (const disk of disks) disk.entriesPerRead = dice.pick([5, 100, 1_000, 1_000]);
-    const target = new ClusterTarget(cluster, scenario, dice);
+    const target = new ClusterTarget(cluster, scenario, dice, await world.wait(logIn(cluster, dice), FINISH_MS));
     const workload = new Workload({ world, target, dice, profile, trace });
+    const scene = new Scene({ cluster, scenario, dice, workload, result, trace });
+    const activities = [
+      operator(scene),
+      ...(dice.chance(0.3) ? [userChanges(scene)] : []),
+      ...(dice.chance(0.3) ? [quotas(scene)] : []),
+      ...(scenario.hasStandby ? [standby(scene)] : []),
+    ];
+    const finish = async (): Promise<void> => {
+      await scene.untilShortLeasesExpire();
+      const { operations, anomalies } = await workload.finish().finally(() => target.close());
+      result.operations += operations;
+      result.anomalies.push(...anomalies);
+      for (const activity of activities) if (result.anomalies.length === 0) await activity.check();
+      if (result.anomalies.length === 0) await runProcedure(scene);
+    };
     return {
       async run() {
         const bursts = new Bursts(world, plan, dice, Math.min(scenario.requests, requestsMax));
-        await Promise.all([workload.run(() => bursts.isOver()), operate(cluster, scenario, dice)]);
+        await Promise.all([workload.run(() => bursts.isOver()), ...activities.map((activity) => activity.run())]);
       },
-      async finish() {
-        result = await world.wait(workload.finish(), FINISH_MS).finally(() => target.close());
-      },
+      finish: () => world.wait(finish(), FINISH_MS),
     };
   };
-  const { failures } = await runPlan(plan, { config, load, ...(trace && { onTrace: trace }) });
+  const { failures } = await runPlan(plan, {
+    config,
+    load,
+    depsOf: () => ({ tracer }),
+    ...(trace && { onTrace: trace }),
+  });
   return { operations: result.operations, anomalies: [...failures, ...result.anomalies] };
 }

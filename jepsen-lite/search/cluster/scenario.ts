@@ -31,6 +31,9 @@ const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
 ];
 /** Wall clocks start here, so that they stay positive after a step back. */
 const EPOCH_MS = Date.UTC(2026, 0);
+/** The callers log in once, so their tokens must outlast every step of the clocks. */
+const TOKEN_TTL_SECONDS = 1e9;
+const EARLIER_VERSIONS = [5, 6, 6];
 const REQUESTS_MAX = 5_000;
 /** This many tight limits make a request about twice as expensive. */
 const LIMITS_PER_DOUBLING = 30;
@@ -40,6 +43,10 @@ export interface Scenario {
   readonly config: Partial<NodeConfig>;
   readonly requests: number;
   readonly changesRules: boolean;
+  /** Whether members are stopped cleanly and started again. */
+  readonly restarts: boolean;
+  readonly isTraced: boolean;
+  readonly hasStandby: boolean;
   /** Whether nothing explains a timeout or an unavailable member. */
   readonly isUndisturbed: boolean;
 }
@@ -65,6 +72,8 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
   const drawn = drawLimits(seed, { members: nodes, effects });
   const hasShortLog = dice.chance(0.6);
   const changesRules = partitions > 1 && dice.chance(0.3);
+  const restarts = dice.chance(0.2);
+  const upgrades = dice.chance(0.2);
   const encrypted = dice.chance(0.05);
   // Production limits allow the most requests.
   const { shared, members } = dice.chance(0.3) ? { shared: {}, members: [] } : drawn;
@@ -84,12 +93,21 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
       encrypted,
       recordsTimes: true,
       epochMs: EPOCH_MS,
-      ...(dice.chance(0.15) && { upgradeAtMs: dice.below(safetyMs) }),
+      ...(upgrades && { upgradeAtMs: dice.below(safetyMs) }),
+      ...(dice.chance(0.25) && { tokens: 'simple' }),
       limits: { ...shared, ...(grows && { partitionsGrownMax: partitions }) },
       memberLimits: members,
     },
-    config: { ...(partitions > 1 && { replicationFactor }), watchProgressIntervalMs: dice.scale(100, 5_000) },
+    config: {
+      authToken: { ttlSeconds: TOKEN_TTL_SECONDS },
+      ...(upgrades && { firstClusterVersion: dice.pick(EARLIER_VERSIONS) }),
+      ...(partitions > 1 && { replicationFactor }),
+      watchProgressIntervalMs: dice.scale(100, 5_000),
+    },
     changesRules,
-    isUndisturbed: faults.length === 0 && effects.length === 0 && !changesRules,
+    restarts,
+    isTraced: dice.chance(0.2),
+    hasStandby: !upgrades && dice.chance(0.2),
+    isUndisturbed: faults.length === 0 && effects.length === 0 && !changesRules && !restarts,
   };
 }

@@ -1,0 +1,148 @@
+// Ends a run with a procedure of the recovery and upgrade guides, on whatever state the workload and the faults have left.
+// The cluster is idle, so the procedure may lose nothing that a surviving replica has.
+
+import {
+  type PartitionRecoverRequestInit,
+  type PartitionRecoverResponse,
+  PartitionsService,
+  RecoveryPhase,
+} from '../../../proto/gen/hexkeep.js';
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { UpgradeService } from '../../../proto/gen/upgrade.js';
+import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
+import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import type { Router } from '../../../src/placement/routing/router-types.js';
+import { shuffled } from '../../nemesis/partitions.js';
+import { peerUrlOf } from '../../sim/cluster.js';
+import { restoreInPlace } from '../../sim/restore-in-place.js';
+import type { Scene } from './scene.js';
+
+/** Time for all replicas to apply the last entries. */
+const APPLY_MS = 500;
+/** Time for the survivors to notice a loss, and to elect a leader. */
+const NOTICE_MS = 5_000;
+const PAGE_KEYS = 20;
+
+function routerOf({ cluster }: Scene, name = cluster.names[0] as string): Router {
+  const node = cluster.node(name);
+  if (node === undefined) throw new Error(`${name} is down`);
+  return node.services.router;
+}
+
+function lose({ cluster }: Scene, names: readonly string[]): void {
+  for (const name of names) {
+    cluster.retire(name);
+    cluster.forget(name);
+  }
+}
+
+async function restore(scene: Scene): Promise<void> {
+  const { cluster, dice } = scene;
+  const file: Uint8Array[] = [];
+  for await (const piece of scene.client().maintenance.snapshot()) file.push(piece);
+  async function* pieces(): AsyncGenerator<Uint8Array> {
+    yield* file;
+  }
+  const partitions = dice.below(4);
+  const initialCluster = cluster.names.map((name) => ({ name, peerUrls: [peerUrlOf(name)] }));
+  cluster.reconfigure({ initialCluster, ...(partitions > 0 && { partitions, grows: false }) });
+  await restoreInPlace(cluster, () => new SnapshotReader('the snapshot', pieces()), {
+    partitions,
+    bumpRevision: dice.pick([0, 1_000]),
+  });
+}
+
+async function forceNewCluster(scene: Scene): Promise<void> {
+  const { cluster, dice } = scene;
+  const [survivor, ...others] = shuffled(cluster.names, dice) as [string, ...string[]];
+  lose(scene, others);
+  cluster.crash(survivor);
+  cluster.reconfigure({ forceNewCluster: true, forceBumpRevision: dice.pick([0, 1_000_000]) });
+  await cluster.start(survivor);
+}
+
+/** Converts the data for an earlier release, and upgrades it again. */
+async function downgrade(scene: Scene): Promise<void> {
+  const { cluster, dice } = scene;
+  const format = dice.pick([2, 4]);
+  await Promise.all(cluster.names.map((name) => scene.stop(name)));
+  for (const name of cluster.names) {
+    await writeEarlierFormat(`/${name}`, cluster.machine(name).runtime(), format).catch((error: Error) => {
+      if (!error.message.includes('Nothing was changed')) throw error;
+    });
+  }
+  for (const name of cluster.names) void cluster.start(name);
+}
+
+/** Loses a minority of the members. A partition without another replica starts empty, or with the keys of the model. */
+async function recoverPartitions(scene: Scene, lost: string[]): Promise<void> {
+  const { cluster, dice } = scene;
+  lose(scene, lost);
+  await scene.sleep(NOTICE_MS);
+  const [client, restores, router] = [scene.client(), dice.chance(0.6), routerOf(scene)];
+  const recover = (fields: PartitionRecoverRequestInit): Promise<PartitionRecoverResponse> =>
+    client.call(PartitionsService.recover, { lost, restores, ...fields }, 'write');
+  const { plan: confirm, partitions } = await recover({});
+  await recover({ confirm });
+  const recreated = partitions.filter(({ founder }) => founder !== undefined).map(({ partition }) => partition);
+  for (const partition of restores ? recreated : []) {
+    const left = scene.keysAt().filter(({ key, lease }) => lease === 0n && router.forKey(key).id === partition);
+    for (let page = 0; page === 0 || left.length > 0; page++)
+      await recover({
+        confirm,
+        keys: { partition, upload: 1, page, kvs: left.splice(0, PAGE_KEYS), last: left.length === 0 },
+      });
+  }
+  await scene.until(
+    'the recovery ends',
+    () => router.system.store.placement.recovery?.phase === RecoveryPhase.RECOVERED && cluster.isPlaced,
+  );
+  const isOrphan = ({ lease }: KeyValue): boolean => lease !== 0n && recreated.includes(router.forLease(lease).id);
+  const isKept = (kv: KeyValue): boolean =>
+    recreated.includes(router.forKey(kv.key).id) ? restores && kv.lease === 0n : !isOrphan(kv);
+  await scene.until('the keys of lost leases are deleted', async () => !(await scene.read(client)).some(isOrphan));
+  const kept = scene.keysAt().filter(isKept);
+  scene.expect('after the recovery: keys', await scene.read(client), kept);
+  await scene.expectRevocations('after the recovery', client, kept);
+}
+
+/** A minority of the members without which a partition has no quorum, if there is one. */
+function criticalMinority(scene: Scene): string[] | undefined {
+  const { cluster, dice } = scene;
+  const voters = cluster.confOf(dice.pick(routerOf(scene).inUse).id)?.voters ?? [];
+  const holders = cluster.names.filter((name) => voters.includes(cluster.node(name)?.services.memberId ?? 0n));
+  const lost = shuffled(holders, dice).slice(0, Math.ceil(voters.length / 2));
+  return lost.length > 0 && 2 * lost.length < cluster.names.length ? lost : undefined;
+}
+
+export async function runProcedure(scene: Scene): Promise<void> {
+  const { cluster, dice } = scene;
+  const { grows, encrypted } = scene.scenario.plan;
+  if (dice.chance(0.4)) return;
+  await scene.until(
+    'keys and replicas have moved',
+    () => cluster.isPlaced && !routerOf(scene).system.store.routing.table.pending,
+  );
+  await scene.sleep(APPLY_MS);
+  const lost = criticalMinority(scene);
+  if (lost !== undefined && dice.chance(0.7)) {
+    scene.trace?.(`procedure: recover the partitions of ${lost}`);
+    return recoverPartitions(scene, lost);
+  }
+  const haveAllKeys = cluster.names.every((name) => routerOf(scene, name).inUse.every(({ isHere }) => isHere));
+  const procedure = dice.pick([
+    restore,
+    ...(haveAllKeys ? [forceNewCluster] : []),
+    ...(grows || encrypted ? [] : [downgrade]),
+  ]);
+  scene.trace?.(`procedure: ${procedure.name}`);
+  const what = `after ${procedure.name}`;
+  const leases = await scene.leases(scene.client());
+  await procedure(scene);
+  await scene.until(`the members are ready ${what}`, () => cluster.names.every((name) => cluster.isReady(name)));
+  const client = scene.client();
+  await scene.expectHistory(what, client);
+  scene.expect(`${what}: leases`, await scene.leases(client), leases);
+  await scene.expectRevocations(what, client);
+  if (procedure === downgrade) await client.call(UpgradeService.finish, {}, 'read');
+}

@@ -1,0 +1,147 @@
+// What the activities beside the workload share: the cluster, the model, and ways to compare them.
+
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
+import type { Client } from '../../../src/client/index.js';
+import { errors } from '../../../src/errors.js';
+import { sleep } from '../../../src/runtime/sleep.js';
+import type { SimCluster } from '../../sim/cluster.js';
+import { difference } from '../model/difference.js';
+import { EVERYTHING, type History, spanOf } from '../model/history.js';
+import type { Dice } from '../model/profile.js';
+import { Timeline } from '../model/timeline.js';
+import type { Workload } from '../model/workload.js';
+import type { Scenario } from './scenario.js';
+
+/** The first folders of the workload's keys. */
+export const PREFIXES = ['a/', 'b/', 'c/'];
+/** How long a cluster without faults may take for a step. */
+const STEP_MS = 120_000;
+const POLL_MS = 100;
+/** The workload's leases last either a few seconds or longer than any run. */
+const SHORT_TTL_SECONDS_MAX = 100;
+const COMPARED_REVISIONS = 6;
+
+export interface Activity {
+  /** Runs beside the workload and the faults. */
+  run(): Promise<void>;
+  /** Runs when the cluster has recovered, the model is complete, and no key changes any more. */
+  check(): Promise<void>;
+}
+
+interface SceneParts {
+  readonly cluster: SimCluster;
+  readonly scenario: Scenario;
+  readonly dice: Dice;
+  readonly workload: Workload;
+  readonly result: { operations: number; readonly anomalies: string[] };
+  readonly trace: ((line: string) => void) | undefined;
+}
+
+export class Scene {
+  readonly cluster: SimCluster;
+  readonly scenario: Scenario;
+  readonly dice: Dice;
+  readonly history: History;
+  readonly trace: SceneParts['trace'];
+  readonly #parts: SceneParts;
+  readonly #endMs: number;
+
+  constructor(parts: SceneParts) {
+    ({ cluster: this.cluster, scenario: this.scenario, dice: this.dice, trace: this.trace } = parts);
+    this.history = parts.workload.history;
+    this.#parts = parts;
+    this.#endMs = this.cluster.world.nowMs + this.scenario.plan.safetyMs;
+  }
+
+  /** Reports an anomaly unless `actual` has the fields of `expected`. */
+  expect(what: string, actual: unknown, expected: unknown): void {
+    const problem = difference(actual, expected);
+    this.#parts.result.operations++;
+    if (problem !== undefined) this.#parts.result.anomalies.push(`${what}${problem}`);
+  }
+
+  sleep(ms: number): Promise<void> {
+    return sleep(this.cluster.world, ms);
+  }
+
+  /** Repeats `step` with random pauses until the faults end. */
+  async repeat(pauseMsMax: number, step: () => unknown): Promise<void> {
+    while (this.cluster.world.nowMs < this.#endMs) {
+      await step();
+      await this.sleep(this.dice.scale(pauseMsMax / 100, pauseMsMax));
+    }
+  }
+
+  async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+    const { world } = this.cluster;
+    for (const endMs = world.nowMs + STEP_MS; !(await holds()); await this.sleep(POLL_MS))
+      if (world.nowMs > endMs) throw new Error(`not within ${STEP_MS} ms of simulated time: ${what}`);
+  }
+
+  /** A client of one member, for the time after the faults. */
+  client(cluster = this.cluster): Client {
+    const endpoints = [`${this.dice.pick(cluster.names)}:2379`];
+    return this.cluster.client('inspector', { endpoints, callTimeoutMs: STEP_MS });
+  }
+
+  /** Stops a member as SIGTERM does, unless a fault crashes it first. */
+  async stop(name: string): Promise<void> {
+    const machine = this.cluster.machine(name);
+    const { life } = machine;
+    const node = this.cluster.node(name);
+    if (node === undefined) return;
+    machine.run(() => void node.stop().then(() => machine.life === life && this.cluster.crash(name, false)));
+    await this.until(`${name} stops`, () => machine.life !== life);
+  }
+
+  untilShortLeasesExpire(): Promise<void> {
+    const client = this.client();
+    return this.until('the short leases expire', async () =>
+      (await this.leases(client)).every(({ grantedTTL }) => grantedTTL > SHORT_TTL_SECONDS_MAX),
+    );
+  }
+
+  /** The leases that a cluster reports, in the order of their IDs. */
+  async leases(client: Client): Promise<{ ID: bigint; grantedTTL: number }[]> {
+    const { leases } = await client.call(LeaseService.leaseLeases, {}, 'read');
+    const all = await Promise.all(leases.map(({ ID }) => client.call(LeaseService.leaseTimeToLive, { ID }, 'read')));
+    return all.map(({ ID, grantedTTL }) => ({ ID, grantedTTL })).sort((a, b) => Number(a.ID - b.ID));
+  }
+
+  /** The keys of the model. */
+  keysAt(revision = this.history.revision): KeyValue[] {
+    return this.history.range(spanOf(EVERYTHING), revision);
+  }
+
+  async read(client: Client, revision = 0): Promise<KeyValue[]> {
+    return (await client.call(KVService.range, { ...EVERYTHING, revision }, 'read')).kvs;
+  }
+
+  /** Whether the workload may have compacted at or above the revision. */
+  mayBeCompactedAt(revision: number): boolean {
+    return new Timeline(this.#parts.workload.calls).mayBeCompactedAt(revision, { end: Infinity });
+  }
+
+  /** Compares a cluster, which has the model's history up to `last`, with the model now and at earlier revisions. */
+  async expectHistory(what: string, client: Client, last = this.history.revision): Promise<void> {
+    this.expect(`${what}: keys`, await this.read(client), this.keysAt(last));
+    const all = this.history.between(1, last);
+    for (let i = 0; i < COMPARED_REVISIONS; i++) {
+      const revision = all.at(-this.dice.scale(1, all.length + 1))?.revision ?? 1;
+      const found = await this.read(client, revision).catch((error: unknown) => {
+        if (!errors.compacted.is(error) || !this.mayBeCompactedAt(revision + 1)) throw error;
+      });
+      if (found !== undefined) this.expect(`${what}: keys at revision ${revision}`, found, this.keysAt(revision));
+    }
+  }
+
+  /** Revokes all leases, which must delete exactly their keys. */
+  async expectRevocations(what: string, client: Client, keys = this.keysAt()): Promise<void> {
+    await Promise.all(
+      (await this.leases(client)).map(({ ID }) => client.call(LeaseService.leaseRevoke, { ID }, 'write')),
+    );
+    const left = keys.filter(({ lease }) => lease === 0n);
+    this.expect(`${what}: keys without a lease`, await this.read(client), left);
+  }
+}

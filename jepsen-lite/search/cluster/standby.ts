@@ -1,0 +1,88 @@
+// A standby cluster copies the workload's cluster while its own members crash. After its promotion it must match the model.
+
+import { remoteSource } from '../../../cli/changes/remote-source.js';
+import { sourceControl } from '../../../cli/changes/source-control.js';
+import { LimitsService } from '../../../proto/gen/hexkeep.js';
+import { StandbyService, StandbyStatus } from '../../../proto/gen/standby.js';
+import type { Client } from '../../../src/client/index.js';
+import { SimCluster } from '../../sim/cluster.js';
+import { simEnvironment } from '../../sim/environment.js';
+import { show } from '../model/difference.js';
+import type { Activity, Scene } from './scene.js';
+
+export function standby(scene: Scene): Activity {
+  const { cluster: source, dice, history, trace } = scene;
+  const { snapshotCount, catchUpEntries, safetyMs } = scene.scenario.plan;
+  const config = { snapshotCount, catchUpEntries, partitions: dice.below(2) };
+  const cluster = new SimCluster(source, dice.pick([1, 1, 3]), config, {
+    log: (name, _level, message, fields) => trace?.(`${name}: ${message} ${show(fields)}`),
+  });
+  cluster.depsOf = (name) => {
+    const options = () => ({
+      ...source.connectionOptions('standby'),
+      environment: simEnvironment(cluster.machine(name).runtime()),
+    });
+    return {
+      standbyOf: {
+        urls: [],
+        open: async () => remoteSource(options()),
+        control: async (id) => sourceControl(options(), id),
+      },
+    };
+  };
+  const settingsOf = async (client: Client): Promise<object> => ({
+    leases: await scene.leases(client),
+    users: await client.users.list(),
+    roles: await client.roles.list(),
+    limits: (await client.call(LimitsService.list, {}, 'read')).limits,
+  });
+  const promote = async (): Promise<void> => {
+    const client = scene.client(cluster);
+    let status = StandbyStatus.empty();
+    const isOvertaken = (): boolean => /compacted/.test(status.problem) && scene.mayBeCompactedAt(status.revision);
+    await scene.until('the standby catches up', async () => {
+      status = await client.call(StandbyService.status, {}, 'read');
+      return isOvertaken() || (status.state === 'following' && status.revision >= history.revision);
+    });
+    trace?.(`the standby has the status ${show(status)}`);
+    if (status.state !== 'following') return;
+    await scene.expectHistory('the standby', client, status.revision);
+    scene.expect(
+      'the refusal of a put at the standby',
+      await client.kv.put('own', '').then(
+        () => false,
+        () => true,
+      ),
+      true,
+    );
+    if (isOvertaken()) return;
+    const force = dice.chance(0.4);
+    const bumpRevision = force ? dice.pick([0, 1_000]) : 0;
+    const markCompacted = bumpRevision > 0 && dice.chance(0.5);
+    await client.call(StandbyService.promote, { force, bumpRevision, markCompacted, quietMs: 500 }, 'write');
+    if (!markCompacted) await scene.expectHistory('the promoted standby', client);
+    if (!force) scene.expect('the promoted standby', await settingsOf(client), await settingsOf(scene.client()));
+    await scene.expectRevocations('the promoted standby', client);
+    const { revision } = await client.kv.put('own', '');
+    scene.expect(`the novelty of revision ${revision}`, revision > history.revision + bumpRevision, true);
+    await cluster.checks.now();
+  };
+  return {
+    async run() {
+      await scene.sleep(dice.scale(0, safetyMs));
+      for (const name of cluster.names) void cluster.start(name);
+      await scene.repeat(2_000, async () => {
+        if (dice.chance(0.8)) return;
+        const name = dice.pick(cluster.names);
+        cluster.crash(name);
+        await scene.sleep(dice.scale(10, 2_000));
+        void cluster.start(name);
+      });
+    },
+    check: () =>
+      promote().finally(() => {
+        source.failures.push(...cluster.failures);
+        for (const name of cluster.names) cluster.retire(name);
+      }),
+  };
+}
