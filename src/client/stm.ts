@@ -45,6 +45,7 @@ const stmOptions: Fields<StmOptions> = { ...callOptions, attemptsMax: wholeNumbe
 
 const PAUSE_MS_MIN = 2;
 const PAUSE_MS_MAX = 200;
+const LATE_WRITE = 'a put or delete is not part of the commit, which has begun: await all work inside atomically';
 
 interface Write {
   readonly key: Uint8Array;
@@ -84,8 +85,10 @@ export class StmAttempt {
   readonly #writes = new Map<string, Write>();
   readonly #included: ((options: CallOptions) => StmPart | Promise<StmPart>)[] = [];
   #parts: readonly StmPart[] = [];
-  /** The included parts may still write. A later write would be lost, or be committed without its neighbours. */
-  #phase: 'running' | 'including' | 'committing' = 'running';
+  #hasEnded = false;
+  /** What `commit` sends. It may take several requests, and none of them may include a later write. */
+  #committed: ReadonlyMap<string, Write> = new Map();
+  #warnsOfWrite = false;
   /** 0 until the first response, and constant afterwards. */
   #revision = 0;
 
@@ -151,7 +154,9 @@ export class StmAttempt {
   }
 
   #write(name: string, write: Write): void {
-    if (this.#phase === 'committing') throw attemptEnded();
+    // Nothing awaits the code that writes so late, so an error would end the process.
+    if (this.#warnsOfWrite) process.emitWarning(LATE_WRITE, { code: 'HEXKEEP_LATE_WRITE' });
+    this.#warnsOfWrite = false;
     this.#writes.set(name, write);
   }
 
@@ -161,15 +166,16 @@ export class StmAttempt {
    */
   include(part: (options: CallOptions) => StmPart | Promise<StmPart>): void {
     check('part', part, callback);
-    if (this.#phase !== 'running') throw attemptEnded();
+    if (this.#hasEnded) throw new TypeError('the attempt has ended: use it only inside the function of atomically');
     this.#included.push(part);
   }
 
   /** Resolves to false if a key that was read has changed. Rejects with FAILED_PRECONDITION if a guard does not hold. */
   async commit(): Promise<boolean> {
-    this.#phase = 'including';
+    this.#hasEnded = true;
     if (this.#included.length > 0) this.#parts = await Promise.all(this.#included.map((part) => part(this.#options)));
-    this.#phase = 'committing';
+    this.#committed = new Map(this.#writes);
+    this.#warnsOfWrite = true;
     this.#guards.push(...this.#parts.flatMap(({ guard = [] }) => guard));
     // An attempt without writes cannot conflict, because all its reads saw one revision.
     const isReadOnly = this.#writes.size === 0 && this.#parts.length === 0;
@@ -187,7 +193,7 @@ export class StmAttempt {
    * needs no additional request.
    */
   async #commitWrites(): Promise<boolean> {
-    const unread = [...this.#writes].flatMap(([name, write]) =>
+    const unread = [...this.#committed].flatMap(([name, write]) =>
       write.lease === undefined && !this.#reads.has(name) ? [write] : [],
     );
     try {
@@ -226,7 +232,7 @@ export class StmAttempt {
     const unchanged = [...this.#reads].map(([name, kv]) =>
       when.modRevision(Buffer.from(name, 'latin1'), '=', kv?.modRevision ?? 0),
     );
-    const ops = [...this.#writes].map(([name, write]) =>
+    const ops = [...this.#committed].map(([name, write]) =>
       operationOf(write, assumed.get(write) ?? this.#reads.get(name)?.lease ?? 0n),
     );
     const { succeeded, responses } = await this.#kv
@@ -255,8 +261,6 @@ function operationOf({ key, value, lease }: Write, currentLease: bigint): Reques
   return op.put(key, value, lease === undefined ? { keepLease: currentLease !== 0n } : { lease });
 }
 
-const attemptEnded = (): TypeError =>
-  new TypeError('the attempt has ended: use it only inside the function of atomically');
 const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;
 /** The revision of the first read has been compacted, or the member that served a later read does not have it. */
 const isRevisionMissing = (error: unknown): boolean => errors.compacted.is(error) || errors.futureRevision.is(error);
