@@ -63,12 +63,11 @@ export class SnapshotService {
       return { header: header(), remainingBytes: last ? 0 : Math.max(1, estimate - sent), blob, version };
     };
     const { users, routing } = this.#services.router.system.store;
-    // The format number comes first in the file and depends on whether there are users, so catch up on the user table
-    // now.
     await this.#services.router.system.readIndex(USERS_TIMEOUT_MS).catch(() => 0);
-    const withUsers = users.revision > 1;
-    const format = withUsers ? SnapshotFormat.withUsers : SnapshotFormat.plain;
-    const blocks = this.#blocks(withUsers);
+    // The format number is sent before the revision is chosen, so it may miss the first user. Every release reads the
+    // users of a file whatever its number.
+    const format = users.revision > 1 ? SnapshotFormat.withUsers : SnapshotFormat.plain;
+    const blocks = this.#blocks();
     const file =
       this.#services.config.snapshotFormat === 'etcd'
         ? this.#encodeForEtcd(blocks, cancelled)
@@ -104,15 +103,16 @@ export class SnapshotService {
     });
   }
 
-  async *#blocks(withUsers: boolean): Blocks {
+  async *#blocks(): Blocks {
     const { clusterId, memberId, router, runtime } = this.#services;
     const { blocks, first, unconfirmed } = await this.#begin();
     const grows = router.routes.view.table.leaseHomes > 0;
     const head = { ...(first.head as SnapshotHead), clusterId, memberId, partitions: router.groups.length, grows };
     runtime.logger.info({ revision: head.revision, unconfirmed }, 'sending a snapshot to a client');
     try {
-      const all = headTablesOf(router.system.store, router.routes.view.table);
-      const tables = withUsers ? all : { ...all, users: undefined };
+      // The users must not be older than the keys, or a restore would expose keys that were never readable.
+      if (!unconfirmed) await router.system.readIndex(USERS_TIMEOUT_MS).catch(() => 0);
+      const tables = headTablesOf(router.system.store, router.routes.view.table);
       const timeMs = Math.floor(runtime.clock.wallMs());
       yield { ...first, head: { ...head, ...tables, serverVersion: VERSION, unconfirmed, timeMs } };
       yield* blocks;
