@@ -505,6 +505,7 @@ export interface TxnRead {
   at: number;
   writes: WriteId[];
   withoutValues: number;
+  bytesMax: number;
 }
 
 /** TxnRead as input to the encoder: omitted fields have their zero value. */
@@ -516,13 +517,14 @@ export interface TxnReadInit {
   at?: number | undefined;
   writes?: readonly WriteIdInit[] | undefined;
   withoutValues?: number | undefined;
+  bytesMax?: number | undefined;
 }
 
 export const TxnRead: Codec<TxnRead, TxnReadInit> = {
   name: 'hexkeep.txn.v1.TxnRead',
-  fields: { name: () => TxnName, keys: ['bytes'], leases: ['bigint'], range: () => RangeRequest, at: 'number', writes: [() => WriteId], withoutValues: 'number' },
+  fields: { name: () => TxnName, keys: ['bytes'], leases: ['bigint'], range: () => RangeRequest, at: 'number', writes: [() => WriteId], withoutValues: 'number', bytesMax: 'number' },
   empty(): TxnRead {
-    return { name: undefined, keys: [], leases: [], range: undefined, at: 0, writes: [], withoutValues: 0 };
+    return { name: undefined, keys: [], leases: [], range: undefined, at: 0, writes: [], withoutValues: 0, bytesMax: 0 };
   },
   encodeTo(m: TxnReadInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
@@ -536,6 +538,7 @@ export const TxnRead: Codec<TxnRead, TxnReadInit> = {
     if (m.at !== undefined && m.at !== 0) writeNumber(w.uint32(40), m.at);
     if (m.writes !== undefined) for (const v of m.writes) WriteId.encodeTo(v, w.uint32(50).fork()).ldelim();
     if (m.withoutValues !== undefined && m.withoutValues !== 0) w.uint32(56).uint32(m.withoutValues);
+    if (m.bytesMax !== undefined && m.bytesMax !== 0) writeNumber(w.uint32(64), m.bytesMax);
     return w;
   },
   encode(m: TxnReadInit): Uint8Array {
@@ -576,8 +579,11 @@ export const TxnRead: Codec<TxnRead, TxnReadInit> = {
         case 56:
           m.withoutValues = r.uint32();
           break;
+        case 64:
+          m.bytesMax = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnRead');
@@ -592,6 +598,7 @@ export interface TxnFrozen {
   compactRevision: number;
   answers: DecidedAnswer[];
   count: number;
+  unread: number;
 }
 
 /** TxnFrozen as input to the encoder: omitted fields have their zero value. */
@@ -602,13 +609,14 @@ export interface TxnFrozenInit {
   compactRevision?: number | undefined;
   answers?: readonly DecidedAnswerInit[] | undefined;
   count?: number | undefined;
+  unread?: number | undefined;
 }
 
 export const TxnFrozen: Codec<TxnFrozen, TxnFrozenInit> = {
   name: 'hexkeep.txn.v1.TxnFrozen',
-  fields: { kvs: [() => KeyValue], leases: ['bigint'], revision: 'number', compactRevision: 'number', answers: [() => DecidedAnswer], count: 'number' },
+  fields: { kvs: [() => KeyValue], leases: ['bigint'], revision: 'number', compactRevision: 'number', answers: [() => DecidedAnswer], count: 'number', unread: 'number' },
   empty(): TxnFrozen {
-    return { kvs: [], leases: [], revision: 0, compactRevision: 0, answers: [], count: 0 };
+    return { kvs: [], leases: [], revision: 0, compactRevision: 0, answers: [], count: 0, unread: 0 };
   },
   encodeTo(m: TxnFrozenInit, w: Writer): Writer {
     if (m.kvs !== undefined) for (const v of m.kvs) KeyValue.encodeTo(v, w.uint32(10).fork()).ldelim();
@@ -621,6 +629,7 @@ export const TxnFrozen: Codec<TxnFrozen, TxnFrozenInit> = {
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(32), m.compactRevision);
     if (m.answers !== undefined) for (const v of m.answers) DecidedAnswer.encodeTo(v, w.uint32(42).fork()).ldelim();
     if (m.count !== undefined && m.count !== 0) writeNumber(w.uint32(48), m.count);
+    if (m.unread !== undefined && m.unread !== 0) w.uint32(56).uint32(m.unread);
     return w;
   },
   encode(m: TxnFrozenInit): Uint8Array {
@@ -658,8 +667,11 @@ export const TxnFrozen: Codec<TxnFrozen, TxnFrozenInit> = {
         case 48:
           m.count = readUint64(r);
           break;
+        case 56:
+          m.unread = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnFrozen');

@@ -305,7 +305,7 @@ class Coordinator {
     const sendsRanges = isEnabled(this.#parts.system.store, features.rangeChanges);
     const evaluation = new Evaluation(frozen.partitions, frozen.states, first - 1, sendsRanges);
     const { outcomes, rest, changes, revision } = await evaluateBatch(
-      txns,
+      txns.slice(0, frozen.count),
       evaluation,
       frozen.states,
       routes,
@@ -330,7 +330,7 @@ class Coordinator {
       if (outcome instanceof Error) txn.fail(outcome);
       else txn.answer(outcome);
     }
-    this.#putBack(rest);
+    this.#putBack([...rest, ...txns.slice(frozen.count)]);
   }
 
   #putBack(txns: readonly WaitingTxn[]): void {

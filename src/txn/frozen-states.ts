@@ -26,6 +26,8 @@ interface Frozen {
   readonly partitions: Partitions;
   /** The highest revision of any of the partitions. */
   readonly revision: number;
+  /** How many of the first transactions can be evaluated: at least one. The others would need too much memory. */
+  readonly count: number;
 }
 
 export interface FrozenGroup {
@@ -43,11 +45,12 @@ export async function freezeStates(
   groups: readonly FrozenGroup[],
   all: Partitions,
 ): Promise<Frozen> {
+  const counts = [txns.length];
   const states = await Promise.all(
     groups.map(async ({ group, replica }): Promise<PartitionState> => {
       if (replica !== undefined) return { id: group.id, store: localState(replica) };
       const state = new RemoteState(name, group);
-      await state.load(txns, all);
+      counts.push(await state.load(txns, all));
       return { id: group.id, store: state };
     }),
   );
@@ -64,6 +67,7 @@ export async function freezeStates(
       forRange: (key, rangeEnd, revision) => all.forRange(key, rangeEnd, revision).map(stateOf),
     },
     revision: Math.max(...states.map(({ store }) => store.revision)),
+    count: Math.min(...counts),
   };
 }
 
@@ -99,7 +103,8 @@ class RemoteState {
   readonly #group: GroupHandle;
   readonly #current = new Map<string, Current | null>();
   readonly answers = new IdempotencyTable();
-  #leases: ReadonlySet<bigint> = new Set();
+  readonly #leases = new Set<bigint>();
+  #valueBytes = 0;
   revision = 0;
   compactRevision = -1;
 
@@ -108,27 +113,50 @@ class RemoteState {
     this.#group = group;
   }
 
-  async load(txns: readonly BatchRequest[], partitions: Partitions): Promise<void> {
+  /** Resolves to the number of first transactions whose keys it has fetched. */
+  async load(txns: readonly BatchRequest[], partitions: Partitions): Promise<number> {
     const isMine = (key: Uint8Array): boolean => partitions.forKey(key).id === this.#group.id;
-    const names = new Set<string>();
+    const used = new Set(txns.flatMap(({ request }) => [...keysOfUsedValues(request)].map(toName)));
+    const [plain, valued] = [new Set<string>(), new Set<string>()];
     const leases = new Set<bigint>();
+    /** For each transaction, how many of `valued` it and the earlier ones need. */
+    const needed: number[] = [];
     for (const { request } of txns) {
       for (const { key, rangeEnd } of spansOf(request)) {
-        if (rangeEnd.length === 0 && isMine(key)) names.add(toName(key));
+        if (rangeEnd.length > 0 || !isMine(key)) continue;
+        const name = toName(key);
+        (used.has(name) ? valued : plain).add(name);
       }
       for (const put of putsOf(request)) if (isMine(put.key)) for (const lease of leasesOfPut(put)) leases.add(lease);
+      needed.push(valued.size);
     }
     const writes = txns.flatMap(({ once }) => once?.id ?? []);
-    const valued = new Set(txns.flatMap(({ request }) => [...keysOfUsedValues(request)].map(toName)));
-    const plain = [...names].filter((name) => !valued.has(name));
-    const keys = [...plain, ...[...names].filter((name) => valued.has(name))].map(fromName);
-    const fetched = await this.#fetch({ keys, withoutValues: plain.length, leases: [...leases], writes });
+    let unread = await this.#loadPage([...plain, ...valued], {
+      withoutValues: plain.size,
+      leases: [...leases],
+      writes,
+    });
+    for (;;) {
+      const count = needed.filter((keys) => keys <= valued.size - unread.length).length;
+      if (unread.length === 0 || (count > 0 && this.#valueBytes > limits.txnResponseBytesMax)) return count;
+      unread = await this.#loadPage(unread);
+    }
+  }
+
+  /** Fetches as many of the keys as fit in one message, and resolves to the others. */
+  async #loadPage(names: readonly string[], more?: Partial<TxnRead>): Promise<string[]> {
+    const fetched = await this.#fetch({ keys: names.map(fromName), bytesMax: limits.remoteResponseBytesMax, ...more });
+    const read = names.length - fetched.unread;
     this.answers.storeCopied(fetched.answers, 0);
-    for (const name of names) this.#current.set(name, null);
-    for (const kv of fetched.kvs) this.#current.set(toName(kv.key), { kv, sub: 0 });
-    this.#leases = new Set(fetched.leases);
+    for (const name of names.slice(0, read)) this.#current.set(name, null);
+    for (const kv of fetched.kvs) {
+      this.#current.set(toName(kv.key), { kv, sub: 0 });
+      this.#valueBytes += kv.value.length;
+    }
+    for (const lease of fetched.leases) this.#leases.add(lease);
     this.revision = fetched.revision;
     this.compactRevision = fetched.compactRevision;
+    return names.slice(read);
   }
 
   async #fetch(what: Partial<TxnRead>): Promise<TxnFrozen> {
@@ -187,18 +215,31 @@ export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Prom
   if (!isPrepared()) throw errors.txnEnded();
   const { revision, compactRevision } = store;
   const { range, at, keys, leases } = read;
+  const kvs: KeyValue[] = [];
+  let bytes = 0;
   if (range === undefined) {
-    const kvs = keys.flatMap((key, at) => {
+    let unread = keys.length;
+    for (const [i, key] of keys.entries()) {
+      if (read.bytesMax > 0 && bytes >= read.bytesMax) break;
+      unread--;
       const kv = store.current(toName(key))?.kv;
-      return kv === undefined ? [] : at < read.withoutValues ? { ...kv, key, value: EMPTY } : kv;
-    });
+      if (kv === undefined) continue;
+      const sent = i < read.withoutValues ? { ...kv, key, value: EMPTY } : kv;
+      kvs.push(sent);
+      bytes += sent.value.length;
+    }
     // Include the keys' current leases, because a put may keep them (`ignoreLease`).
     const named = new Set([...leases, ...kvs.map(({ lease }) => lease)]);
     const answers = read.writes.flatMap((id) => store.answers.known(id) ?? []);
-    return { kvs, leases: [...named].filter((id) => store.acceptsLease(id)), revision, compactRevision, answers };
+    return {
+      kvs,
+      leases: [...named].filter((id) => store.acceptsLease(id)),
+      revision,
+      compactRevision,
+      answers,
+      unread,
+    };
   }
-  const kvs: KeyValue[] = [];
-  let bytes = 0;
   const take: TakeKeys = (batch) => {
     for (const kv of batch) {
       bytes += kv.key.length + kv.value.length + CHANGE_BYTES;

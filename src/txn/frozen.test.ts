@@ -107,6 +107,21 @@ describe('large stored values', () => {
     expect(changes.get(1)?.[2]).toMatchObject({ key: keys[4], value });
   });
 
+  it('are fetched in pages, and only for as many transactions of a batch as fit in memory', async () => {
+    Object.assign(limits, { remoteResponseBytesMax: 2_000, txnResponseBytesMax: 5_000 });
+    const comparing = (some: Buffer[]) => ({
+      compare: some.map((key) => ({ key, target: CompareTarget.VALUE, value })),
+    });
+    expect((await evaluate(comparing(keys))).response.succeeded).toBe(true);
+    const batch = keys.map((key) => ({
+      request: TxnRequest.decode(TxnRequest.encode(comparing([key]))),
+      once: undefined,
+    }));
+    const { count, states } = await (await frozenAfter(puts))(batch);
+    expect(() => states[0]?.store.current(String(keys[6]))).toThrow('not fetched');
+    expect([count, states[0]?.store.current(String(keys[5]))?.kv.value]).toEqual([6, value]);
+  });
+
   it('are not all retained by the transaction that replaces them', async () => {
     Object.assign(limits, { massDeletionBytes: 1_500 });
     const { txn } = await evaluate(
