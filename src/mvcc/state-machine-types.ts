@@ -243,6 +243,8 @@ export interface MvccEvent {
   readonly prevBytes?: number;
   /** Set with `prevBytes`, except in a part of a mass deletion. */
   readonly readPrev?: () => KeyValue | undefined;
+  /** Whether `readPrev` has stopped working, because the replica was discarded, replaced or converted. */
+  readonly isPrevLost?: (() => boolean) | undefined;
 }
 
 /**
@@ -250,6 +252,9 @@ export interface MvccEvent {
  * a compaction has removed it meanwhile.
  */
 export const previousOf = ({ prev, readPrev }: MvccEvent): KeyValue | undefined => (readPrev ? readPrev() : prev);
+
+/** Whether buffered events must be read from history again, to get the versions that they replaced. */
+export const hasLostPrevious = ({ events }: RevisionEvents): boolean => events.some(({ isPrevLost }) => isPrevLost?.());
 
 /** The length of the value that an event replaced; 0 if there was none. */
 export const prevValueBytes = ({ prev, prevBytes }: MvccEvent): number => prevBytes ?? prev?.value.length ?? 0;

@@ -16,7 +16,7 @@ import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/read/history.js';
 import { largeResultBytesMax } from '../mvcc/read/large-result.js';
-import type { RevisionEvents } from '../mvcc/state-machine-types.js';
+import { hasLostPrevious, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import { nextTick, sleep } from '../runtime/sleep.js';
 import { collectTurn, type Turn } from './large-revision.js';
@@ -194,7 +194,8 @@ export class CatchUp {
       if (batches.at(-1)?.isOmitted) {
         return { from, covered: covered - 1, batches: batches.slice(0, -1), prevKv, endsAtLarge: true };
       }
-      if (covered < to || this.#tail === undefined) return { from, covered, batches, prevKv };
+      if (covered < to || this.#tail === undefined || this.#tail.some(hasLostPrevious))
+        return { from, covered, batches, prevKv };
       return { from, covered: this.#feed.lastRevision, batches: [...batches, ...this.#tail], prevKv };
     } catch (error) {
       // The store was compacted or replaced meanwhile, so the error may concern a position that no watcher has any

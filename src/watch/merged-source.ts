@@ -14,7 +14,7 @@
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/read/history.js';
-import { byPlace, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
+import { byPlace, hasLostPrevious, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { mvccEventBytes } from './response.js';
@@ -273,6 +273,7 @@ export class MergedSource implements FeedSource {
       const behind = part.waiting.findIndex(({ revision }) => revision > closed);
       return part.waiting.splice(0, behind < 0 ? part.waiting.length : behind);
     });
+    if (ready.some((batches) => batches.some(hasLostPrevious))) return this.#openGap(closed);
     for (const batch of merged(ready)) {
       for (const event of batch.events) this.#waitingBytes -= mvccEventBytes(event);
       this.#revision = batch.revision;

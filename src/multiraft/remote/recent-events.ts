@@ -2,7 +2,7 @@
 // history instead takes several disk reads for each event.
 
 import { limits } from '../../limits.js';
-import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
+import { hasLostPrevious, type RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { bytesOf } from './history-response.js';
 
 export class RecentEvents {
@@ -41,7 +41,8 @@ export class RecentEvents {
     if (from < this.#from) return undefined;
     // Search from the end, so that the events that are kept for a slower feed cost nothing.
     const first = this.#batches.findLastIndex(({ revision }) => revision <= from) + 1;
-    return this.#batches.slice(first).filter(({ revision }) => revision <= to);
+    const batches = this.#batches.slice(first).filter(({ revision }) => revision <= to);
+    return batches.some(hasLostPrevious) ? undefined : batches;
   }
 
   /** Forgets all feeds, and drops their events. The next event will be above `revision`. */

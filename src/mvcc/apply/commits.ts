@@ -86,8 +86,9 @@ export class Commits {
 
   #eventOf({ type, sub, kv, prev, old }: AnnouncedChange, revision: number): MvccEvent {
     if (old?.separateBytes === undefined) return { type, sub, kv, prev };
-    const readPrev = this.#host.memory.history.later(old, { revision, sub });
-    return { type, sub, kv, prev, prevBytes: old.separateBytes, readPrev };
+    const { history } = this.#host.memory;
+    const readPrev = history.later(old, { revision, sub });
+    return { type, sub, kv, prev, prevBytes: old.separateBytes, readPrev, isPrevLost: history.isClosed };
   }
 
   /** A key that is created again may still be stored in the version that a mass deletion has deleted. */

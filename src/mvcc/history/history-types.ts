@@ -101,6 +101,8 @@ export interface History {
   withValue(stored: Current): Current;
   /** Returns a function that reads the value of a version later. It returns undefined if the version is removed by then. */
   later(stored: Current, replacedAt: Position): () => KeyValue | undefined;
+  /** Whether the functions from `later` have stopped working, because another history has replaced this one. */
+  readonly isClosed?: () => boolean;
   /** Whether `write` has anything to do. */
   readonly isUnwritten: boolean;
   /** Takes its part of a flush at once. `batch` may be written when this resolves, and `written` is called after that. */

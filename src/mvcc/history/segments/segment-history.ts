@@ -132,6 +132,8 @@ export class SegmentHistory implements History {
     };
   }
 
+  readonly isClosed = (): boolean => this.list.isClosed;
+
   get isUnwritten(): boolean {
     return this.list.isUnwritten;
   }
