@@ -5,6 +5,7 @@ import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { CorruptionError } from '../errors.js';
 import type { CandidateRecord } from '../placement/members/automatic/candidate.js';
 import type { Disk } from '../runtime/ports.js';
+import { decodeJsonFile, encodeJsonFile } from '../storage/json-file.js';
 import { formsOf, type LockedDirectory } from '../storage/locked-directory.js';
 import { Stamps } from '../storage/stamps.js';
 import { identityFileIn, passwordResetIn, refusalFileIn } from './member-identity.js';
@@ -20,7 +21,7 @@ const ID_KEYS = ['memberId', 'clusterId'];
 
 export function writeJoinRecord(dataDir: string, disk: Disk, record: JoinRecord): Promise<void> {
   const text = JSON.stringify(record, (_, value) => (typeof value === 'bigint' ? value.toString(16) : value));
-  return disk.writeFile(joinRecordIn(dataDir), Buffer.from(`${text}\n`));
+  return disk.writeFile(joinRecordIn(dataDir), encodeJsonFile(text));
 }
 
 const isValid = ({ memberId, peerUrls, promise }: JoinRecord): boolean =>
@@ -37,10 +38,10 @@ export async function readJoinRecord(dataDir: string, disk: Disk): Promise<JoinR
   if (bytes === undefined) return undefined;
   try {
     const revive = (key: string, value: unknown): unknown => (ID_KEYS.includes(key) ? BigInt(`0x${value}`) : value);
-    const record = JSON.parse(Buffer.from(bytes).toString(), revive) as JoinRecord;
+    const record = JSON.parse(decodeJsonFile(file, bytes), revive) as JoinRecord;
     if (isValid(record)) return record;
   } catch {
-    // Invalid JSON is reported below, like a missing field.
+    // Invalid JSON and a wrong checksum are reported below, like a missing field.
   }
   throw new CorruptionError(file, 0, 'not a readable join record', 'Delete the file, and start again.');
 }

@@ -105,6 +105,30 @@ describe('the identity of a founding member', () => {
     },
   );
 
+  it.each(['this', 'an earlier'])('is not changed by any flipped bit in the record of %s release', async (release) => {
+    const [runtime, file] = [machine(), '/a/member/identity.json'];
+    const read = async (): Promise<Buffer> => Buffer.from((await runtime.disk.readFile(file)) ?? []);
+    const first = await identify({ ...founded, partitions: 4 }, runtime);
+    if (release !== 'this') {
+      // Its downgrade-data changes the format, and keeps the fields that it does not know.
+      const rewritten = { ...JSON.parse(String(await read())), format: 3 };
+      await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(rewritten)}\n`));
+      await writeFormat('/a', runtime);
+    }
+    expect(await identify(founded, runtime)).toEqual(first);
+    const intact = await read();
+    for (let bit = 0; bit < 8 * intact.length; bit++) {
+      await runtime.disk.writeFile(
+        file,
+        intact.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte)),
+      );
+      await identify(founded, runtime).then(
+        (found) => expect(found).toEqual(first),
+        (error) => expect(error).toMatchObject({ name: 'CorruptionError', file }),
+      );
+    }
+  });
+
   const moved = { ...founded, initialCluster: [...cluster('b', 'c'), { name: 'a', peerUrls: ['http://x:1'] }] };
   it.each<[string, NodeConfig, RegExp]>([
     [

@@ -13,6 +13,7 @@ import { declareSegments, type Layout } from '../mvcc/history/open-history.js';
 import { fetchClusterPartitions, requestJoin } from '../placement/members/join.js';
 import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
+import { decodeJsonFile, encodeJsonFile } from '../storage/json-file.js';
 
 export interface KnownMember {
   readonly memberId: bigint;
@@ -225,7 +226,7 @@ export const dataIn = (dataDir: string) => ({
 });
 
 export function writeIdentity(config: Founding, runtime: Runtime, identity: Identity): Promise<void> {
-  return runtime.disk.writeFile(identityFileIn(config.dataDir), Buffer.from(`${JSON.stringify(toRecord(identity))}\n`));
+  return runtime.disk.writeFile(identityFileIn(config.dataDir), encodeJsonFile(JSON.stringify(toRecord(identity))));
 }
 
 /**
@@ -237,13 +238,14 @@ export async function writeFormat(dataDir: string, runtime: Runtime, format?: nu
   const file = identityFileIn(dataDir);
   const stored = await runtime.disk.readFile(file);
   if (stored === undefined) throw new ConfigError(`${dataDir} is not the data directory of a member`);
-  const record = JSON.parse(Buffer.from(stored).toString('utf8')) as StoredIdentity;
+  const record = JSON.parse(decodeJsonFile(file, stored)) as StoredIdentity;
   const known = parseLineage(record);
   const lineage = known !== undefined && format !== undefined ? downgraded(known) : known;
   const newest = formatOf({ lineage, restoredFormat: restoredFormatOf(record) });
   const next = { ...record, format: format ?? newest, lineage: lineage && lineageRecord(lineage) };
-  if (JSON.stringify(next) === JSON.stringify(record)) return;
-  await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(next)}\n`));
+  // This also adds the checksum to the file of an earlier release.
+  const bytes = encodeJsonFile(JSON.stringify(next));
+  if (!bytes.equals(stored)) await runtime.disk.writeFile(file, bytes);
 }
 
 /** Records that the membership has changed, so this member's flags no longer need to match the initial cluster. */
@@ -401,9 +403,10 @@ const isValidRecord = ({ format, clusterId, memberId, members = [], lineage }: S
   members.every((m) => HEX.test(m?.memberId) && Array.isArray(m.peerUrls));
 
 function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identity {
+  const json = decodeJsonFile(file, bytes);
   let record: StoredIdentity | undefined;
   try {
-    record = { ...JSON.parse(Buffer.from(bytes).toString('utf8')) };
+    record = { ...JSON.parse(json) };
   } catch {
     // Invalid JSON is reported below, with the same error as a missing field.
   }

@@ -14,6 +14,7 @@ import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { type Disk, type Random, STAMP_FILE } from '../runtime/ports.js';
+import { decodeJsonFile, encodeJsonFile } from './json-file.js';
 import { formsOf, type LockedDirectory } from './locked-directory.js';
 import { openStateStore } from './shared-state.js';
 
@@ -146,7 +147,7 @@ export class Stamps {
   }
 
   #write(file: string, stamp: Stamp): Promise<void> {
-    return this.#directory.disk.writeFile(file, Buffer.from(`${JSON.stringify(stamp)}\n`));
+    return this.#directory.disk.writeFile(file, encodeJsonFile(JSON.stringify(stamp)));
   }
 
   #read(folder: string): Promise<Stamp | undefined> {
@@ -156,8 +157,9 @@ export class Stamps {
   async #parse(file: string, shown: string): Promise<Stamp | undefined> {
     const bytes = await this.#directory.disk.readFile(file);
     if (bytes === undefined) return undefined;
+    const json = decodeJsonFile(shown, bytes);
     try {
-      const stamp = JSON.parse(Buffer.from(bytes).toString()) as Stamp;
+      const stamp = JSON.parse(json) as Stamp;
       if (typeof stamp.id === 'string' && Number.isSafeInteger(stamp.sequence)) return stamp;
     } catch {
       // Invalid JSON is reported below, like a missing field.
