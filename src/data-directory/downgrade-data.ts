@@ -9,6 +9,7 @@ import { bcryptCostOf } from '../auth/passwords.js';
 import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../features.js';
+import { checkNotBehind } from '../multiraft/replica/reconcile.js';
 import { hasAdd } from '../mvcc/eval/request-checks.js';
 import { decodeCommand } from '../mvcc/format/command.js';
 import { downgradeOf } from '../mvcc/format/command-table.js';
@@ -27,6 +28,7 @@ import { forgetTimes } from '../mvcc/tables/time-table.js';
 import { forgetFence, UserTable } from '../mvcc/tables/user-table.js';
 import { type Entry, EntryType, type LogReader, NO_NODE } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
+import { decodeJsonFile } from '../storage/json-file.js';
 import { LockedDirectory } from '../storage/locked-directory.js';
 import { giveBack } from '../storage/log-migration.js';
 import { Stamps } from '../storage/stamps.js';
@@ -235,7 +237,7 @@ async function readFormat(
     readonly lineage?: unknown;
   } = {};
   try {
-    record = { ...JSON.parse(Buffer.from((await disk.readFile(file)) ?? []).toString()) };
+    record = { ...JSON.parse(decodeJsonFile(file, (await disk.readFile(file)) ?? Buffer.alloc(0))) };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
@@ -250,9 +252,10 @@ async function readFormat(
 async function convert({ dataDir, log: logFolder }: LockedDirectory, runtime: Runtime, format: number): Promise<void> {
   const { log, state } = await openStores(`${dataDir}/member`, runtime);
   try {
-    const groups = await Promise.all(log.groups.map((group) => state.openGroup(group)));
     const logs = await log.openAll();
+    const groups = await Promise.all(logs.map(({ group, firstIndex }) => state.openGroup(group, firstIndex)));
     for (const [i, group] of groups.entries()) {
+      checkNotBehind(logs[i] as GroupLog, group);
       const obstacle =
         obstacleInState(group, format) ?? obstacleInLog(logs[i] as LogReader, group.appliedIndex, format);
       if (obstacle !== undefined) throw refusal(dataDir, format, obstacle);

@@ -119,9 +119,10 @@ export class StateStore implements WriteProgress {
     return this.compact(prefixOf(0, 0), prefixOf(GROUP_MAX, POINTER_GENERATION));
   }
 
-  async openGroup(group: number): Promise<GroupState> {
+  /** `firstIndex` is the first entry of the group's log, if it has a log. */
+  async openGroup(group: number, firstIndex = 1): Promise<GroupState> {
     const state = new StoredGroupState(group, this.#store, this);
-    await state.load();
+    await state.load(firstIndex);
     this.#open.push(state);
     return state;
   }
@@ -247,13 +248,15 @@ class StoredGroupState implements GroupState {
   }
 
   /** Reads the active generation and its applied position. Throws CorruptionError. */
-  async load(): Promise<void> {
+  async load(firstIndex: number): Promise<void> {
     this.readGeneration();
+    await this.#upgradeChecksums();
+    this.#applied = decodePosition(this.getSync(APPLIED_KEY));
+    // A state that ends before its log is damaged. It may have lost the record that activated another generation.
+    if (this.#applied.index < firstIndex - 1) return;
     // Remove other generations, which a crash may have left behind.
     this.#clear(0, this.#generation);
     this.#clear(this.#generation + 1, POINTER_GENERATION);
-    await this.#upgradeChecksums();
-    this.#applied = decodePosition(this.getSync(APPLIED_KEY));
   }
 
   /** Rewrites a state from an early release, whose checksums did not cover group and generation. */

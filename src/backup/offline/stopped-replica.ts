@@ -35,7 +35,8 @@ export const systemGroupOf = ({ partitions }: Identity): number => (partitions >
 export async function openReplicas(dataDir: string, identity: Identity, stores: Stores): Promise<StoppedReplica[]> {
   const replicas: StoppedReplica[] = [];
   for (let group = systemGroupOf(identity); group <= identity.partitions; group++) {
-    const [log, state] = [await stores.log.openGroup(group), await stores.state.openGroup(group)];
+    const log = await stores.log.openGroup(group);
+    const state = await stores.state.openGroup(group, log.firstIndex);
     replicas.push({ group, dataDir, identity, log, state });
   }
   return replicas;

@@ -14,7 +14,7 @@ import type { LogStore } from '../../storage/shared-log.js';
 import type { StateStore } from '../../storage/shared-state.js';
 import type { MultiRaft } from '../host.js';
 import type { Group } from './group.js';
-import { finishDiscard, reconcile } from './reconcile.js';
+import { checkNotBehind, finishDiscard, reconcile } from './reconcile.js';
 import type { RequestRevisions } from './revision-assigner.js';
 
 export interface OpenGroupOptions {
@@ -43,7 +43,8 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   const { id, config, host } = options;
   const { self } = host;
   const log = await options.log.openGroup(id);
-  const state = await options.state.openGroup(id);
+  const state = await options.state.openGroup(id, log.firstIndex);
+  checkNotBehind(log, state);
   await finishDiscard(log, state);
   // As in etcd's --quota-backend-bytes, a negative value means no quota. The store uses 0 for that.
   const quotaBytes = config.quotaBytes === 0 ? limits.quotaBytesDefault : Math.max(0, config.quotaBytes);

@@ -217,6 +217,19 @@ describe('after a crash', () => {
     await expect(machine.open()).rejects.toThrow('the log ends at entry 50, but entries up to 55 are applied');
   });
 
+  it.each([0, 1])('a state that has lost its records keeps the segments of generation %i', async (generation) => {
+    const machine = new Machine();
+    const { world, disk } = machine;
+    const parts = await machine.open();
+    await world.wait(write(parts, { snapshot: { index: 50, term: 1, confState: NO_CONF, id: 0, generation } }), 1_000);
+    const appended = parts.state.replace(generation).append('1', { number: 0, offset: 0 }, [Buffer.from('changes')]);
+    await world.wait(appended, 1_000);
+    disk.crash();
+    await expect(machine.open()).rejects.toThrow('the applied state ends at entry 0, the log begins at 51');
+    await world.advance(1_000);
+    expect([...disk.blockFiles('state').keys()]).toEqual([`1-${generation}-1`]);
+  });
+
   it('applied entries missing from the log are reported as corruption, not treated as a snapshot', async () => {
     const machine = new Machine();
     const parts = await machine.open();

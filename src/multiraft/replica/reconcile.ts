@@ -39,6 +39,17 @@ export async function finishDiscard(log: GroupLog, state: GroupState): Promise<v
   await giveUp(log, state, undefined);
 }
 
+/**
+ * Throws CorruptionError if the state has lost writes that the log cannot replay. Call it before the state is used: the
+ * segments of those writes look like the remains of a crash and would be removed, although a rescue needs them.
+ */
+export function checkNotBehind(log: GroupLog, { appliedIndex: index }: GroupState): void {
+  if (index < log.firstIndex - 1) {
+    const what = `the applied state ends at entry ${index}, the log begins at ${log.firstIndex}: entries between them are lost`;
+    throw new CorruptionError('member/state', -1, what, DAMAGE_REMEDY);
+  }
+}
+
 export interface ReconcileOptions {
   readonly log: GroupLog;
   readonly state: GroupState;
@@ -53,10 +64,7 @@ export interface ReconcileOptions {
  */
 export async function reconcile({ log, state, confState, mayLoseEnd }: ReconcileOptions): Promise<void> {
   const { appliedIndex: index, appliedTerm: term, generation } = state;
-  if (index < log.firstIndex - 1) {
-    const what = `the applied state ends at entry ${index}, the log begins at ${log.firstIndex}: entries between them are lost`;
-    throw new CorruptionError('member/state', -1, what, DAMAGE_REMEDY);
-  }
+  checkNotBehind(log, state);
   const logTerm = log.term(index);
   const known = log.snapshot().generation;
   if (logTerm === term) {
