@@ -96,6 +96,15 @@ export function findBatches(
   return { segments, free, last: end.number, checksum: end.checksum, needed: end.needed, durable: end.durable };
 }
 
+/**
+ * Throws CorruptionError for a length that no segment is created with. The batches that a truncation has removed from the
+ * last segment leave no other evidence.
+ */
+export function checkLengths(files: readonly SegmentFile[], lengthMin: number): void {
+  const cut = files.find(({ length }) => length < lengthMin || length % SECTOR_BYTES !== 0);
+  if (cut !== undefined) throw new CorruptionError(cut.path, cut.length, 'the log file is truncated', DAMAGE_REMEDY);
+}
+
 /** Pops files from the end of `files` until one holds a batch, and returns its content. */
 function lastOf(files: SegmentFile[]): Content | undefined {
   for (let file = files.pop(); file !== undefined; file = files.pop()) {
@@ -140,7 +149,7 @@ function checkEnd(file: SegmentFile, from: number, end: End): void {
   if (isNext ? batchAt(segment, from) === 'damaged' : isDamagedHeader(segment, from, next, end.checksum)) {
     throw damage(file.path, from, end);
   }
-  for (let at = from; at < segment.length; at += SECTOR_BYTES) {
+  for (let at = from; at + SECTOR_BYTES <= segment.length; at += SECTOR_BYTES) {
     const mayProve = segment.readDoubleLE(at + 8) > next && segment.readDoubleLE(at + 16) >= next;
     if (mayProve && headAt(segment, at) !== undefined) throw damage(file.path, from, end);
   }

@@ -300,6 +300,9 @@ describe('a log in files', () => {
     ['the first sector of a segment', () => write(segment(2), 0, zeros), 1, begin(3)],
     ['a missing segment', () => rmSync(segment(2)), 1, begin(3)],
     ['a missing first segment', () => rmSync(segment(1)), 0, -1],
+    ['an emptied last segment', () => truncateSync(segment(3), 0), 3, 0],
+    ['a last segment that ends within a header', () => truncateSync(segment(3), 10), 3, 10],
+    ['a last segment that ends within a sector', () => truncateSync(segment(3), MiB + 10), 3, MiB + 10],
     ['a truncated segment', () => truncateSync(segment(1), MiB / 2), 1, begin(1)],
   ])('reports the location of corruption: %s', async (_, damage, file, at) => {
     await fill();

@@ -47,6 +47,10 @@ export class RealSegmentFolder implements SegmentFolder {
     this.#reserve = reserve;
   }
 
+  get hasDurableLengths(): boolean {
+    return this.#sync;
+  }
+
   /** On a small or full disk a large segment would take most of the reserve. */
   get lengthMax(): number {
     const affordable = Math.floor((this.#reserve()?.newFileBytesMax ?? Number.POSITIVE_INFINITY) / MiB) * MiB;

@@ -3,7 +3,7 @@
 import { CorruptionError, DAMAGE_REMEDY, errors, InvariantViolation, invariant } from '../../errors.js';
 import type { DiskLog } from '../../runtime/ports.js';
 import { batchAt, bytesOf, encodeBatch } from './batch.js';
-import { type Found, findBatches } from './recovery.js';
+import { checkLengths, type Found, findBatches } from './recovery.js';
 import type { Segment, SegmentFile, SegmentFolder } from './segments.js';
 
 const FIRST_BUFFER_BYTES = 64 * 1024;
@@ -23,6 +23,7 @@ export async function openSegmentLog(
   const files = await folder.open();
   try {
     const found = findBatches(folder.path, files, replay);
+    if (folder.hasDurableLengths === true) checkLengths(files, folder.lengthMin);
     if (folder.cachesFailedWrites === true) await rewriteTail(found);
     // The previous process may have left writes that are only in the page cache.
     await found.segments.at(-1)?.file.sync();

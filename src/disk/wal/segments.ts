@@ -20,6 +20,8 @@ export interface SegmentFolder {
   readonly lengthMax: number;
   /** Whether data whose sync has failed may stay readable in a cache, where no later sync writes it. */
   readonly cachesFailedWrites?: boolean;
+  /** Whether a segment has its full length after any crash. */
+  readonly hasDurableLengths?: boolean;
   /** Opens all existing segments. */
   open(): Promise<SegmentFile[]>;
   /**
