@@ -1,5 +1,7 @@
 // The reasons for which a member repairs its state, or cannot (docs/design/operation.md).
 
+import { DAMAGE_REMEDY } from '../errors.js';
+
 /** Stops a node whose state differs from that of a quorum, so that it is repaired. */
 export class DivergedError extends Error {
   override readonly name = 'DivergedError';
@@ -15,11 +17,12 @@ export const repairObstacles = {
   unsupported: 'the disk does not implement moveStore',
   noQuorum: 'the other connected members are no quorum',
   noSource: (group: number): string =>
-    `no reachable member of release 0.3.0 or later has a healthy and recent replica of group ${group}`,
+    `no reachable member of release 0.3.0 or later has a healthy and recent replica of group ${group}; start the other members if they are down`,
+  noSpace: 'the disk has no space for a second copy of the state; free some or enlarge it',
   tooMany: (count: number, file: string): string =>
-    `the member has begun ${count} repairs within a day, so its disk or memory is probably failing (to allow more, delete ${file})`,
+    `the member has begun ${count} repairs within a day, so its disk or memory is probably failing, or its disk is too small (to allow more, delete ${file})`,
 } as const;
 
-/** Follows the description of the damage. */
+/** Replaces DAMAGE_REMEDY. The obstacle comes first, because removing it loses nothing. */
 export const notRepaired = (obstacle: string, dataDir: string): string =>
-  `The state was not repaired from a peer: ${obstacle}. If this is the only copy of the data, rescue its intact keys with "kvctl snapshot save FILE --data-dir ${dataDir} --accept-data-loss".`;
+  `The state was not repaired from a peer: ${obstacle}. Each start tries to repair the state. ${DAMAGE_REMEDY} If this is the only copy of the data, rescue its intact keys with "kvctl snapshot save FILE --data-dir ${dataDir} --accept-data-loss".`;

@@ -11,6 +11,8 @@ export const repairLimits = {
   /** A damaged member stops if no peer has supplied one of its groups for this long. */
   repairWaitMs: fixed(60_000, 'A lower value leaves a member stopped.'),
   repairRetryMs: local(1_000, [100, 500]),
+  /** How often a copy logs its progress. */
+  repairProgressMs: local(10_000, [1, 100]),
   /** Either side abandons a transfer after this time without a message. */
   repairSilenceMs: local(20_000, [3_000, 8_000]),
   /** Chunks that a source sends ahead of the acknowledgements. */

@@ -2,23 +2,32 @@
 // HEXKEEP_RESCUE_SEEDS sets the number of seeds for each kind of member.
 
 import { spawnSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { afterEach, expect, it, onTestFinished } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
+import { RoutingService } from '../../proto/gen/hexkeep.js';
 import { EventType } from '../../proto/gen/kv.js';
 import { Compare, CompareTarget, KVService, LeaseService, PutRequest, RequestOp } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import { withStoppedMembers } from '../../src/backup/offline/stopped-members.js';
 import type { Rescue } from '../../src/backup/rescue/rescue.js';
 import { restore } from '../../src/backup/restore.js';
+import { copyStoppedFolder } from '../../src/disk/os/member-copy.js';
 import { removeFolder, temporaryFolder } from '../../src/disk/os/temporary-folder.js';
 import { limits } from '../../src/limits.js';
+import { getDeferredDeletions } from '../../src/mvcc/format/deferred-deletions.js';
+import type { MvccStore } from '../../src/mvcc/state-machine.js';
+import { copyState } from '../../src/mvcc/state-transfer.js';
 import { freePorts, releasePorts } from '../../src/net/free-ports.js';
 import { createFront } from '../../src/net/listener/listener.js';
 import { startNode } from '../../src/node/node.js';
 import { createNodeConfig } from '../../src/node/node-config.js';
 import { createRealRuntime } from '../../src/node/real-runtime.js';
+import { openStores } from '../../src/storage/stores.js';
 import { ROOT } from '../support/harness/paths.js';
 import { Caller } from '../support/harness/rpc.js';
 
@@ -40,10 +49,16 @@ interface Kind {
   /** Its log has entries that its state lacks. */
   readonly hasCrashed?: boolean;
   readonly hasWholeLog?: boolean;
+  /** Formats below 7 have the layout of release 0.1.0. */
+  readonly format?: number;
+  /** The run in which keys move between partitions. */
+  readonly movesIn?: number;
+  /** It has crashed during a mass deletion. */
+  readonly isDeleting?: boolean;
 }
 
 /** Runs a member three times, so that it has several tables. Its data is then in `<folder>/stopped`. */
-async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog }: Kind) {
+async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog, format, movesIn, isDeleting }: Kind) {
   Object.assign(limits, { segmentBytes: 20_000, encryptedTableBytes: 8_000, encryptedPageBytes: 2_048 });
   const [folder, ports, random] = [await temporaryFolder('rescue-'), await freePorts(2), new SimRandom(partitions)];
   onTestFinished(() => removeFolder(folder).then(() => releasePorts(ports)));
@@ -52,7 +67,7 @@ async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog }: Ki
   const founding = { name: 'n', clusterToken: 't', initialCluster: [{ name: 'n', peerUrls: [peer] }], partitions };
   const dataDir = `${folder}/data`;
   const model = new Map<string, string>();
-  const anyKey = (): Buffer => Buffer.from(`k${100 + random.below(200)}`);
+  const anyKey = (): Buffer => Buffer.from(`k/${[...String(100 + random.below(200))].join('/')}`);
   const put = (key: Buffer, isApplied = true): RequestOp => {
     const value = Array.from({ length: random.below(3) > 0 ? 10 : 60 }, () => random.uint64().toString(36)).join('');
     if (isApplied) model.set(String(key), value);
@@ -64,7 +79,17 @@ async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog }: Ki
     if (run === 2) Object.assign(limits, usual);
     const log = hasWholeLog || run === 2 ? {} : { snapshotCount: 5, catchUpEntries: 0 };
     const urls = { listenPeerUrls: [peer], listenClientUrls: [client] };
-    const config = createNodeConfig({ ...founding, ...log, ...urls, dataDir, encryption, unsafeNoFsync: true });
+    const version =
+      format === undefined ? {} : { firstClusterVersion: format, upgradeFinishAfterMs: Number.POSITIVE_INFINITY };
+    const config = createNodeConfig({
+      ...founding,
+      ...version,
+      ...log,
+      ...urls,
+      dataDir,
+      encryption,
+      unsafeNoFsync: true,
+    });
     const node = await startNode(config, runtime(), { createFront, processMetrics: false });
     const caller = new Caller(`127.0.0.1:${ports[0]}`);
     try {
@@ -80,8 +105,17 @@ async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog }: Ki
         const compare = [{ ...Compare.empty(), key: compared, target: CompareTarget.VALUE, value }];
         const holds = model.has(String(compared));
         await caller.unary(KVService.txn, { compare, success: [put(written, holds)], failure: [put(written, !holds)] });
+        if (run === movesIn && step === 3)
+          await caller.unary(RoutingService.add, { rule: { prefix: Buffer.from('k/'), segments: 1 } }, 60_000);
         if (run === 1 && step === 15)
           await caller.unary(KVService.compact, { revision: header?.revision ?? 0, physical: true });
+      }
+      if (run === 2 && isDeleting) {
+        Object.assign(limits, { massDeletionKeys: 1, massDeletionSliceKeys: 1, flushRecords: 1 });
+        const state = (node.services.router.system.store as MvccStore)['state'];
+        caller.unary(KVService.deleteRange, { key: Buffer.from('k/2'), rangeEnd: Buffer.from('l') }).catch(() => {});
+        for (const name of model.keys()) if (name >= 'k/2') model.delete(name);
+        while (getDeferredDeletions(state).length === 0) await setImmediate();
       }
       if (run === 2 && hasCrashed) copy(dataDir, `${folder}/stopped`);
     } finally {
@@ -90,6 +124,7 @@ async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog }: Ki
     }
   }
   if (!hasCrashed) copy(dataDir, `${folder}/stopped`);
+  expect(filesIn(dataDir).some((file) => file.includes('segments/'))).toBe(format === undefined);
   return { folder, model, encryption, founding };
 }
 
@@ -114,9 +149,13 @@ function damage(dataDir: string, target: RegExp, random: SimRandom): string {
 async function valuesIn(blocks: AsyncIterable<SnapshotBlock>): Promise<Map<string, string>> {
   const values = new Map<string, string>();
   const known = new Set([0n]);
+  const arrivals = new Set<string>();
   for await (const { leases, events } of blocks) {
     for (const { ID } of leases) known.add(ID);
-    for (const { type, kv } of events) {
+    for (const { type, kv, came } of events) {
+      // The arrival and the departure of a moved key come in either order.
+      if (came > 0 && type === EventType.PUT) arrivals.add(`${came} ${kv?.key}`);
+      else if (arrivals.has(`${came} ${kv?.key}`)) continue;
       if (type === EventType.PUT && known.has(kv?.lease ?? 0n)) values.set(String(kv?.key), String(kv?.value));
       else values.delete(String(kv?.key));
     }
@@ -129,6 +168,10 @@ it.each<Kind>([
   { partitions: 3, hasCrashed: true },
   { partitions: 2, isEncrypted: true },
   { partitions: 1, hasCrashed: true, hasWholeLog: true },
+  { partitions: 1, format: 6 },
+  { partitions: 3, movesIn: 1 },
+  { partitions: 3, movesIn: 2, hasCrashed: true },
+  { partitions: 1, isDeleting: true, hasCrashed: true },
 ])('every key of %j is rescued with its current value, or listed', TIMEOUT, async (kind) => {
   const { folder, model, encryption, founding } = await memberOf(kind);
   for (let seed = 0; seed < SEEDS; seed++) {
@@ -162,7 +205,7 @@ it.each<Kind>([
         ).toEqual([]);
         if (seed === 0 || kind.hasWholeLog) expect(losses, done).toEqual([]);
         // With intact segments every key has a value left. With intact tables, small values need no segment.
-        if (!done.includes('segments/'))
+        if (!done.includes('segments/') && kind.format === undefined)
           expect(
             missing.filter((name) => !unconfirmed.has(name)),
             done,
@@ -180,6 +223,37 @@ it.each<Kind>([
     await removeFolder(dataDir);
   }
 });
+
+it.each([0, 1])(
+  'the segments of generation %i are rescued if LevelDB has lost its only log',
+  TIMEOUT,
+  async (generation) => {
+    const { folder, model } = await memberOf({ partitions: 1 });
+    const [dataDir, state] = [`${folder}/stopped`, `${folder}/stopped/member/state`];
+    // This leaves all records in LevelDB's log, as after a snapshot in a member's first run.
+    for (const file of filesIn(state)) if (!file.endsWith('stamp.json')) rmSync(file);
+    const [from, to] = [
+      await openStores(`${folder}/data/member`, runtime()),
+      await openStores(`${dataDir}/member`, runtime()),
+    ];
+    const [source, replacement] = [await from.state.openGroup(1), (await to.state.openGroup(1)).replace(generation)];
+    await copyState(source, replacement);
+    await replacement.finish({ index: source.appliedIndex, term: source.appliedTerm });
+    await (await to.log.openGroup(1)).continueFromGeneration(generation);
+    for (const store of [from.log, from.state, to.log, to.state]) await store.close();
+    for (const file of filesIn(state)) if (file.endsWith('.log')) truncateSync(file);
+    await withStoppedMembers(
+      [{ dataDir, original: dataDir, damage: 'found' }],
+      undefined,
+      runtime(),
+      async (_, rescue) => {
+        const unconfirmed = await valuesIn((rescue as Rescue).unconfirmedBlocks());
+        expect([...model.keys()].filter((name) => !unconfirmed.has(name))).toEqual([]);
+        expect((await valuesIn((rescue as Rescue).blocks())).size).toBe(0);
+      },
+    );
+  },
+);
 
 it('kvctl rescues a damaged state, also after a repair has replaced it, and changes nothing', TIMEOUT, async () => {
   const { folder: cwd, model } = await memberOf({ partitions: 1 });
@@ -212,4 +286,31 @@ it('kvctl rescues a damaged state, also after a repair has replaced it, and chan
     `keys ${replaced.match(/unconfirmed key "/g)?.length}`,
   );
   expect(content()).toEqual(before);
+
+  writeFileSync(`${cwd}/stopped/member/repair.json`, '{"beganMs":[1],"completed":1,"completedMs":1,"step":"moveOld"}');
+  expect(snapshot('save c --data-dir=stopped --accept-data-loss')).toMatch(/^1 .*interrupted repair/s);
+});
+
+it('an unreadable page of a table or a segment is copied as zeros, but not one of the log', async () => {
+  const folder = await temporaryFolder('rescue-');
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+    return removeFolder(folder);
+  });
+  const names = ['000005.ldb', 'segments/1-0-1'];
+  mkdirSync(`${folder}/a/segments`, { recursive: true });
+  for (const name of names) writeFileSync(`${folder}/a/${name}`, Buffer.alloc(10_000, 1));
+  const [unreadable, { open }] = [Object.assign(new Error('EIO'), { code: 'EIO' }), fs];
+  vi.spyOn(fs, 'copyFile').mockRejectedValue(unreadable);
+  vi.spyOn(fs, 'open').mockImplementation(async (...given) => {
+    const file = await open(...given);
+    vi.spyOn(file, 'read').mockRejectedValueOnce(unreadable);
+    return file;
+  });
+  syncBuiltinESMExports();
+  await copyStoppedFolder(`${folder}/a`, `${folder}/b`);
+  for (const name of names) expect(readFileSync(`${folder}/b/${name}`)).toEqual(Buffer.alloc(10_000).fill(1, 4_096));
+  writeFileSync(`${folder}/a/1.segment`, 'entries');
+  await expect(copyStoppedFolder(`${folder}/a`, `${folder}/c`)).rejects.toBe(unreadable);
 });

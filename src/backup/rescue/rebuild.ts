@@ -51,9 +51,9 @@ const SYSTEM_TABLES = {
 };
 
 /** The tag of the current versions. Undefined if a conversion has left both layouts, and the record that decides is lost. */
-async function currentTagOf(group: SalvagedGroup): Promise<number | undefined> {
+async function currentTagOf(group: SalvagedGroup, lacksWrites: boolean): Promise<number | undefined> {
   if (group.getSync(SEGMENTS_KEY) !== undefined) return Tag.current;
-  if (!group.lacks(SEGMENTS_KEY) || (await group.files()).length === 0) return Tag.wholeCurrent;
+  if (!(lacksWrites || group.lacks(SEGMENTS_KEY)) || (await group.files()).length === 0) return Tag.wholeCurrent;
   return (await firstOf(group, only(Tag.wholeCurrent))) === undefined ? Tag.current : undefined;
 }
 
@@ -115,14 +115,16 @@ export async function rebuild(
   salvage: Salvage,
 ): Promise<ReplicaLoss | undefined> {
   const { log, state, identity } = replica;
-  const group = new SalvagedGroup(store, salvage, replica.group, log.snapshot().generation);
+  const group = new SalvagedGroup(store, salvage, await store.files.list(), replica.group, log.snapshot().generation);
   const [applied, isAppliedLost] = [decodePosition(group.getSync(APPLIED_KEY)), group.lacks(APPLIED_KEY)];
   // The state is ahead of the log if a crash has interrupted the installation of a snapshot.
   const isAhead = applied.index >= log.firstIndex && log.term(applied.index) !== applied.term;
   if (log.firstIndex === 1 && !isAhead) return undefined;
 
-  const tag = await currentTagOf(group);
-  const isOutdated = tag === undefined || (isAppliedLost ? salvage.mayBeOutdated : applied.index < log.firstIndex - 1);
+  const lacksWrites =
+    group.isIncomplete || (isAppliedLost ? salvage.mayBeOutdated : applied.index < log.firstIndex - 1);
+  const tag = await currentTagOf(group, lacksWrites);
+  const isOutdated = tag === undefined || lacksWrites;
   const found = await findKeys(group, tag ?? Tag.current, isOutdated);
   const read = (version: Version): Promise<Current> => readVersion(group, tag ?? Tag.current, version);
   const index = Math.max(applied.index, log.firstIndex - 1);

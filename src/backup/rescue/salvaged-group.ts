@@ -21,6 +21,8 @@ function below(intervals: readonly Interval[], prefix: string): Interval[] {
 }
 
 export class SalvagedGroup {
+  /** The writes that activated this generation are lost, so its records may be incomplete. */
+  readonly isIncomplete: boolean;
   readonly #store: OrderedStore;
   readonly #source: Source;
   readonly #space: KeySpace;
@@ -28,8 +30,8 @@ export class SalvagedGroup {
   readonly #lost: readonly Interval[];
   #lastRead: { readonly file: string; readonly blocks: readonly (Buffer | undefined)[] } | undefined;
 
-  /** `loggedGeneration` is the generation that the group's log continues. */
-  constructor(store: OrderedStore, { lost }: Salvage, group: number, loggedGeneration = 0) {
+  /** `loggedGeneration` is the generation that the group's log continues. `files` are those of the whole store. */
+  constructor(store: OrderedStore, { lost }: Salvage, files: readonly string[], group: number, loggedGeneration = 0) {
     this.#store = store;
     this.#source = {
       path: store.path,
@@ -40,7 +42,10 @@ export class SalvagedGroup {
     const pointerSpace = new KeySpace(group, POINTER_GENERATION);
     const pointer = readRecord(this.#source, store, pointerSpace, EMPTY);
     const fallback = below(lost, toName(pointerSpace.prefix)).length > 0 ? loggedGeneration : 0;
-    const generation = pointer === undefined ? fallback : Buffer.from(pointer).readUInt32LE(0);
+    const stored = pointer === undefined ? fallback : Buffer.from(pointer).readUInt32LE(0);
+    this.isIncomplete =
+      stored < loggedGeneration && files.some((name) => name.startsWith(`${group}-${loggedGeneration}-`));
+    const generation = this.isIncomplete ? loggedGeneration : stored;
     this.#space = new KeySpace(group, generation);
     this.#filePrefix = `${group}-${generation}-`;
     this.#lost = below(mergeIntervals(lost), toName(this.#space.prefix));

@@ -5,6 +5,7 @@ import { crc32 } from '../../checksum.js';
 import { addressOf, type NodeConfig } from '../../config.js';
 import { type Identity, peerAddressesOf } from '../../data-directory/member-identity.js';
 import { errors, RemovedError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { areDifferentHistories, EARLIER_RELEASE, lineageOf } from '../../multiraft/transport/lineage.js';
 import { queryMember } from '../../multiraft/transport/member-query.js';
 import { importRecords } from '../../mvcc/history/segments/segment-transfer.js';
@@ -65,12 +66,14 @@ export class RepairClient {
   /** Resolves when the empty `state` durably holds the snapshot. After an RpcError it can be repeated. */
   async copy(address: string, log: GroupLog, state: GroupState, signal: AbortSignal): Promise<void> {
     const { clusterId, memberId } = this.#identity;
-    const link = this.#runtime.network.dial(address);
-    const frames = new FrameReader(link, this.#runtime.timers);
+    const { network, timers, clock, logger } = this.#runtime;
+    const link = network.dial(address);
+    const frames = new FrameReader(link, timers);
     signal.addEventListener('abort', frames.close);
     try {
       link.send(Frame.encode({ query: { clusterId, memberId, repair: { copies: true, group: log.group } } }));
       let replacement: StateReplacement | undefined;
+      let [bytes, loggedMs] = [0, clock.monotonicMs()];
       for (let seq = 0; ; seq++) {
         signal.throwIfAborted();
         const { chunk } = await frames.next();
@@ -82,6 +85,10 @@ export class RepairClient {
         if (chunk.last) return await replacement.finish(chunk.meta);
         await importRecords(replacement, decodeChunk(chunk.data));
         link.send(Frame.encode({ chunk: { seq } }));
+        bytes += chunk.data.length;
+        if (clock.monotonicMs() - loggedMs < limits.repairProgressMs) continue;
+        loggedMs = clock.monotonicMs();
+        logger.info({ group: log.group, address, bytes }, 'still receiving a snapshot for the repair');
       }
     } finally {
       signal.removeEventListener('abort', frames.close);

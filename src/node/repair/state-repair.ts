@@ -20,6 +20,7 @@ import { relocatedDisk } from '../../disk/relocated-disk.js';
 import { DivergedError, notRepaired, repairObstacles } from '../../errors/repair-errors.js';
 import { CorruptionError, DAMAGE_REMEDY, messageOf, RemovedError, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { isFull } from '../../runtime/io-errors.js';
 import { DAMAGED_FOLDER, REPAIR_FOLDER, type Runtime } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import { formsOf, LockedDirectory } from '../../storage/locked-directory.js';
@@ -90,10 +91,10 @@ export class StateRepair {
       if (error instanceof RemovedError) throw error;
       if (signal.aborted) return;
       this.#failedMs = clock.monotonicMs();
-      const obstacle = messageOf(error).replace(`. ${DAMAGE_REMEDY}`, '');
+      const obstacle = isFull(error) ? repairObstacles.noSpace : messageOf(error).replace(`. ${DAMAGE_REMEDY}`, '');
       logger.error({ error: obstacle }, 'repairing the state from peers failed');
       if (cause instanceof DivergedError) return;
-      cause.message += ` ${notRepaired(obstacle, this.#config.dataDir)}`;
+      cause.message = cause.message.replace(DAMAGE_REMEDY, () => notRepaired(obstacle, this.#config.dataDir));
       throw cause;
     } finally {
       await directory.release();
@@ -104,6 +105,7 @@ export class StateRepair {
     const config = this.#config;
     const { dataDir } = config;
     const { disk: physical, clock, logger } = this.runtime;
+    const startMs = clock.monotonicMs();
     let record = await settleRepair(directory, physical);
     const obstacle = this.obstacle(record);
     if (obstacle !== undefined) throw new Error(obstacle);
@@ -150,7 +152,8 @@ export class StateRepair {
     const completion = { completed: record.completed + 1, completedMs: clock.wallMs(), cause };
     await writeRepairRecord(dataDir, physical, { ...record, ...completion, isEncrypted, step: 'moveOld' });
     await settleRepair(directory, physical);
-    logger.warn({ evidence }, 'repaired the state from peers; check the disk and memory of this member');
+    const tookMs = Math.round(clock.monotonicMs() - startMs);
+    logger.warn({ evidence, tookMs }, 'repaired the state from peers; check the disk and memory of this member');
   }
 
   #copy(client: RepairClient, log: GroupLog, state: GroupState, signal: AbortSignal): Promise<void> {

@@ -5,6 +5,7 @@ import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { type RepairRecord, readRepairRecord } from '../../../src/data-directory/repair-record.js';
 import { limits } from '../../../src/limits.js';
+import { DiskFullError } from '../../../src/runtime/io-errors.js';
 
 const VALUE = 'v'.repeat(2_000);
 const ENCRYPTED = { encryption: { keys: async () => [Buffer.alloc(32, 1)] } };
@@ -99,6 +100,37 @@ describe('a member with a damaged state', () => {
     expect(cluster.stops).toEqual([]);
   });
 
+  it('stops if its disk is full at any write of the copy, and is repaired once there is space', async () => {
+    const cluster = await Scenario.begin();
+    const { disk } = cluster.machine('n1');
+    for (let point = 0, isCopied = false; !isCopied; point++) {
+      cluster.damage('n1');
+      await disk.remove('/n1/member/repair.json');
+      let writes = 0;
+      disk.onData = (path) => {
+        if (path.includes('/repair') && writes++ === point) disk.failure = new DiskFullError('no space left');
+      };
+      expect(await cluster.failedStart('n1'), `write ${point}`).toContain('no space for a second copy');
+      disk.onData = disk.failure = undefined;
+      isCopied = (await cluster.record('n1')).step !== undefined;
+      await cluster.expectRepaired('n1');
+    }
+  });
+
+  it('takes a configuration and a term that its log lacks, and is then needed for a quorum', async () => {
+    const cluster = await Scenario.begin({ partitions: 2 }, 4);
+    const { id } = cluster.node('n4')?.services.router.system.status() ?? expect.fail('it does not run');
+    cluster.damage('n1');
+    await cluster.write('n2', 1);
+    cluster.sick.add('n4');
+    await cluster.world.advance(6_000);
+    await cluster.world.wait(cluster.via('n2').cluster.remove(id), 30_000);
+    await cluster.world.advance(6_000);
+    await cluster.write('n2', 10);
+    for (const name of ['n3', 'n4']) cluster.crash(name);
+    await cluster.expectRepaired('n1');
+  });
+
   it('keeps its vote, and an entry that only it and the lost leader have', async () => {
     const cluster = await Scenario.begin({ snapshotCount: 1_000 });
     const leader = cluster.leader ?? '';
@@ -154,7 +186,9 @@ describe('a member with a damaged state', () => {
     for (const name of cluster.names.slice(1)) void cluster.start(name);
     await cluster.world.wait(cluster.start('n1'), 2 * limits.repairWaitMs);
     expect(cluster.stops.join()).toContain('kvctl snapshot save FILE --data-dir /n1 --accept-data-loss');
-    expect(cluster.stops.join()).toContain(size === 1 ? 'no other member' : 'no reachable member');
+    expect(cluster.stops.join()).toMatch(
+      size === 1 ? /no other member/ : /start the other members.*--force-new-cluster/,
+    );
     expect(contents()).toEqual(before);
   });
 
