@@ -1,10 +1,11 @@
 // Transactions that share a two-phase commit.
 
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CompareResult, CompareTarget } from '../../proto/gen/rpc.js';
 import { TxnDecision } from '../../proto/gen/txn.js';
 import { TxnCluster } from '../../test/support/fakes/txn-cluster.js';
 import { limits } from '../limits.js';
+import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { decodeCommand, decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 
@@ -51,6 +52,29 @@ describe('a cross-partition transaction', () => {
     await scheduler.settle();
     expect(txns.every(({ value }) => value?.response.succeeded)).toBe(true);
     expect(cluster.kinds('system').filter((kind) => kind === CommandKind.txnDecide)).toHaveLength(2);
+  });
+
+  it('waits for the next batch if the earlier ones have fetched many bytes from other members', async () => {
+    const { scheduler } = await start();
+    const value = Buffer.alloc(1_000, 'v');
+    const keys = ['a1', 'a2', 'a3', 'a4'];
+    cluster.put([...keys, 'b'], String(value));
+    await scheduler.settle();
+    const usual = { ...limits };
+    // The coordinator's replicas have not applied the prepare entry, so it reads from the leaders.
+    const { of } = ReplicaView;
+    const lagging = vi
+      .spyOn(ReplicaView, 'of')
+      .mockImplementation((group, applied) => (applied ? undefined : of(group)));
+    onTestFinished(() => lagging.mockRestore());
+    onTestFinished(() => void Object.assign(limits, usual));
+    Object.assign(limits, { remoteResponseBytesMax: 1_000, txnResponseBytesMax: 1_500 });
+    const txns = keys.map((key) =>
+      cluster.put([key, 'b'], key, { compare: [{ key: Buffer.from(key), target: CompareTarget.VALUE, value }] }),
+    );
+    await scheduler.settle();
+    expect(txns.map((txn) => txn.value?.response.succeeded)).toEqual([true, true, true, true]);
+    expect(cluster.kinds('system').filter((kind) => kind === CommandKind.txnDecide)).toHaveLength(3);
   });
 
   it('runs alone if it reads at an explicit revision, because changes in its own batch cannot be read by revision yet', async () => {

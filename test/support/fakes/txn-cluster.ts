@@ -60,7 +60,7 @@ export class TxnCluster {
   }
 
   groupOf(key: string): FakeTxnGroup {
-    return this.groups[(KEYS[key] as number) - 1] as FakeTxnGroup;
+    return this.groups[(KEYS[key.charAt(0)] as number) - 1] as FakeTxnGroup;
   }
 
   take(count: number): Promise<number> {
