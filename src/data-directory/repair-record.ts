@@ -5,6 +5,7 @@
 import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { DAMAGED_FOLDER, type Disk, REPAIR_FOLDER } from '../runtime/ports.js';
+import { decodeJsonFile, encodeJsonFile } from '../storage/json-file.js';
 import { formsOf, type LockedDirectory } from '../storage/locked-directory.js';
 
 export interface RepairRecord {
@@ -32,7 +33,7 @@ export async function readRepairRecord(dataDir: string, disk: Disk): Promise<Rep
   const stored = await disk.readFile(file);
   if (stored === undefined) return { beganMs: [], completed: 0, completedMs: 0 };
   try {
-    const record = JSON.parse(Buffer.from(stored).toString()) as RepairRecord;
+    const record = JSON.parse(decodeJsonFile(file, stored)) as RepairRecord;
     if ([...record.beganMs, record.completed, record.completedMs].every(Number.isFinite)) return record;
   } catch {
     // Invalid JSON is reported below, like a missing field.
@@ -41,7 +42,7 @@ export async function readRepairRecord(dataDir: string, disk: Disk): Promise<Rep
 }
 
 export const writeRepairRecord = (dataDir: string, disk: Disk, record: RepairRecord): Promise<void> =>
-  disk.writeFile(repairRecordIn(dataDir), Buffer.from(`${JSON.stringify(record)}\n`));
+  disk.writeFile(repairRecordIn(dataDir), encodeJsonFile(JSON.stringify(record)));
 
 /** Whether the state's folder may hold only a part of a state. An unreadable record must not prevent a rescue. */
 export async function isMovingState(dataDir: string, disk: Disk): Promise<boolean> {
