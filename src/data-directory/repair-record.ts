@@ -3,7 +3,7 @@
 // tells the next start how to continue.
 
 import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
-import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
+import { ConfigError, CorruptionError } from '../errors.js';
 import { DAMAGED_FOLDER, type Disk, REPAIR_FOLDER } from '../runtime/ports.js';
 import { decodeJsonFile, encodeJsonFile } from '../storage/json-file.js';
 import { formsOf, type LockedDirectory } from '../storage/locked-directory.js';
@@ -38,7 +38,8 @@ export async function readRepairRecord(dataDir: string, disk: Disk): Promise<Rep
   } catch {
     // Invalid JSON is reported below, like a missing field.
   }
-  throw new CorruptionError(file, 0, 'not a readable record of repairs', DAMAGE_REMEDY);
+  const remedy = `Delete the file and start again, unless the state has a folder "${REPAIR_FOLDER}": then replace the member.`;
+  throw new CorruptionError(file, 0, 'not a readable record of repairs', remedy);
 }
 
 export const writeRepairRecord = (dataDir: string, disk: Disk, record: RepairRecord): Promise<void> =>

@@ -21,7 +21,7 @@ import { DivergedError, notRepaired, repairObstacles } from '../../errors/repair
 import { CorruptionError, DAMAGE_REMEDY, messageOf, RemovedError, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { isFull } from '../../runtime/io-errors.js';
-import { DAMAGED_FOLDER, REPAIR_FOLDER, type Runtime } from '../../runtime/ports.js';
+import { DAMAGED_FOLDER, REPAIR_FOLDER, type Runtime, STAMP_FILE } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import { formsOf, LockedDirectory } from '../../storage/locked-directory.js';
 import { openLogStore } from '../../storage/shared-log.js';
@@ -36,6 +36,8 @@ export const REPAIR_BEGINS = 'the state of this member is damaged or has diverge
 export function needsRepair(error: unknown, dataDir: string): error is CorruptionError | DivergedError {
   if (error instanceof DivergedError) return true;
   if (!(error instanceof CorruptionError) || error.remedy !== DAMAGE_REMEDY) return false;
+  // A repair needs the stamp to know that the log is current.
+  if (error.file.endsWith(`/${STAMP_FILE}`)) return false;
   return (
     error.file === 'member/state' || formsOf(`${dataDir}/member/state`).some((folder) => isWithin(error.file, folder))
   );

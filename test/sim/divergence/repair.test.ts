@@ -210,6 +210,18 @@ describe('a member with a damaged state', () => {
     }
   });
 
+  it.each([
+    ['repair.json', 'Delete the file'],
+    ['state/stamp.json', 'replace this one'],
+  ])('begins no repair for an empty %s', async (file, remedy) => {
+    const cluster = await Scenario.begin();
+    cluster.damage('n1');
+    await cluster.machine('n1').disk.writeFile(`/n1/member/${file}`, Buffer.alloc(0));
+    const message = await cluster.failedStart('n1');
+    expect(message).toContain(remedy);
+    expect(message).not.toContain('not repaired');
+  });
+
   it('is an anomaly of the simulation unless a fault explains it', async () => {
     const cluster = await Scenario.begin();
     cluster.damage('n1');
