@@ -137,21 +137,25 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
     tracer,
     signal: starting.signal,
   };
-  node = join === undefined ? await startNode(config, runtime, deps) : runMember(config, runtime, deps, join);
-  // With automatic membership, the identity file may not exist yet, or be deleted later.
-  if (replacesEtcd && join === undefined) lockOutEtcd(config.dataDir);
-  // If the node never becomes ready, `stopped` reports why.
-  node.ready.then(
-    () => notifyReady(env, logger),
-    () => {},
-  );
-  const reason = await Promise.race([
-    node.stopped,
-    // A node that fails to join the cluster stops itself, and `stopped` reports why.
-    stoppedEarly.then(() => undefined),
-  ]);
+  const run = async (): Promise<Error | undefined> => {
+    node = join === undefined ? await startNode(config, runtime, deps) : runMember(config, runtime, deps, join);
+    // With automatic membership, the identity file may not exist yet, or be deleted later.
+    if (replacesEtcd && join === undefined) lockOutEtcd(config.dataDir);
+    // If the node never becomes ready, `stopped` reports why.
+    node.ready.then(
+      () => notifyReady(env, logger),
+      () => {},
+    );
+    return Promise.race([
+      node.stopped,
+      // A node that fails to join the cluster stops itself, and `stopped` reports why.
+      stoppedEarly.then(() => undefined),
+    ]);
+  };
+  const reason = await run().catch((error: Error) => error);
   await Promise.all([auditFile?.close(), tracer?.close()]);
-  if (reason !== undefined) throw reason;
+  // A signal that interrupts a repair at the start is a clean shutdown too.
+  if (reason !== undefined && reason !== starting.signal.reason) throw reason;
   logger.info({ name: config.name }, 'closed etcd server');
 }
 

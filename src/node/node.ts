@@ -77,7 +77,7 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
   readonly standbyOf?: StandbySource | undefined;
   /** Enables authentication before the member serves clients. A missing user root is created with this password. */
   readonly rootPassword?: string | undefined;
-  /** Ends a repair that delays the start, which then rejects with the damage. @internal */
+  /** Ends a repair that delays the start, which then rejects with the signal's reason. @internal */
   readonly signal?: AbortSignal;
   /** @internal */
   readonly joinHooks?: JoinHooks;

@@ -70,7 +70,7 @@ export async function startReopening(
     detach();
     if (needsRepair(reason, config.dataDir)) {
       await probed(REPAIRING, () => repair.run(reason, stop));
-      if (stop.aborted) throw reason;
+      stop.throwIfAborted();
     }
     // With the same flags: a start without --force-new-cluster would make the next one with it force again.
     return open(config).catch((error) =>

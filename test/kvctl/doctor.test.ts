@@ -169,7 +169,7 @@ test('without any member, the exit code is 2', async () => {
   });
 });
 
-test('a repair is reported while it waits for peers, and when it is complete', async () => {
+test('a repair is reported while it waits for peers, ends cleanly on SIGTERM, and is reported when complete', async () => {
   const state = join(member(0).options.dataDir, 'member/state.encrypted');
   const manifest = join(state, readFileSync(join(state, 'CURRENT'), 'utf8').trim());
   const bytes = readFileSync(manifest);
@@ -181,9 +181,9 @@ test('a repair is reported while it waits for peers, and when it is complete', a
   expect((await probe('/livez')).status).toBe(200);
   expect(await (await probe('/readyz')).text()).toBe('the member is repairing its state from its peers\n');
   expect((await kvctl('doctor --command-timeout=200ms')).stderr).toContain('is repairing its state');
+  expect(await member(0).stop()).toBe(0);
 
-  for (const i of [1, 2]) member(i).start();
-  await member(0).ready();
+  await cluster.startAll();
   expect(JSON.parse((await kvctl(`doctor -w json ${ROOT}`)).stdout).findings).toContainEqual(
     expect.objectContaining({
       check: 'state-repair',
