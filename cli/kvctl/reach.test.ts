@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { REPAIRING, STARTING, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
 import { limits } from '../../src/limits.js';
-import { diagnoseEndpoint, explainTimeout } from './reach.js';
+import { diagnoseEndpoint, explainTimeout, fetchMetrics } from './reach.js';
 
 async function serve(listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, '127.0.0.1');
@@ -47,4 +47,9 @@ it.each([
     else response.writeHead(404).end();
   });
   expect(await diagnoseEndpoint(endpoint, undefined)).toContain(expected);
+});
+
+it('waits for metrics that take over a second', async () => {
+  const endpoint = await serve((_, response) => void setTimeout(() => response.end(metrics(0)), 1_100));
+  expect(await fetchMetrics(endpoint, undefined)).toEqual({ status: 200, body: metrics(0) });
 });

@@ -11,7 +11,7 @@ import { explainTlsError } from '../../src/errors.js';
 import { groupText, listText } from '../../src/observability/doctor/wording.js';
 
 /** Timeout of one probe. It adds to the run time of a command that has already failed. */
-const PROBE_TIMEOUT_MS = 1_000;
+export const PROBE_TIMEOUT_MS = 1_000;
 /** A member needs a second or two for `/health` and `/metrics` if a remote partition does not respond. */
 const LEADERS_TIMEOUT_MS = 3_000;
 const RESPONSE_BYTES_MAX = 10_000;
@@ -121,7 +121,11 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
 }
 
 /** Requests `/metrics` from a client endpoint. */
-export function fetchMetrics(endpoint: string, given: TlsOptions | undefined, timeoutMs?: number): ReturnType<HttpGet> {
+export function fetchMetrics(
+  endpoint: string,
+  given: TlsOptions | undefined,
+  timeoutMs = LEADERS_TIMEOUT_MS,
+): ReturnType<HttpGet> {
   const { address, tls } = parseEndpoint(endpoint, given);
   return httpGetter(address, tls, METRICS_BYTES_MAX, timeoutMs)('/metrics');
 }
@@ -131,7 +135,7 @@ export function fetchMetrics(endpoint: string, given: TlsOptions | undefined, ti
  * placement rules keep in other regions, so only the metrics show whether all have a leader.
  */
 export async function explainTimeout(endpoint: string, tls: TlsOptions | undefined): Promise<string> {
-  const metrics = (await fetchMetrics(endpoint, tls, LEADERS_TIMEOUT_MS).catch(() => undefined))?.body ?? '';
+  const metrics = (await fetchMetrics(endpoint, tls).catch(() => undefined))?.body ?? '';
   if (/^etcd_server_has_leader(\{.*\})? 1$/m.test(metrics))
     return 'the server is healthy but did not respond in time; raise --command-timeout';
   const leaderless = Array.from(metrics.matchAll(/^hexkeep_group_has_leader\{.*\bgroup="(\d+)".*\} 0$/gm), ([, id]) =>

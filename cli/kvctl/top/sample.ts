@@ -1,7 +1,7 @@
 // Samples the members' Prometheus metrics. etcd exports most of the same metrics.
 
 import type { TlsOptions } from '../../../src/client/index.js';
-import { fetchMetrics } from '../reach.js';
+import { fetchMetrics, PROBE_TIMEOUT_MS } from '../reach.js';
 
 export interface Polled {
   readonly name: string;
@@ -33,7 +33,7 @@ export function parseMetrics(text: string): ReadonlyMap<string, number> {
 async function fetchCounters(url: string | undefined, tlsFor: TlsFor): Promise<Counters> {
   if (url === undefined) return undefined;
   try {
-    const { status, body } = await fetchMetrics(url, tlsFor(url));
+    const { status, body } = await fetchMetrics(url, tlsFor(url), PROBE_TIMEOUT_MS);
     return status === 200 ? parseMetrics(body) : undefined;
   } catch {
     return undefined;
