@@ -2,6 +2,7 @@
 
 import type { Loss } from '../../src/backup/rescue/rescue.js';
 import { NO_END } from '../../src/mvcc/format/key-range.js';
+import { countText, listText } from '../../src/observability/doctor/wording.js';
 import { quote } from './go-format.js';
 import { KeyText, type Report, type ReportRecord } from './printers/report.js';
 import { toBytes, toUtf8 } from './text.js';
@@ -21,8 +22,19 @@ const recordOf = (loss: Loss): ReportRecord => [
   ['note', loss.kind === 'other' ? loss.note : ''],
 ];
 
+/** The list can have millions of lines, and the snapshot may be nearly empty. */
+function totalsOf(losses: readonly Loss[]): string {
+  if (losses.length === 0) return 'No key is lost to the damage.\n';
+  const missing = ['lost', 'unconfirmed'].flatMap((kind) => {
+    const { length } = losses.filter((loss) => loss.kind === kind);
+    return length === 0 ? [] : countText(length, `${kind} key`);
+  });
+  if (losses.some(({ kind }) => kind === 'range')) missing.push('possibly keys whose names are unknown');
+  return missing.length === 0 ? '' : `Missing from the snapshot: ${listText(missing)}.\n`;
+}
+
 export const withLosses = (report: Report, losses: readonly Loss[]): Report => ({
   ...report,
   more: [{ title: 'losses', records: losses.map(recordOf) }],
-  picture: `${report.picture}${toUtf8(losses.map(lineOf).join('')) || 'No key is lost to the damage.\n'}`,
+  picture: `${report.picture}${toUtf8(losses.map(lineOf).join(''))}${totalsOf(losses)}`,
 });
