@@ -10,6 +10,9 @@ import type { Api } from '../api.js';
 import { PendingResponses } from '../streams.js';
 import { leaseHomeOf } from './placement.js';
 
+/** A session's TTL may be a fraction of a second, but a TTL of 0 tells the client that the lease has expired. */
+const wholeTtl = (seconds: number): number => (seconds > 0 ? Math.max(1, Math.floor(seconds)) : 0);
+
 export function createLeaseMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes } = api;
   const { auth, lessor, router } = api.services;
@@ -33,7 +36,7 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
       input.onMessage(({ ID }) => {
         // Take the header first, so that the response's revision is not newer than the renewal.
         const before = answers.headerNow();
-        unanswered.add(lessor.keepAlive(ID), (TTL) => out.send({ header: before, ID, TTL }));
+        unanswered.add(lessor.keepAlive(ID), (ttl) => out.send({ header: before, ID, TTL: wholeTtl(ttl) }));
       });
       input.onEnd(() => unanswered.end());
     }),

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import { Frame, type PeerCall } from '../../../proto/gen/peer.js';
 import { TxnQuery } from '../../../proto/gen/txn.js';
 import { homeOfLease } from '../../../proto/slots.js';
@@ -100,4 +101,17 @@ it('F6: a late report that a holder disconnected does not expire a later lease w
   lessor.abandon([{ id: 7n, renewal, graceMs: 100 }]);
   await world.advance(1_000);
   expect((await world.wait(lessor.timeToLive(7n, false), CALL_MS)).ttlSeconds).toBeGreaterThan(0);
+});
+
+it.each([
+  [500, 1],
+  [2_500, 2],
+])('LeaseKeepAlive reports a session of %i ms with TTL %i, and with 0 once it has expired', async (ttlMs, seconds) => {
+  const cluster = await started(1);
+  const { world } = cluster;
+  const client = cluster.client('c');
+  const { lease } = await world.wait(client.call(SessionsService.grant, { ttlMs }, 'write'), CALL_MS);
+  expect((await world.wait(client.lease.renew(lease), CALL_MS)).TTL).toBe(seconds);
+  await world.advance(2 * ttlMs);
+  expect((await world.wait(client.lease.renew(lease), CALL_MS)).TTL).toBe(0);
 });
