@@ -1,6 +1,7 @@
 // The client listener of a simulated node: serves its RPC methods over simulated streams.
 
 import { Code, RpcError } from '../../src/errors.js';
+import { CallRecord } from '../../src/rpc/call-record.js';
 import {
   type CallContext,
   type ClientStream,
@@ -116,6 +117,8 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   readonly peer = 'simulated';
   readonly commonName = undefined;
   readonly metadata: ReadonlyMap<string, string>;
+  /** Only traced calls have one, because the observers of requests make a simulation slower. */
+  readonly record: CallRecord | undefined;
   readonly #method: RpcMethod;
   readonly #frame: RpcFrame;
   readonly #deadlineMs: number;
@@ -149,6 +152,8 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     const needsLeader = frame.kind === Kind.stream && frame.number === 1;
     const [, given] = splitMetadata(frame.text);
     this.metadata = needsLeader ? new Map([...given, ['hasleader', 'true']]) : given;
+    if (method.kind === 'unary' && given.has('traceparent'))
+      this.record = new CallRecord(method, this, runtime.clock.monotonicMs());
     this.#deadlineMs = frame.kind === Kind.unary ? runtime.clock.monotonicMs() + frame.number : Number.NaN;
   }
 
@@ -195,7 +200,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     const respond = (result: unknown): void => {
       if (this.#ended) return;
       const bytes = encodeRpcResponse(method, result);
-      this.#finish();
+      this.#finish(Code.ok, bytes.length);
       this.#send(encodeFrame(Kind.end, this.#frame.call, '', 0, bytes));
     };
     const result = method.handler(method.request.decode(this.raw), this);
@@ -273,8 +278,8 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
 
   fail(error: unknown): void {
     if (this.#ended) return;
-    this.#finish();
     const code = error instanceof RpcError ? error.code : Code.unknown;
+    this.#finish(code);
     const text = error instanceof Error ? error.message : String(error);
     this.#send(encodeFrame(Kind.error, this.#frame.call, text, code));
   }
@@ -282,7 +287,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   /** `byCaller` is true if the client cancelled the call or disconnected. */
   cancel(byCaller = true): void {
     if (this.#ended) return;
-    this.#finish();
+    this.#finish(Code.canceled);
     this.#runCancels(byCaller);
   }
 
@@ -292,8 +297,10 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     for (const fn of cancels) fn(byCaller);
   }
 
-  #finish(): void {
+  #finish(code: number = Code.ok, responseBytes = 0): void {
     this.#ended = true;
+    this.record?.handled(code, this.#runtime.clock.monotonicMs(), this.raw.length, responseBytes);
+    this.record?.complete(this.record.handledMs);
     this.#deadline?.cancel();
     this.#onEnd();
   }

@@ -4,7 +4,7 @@ import { KVService, LeaseService, WatchRequest, WatchResponse, WatchService } fr
 import { MAX_STALENESS_MS } from '../../../proto/metadata.js';
 import type { Channel } from '../../../src/client/connection/environment.js';
 import { getOrAdd } from '../../../src/collections.js';
-import { Code, errors, RpcError } from '../../../src/errors.js';
+import { Code, errors, RpcError, recognise } from '../../../src/errors.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import { simEnvironment } from '../../sim/environment.js';
@@ -13,6 +13,7 @@ import type { Metadata, Request, Response, Target, WatchConnection, WatchListene
 import { isSerializable } from '../model/validation.js';
 import type { Logins } from './logins.js';
 import type { Scenario } from './scenario.js';
+import { CALLER_TRACE } from './tracer.js';
 
 const METHODS = { ...KVService, ...LeaseService };
 const CALL_MS = 4_000;
@@ -49,18 +50,30 @@ export class ClusterTarget implements Target {
   }
 
   call(one: Request, metadata: Metadata): Promise<Response> {
+    const permitted = (): Promise<Response> => this.#send(one, { ...metadata, ...this.#logins.for(one) });
+    const restricted = this.#logins.restrictedFor(one);
+    if (restricted === undefined) return permitted();
+    // A denied request must have no effect, so the model sees both attempts as one request.
+    return this.#send(one, restricted).catch((error: unknown) =>
+      errors.permissionDenied.is(error) ? permitted() : Promise.reject(error),
+    );
+  }
+
+  #send(one: Request, metadata: Metadata): Promise<Response> {
     const { path, request, response, requestStream } = METHODS[one.method];
     const body = request.encode(one.request as never);
     const isBounded = isSerializable(one) && this.#dice.chance(0.3);
     const sent = {
       ...metadata,
-      ...this.#logins.for(one),
+      ...(this.#scenario.isTraced && this.#dice.chance(0.5) && CALLER_TRACE),
       ...(isBounded && { [MAX_STALENESS_MS]: `${this.#dice.scale(0, 1_000)}` }),
     };
     const { clock, timers } = this.#runtime;
     return new Promise((resolve, reject) => {
       const done = (error: RpcError | undefined, bytes?: Uint8Array): void =>
-        bytes === undefined ? reject(error ?? new Error('there is no response')) : resolve(response.decode(bytes));
+        bytes === undefined
+          ? reject(error ? recognise(error) : new Error('there is no response'))
+          : resolve(response.decode(bytes));
       if (!requestStream) return void this.#anyChannel().unary(path, body, clock.monotonicMs() + CALL_MS, done, sent);
       const onMessage = (bytes: Uint8Array): void => done(undefined, bytes);
       const stream = this.#anyChannel().stream(path, false, { onMessage, onEnd: done }, sent);

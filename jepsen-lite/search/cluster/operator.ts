@@ -3,10 +3,15 @@
 
 import { RoutingService } from '../../../proto/gen/hexkeep.js';
 import { EventType } from '../../../proto/gen/kv.js';
+import { AlarmType } from '../../../proto/gen/rpc.js';
 import { TimeService } from '../../../proto/gen/time.js';
+import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
 import type { Client } from '../../../src/client/index.js';
 import { getOrAdd } from '../../../src/collections.js';
+import { errors } from '../../../src/errors.js';
 import { keysOfSnapshot } from '../../workloads/backup.js';
+import { operation } from '../model/validation.js';
+import { expectAlarm } from './alarms.js';
 import { type Activity, PREFIXES, type Scene } from './scene.js';
 
 export function operator(scene: Scene): Activity {
@@ -14,7 +19,7 @@ export function operator(scene: Scene): Activity {
   const checks: (() => void)[] = [];
   const hashes = new Map<string, number>();
   const weights = {
-    ...dice.swarm({ defragment: 1, hash: 1, snapshot: 1, lastDeletion: 2 }),
+    ...dice.swarm({ defragment: 1, hash: 1, snapshot: 1, lastDeletion: 2, reuseKey: 2 }),
     rule: scenario.changesRules ? 10 : 0,
     nothing: 1,
   };
@@ -56,6 +61,30 @@ export function operator(scene: Scene): Activity {
           scene.expect(`the last deletion of ${name} at ${revision}`, found.revision, expected);
       });
     },
+    // Of two different writes with one idempotency key, at most one succeeds. The workload has no keys in their range.
+    async reuseKey() {
+      const metadata = { [IDEMPOTENCY_KEY]: `operator-${dice.uint64()}` };
+      const bounds = { key: Buffer.from('x'), rangeEnd: Buffer.from(dice.pick(['', 'y'])) };
+      const send = (prevKv: boolean): Promise<unknown> => {
+        const request = { ...bounds, prevKv };
+        const txn = { compare: [], success: [operation({ requestDeleteRange: request })], failure: [] };
+        return scene.target.call(
+          dice.pick([
+            { method: 'deleteRange', request },
+            { method: 'txn', request: txn },
+          ]),
+          metadata,
+        );
+      };
+      const [first, other] = await Promise.allSettled([send(false), send(true)]);
+      if (first.status === 'rejected') return;
+      scene.expect('a second write with one idempotency key', other.status, 'rejected');
+      scene.expect(
+        'the refusal of a retry',
+        await send(false).then(() => false, errors.idempotencyKeyReused.is),
+        false,
+      );
+    },
     rule(client) {
       const prefix = Buffer.from(dice.pick(PREFIXES));
       return dice.chance(0.6)
@@ -74,11 +103,16 @@ export function operator(scene: Scene): Activity {
     const name = dice.pick(cluster.names);
     scene.trace?.(`${name} gets SIGTERM`);
     await scene.stop(name);
+    cluster.reconfigure({ zone: dice.pick(['', '', 'east', 'west']) });
     if (cluster.names.includes(name)) void cluster.start(name);
   };
   return {
     async run() {
-      await Promise.all([scene.repeat(2_000, act), scenario.restarts && scene.repeat(1_000, restart)]);
+      await Promise.all([
+        scene.repeat(2_000, act),
+        scenario.restarts && scene.repeat(1_000, restart),
+        scenario.raisesAlarms && scene.repeat(4_000, () => expectAlarm(scene, scene.client(), AlarmType.NOSPACE)),
+      ]);
     },
     async check() {
       for (const check of checks) check();

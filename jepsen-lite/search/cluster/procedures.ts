@@ -11,10 +11,12 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import { limits } from '../../../src/limits.js';
 import type { Router } from '../../../src/placement/routing/router-types.js';
 import { shuffled } from '../../nemesis/partitions.js';
 import { peerUrlOf } from '../../sim/cluster.js';
 import { restoreInPlace } from '../../sim/restore-in-place.js';
+import { secondProcess, wrongMemberChanges, wrongSettings } from './mistakes.js';
 import type { Scene } from './scene.js';
 
 /** Time for all replicas to apply the last entries. */
@@ -59,6 +61,14 @@ async function forceNewCluster(scene: Scene): Promise<void> {
   cluster.crash(survivor);
   cluster.reconfigure({ forceNewCluster: true, forceBumpRevision: dice.pick([0, 1_000_000]) });
   await cluster.start(survivor);
+  const [former] = others;
+  if (former === undefined) return;
+  // A former member that returns must not disturb the new cluster. Its data is not compared.
+  cluster.reconfigure({ forceNewCluster: false, forceBumpRevision: 0 });
+  cluster.sick.add(former);
+  cluster.reinstate(former);
+  await scene.sleep(NOTICE_MS);
+  cluster.retire(former);
 }
 
 /** Converts the data for an earlier release, and upgrades it again. */
@@ -74,9 +84,29 @@ async function downgrade(scene: Scene): Promise<void> {
   for (const name of cluster.names) void cluster.start(name);
 }
 
+/** Waits until the idempotency records have expired. */
+async function idle(scene: Scene): Promise<void> {
+  await scene.sleep(limits.idempotencyRetentionMs);
+  await scene.until('the idempotency records expire', () =>
+    routerOf(scene).inUse.every(({ store }) => !store.answers.hasIdleSince(store.appliedIndex)),
+  );
+}
+
 /** Loses a minority of the members. A partition without another replica starts empty, or with the keys of the model. */
 async function recoverPartitions(scene: Scene, lost: string[]): Promise<void> {
   const { cluster, dice } = scene;
+  const endpoints = cluster.names.filter((name) => !lost.includes(name)).map((name) => `${name}:2379`);
+  const { watch } = cluster.client('watcher', { endpoints });
+  let watchEnd: unknown;
+  void watch
+    .prefix('')
+    [Symbol.asyncIterator]()
+    .next()
+    .then(() => 'an event', String)
+    .then((end) => {
+      watchEnd = end;
+    });
+  await scene.sleep(APPLY_MS);
   lose(scene, lost);
   await scene.sleep(NOTICE_MS);
   const [client, restores, router] = [scene.client(), dice.chance(0.6), routerOf(scene)];
@@ -97,6 +127,8 @@ async function recoverPartitions(scene: Scene, lost: string[]): Promise<void> {
     'the recovery ends',
     () => router.system.store.placement.recovery?.phase === RecoveryPhase.RECOVERED && cluster.isPlaced,
   );
+  await scene.until('the watch of all keys ends', () => watchEnd !== undefined);
+  scene.expect(`the compaction in "${watchEnd}"`, /compacted/.test(`${watchEnd}`), true);
   const isOrphan = ({ lease }: KeyValue): boolean => lease !== 0n && recreated.includes(router.forLease(lease).id);
   const isKept = (kv: KeyValue): boolean =>
     recreated.includes(router.forKey(kv.key).id) ? restores && kv.lease === 0n : !isOrphan(kv);
@@ -118,7 +150,7 @@ function criticalMinority(scene: Scene): string[] | undefined {
 export async function runProcedure(scene: Scene): Promise<void> {
   const { cluster, dice } = scene;
   const { grows, encrypted } = scene.scenario.plan;
-  if (dice.chance(0.4)) return;
+  if (dice.chance(0.3)) return;
   await scene.until(
     'keys and replicas have moved',
     () => cluster.isPlaced && !routerOf(scene).system.store.routing.table.pending,
@@ -132,6 +164,7 @@ export async function runProcedure(scene: Scene): Promise<void> {
   const haveAllKeys = cluster.names.every((name) => routerOf(scene, name).inUse.every(({ isHere }) => isHere));
   const procedure = dice.pick([
     restore,
+    ...(cluster.names.length >= 3 ? [wrongSettings, dice.pick([secondProcess, wrongMemberChanges])] : [idle]),
     ...(haveAllKeys ? [forceNewCluster] : []),
     ...(grows || encrypted ? [] : [downgrade]),
   ]);

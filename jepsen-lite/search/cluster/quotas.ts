@@ -15,7 +15,7 @@ export function quotas(scene: Scene): Activity {
   const change = (): Promise<unknown> => {
     const name = dice.pick(PREFIXES);
     if (dice.chance(0.3)) return admin.call(LimitsService.delete, { name }, 'write');
-    const limit = { name, prefix: Buffer.from(name), keys: PLENTY, bytes: PLENTY, leasesMax: PLENTY };
+    const limit = { name, prefix: Buffer.from(name), keys: PLENTY, bytes: PLENTY, leasesMax: PLENTY, watches: PLENTY };
     return admin.call(LimitsService.set, { limit }, 'write');
   };
   return {
@@ -27,7 +27,13 @@ export function quotas(scene: Scene): Activity {
         const kvs = scene.keysAt().filter(({ key }) => toName(key).startsWith(usage.name));
         const [keys, bytes] = [kvs.length, kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0)];
         const leaseCount = new Set(kvs.map(({ lease }) => lease).filter(Boolean)).size;
-        scene.expect(`the usage of the quota ${usage.name}`, usage, { keys, bytes, leaseCount, refused: 0 });
+        scene.expect(`the usage of the quota ${usage.name}`, usage, {
+          keys,
+          bytes,
+          leaseCount,
+          watches: 0,
+          refused: 0,
+        });
         const { root } = await client.call(UsageService.stored, { prefix: Buffer.from(usage.name) }, 'read');
         scene.expect(`the stored size of ${usage.name}`, root?.size, { keys, liveBytes: bytes });
       }

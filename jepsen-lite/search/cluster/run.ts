@@ -1,5 +1,6 @@
 // The search world "cluster": the model's workload on a simulated cluster, while keys and replicas move and members fail.
 
+import { features } from '../../../src/features.js';
 import type { SimDiskBehaviour } from '../../runtime/disk-behaviour.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import { type Load, runPlan } from '../../sim/run.js';
@@ -8,12 +9,14 @@ import { Workload } from '../model/workload.js';
 import type { SeedResult } from '../types.js';
 import { Bursts } from './bursts.js';
 import { ClusterTarget } from './cluster-target.js';
+import { forwardAsEarlierRelease } from './earlier-peers.js';
 import { logIn } from './logins.js';
 import { operator } from './operator.js';
 import { runProcedure } from './procedures.js';
 import { quotas } from './quotas.js';
 import { drawScenario } from './scenario.js';
 import { Scene } from './scene.js';
+import { sessions } from './sessions.js';
 import { standby } from './standby.js';
 import { CheckingTracer } from './tracer.js';
 import { userChanges } from './user-changes.js';
@@ -30,7 +33,7 @@ export async function runSeed(
 ): Promise<SeedResult> {
   const dice = new Dice(seed);
   const scenario = drawScenario(seed, dice);
-  const { plan, config } = scenario;
+  const { plan, config, focus } = scenario;
   const drawn = drawProfile(dice);
   const profile = {
     ...drawn,
@@ -39,29 +42,34 @@ export async function runSeed(
       ...drawn.weights,
       ...(dice.chance(0.3) && { grant: 4, revoke: 4, keepAlive: 8, timeToLive: 4, leases: 1 }),
       ...(dice.chance(0.3) && { compact: 4 }),
+      ...focus?.weights,
+      // The model does not know the leases of the sessions.
+      ...(scenario.hasSessions && { leases: 0 }),
       // A standby stops for good if its source compacts what it lacks.
       ...(scenario.hasStandby && dice.chance(0.6) && { compact: 0 }),
     },
-    chances: { ...drawn.chances, ...(dice.chance(0.3) && { lease: 0.7, shortTtl: 0.7 }) },
+    chances: { ...drawn.chances, ...(dice.chance(0.3) && { lease: 0.7, shortTtl: 0.7 }), ...focus?.chances },
     watchStreams: dice.below(6),
     keys: Math.min(drawn.keys, KEYS_MAX),
     valueBytesMax: Math.min(drawn.valueBytesMax, VALUE_BYTES_MAX),
     // Many callers share each round of consensus, which makes a request cheap.
     callers: dice.scale(16, 200),
     pauseMsMax: dice.pick([0, 0, 5]),
+    ...focus?.profile,
   };
   trace?.(JSON.stringify({ ...scenario, profile }));
   const result = { operations: 0, anomalies: [] as string[] };
-  const tracer = scenario.isTraced ? new CheckingTracer(dice, result.anomalies) : undefined;
+  const tracer = scenario.isTraced ? new CheckingTracer(result.anomalies) : undefined;
   const load = async (cluster: SimCluster): Promise<Load> => {
     const { world } = cluster;
     const disks: SimDiskBehaviour[] = [...cluster.nodes.values()].map(({ disk }) => disk);
     for (const disk of disks) disk.entriesPerRead = dice.pick([5, 100, 1_000, 1_000]);
     const target = new ClusterTarget(cluster, scenario, dice, await world.wait(logIn(cluster, dice), FINISH_MS));
     const workload = new Workload({ world, target, dice, profile, trace });
-    const scene = new Scene({ cluster, scenario, dice, workload, result, trace });
+    const scene = new Scene({ cluster, scenario, dice, workload, target, result, trace });
     const activities = [
       operator(scene),
+      ...(scenario.hasSessions ? [sessions(scene)] : []),
       ...(dice.chance(0.3) ? [userChanges(scene)] : []),
       ...(dice.chance(0.3) ? [quotas(scene)] : []),
       ...(scenario.hasStandby ? [standby(scene)] : []),
@@ -71,11 +79,13 @@ export async function runSeed(
       const { operations, anomalies } = await workload.finish().finally(() => target.close());
       result.operations += operations;
       result.anomalies.push(...anomalies);
-      for (const activity of activities) if (result.anomalies.length === 0) await activity.check();
+      for (const activity of activities) if (result.anomalies.length === 0) await activity.check?.();
       if (result.anomalies.length === 0) await runProcedure(scene);
     };
     return {
       async run() {
+        if ((config.firstClusterVersion ?? Infinity) < features.deferredReads.since)
+          forwardAsEarlierRelease(cluster, plan.upgradeAtMs ?? 0);
         const bursts = new Bursts(world, plan, dice, Math.min(scenario.requests, requestsMax));
         await Promise.all([workload.run(() => bursts.isOver()), ...activities.map((activity) => activity.run())]);
       },

@@ -11,8 +11,9 @@ import {
   WRITE_FAULTS,
 } from '../../nemesis/types.js';
 import type { Plan } from '../../sim/plan.js';
-import { drawLimits } from '../../sim/tight-limits.js';
+import { drawLimits, tightValues } from '../../sim/tight-limits.js';
 import type { Dice } from '../model/profile.js';
+import { FOCUSES, type Focus } from './focus.js';
 
 /** The model must know every compaction, and relies on the bound on clock drift. */
 const EXCLUDED: readonly FaultKind[] = ['compact', 'wildDrift'];
@@ -33,8 +34,10 @@ const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
 const EPOCH_MS = Date.UTC(2026, 0);
 /** The callers log in once, so their tokens must outlast every step of the clocks. */
 const TOKEN_TTL_SECONDS = 1e9;
-const EARLIER_VERSIONS = [5, 6, 6];
+const EARLIER_VERSIONS = [5, 6];
 const REQUESTS_MAX = 5_000;
+/** The requests of a focus are more expensive. */
+const FOCUSED_REQUESTS_MAX = 1_500;
 /** This many tight limits make a request about twice as expensive. */
 const LIMITS_PER_DOUBLING = 30;
 
@@ -45,6 +48,9 @@ export interface Scenario {
   readonly changesRules: boolean;
   /** Whether members are stopped cleanly and started again. */
   readonly restarts: boolean;
+  readonly focus: Focus | undefined;
+  readonly hasSessions: boolean;
+  readonly raisesAlarms: boolean;
   readonly isTraced: boolean;
   readonly hasStandby: boolean;
   /** Whether nothing explains a timeout or an unavailable member. */
@@ -52,9 +58,10 @@ export interface Scenario {
 }
 
 export function drawScenario(seed: number, dice: Dice): Scenario {
-  const nodes = dice.pick([1, 2, 3, 3, 3, 3, 4, 5]);
-  const partitions = dice.pick([1, 2, 2, 3, 4, 1 + dice.below(8)]);
-  const replicationFactor = dice.pick([1, 1, 3, 3, 3]);
+  const focus = dice.chance(0.5) ? dice.pick(FOCUSES) : undefined;
+  const nodes = dice.pick(focus ? [3, 3, 3, 4] : [1, 1, 2, 3, 3, 3, 4, 5]);
+  const partitions = dice.pick(focus?.partitions ?? [1, 2, 2, 3, 4, 1 + dice.below(8)]);
+  const replicationFactor = focus?.replicationFactor ?? dice.pick([1, 1, 3, 3, 3]);
   const grows = partitions > 1 && dice.chance(0.3);
   const safetyMs = 3_000 + dice.below(7_000);
   const schedule = (isWanted: boolean, kinds: readonly FaultKind[], everyMs = 500 + dice.below(1_500)) =>
@@ -63,23 +70,28 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
     dice.pick(nodes > 1 ? FAILURES : SINGLE_MEMBER_FAILURES),
   );
   const faults = [
-    ...schedule(dice.chance(0.6), failures),
+    ...schedule(focus !== undefined, focus?.faults ?? [], 700),
+    ...schedule(dice.chance(focus ? 0.3 : 0.6), failures),
     ...schedule(grows || (partitions > 1 && dice.chance(0.4)), ['moveSlots'], 2_000),
     ...schedule(nodes > 1 && dice.chance(0.4), ['moveReplica', 'moveLeader'], 500),
     ...schedule(nodes >= 3 && replicationFactor === 3 && dice.chance(0.2), MEMBER_FAULTS),
   ];
   const effects = (['slows', 'rejects'] as const).filter(() => dice.chance(0.2));
-  const drawn = drawLimits(seed, { members: nodes, effects });
+  const drawn = drawLimits(seed, { members: nodes, effects, always: focus?.limits ?? [] });
   const hasShortLog = dice.chance(0.6);
   const changesRules = partitions > 1 && dice.chance(0.3);
   const restarts = dice.chance(0.2);
   const upgrades = dice.chance(0.2);
   const encrypted = dice.chance(0.05);
   // Production limits allow the most requests.
-  const { shared, members } = dice.chance(0.3) ? { shared: {}, members: [] } : drawn;
+  const { shared, members } = dice.chance(focus ? 0.7 : 0.3)
+    ? { shared: {}, members: drawn.members.map(() => tightValues(focus?.limits ?? [], dice)) }
+    : drawn;
   const cost = (1 + Object.keys(members[0] ?? {}).length / LIMITS_PER_DOUBLING) * (encrypted ? 2 : 1);
+  const isCalm = faults.length === 0 && effects.length === 0 && !changesRules && !restarts;
+  const raisesAlarms = isCalm && dice.chance(0.4);
   return {
-    requests: Math.round(REQUESTS_MAX / cost),
+    requests: Math.round((focus ? FOCUSED_REQUESTS_MAX : REQUESTS_MAX) / cost),
     plan: {
       seed,
       nodes,
@@ -94,11 +106,13 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
       recordsTimes: true,
       epochMs: EPOCH_MS,
       ...(upgrades && { upgradeAtMs: dice.below(safetyMs) }),
-      ...(dice.chance(0.25) && { tokens: 'simple' }),
+      ...(dice.chance(0.35) && { tokens: 'simple' }),
       limits: { ...shared, ...(grows && { partitionsGrownMax: partitions }) },
       memberLimits: members,
     },
     config: {
+      leaseCheckpoints: dice.chance(0.9),
+      preVote: dice.chance(0.9),
       authToken: { ttlSeconds: TOKEN_TTL_SECONDS },
       ...(upgrades && { firstClusterVersion: dice.pick(EARLIER_VERSIONS) }),
       ...(partitions > 1 && { replicationFactor }),
@@ -106,8 +120,11 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
     },
     changesRules,
     restarts,
+    focus,
+    hasSessions: dice.chance(0.3),
+    raisesAlarms,
     isTraced: dice.chance(0.2),
     hasStandby: !upgrades && dice.chance(0.2),
-    isUndisturbed: faults.length === 0 && effects.length === 0 && !changesRules && !restarts,
+    isUndisturbed: isCalm && !raisesAlarms,
   };
 }

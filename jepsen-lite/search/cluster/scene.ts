@@ -11,6 +11,7 @@ import { EVERYTHING, type History, spanOf } from '../model/history.js';
 import type { Dice } from '../model/profile.js';
 import { Timeline } from '../model/timeline.js';
 import type { Workload } from '../model/workload.js';
+import type { ClusterTarget } from './cluster-target.js';
 import type { Scenario } from './scenario.js';
 
 /** The first folders of the workload's keys. */
@@ -26,7 +27,7 @@ export interface Activity {
   /** Runs beside the workload and the faults. */
   run(): Promise<void>;
   /** Runs when the cluster has recovered, the model is complete, and no key changes any more. */
-  check(): Promise<void>;
+  check?(): Promise<void>;
 }
 
 interface SceneParts {
@@ -34,6 +35,7 @@ interface SceneParts {
   readonly scenario: Scenario;
   readonly dice: Dice;
   readonly workload: Workload;
+  readonly target: ClusterTarget;
   readonly result: { operations: number; readonly anomalies: string[] };
   readonly trace: ((line: string) => void) | undefined;
 }
@@ -43,6 +45,7 @@ export class Scene {
   readonly scenario: Scenario;
   readonly dice: Dice;
   readonly history: History;
+  readonly target: ClusterTarget;
   readonly trace: SceneParts['trace'];
   readonly #parts: SceneParts;
   readonly #endMs: number;
@@ -50,6 +53,7 @@ export class Scene {
   constructor(parts: SceneParts) {
     ({ cluster: this.cluster, scenario: this.scenario, dice: this.dice, trace: this.trace } = parts);
     this.history = parts.workload.history;
+    this.target = parts.target;
     this.#parts = parts;
     this.#endMs = this.cluster.world.nowMs + this.scenario.plan.safetyMs;
   }
@@ -59,6 +63,17 @@ export class Scene {
     const problem = difference(actual, expected);
     this.#parts.result.operations++;
     if (problem !== undefined) this.#parts.result.anomalies.push(`${what}${problem}`);
+  }
+
+  async expectError(what: string, request: Promise<unknown>, expected: () => Error): Promise<void> {
+    this.expect(
+      `the error of ${what}`,
+      await request.then(
+        () => undefined,
+        ({ message }: Error) => message,
+      ),
+      expected().message,
+    );
   }
 
   sleep(ms: number): Promise<void> {

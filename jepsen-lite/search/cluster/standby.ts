@@ -3,11 +3,13 @@
 import { remoteSource } from '../../../cli/changes/remote-source.js';
 import { sourceControl } from '../../../cli/changes/source-control.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
+import { AlarmType } from '../../../proto/gen/rpc.js';
 import { StandbyService, StandbyStatus } from '../../../proto/gen/standby.js';
 import type { Client } from '../../../src/client/index.js';
 import { SimCluster } from '../../sim/cluster.js';
 import { simEnvironment } from '../../sim/environment.js';
-import { show } from '../model/difference.js';
+import { difference, show } from '../model/difference.js';
+import { expectAlarm } from './alarms.js';
 import type { Activity, Scene } from './scene.js';
 
 export function standby(scene: Scene): Activity {
@@ -56,6 +58,8 @@ export function standby(scene: Scene): Activity {
       true,
     );
     if (isOvertaken()) return;
+    const leases = await scene.leases(scene.client());
+    await scene.until('the standby has the leases', async () => !difference(await scene.leases(client), leases));
     const force = dice.chance(0.4);
     const bumpRevision = force ? dice.pick([0, 1_000]) : 0;
     const markCompacted = bumpRevision > 0 && dice.chance(0.5);
@@ -65,6 +69,7 @@ export function standby(scene: Scene): Activity {
     await scene.expectRevocations('the promoted standby', client);
     const { revision } = await client.kv.put('own', '');
     scene.expect(`the novelty of revision ${revision}`, revision > history.revision + bumpRevision, true);
+    await expectAlarm(scene, client, AlarmType.CORRUPT);
     await cluster.checks.now();
   };
   return {

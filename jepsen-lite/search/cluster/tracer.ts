@@ -1,30 +1,28 @@
 // A tracer that checks how the members use it.
 
 import type { Span, TraceContext, Tracer } from '../../../src/rpc/tracer.js';
-import type { Dice } from '../model/profile.js';
 
-const SAMPLED_SHARE = 0.5;
+/** The context of every traced request. */
+export const CALLER_TRACE = { traceparent: 'caller' };
 
 export class CheckingTracer implements Tracer {
   exported = 0;
   readonly dropped = 0;
-  readonly #dice: Dice;
   readonly #anomalies: string[];
   /** The name of each span, by its `traceparent`. */
-  readonly #names = new Map<string, string>();
+  readonly #names = new Map([[CALLER_TRACE.traceparent, 'caller']]);
 
-  constructor(dice: Dice, anomalies: string[]) {
-    this.#dice = dice;
+  constructor(anomalies: string[]) {
     this.#anomalies = anomalies;
   }
 
   start(name: string, parent: TraceContext | undefined, startMs: number): Span | undefined {
-    if (parent === undefined && !this.#dice.chance(SAMPLED_SHARE)) return undefined;
+    if (parent === undefined) return undefined;
     const check = (holds: boolean, problem: string): void => {
       if (!holds && this.#anomalies.length === 0) this.#anomalies.push(`the span ${name} ${problem}`);
     };
-    const parentName = parent && this.#names.get(parent.traceparent);
-    check(parent === undefined || parentName !== undefined, 'has an unknown parent');
+    const parentName = this.#names.get(parent.traceparent);
+    check(parentName !== undefined, 'has an unknown parent');
     check(name !== 'raft.follower' || parentName === 'raft.leader', `has the parent ${parentName}`);
     const traceparent = `${this.#names.size}`;
     this.#names.set(traceparent, name);

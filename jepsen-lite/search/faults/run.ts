@@ -1,5 +1,6 @@
 // The fault simulations as a search world. Of 13 seeds, one runs the small worlds and one restores a cluster under its
-// applications. For the others, `jepsen-lite replay SEED --all-limits` runs the same plan, and shrinks it.
+// applications. For the others, `jepsen-lite replay SEED --all-limits` runs the same plan, and shrinks it; the last two of
+// the 13 also need `--profile operations`.
 
 import { simulateRestores } from '../../restores/simulated.js';
 import { makePlan } from '../../sim/plan.js';
@@ -31,7 +32,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
     for (const run of Object.values(SMALL_WORLDS)) summaries.push(await run(seed));
     return resultOf(summaries);
   }
-  const plan = makePlan(seed, { features: 'random', allLimits: true });
+  const plan = makePlan(seed, { features: 'random', allLimits: true, ...(turn > 10 && { profile: 'operations' }) });
   trace?.(`plan: ${JSON.stringify(plan)}`);
   return resultOf([summarize(await runPlan(plan, trace && { onTrace: trace }))]);
 }
