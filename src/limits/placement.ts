@@ -133,7 +133,8 @@ export const placementLimits = {
    * status may be changing, otherwise `partitionStatusTtlMs`.
    */
   partitionStatusChangingTtlMs: fixed(150, NO_BRANCH),
-  partitionStatusTtlMs: local(5_000, [200, 1_000]),
+  /** Each query wakes the partition, so a value in the test range keeps it from becoming quiescent. */
+  partitionStatusTtlMs: local(5_000, [200, 1_000], 'slows'),
   /** The timeout for querying that status. */
   partitionStatusTimeoutMs: fixed(1_000, TIMEOUT),
   /** The replicas of a member that is down for longer than this are recreated on other members. */
