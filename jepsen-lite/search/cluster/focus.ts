@@ -9,7 +9,10 @@ export interface Focus {
   readonly name: string;
   readonly partitions?: readonly number[];
   readonly replicationFactor?: number;
-  /** Local limits with an effect are restored when the faults end. */
+  readonly grows?: boolean;
+  readonly firstClusterVersion?: number;
+  readonly sharedLimits?: readonly LimitName[];
+  /** Local limits, which each member draws from their test ranges. */
   readonly limits: readonly LimitName[];
   readonly faults: readonly FaultKind[];
   readonly weights?: Partial<Profile['weights']>;
@@ -35,6 +38,28 @@ export const FOCUSES: readonly Focus[] = [
     weights: LEASE_WEIGHTS,
     chances: { lease: 0.9, shortTtl: 0.5, fillLease: 0.1 },
     profile: { folders: 4, keys: 40 },
+  },
+  {
+    name: 'leases while the cluster grows',
+    partitions: [3, 4],
+    grows: true,
+    limits: ['leaseStubCheckIntervalMs'],
+    faults: ['moveSlots', 'moveSlots', 'delay', 'slowDisk', 'block'],
+    weights: { ...LEASE_WEIGHTS, grant: 30 },
+    chances: { lease: 0.7, shortTtl: 0.3, fillLease: 0 },
+    profile: { folders: 4, keys: 20 },
+  },
+  {
+    name: 'large responses for an earlier release',
+    partitions: [2],
+    replicationFactor: 1,
+    firstClusterVersion: 5,
+    sharedLimits: ['applyReadKeysMax', 'applyReadBytesMax'],
+    limits: [],
+    faults: ['moveReplica'],
+    weights: { txn: 30, putMany: 5, deleteMany: 8 },
+    chances: { wide: 0.6, rangeInTxn: 0.5, prevKv: 0.7, idempotent: 0.3, lease: 0.05 },
+    profile: { folders: 1, keys: 60 },
   },
   {
     name: 'leases during sweeps',
@@ -70,7 +95,7 @@ export const FOCUSES: readonly Focus[] = [
       'historyRevisionEventsMax',
       'txnReadPageKeys',
     ],
-    faults: ['moveReplica', 'moveReplica', 'delay', 'reset'],
+    faults: ['moveReplica', 'moveReplica', 'delay', 'reset', 'diskFills'],
     weights: { list: 20, putMany: 3, deleteMany: 3, compact: 3 },
     chances: { wide: 0.4, rangeInTxn: 0.5, prevKv: 0.5 },
     profile: MANY_WATCHES,

@@ -16,7 +16,7 @@ import type { Router } from '../../../src/placement/routing/router-types.js';
 import { shuffled } from '../../nemesis/partitions.js';
 import { peerUrlOf } from '../../sim/cluster.js';
 import { restoreInPlace } from '../../sim/restore-in-place.js';
-import { secondProcess, wrongMemberChanges, wrongSettings } from './mistakes.js';
+import { outdatedFounder, secondProcess, wrongMemberChanges, wrongSettings } from './mistakes.js';
 import type { Scene } from './scene.js';
 
 /** Time for all replicas to apply the last entries. */
@@ -164,6 +164,7 @@ export async function runProcedure(scene: Scene): Promise<void> {
   const haveAllKeys = cluster.names.every((name) => routerOf(scene, name).inUse.every(({ isHere }) => isHere));
   const procedure = dice.pick([
     restore,
+    ...(cluster.names.length === 1 ? [outdatedFounder, outdatedFounder] : []),
     ...(cluster.names.length >= 3 ? [wrongSettings, dice.pick([secondProcess, wrongMemberChanges])] : [idle]),
     ...(haveAllKeys ? [forceNewCluster] : []),
     ...(grows || encrypted ? [] : [downgrade]),

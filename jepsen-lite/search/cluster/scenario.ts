@@ -62,7 +62,7 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
   const nodes = dice.pick(focus ? [3, 3, 3, 4] : [1, 1, 2, 3, 3, 3, 4, 5]);
   const partitions = dice.pick(focus?.partitions ?? [1, 2, 2, 3, 4, 1 + dice.below(8)]);
   const replicationFactor = focus?.replicationFactor ?? dice.pick([1, 1, 3, 3, 3]);
-  const grows = partitions > 1 && dice.chance(0.3);
+  const grows = focus?.grows ?? (partitions > 1 && dice.chance(0.3));
   const safetyMs = 3_000 + dice.below(7_000);
   const schedule = (isWanted: boolean, kinds: readonly FaultKind[], everyMs = 500 + dice.below(1_500)) =>
     isWanted ? generateFaults({ seed: dice.below(2 ** 31), lengthMs: safetyMs, kinds, everyMs }) : [];
@@ -81,7 +81,9 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
   const hasShortLog = dice.chance(0.6);
   const changesRules = partitions > 1 && dice.chance(0.3);
   const restarts = dice.chance(0.2);
-  const upgrades = dice.chance(0.2);
+  const firstClusterVersion =
+    focus?.firstClusterVersion ?? (dice.chance(0.2) ? dice.pick(EARLIER_VERSIONS) : undefined);
+  const upgrades = firstClusterVersion !== undefined;
   const encrypted = dice.chance(0.05);
   // Production limits allow the most requests.
   const { shared, members } = dice.chance(focus ? 0.7 : 0.3)
@@ -107,14 +109,18 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
       epochMs: EPOCH_MS,
       ...(upgrades && { upgradeAtMs: dice.below(safetyMs) }),
       ...(dice.chance(0.35) && { tokens: 'simple' }),
-      limits: { ...shared, ...(grows && { partitionsGrownMax: partitions }) },
+      limits: {
+        ...shared,
+        ...tightValues(focus?.sharedLimits ?? [], dice),
+        ...(grows && { partitionsGrownMax: partitions }),
+      },
       memberLimits: members,
     },
     config: {
       leaseCheckpoints: dice.chance(0.9),
       preVote: dice.chance(0.9),
       authToken: { ttlSeconds: TOKEN_TTL_SECONDS },
-      ...(upgrades && { firstClusterVersion: dice.pick(EARLIER_VERSIONS) }),
+      ...(upgrades && { firstClusterVersion }),
       ...(partitions > 1 && { replicationFactor }),
       watchProgressIntervalMs: dice.scale(100, 5_000),
     },
