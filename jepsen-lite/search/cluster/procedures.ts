@@ -127,8 +127,11 @@ async function recoverPartitions(scene: Scene, lost: string[]): Promise<void> {
     'the recovery ends',
     () => router.system.store.placement.recovery?.phase === RecoveryPhase.RECOVERED && cluster.isPlaced,
   );
-  await scene.until('the watch of all keys ends', () => watchEnd !== undefined);
-  scene.expect(`the compaction in "${watchEnd}"`, /compacted/.test(`${watchEnd}`), true);
+  // After a merge, a partition may have only leases and history.
+  if (partitions.some(({ slots }) => slots.length > 0)) {
+    await scene.until('the watch of all keys ends', () => watchEnd !== undefined);
+    scene.expect(`the compaction in "${watchEnd}"`, /compacted/.test(`${watchEnd}`), true);
+  }
   const isOrphan = ({ lease }: KeyValue): boolean => lease !== 0n && recreated.includes(router.forLease(lease).id);
   const isKept = (kv: KeyValue): boolean =>
     recreated.includes(router.forKey(kv.key).id) ? restores && kv.lease === 0n : !isOrphan(kv);
