@@ -12,7 +12,6 @@ import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
 import { limits } from '../../../src/limits.js';
-import type { Router } from '../../../src/placement/routing/router-types.js';
 import { shuffled } from '../../nemesis/partitions.js';
 import { peerUrlOf } from '../../sim/cluster.js';
 import { restoreInPlace } from '../../sim/restore-in-place.js';
@@ -24,12 +23,6 @@ const APPLY_MS = 500;
 /** Time for the survivors to notice a loss, and to elect a leader. */
 const NOTICE_MS = 5_000;
 const PAGE_KEYS = 20;
-
-function routerOf({ cluster }: Scene, name = cluster.names[0] as string): Router {
-  const node = cluster.node(name);
-  if (node === undefined) throw new Error(`${name} is down`);
-  return node.services.router;
-}
 
 function lose({ cluster }: Scene, names: readonly string[]): void {
   for (const name of names) {
@@ -88,7 +81,7 @@ async function downgrade(scene: Scene): Promise<void> {
 async function idle(scene: Scene): Promise<void> {
   await scene.sleep(limits.idempotencyRetentionMs);
   await scene.until('the idempotency records expire', () =>
-    routerOf(scene).inUse.every(({ store }) => !store.answers.hasIdleSince(store.appliedIndex)),
+    scene.router().inUse.every(({ store }) => !store.answers.hasIdleSince(store.appliedIndex)),
   );
 }
 
@@ -109,7 +102,7 @@ async function recoverPartitions(scene: Scene, lost: string[]): Promise<void> {
   await scene.sleep(APPLY_MS);
   lose(scene, lost);
   await scene.sleep(NOTICE_MS);
-  const [client, restores, router] = [scene.client(), dice.chance(0.6), routerOf(scene)];
+  const [client, restores, router] = [scene.client(), dice.chance(0.6), scene.router()];
   const recover = (fields: PartitionRecoverRequestInit): Promise<PartitionRecoverResponse> =>
     client.call(PartitionsService.recover, { lost, restores, ...fields }, 'write');
   const { plan: confirm, partitions } = await recover({});
@@ -144,7 +137,7 @@ async function recoverPartitions(scene: Scene, lost: string[]): Promise<void> {
 /** A minority of the members without which a partition has no quorum, if there is one. */
 function criticalMinority(scene: Scene): string[] | undefined {
   const { cluster, dice } = scene;
-  const voters = cluster.confOf(dice.pick(routerOf(scene).inUse).id)?.voters ?? [];
+  const voters = cluster.confOf(dice.pick(scene.router().inUse).id)?.voters ?? [];
   const holders = cluster.names.filter((name) => voters.includes(cluster.node(name)?.services.memberId ?? 0n));
   const lost = shuffled(holders, dice).slice(0, Math.ceil(voters.length / 2));
   return lost.length > 0 && 2 * lost.length < cluster.names.length ? lost : undefined;
@@ -154,17 +147,14 @@ export async function runProcedure(scene: Scene): Promise<void> {
   const { cluster, dice } = scene;
   const { grows, encrypted } = scene.scenario.plan;
   if (dice.chance(0.3)) return;
-  await scene.until(
-    'keys and replicas have moved',
-    () => cluster.isPlaced && !routerOf(scene).system.store.routing.table.pending,
-  );
+  await scene.untilMovesEnd();
   await scene.sleep(APPLY_MS);
   const lost = criticalMinority(scene);
   if (lost !== undefined && dice.chance(0.7)) {
     scene.trace?.(`procedure: recover the partitions of ${lost}`);
     return recoverPartitions(scene, lost);
   }
-  const haveAllKeys = cluster.names.every((name) => routerOf(scene, name).inUse.every(({ isHere }) => isHere));
+  const haveAllKeys = cluster.names.every((name) => scene.router(name).inUse.every(({ isHere }) => isHere));
   const procedure = dice.pick([
     restore,
     ...(cluster.names.length === 1 ? [outdatedFounder, outdatedFounder] : []),

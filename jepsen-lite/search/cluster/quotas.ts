@@ -1,6 +1,7 @@
 // Sets and deletes quotas that the workload never reaches. The usage that members count must match the model.
 
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
+import type { KeyValue } from '../../../proto/gen/kv.js';
 import { UsageService } from '../../../proto/gen/usage.js';
 import { toName } from '../../../src/bytes.js';
 import { type Activity, PREFIXES, type Scene } from './scene.js';
@@ -21,17 +22,25 @@ export function quotas(scene: Scene): Activity {
   return {
     run: () => scene.repeat(4_000, () => change().catch(() => {})),
     async check() {
+      await scene.untilMovesEnd();
       await scene.sleep(REFRESH_MS);
-      const client = scene.client();
+      const member = dice.pick(cluster.names);
+      const client = scene.client(cluster, member);
+      // A lease counts again for each partition of which the member has no replica.
+      const countedAs = ({ key, lease }: KeyValue): string => {
+        const { isHere, id } = scene.router(member).forKey(key);
+        return `${lease} ${isHere ? 'local' : id}`;
+      };
       for (const usage of (await client.call(LimitsService.list, {}, 'read')).usage) {
         const kvs = scene.keysAt().filter(({ key }) => toName(key).startsWith(usage.name));
         const [keys, bytes] = [kvs.length, kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0)];
-        const leaseCount = new Set(kvs.map(({ lease }) => lease).filter(Boolean)).size;
+        const leaseCount = new Set(kvs.filter(({ lease }) => lease !== 0n).map(countedAs)).size;
         scene.expect(`the usage of the quota ${usage.name}`, usage, {
           keys,
           bytes,
           leaseCount,
-          watches: 0,
+          // The change stream of a standby counts as a watch.
+          ...(!scene.scenario.hasStandby && { watches: 0 }),
           refused: 0,
         });
         const { root } = await client.call(UsageService.stored, { prefix: Buffer.from(usage.name) }, 'read');

@@ -4,6 +4,7 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
+import type { Router } from '../../../src/placement/routing/router-types.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import { difference } from '../model/difference.js';
@@ -95,8 +96,8 @@ export class Scene {
   }
 
   /** A client of one member, for the time after the faults. */
-  client(cluster = this.cluster): Client {
-    const endpoints = [`${this.dice.pick(cluster.names)}:2379`];
+  client(cluster = this.cluster, name = this.dice.pick(cluster.names)): Client {
+    const endpoints = [`${name}:2379`];
     return this.cluster.client('inspector', { endpoints, callTimeoutMs: STEP_MS });
   }
 
@@ -108,6 +109,19 @@ export class Scene {
     if (node === undefined) return;
     machine.run(() => void node.stop().then(() => machine.life === life && this.cluster.crash(name, false)));
     await this.until(`${name} stops`, () => machine.life !== life);
+  }
+
+  router(name = this.cluster.names[0] as string): Router {
+    const node = this.cluster.node(name);
+    if (node === undefined) throw new Error(`${name} is down`);
+    return node.services.router;
+  }
+
+  untilMovesEnd(): Promise<void> {
+    return this.until(
+      'keys and replicas have moved',
+      () => this.cluster.isPlaced && !this.router().system.store.routing.table.pending,
+    );
   }
 
   untilShortLeasesExpire(): Promise<void> {
