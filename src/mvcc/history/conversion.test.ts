@@ -67,3 +67,22 @@ it('counts the live keys meanwhile', async () => {
   await put(store, 'abcdefghi');
   expect(isFull(store)).toBe(true);
 });
+
+it('keeps the old layout for its readers when another conversion follows', async () => {
+  const store = await open(new SlowState());
+  await put(store, 'abc');
+  await store.convert('segments');
+  const history = store['memory'].history.open();
+  await store.convert('records');
+  await put(store, 'd');
+  const converted = store.convert('segments');
+  for (let turns = 0; turns < 500; turns++) await turn();
+  expect(store.layout).toBe('records');
+  const keys: string[] = [];
+  for await (const changes of history.scan({ revision: 0, sub: 0 }, 4))
+    keys.push(...changes.map(({ kv }) => Buffer.from(kv.key).toString()));
+  expect(keys).toEqual(['a', 'b', 'c']);
+  history.close();
+  await converted;
+  expect(store.layout).toBe('segments');
+});

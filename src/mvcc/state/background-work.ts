@@ -23,6 +23,8 @@ export class BackgroundWork {
   /** Steps of a conversion that are running or queued, and the unfinished removals that are late. */
   #conversionSteps = 0;
   #lateRemovals = 0;
+  /** Defined while the layout that a conversion has replaced has readers. Nothing of it may be removed until then. */
+  #oldLayoutClosed: Promise<void> | undefined;
 
   constructor(memory: Memory, writes: WriteBehind, logger: Logger | undefined) {
     this.#memory = memory;
@@ -129,6 +131,8 @@ export class BackgroundWork {
   }
 
   async #removeLeftovers(work: Maintenance): Promise<void> {
+    // The last reader starts another removal.
+    if (this.#oldLayoutClosed !== undefined) return;
     const { disk, history } = this.#memory;
     const isRemoved = await removeLeftovers(disk, layoutOf(history), work);
     if (isRemoved && disk === this.#memory.disk) this.#memory.hasLeftovers = false;
@@ -141,9 +145,10 @@ export class BackgroundWork {
 
   async #convert(host: ConversionHost, layout: Layout): Promise<void> {
     const [memory, work] = [this.#memory, this.#maintenance()];
-    const { history: old, disk } = memory;
+    const old = memory.history;
     if (layoutOf(old) === layout) return;
-    if (memory.hasLeftovers) await this.#removeLeftovers(work);
+    await this.#oldLayoutClosed;
+    if (memory.hasLeftovers && !work.isCancelled()) await this.#removeLeftovers(work);
     if (work.isCancelled()) return;
     memory.hasLeftovers = true;
     try {
@@ -154,7 +159,10 @@ export class BackgroundWork {
     }
     await this.#writes.flushed();
     // Not awaited: a reader may keep the old layout for long, and compactions should go on.
-    void old.close().then(() => void (disk === memory.disk && this.removeLeftovers()));
+    this.#oldLayoutClosed = old.close().then(() => {
+      this.#oldLayoutClosed = undefined;
+      if (memory.hasLeftovers) void this.removeLeftovers();
+    });
     await work.pause();
   }
 
@@ -178,9 +186,7 @@ export class BackgroundWork {
           ? error
           : disk.failed(error instanceof InvariantViolation ? damaged(error.message) : error);
       });
-      if (history === memory.history) return;
-      await history.close();
-      if (disk !== memory.disk) return;
+      if (history === memory.history || disk !== memory.disk) return;
       await this.#convert(host, 'segments');
       this.#logger?.info({ keys }, 'rebuilt the history');
     });
