@@ -11,6 +11,9 @@ import { sample } from './mutate/sample.mjs';
 import { TestProcess } from './mutate/test-process.mjs';
 import { currentSource, saveJson } from './test-progress.mjs';
 
+/** The baselines of a large run take megabytes. */
+const SAVE_INTERVAL_MS = 10_000;
+
 function positive(text) {
   if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError('Give a positive integer.');
   return Number(text);
@@ -61,13 +64,21 @@ async function run(state) {
   const addCpuTime = (ms) => {
     state.cpuMs += ms;
   };
+  let savedAtMs = 0;
+  const save = () => {
+    saveJson(options.results, state);
+    savedAtMs = Date.now();
+  };
   const processes = Array.from({ length: options.jobs }, () => new TestProcess(folder, addCpuTime));
   process.on('exit', () => {
     for (const testProcess of processes) testProcess.stop();
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
-    process.on(signal, () => stop('interrupted; continue with --resume', 128 + constants.signals[signal]));
+    process.on(signal, () => {
+      save();
+      stop('interrupted; continue with --resume', 128 + constants.signals[signal]);
+    });
 
   const { seed, searchSeeds } = state.settings;
   const source = JSON.stringify({ ...currentSource(), searchSeeds });
@@ -78,11 +89,11 @@ async function run(state) {
     Array.from({ length: searchSeeds }, (_, i) => seed * 1_000 + i),
   );
   await runStages(state, copy, processes, (line) => {
-    saveJson(options.results, state);
+    if (Date.now() - savedAtMs >= SAVE_INTERVAL_MS) save();
     if (line !== undefined) print(line);
   });
   state.isFinished = true;
-  saveJson(options.results, state);
+  save();
   for (const testProcess of processes) testProcess.stop();
 }
 

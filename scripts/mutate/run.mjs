@@ -47,6 +47,12 @@ function stagesOf(copy, paths) {
   ];
 }
 
+/** Each word that the path of a test shares with that of the mutated file triples the test's share of the time. */
+function weightOf(testFile, file) {
+  const wordsOf = (path) => new Set(path.split(/s?\W/).slice(1, -1));
+  return 3 ** [...wordsOf(testFile)].filter((word) => wordsOf(file).has(word)).length;
+}
+
 /** Gives each item to the next free process. */
 async function distribute(processes, items, action) {
   const queue = items.values();
@@ -87,7 +93,7 @@ export async function runStages({ settings, results, baselines }, copy, processe
       const candidates = filesFor(result).flatMap((file) =>
         baselines[file].passed
           .filter(({ reached }) => affectsLoading || reached.includes(active))
-          .map((test) => ({ ...test, file })),
+          .map((test) => ({ ...test, file, weight: weightOf(file, result.file) })),
       );
       const budgetMs = settings.seconds * share * 1_000;
       const { killedBy, ...counts } = await attempt(testProcess, { active, affectsLoading }, candidates, budgetMs);

@@ -93,6 +93,34 @@ it('ends an endless loop and an endless wait, and notices a crash and an unhandl
   ]);
 });
 
+it('does not count a deadline in real time that is missed twice', () => {
+  const project = projectWith({
+    'src/a/a.ts': 'export const isMutated = () => false;',
+    'src/a/a.test.ts': testsOf(
+      './a.js',
+      `globalThis.misses ??= 0;
+      it('deadline', async () => {
+        if (!a.isMutated() || globalThis.misses++ >= 2) return;
+        await new Promise((_, reject) => setTimeout(reject, 500, new Error('deadline exceeded')));
+      });`,
+    ),
+  });
+  expect(mutate(project, 'src/a').stdout).toContain('1 failed, but not only or always with it');
+});
+
+it('does not spend all of the time on the short tests of an unrelated file', () => {
+  const sleep = (ms: number): string => `await new Promise((resolve) => setTimeout(resolve, ${ms}))`;
+  const project = projectWith({
+    'src/a/sum.ts': 'export const sum = () => 1 + 2;',
+    'src/a/cases.test.ts': testsOf(
+      './sum.js',
+      `for (let i = 0; i < 60; i++) it('case', async () => a.sum(${sleep(50)}));`,
+    ),
+    'src/a/sum.test.ts': testsOf('./sum.js', `it('sum', async () => expect(a.sum(${sleep(200)})).toBe(3));`),
+  });
+  expect(mutate(project, 'src/a --seconds=1').lastLine).toBe('1 killed, 0 survived');
+});
+
 it('resumes after an interruption, without repeating a result', async () => {
   const project = projectWith({
     'src/a/a.ts': SOURCE.split('\n').slice(0, 2).join('\n'),
