@@ -28,6 +28,8 @@ class JobRunner extends TestRunner {
   #outcome = { passed: [], failures: [], reachedInSetup: [] };
   /** The running test, or the setup between tests. */
   #step;
+  /** What `beforeAll` hooks have reached, which any later test of the file may depend on. */
+  #reachedInHooks = [];
   trace = (_name, attributes, action) => (action ?? attributes)();
 
   /** @param {import('./test-process.mjs').Job} job */
@@ -59,6 +61,7 @@ class JobRunner extends TestRunner {
   }
 
   onCollected([file]) {
+    this.#outcome.reachedInSetup = mutationSwitch.takeReached();
     const { tests } = this.#job;
     if (tests === undefined) return;
     const ids = new Set(tests.map(({ id }) => id));
@@ -70,7 +73,7 @@ class JobRunner extends TestRunner {
     if (tests !== undefined && this.#outcome.failures.length > 0) test.mode = 'skip';
     await super.onBeforeRunTask(test);
     if (test.mode !== 'run') return;
-    this.#outcome.reachedInSetup = [...new Set([...this.#outcome.reachedInSetup, ...mutationSwitch.takeReached()])];
+    this.#reachedInHooks.push(...mutationSwitch.takeReached());
     this.#begin({ id: test.id, name: test.name }, limitFor(tests?.find(({ id }) => id === test.id)));
   }
 
@@ -80,7 +83,7 @@ class JobRunner extends TestRunner {
     if (test.result.state === 'fail') this.fail(test.result.errors?.[0]);
     const step = this.#step;
     const used = { cpuMs: Math.ceil(cpuMs() - step.cpuMs), idleMs: Math.round(idleMs() - step.idleMs) };
-    const reached = mutationSwitch.takeReached();
+    const reached = [...new Set([...this.#reachedInHooks, ...mutationSwitch.takeReached()])];
     const { passed, failures } = this.#outcome;
     if (!failures.some(({ id }) => id === test.id)) passed.push({ ...step.test, ...used, reached });
     this.#begin(undefined, SETUP_LIMIT);

@@ -121,6 +121,18 @@ it('does not spend all of the time on the short tests of an unrelated file', () 
   expect(mutate(project, 'src/a --seconds=1').lastLine).toBe('1 killed, 0 survived');
 });
 
+it('a mutation that a hook reaches concerns only the tests of that file', () => {
+  const project = projectWith({
+    'src/a/a.ts': 'export const sum = () => 1 + 2;',
+    'src/a/hook.test.ts': testsOf(
+      './a.js',
+      "import { beforeAll } from 'vitest'; beforeAll(() => void a.sum()); it('hook', () => {});",
+    ),
+    'src/a/other.test.ts': testsOf('./a.js', "it('other', () => void a.sum);"),
+  });
+  expect(mutate(project, 'src/a').stdout).toContain('survived 1 of the 1 tests that reach it');
+});
+
 it('resumes after an interruption, without repeating a result', async () => {
   const project = projectWith({
     'src/a/a.ts': SOURCE.split('\n').slice(0, 2).join('\n'),
