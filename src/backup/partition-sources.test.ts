@@ -89,9 +89,12 @@ afterAll(() => {
   tight.snapshotBlockRecords = usual;
 });
 
-async function read(takeMs = 0): Promise<SnapshotBlock[]> {
+function newServices(): NodeServices {
   const system = { store: { placement: { regions: new Map() } } };
-  const services = { router: { groups: [group], system }, revisions: {}, runtime, config } as unknown as NodeServices;
+  return { router: { groups: [group], system }, revisions: {}, runtime, config } as unknown as NodeServices;
+}
+
+async function read(takeMs = 0, services = newServices()): Promise<SnapshotBlock[]> {
   const blocks: SnapshotBlock[] = [];
   for await (const block of partsOf(services)(1, REVISION)) {
     blocks.push(block);
@@ -121,6 +124,13 @@ describe('a snapshot part from another node', () => {
       await apply(store, CommandKind.compact, CompactionRequest.encode({ revision: REVISION + 1 }));
     expect(keysOf(await wait(reading))).toEqual(ALL);
     expect(calls).toBe(taken);
+  });
+
+  it('is complete for each of several snapshots that overlap', async () => {
+    const services = newServices();
+    const parts = await wait(Promise.all([0, 1_000, 10].map((takeMs) => read(takeMs, services))));
+    expect(parts.map(keysOf)).toEqual([ALL, ALL, ALL]);
+    expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
   });
 
   it('restarts with the next leader if the leader is lost during the transfer', async () => {

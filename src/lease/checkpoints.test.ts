@@ -208,6 +208,17 @@ it('checkpoints 1,000 leases per second', async () => {
   expect([...scene.cluster.leader.store.leases()].every(({ checkpoint }) => checkpoint !== undefined)).toBe(true);
 });
 
+it('collects the checkpoints of half a minute in one entry', async () => {
+  const scene = new Scene();
+  for (let id = 1n; id <= 20n; id++) {
+    await scene.wait(scene.lessor.grant(id, 3_600));
+    await scene.cluster.scheduler.advance(1_000);
+  }
+  await scene.pass(6);
+  expect(scene.entries).toBe(2);
+  expect([...scene.cluster.leader.store.leases()].filter(({ checkpoint }) => checkpoint)).toHaveLength(20);
+});
+
 it('examines a bounded number of leases at a time, and goes on a second later', () =>
   withLimits({ leasesExaminedMax: 10 }, async () => {
     const scene = new Scene();

@@ -84,6 +84,12 @@ describe('large stored values', () => {
     expect(keys.map((key) => states[0]?.store.current(String(key))?.kv.value.length)).toEqual(keys.map(() => 0));
   });
 
+  it.each(['keysOnly', 'countOnly'])('are not fetched for a read with %s', async (option) => {
+    const { states, response } = await evaluate({ success: [{ requestRange: { key: keys[0], [option]: true } }] });
+    expect(response.responses[0]?.responseRange?.count).toBe(1);
+    expect(states[0]?.store.current(String(keys[0]))?.kv.value).toHaveLength(0);
+  });
+
   it('are fetched for every operation that uses them', async () => {
     const counter = Buffer.from('n');
     const success = [

@@ -2,16 +2,19 @@
 // transaction.
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import {
   CompareResult,
   CompareTarget,
   LeaseGrantRequest,
   LeaseRevokeRequest,
   PutRequest,
+  TxnResponse,
 } from '../../proto/gen/rpc.js';
 import { TxnOutcome, TxnPrepare, TxnQuery, TxnState } from '../../proto/gen/txn.js';
 import { PLENTY_MS, TxnCluster, track } from '../../test/support/fakes/txn-cluster.js';
 import type { FakeTxnGroup } from '../../test/support/fakes/txn-group.js';
+import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
@@ -227,6 +230,32 @@ describe('a cross-partition transaction', () => {
       ['c', 2],
     ]);
     expect([wait('a'), wait('b'), wait('c')]).toEqual([false, false, false]);
+  });
+
+  it('B4.2c: fails the wait for its outcome when the leader of the partition is deposed', async () => {
+    const { scheduler, system, groups } = await start();
+    system.cutOff = true;
+    cluster.put(['a', 'b'], 'x');
+    await scheduler.settle();
+    const finished = vi.fn();
+    expect(groups[1]!.openWork?.whenFinished(finished)).toBe(true);
+    groups[1]!.depose(false);
+    await scheduler.settle();
+    expect(finished.mock.calls).toEqual([[undefined]]);
+  });
+
+  it('may have a response as large as the limit, but no larger', async () => {
+    const { scheduler } = await start();
+    const put = (txnResponseBytesMax: number) =>
+      withLimits({ txnResponseBytesMax }, async () => {
+        const txn = cluster.put(['a', 'b'], 'x');
+        await scheduler.settle();
+        return txn;
+      });
+    const { length } = TxnResponse.encode((await put(1_000)).value!.response);
+    expect((await put(length)).value?.revision).toBe(12);
+    expect(String((await put(length - 1)).error)).toContain(errors.txnTooLarge().message);
+    expect(cluster.value('a')).toBe('x@12');
   });
 
   it('F4: delays a lease revocation in a prepared partition, which then deletes the keys that it attached', async () => {

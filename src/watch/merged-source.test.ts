@@ -219,11 +219,13 @@ describe('missed events', () => {
     expect(hub.watchers).toBe(0);
   });
 
-  it('are read from history after the merge buffer overflows', async () => {
+  it('are read from history only after the merge buffer overflows', async () => {
     watchAll();
     await taken();
-    c.number([{ put: 'c', value: 'slow' }]);
     const value = 'x'.repeat(limits.watchMergeBufferBytesMax / 4);
+    for (let i = 0; i < 6; i++) await Promise.all([a.put(`a${i}`, value), taken()]);
+    expect(a.store.historyReads).toBe(0);
+    c.number([{ put: 'c', value: 'slow' }]);
     for (let i = 0; i < 6; i++) b.put('b', value);
     expect(await taken()).toEqual([]);
     c.apply();

@@ -30,7 +30,15 @@ function scene(writeMs = 200, seed = 1) {
   const machine = new SimNode('backup', world, new SimNetwork(world));
   const runtime = machine.runtime();
   const nowMs = (): number => Math.ceil(runtime.clock.wallMs());
-  const cluster = { clusterId: 1n, incarnation: 1n, revision: 1, compacted: 0, baseMs: 0, isIdle: false };
+  const cluster = {
+    clusterId: 1n,
+    incarnation: 1n,
+    revision: 1,
+    compacted: 0,
+    baseMs: 0,
+    isIdle: false,
+    reconnects: false,
+  };
   runtime.timers.every(writeMs, () => {
     if (!cluster.isIdle) cluster.revision++;
   });
@@ -49,8 +57,9 @@ function scene(writeMs = 200, seed = 1) {
       await sleep(runtime.timers, cluster.baseMs);
       yield { ...SnapshotBlock.empty(), events: eventsOf(between(0, revision)) };
     },
-    async *follow(from, signal) {
+    async *follow(from, signal, beforeResume) {
       for (let after = from; !signal.aborted; await sleep(runtime.timers, writeMs)) {
+        if (cluster.reconnects) await beforeResume?.();
         if (after < cluster.compacted) throw errors.compacted();
         const { revision } = cluster;
         yield { ...ChangeBatch.empty(), after, revision, timeMs: nowMs(), events: eventsOf(between(after, revision)) };
@@ -249,11 +258,23 @@ describe('the backup runner', () => {
     expect((await restore({})).revision).toBeGreaterThan(cluster.revision - 5);
   });
 
-  it('compares the full snapshot if the log has no changes', async () => {
+  it('continues without a failure when its stream reconnects to the same timeline', async () => {
+    const { world, cluster, start, restore } = scene();
+    const { failures } = start();
+    await world.advance(2_000);
+    cluster.reconnects = true;
+    await world.advance(3_000);
+    expect(failures).toEqual([]);
+    expect((await restore({})).revision).toBeGreaterThan(cluster.revision - 5);
+  });
+
+  it.each([0, 1, 3])('compares the full snapshot if the log has only %i changes', async (changes) => {
     const { world, cluster, values, start } = scene();
     Object.assign(cluster, { revision: 9, isIdle: true });
     const first = start();
     await world.advance(5_000);
+    cluster.revision += changes;
+    await world.advance(2_000);
     first.stop();
     values.set(7, 'other');
     const { stats } = start();

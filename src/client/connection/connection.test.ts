@@ -3,17 +3,18 @@ import { AuthService } from '../../../proto/gen/auth.js';
 import { DescribeResponse, ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService, PutResponse } from '../../../proto/gen/rpc.js';
 import { IDEMPOTENCY_CAPABILITY } from '../../../proto/metadata.js';
+import { clientErrors } from '../../errors/client.js';
 import { Code, RpcError } from '../../errors.js';
 import { EndpointsConnection } from './connection.js';
 import type { Channel, ClientEnvironment } from './environment.js';
 
-/** Simulates servers on which every request ends with an unknown outcome. Each timer advances the clock at once. */
+/** Simulates servers on which every request fails, by default with an unknown outcome. Each timer advances the clock at once. */
 class Silent {
   nowMs = 0;
   readonly sentAtMs: number[] = [];
   readonly connection: EndpointsConnection;
 
-  constructor() {
+  constructor(failure = new RpcError(Code.unavailable, 'etcdserver: request timed out')) {
     const after = (delayMs: number, fn: () => void) => {
       let isCancelled = false;
       setImmediate(() => {
@@ -35,7 +36,7 @@ class Silent {
         if (!isAsked) this.sentAtMs.push(this.nowMs);
         queueMicrotask(() => {
           if (isAsked) done(undefined, DescribeResponse.encode({ capabilities: [IDEMPOTENCY_CAPABILITY] }));
-          else done(new RpcError(Code.unavailable, 'etcdserver: request timed out'), undefined);
+          else done(failure, undefined);
         });
         return { cancel: () => {} };
       },
@@ -66,6 +67,17 @@ it('retries a write only while servers keep its idempotency record, and a read u
   expect(writer.sentAtMs.length).toBeGreaterThan(50);
   expect(writer.sentAtMs.at(-1)).toBeLessThan(60_000);
   expect(reader.sentAtMs.at(-1)).toBeGreaterThan(190_000);
+});
+
+it('waits at least as long as the server asks before each retry', async () => {
+  const retryAfterMs = 3_000;
+  const { connection, sentAtMs } = new Silent(
+    clientErrors.fromStatus(Code.resourceExhausted, 'busy', { retryAfterMs }),
+  );
+  await expect(connection.unary(KVService.put, {}, 'write', { timeoutMs: 20_000 })).rejects.toThrow('busy');
+  const pausesMs = sentAtMs.slice(1).map((atMs, i) => atMs - sentAtMs[i]!);
+  expect(pausesMs.length).toBeGreaterThan(3);
+  expect(Math.min(...pausesMs)).toBeGreaterThanOrEqual(retryAfterMs);
 });
 
 it('recognises errors created by a custom channel', async () => {

@@ -88,3 +88,12 @@ it('waits for the first measurement of the near endpoints only, and never for a 
   await scheduler.advance(1);
   expect(picks).toEqual(['b', 'b']);
 });
+
+it('does not pick the holder of a replica before it has responded to a probe', async () => {
+  const { nearest, picked, scheduler } = start({ a: 1, b: 700 });
+  const pick = (): string | undefined => nearest.pick(({ address }) => address === 'b')?.address;
+  await picked(1);
+  expect(pick()).toBe('a');
+  await scheduler.advance(300);
+  expect(pick()).toBe('b');
+});

@@ -5,6 +5,7 @@ import {
   PipelineRequest,
   PipelineResponse,
 } from '../../../proto/gen/hexkeep.js';
+import { seeded } from '../../../test/support/fakes/scheduler.js';
 import { Code, RpcError } from '../../errors.js';
 import type { Channel, ChannelStreamHandlers, ClientEnvironment } from './environment.js';
 import { Pipeline } from './pipeline.js';
@@ -98,6 +99,24 @@ class Bench {
 }
 
 describe('a pipeline', () => {
+  it.each([1, 2, 3])('sends each request once and in order, and gives it its own response: seed %i', (seed) => {
+    const [bench, random] = [new Bench(), seeded(seed)];
+    const nameOf = ({ metadata }: PipelinedCall): string => metadata[0]?.value ?? '';
+    const expected: string[] = [];
+    for (let tick = 0; tick < 50; tick++) {
+      for (let i = random.below(5); i > 0; i--) {
+        const call = bench.call(`${tick}.${i}`);
+        if (random.below(4) === 0) call.cancel();
+        else expected.push(`${tick}.${i}`);
+      }
+      bench.turn();
+      expect(bench.sent.map(nameOf)).toEqual(expected);
+      const answered = bench.sent.filter((call) => !bench.outcomes.has(nameOf(call)) && random.below(3) === 0);
+      bench.answer(...answered.map((call) => ({ number: call.number, response: Buffer.from(nameOf(call)) })));
+      for (const name of answered.map(nameOf)) expect(bench.outcomes.get(name)).toBe(`ok ${name}`);
+    }
+  });
+
   it('sends the requests of one tick in one message, each with its timeout and metadata', () => {
     const bench = new Bench();
     bench.call('a', 50);

@@ -453,6 +453,14 @@ describe('leadership transfer before a stop', () => {
     expect(new Set(plan(nodes, 1n).map(([, to]) => to)).size).toBe(1);
   });
 
+  it('keeps the partitions together, but apart from the system group, if members report their load', async () => {
+    const nodes = new Nodes(3);
+    nodes.busy = () => 0;
+    nodes.lead(4, 0, 0);
+    await nodes.beats(1);
+    expect(plan(nodes, 1n).map(([, to]) => to)).toEqual([2n, 3n, 3n, 3n]);
+  });
+
   it('skips nodes that cannot lead', async () => {
     const nodes = new Nodes(3);
     nodes.lead(4, 0, 0);

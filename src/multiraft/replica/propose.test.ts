@@ -114,6 +114,23 @@ describe('proposals', () => {
     expect(sizes[3]).toBeGreaterThan(3 * limits.proposalWindowMin);
   });
 
+  it('measures the round-trip time again under a new leader', () => {
+    let nowMs = 0;
+    const { proposals, add } = setup(0.5, () => nowMs);
+    const round = (term: number, writes: number, roundTripMs: number): number => {
+      for (let n = 0; n < writes; n++) add(1e6);
+      const batch = proposals.takeUnplaced(0);
+      proposals.placed(batch, term);
+      nowMs += roundTripMs;
+      for (const { request } of batch) proposals.completed(request, result);
+      return batch.length;
+    };
+    round(2, 1, 1);
+    proposals.termApplied(3);
+    for (let i = 0; i < 3; i++) round(3, 10_000, 200);
+    expect(round(3, 10_000, 200)).toBeGreaterThan(3 * limits.proposalWindowMin);
+  });
+
   it('ignores a late refusal of a command that has been resent', async () => {
     const { proposals, add } = setup();
     const outcome = add();

@@ -1,9 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { turn } from '../../../test/support/fakes/scheduler.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { NO_CONF } from '../../raft/conf-change.js';
-import { type Entry, EntryType, type RaftCore } from '../../raft/raft-types.js';
-import { Applier } from './replicate.js';
+import { type Entry, EntryType, type RaftCore, type Ready } from '../../raft/raft-types.js';
+import type { GroupParts } from './replica-context.js';
+import { Appender, type AppenderHost, Applier } from './replicate.js';
 
 const entry = (index: number, type: EntryType): Entry => ({ index, term: 1, type, data: Buffer.alloc(0) });
 
@@ -34,4 +35,18 @@ describe('a configuration change', () => {
     await turn();
     expect(seen).toEqual(['applied 1', 'visible 1', 'applied 2', 'visible 2', 'visible 2']);
   });
+});
+
+it.each([false, true])('a log write is acknowledged when it ends, unless the replica is closed (%s)', (isClosed) => {
+  const [submit, send, persisted] = [vi.fn(), vi.fn(), vi.fn()];
+  const parts = { log: { firstIndex: 1, submit }, raft: { persisted } };
+  const host = { send, stepped() {}, timing: { appended() {}, committed() {}, synced() {} } };
+  const appender = new Appender(parts as unknown as GroupParts, host as unknown as AppenderHost);
+  appender.append({ entries: [entry(4, EntryType.normal)], messagesAfterPersist: ['first'] } as unknown as Ready);
+  appender.append({ entries: [], messagesAfterPersist: ['second'] } as unknown as Ready);
+  expect(send).not.toHaveBeenCalled();
+  if (isClosed) appender.close();
+  submit.mock.lastCall?.[2]();
+  expect(send.mock.calls.flat()).toEqual(isClosed ? [] : ['first', 'second']);
+  expect(persisted.mock.calls).toEqual(isClosed ? [] : [[1, 4]]);
 });

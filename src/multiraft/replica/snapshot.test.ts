@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
+import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { crc32 } from '../../checksum.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
@@ -74,4 +75,25 @@ it('the receiver logs the start of a transfer and the installation, but not the 
   expect(lines).toEqual([['receiving a snapshot', fields]]);
   expect(await send(1, true)).toBeUndefined();
   expect(lines.slice(1)).toEqual([['installed a snapshot', fields]]);
+});
+
+it('a complete snapshot reaches the core only after the previous one is installed', async () => {
+  const scheduler = new Scheduler();
+  const take = vi.fn(() => {
+    installer.busy = true;
+  });
+  const host = { ...scheduler.host().runtime, self: 2n, take };
+  const parts = { id: 3, state: { replace: () => ({ put: async () => {} }) } };
+  const installer = new Installer(parts as unknown as GroupParts, host as unknown as InstallerHost);
+  const installations: Promise<void>[] = [];
+  for (const term of [1, 2]) {
+    installations.push(installer.installFirst(term, [2n], undefined));
+    await scheduler.advance(5);
+  }
+  for (const taken of [1, 2]) {
+    expect(take).toHaveBeenCalledTimes(taken);
+    installer.installed();
+    await scheduler.advance(5);
+  }
+  await Promise.all(installations);
 });

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
@@ -26,6 +26,7 @@ interface Data {
 class TestMember {
   readonly transport: Transport;
   readonly admission: Admission | undefined;
+  readonly logError = vi.fn();
   received = 0;
   stopped: string | undefined;
   /** Saving the bootstrap and data directory IDs waits for this promise. */
@@ -64,7 +65,7 @@ class TestMember {
           isAlone: () => false,
           hasPublished: () => data.knowsPeerName === true,
         },
-        runtime,
+        runtime: { ...runtime, logger: { ...runtime.logger, error: this.logError } },
         ask: () => queryStanding(runtime, addresses, { clusterId: CLUSTER, memberId: self, peerUrls: [] }),
         save: () => this.disk,
         markRefused: async () => {},
@@ -157,6 +158,7 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     await world.advance(2_000);
     expect([a.received, b.received, a.stopped, b.stopped]).toEqual([0, 0, undefined, undefined]);
     expect([a.admission?.lineage, b.admission?.lineage]).toEqual(lineages);
+    expect(a.logError.mock.calls.length + b.logError.mock.calls.length).toBeGreaterThan(0);
   });
 
   it.each<[string, Data]>([
@@ -169,6 +171,7 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     await world.advance(2_000);
     expect([a.received, b.received, b.stopped]).toEqual([0, 0, undefined]);
     expect(a.stopped).toContain('has already been bootstrapped');
+    expect(b.logError).not.toHaveBeenCalled();
   });
 
   it('process no message before the data directory ID of the other is on disk', async () => {

@@ -15,6 +15,8 @@ class Pair {
   readonly machines = new Map<string, SimNode>();
   /** The reasons that member 2 logged for refusing member 1. */
   readonly refusals: string[] = [];
+  /** How often member 2 logged that member 1 has not connected. */
+  absences = 0;
 
   /** Starts a process of a member. `up` is called when it is connected to the other member. */
   start(
@@ -29,7 +31,8 @@ class Pair {
     }: ProcessOptions = {},
   ): Transport {
     const warn = (fields: object, message: string): void => {
-      if (message !== 'a peer has not connected') this.refusals.push(String((fields as { reason: string }).reason));
+      if (message === 'a peer has not connected') this.absences++;
+      else this.refusals.push(String((fields as { reason: string }).reason));
     };
     const node = new SimNode(machine, this.world, this.network);
     this.machines.set(machine, node);
@@ -77,6 +80,16 @@ describe('two members', () => {
       await pair.world.advance(1_000);
       expect([afterMs, second.peers.get(1n)?.up]).toEqual([afterMs, false]);
     }
+  });
+
+  it('warn about an absent peer only while it is a member', async () => {
+    const pair = new Pair();
+    const second = pair.start(2n);
+    await pair.world.advance(5_000);
+    expect(pair.absences).toBe(1);
+    second.update([], new Set([1n]));
+    await pair.world.advance(120_000);
+    expect(pair.absences).toBe(1);
   });
 
   it('connect if they have the same number of partitions', async () => {

@@ -58,3 +58,23 @@ it('moves nothing when the whole group becomes idle', () => {
   report({ hot: 0 }, { a: 0, b: 0, c: 0, d: 0 });
   expect(assigns()).toEqual([]);
 });
+
+it('drains a worker for its key under drained/, but ignores a key of an unknown kind', () => {
+  const { planner, assigns } = group('active', ['a'], ['b']);
+  const unknown = put(`${layout.group}notes/w1`, {});
+  expect(layout.parseAny(unknown.key)).toBeUndefined();
+  planner.apply([unknown]);
+  expect(assigns()).toEqual([]);
+  planner.apply([put(layout.drained('w1'), {})]);
+  expect(assigns()).toEqual(['2/a']);
+});
+
+it.each([10, 2_500])('returns a resource to its previous worker before it assigns %i others', (count) => {
+  const { planner, assigns } = group('active', ['a'], []);
+  const ids = [...Array.from({ length: count }, (_, i) => `new${i}`), 'own'];
+  planner.apply([
+    ...ids.map((id) => put(layout.resource(id), {})),
+    put(layout.home('own'), { name: 'w1', graceMs: 1_000 }),
+  ]);
+  expect(assigns()[0]).toBe('1/own');
+});

@@ -1,0 +1,23 @@
+// The leader balancer with the heartbeats and the routing table of whole members.
+
+import { expect, it } from 'vitest';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+
+const SETTLE_MS = 60_000;
+
+it('spreads leaders evenly after a restart, and then leaves them alone', async () => {
+  const cluster = new SimCluster(1, 3, { partitions: 5, gatherLeaders: false });
+  const leaderships = (name: string) => {
+    const { system, groups } = cluster.node(name)!.services.router;
+    return [system, ...groups].map(({ leadership }) => ({ ...leadership }));
+  };
+  await cluster.startAll();
+  cluster.crash('n3');
+  await cluster.world.advance(5_000);
+  await cluster.startAll();
+  await cluster.world.advance(SETTLE_MS);
+  const settled = cluster.names.map(leaderships);
+  expect(settled.map((all) => all.filter(({ isLeader }) => isLeader).length)).toEqual([2, 2, 2]);
+  await cluster.world.advance(SETTLE_MS);
+  expect(cluster.names.map(leaderships)).toEqual(settled);
+});
