@@ -156,7 +156,7 @@ function expire(state: LeaseState, ids: readonly bigint[], revision: number): vo
     else if (revision > 0) atOnce.push(id);
     else end(state, [id], 0);
   }
-  if (atOnce.length > 0) end(state, atOnce, revision);
+  end(state, atOnce, revision);
 }
 
 /** Keys that an unswept range deletion has deleted would be looked up and detached one by one, in one event-loop tick. */
