@@ -3,6 +3,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
+import { limits } from '../../limits.js';
 import type { KeyRange } from '../../runtime/ports.js';
 import { EncryptedStore } from './encrypted-store.js';
 import { Table } from './memtable.js';
@@ -136,4 +137,13 @@ it('a short scan evicts other pages if point reads have left no room in the cach
   const short = () => scan({ lt: Buffer.from(keyOf(200)) });
   expect(await decrypted(short)).toBeGreaterThan(1);
   expect(await decrypted(short)).toBe(0);
+});
+
+it.each([false, true])('returns large values a few at a time (merged into the tree: %s)', async (isMerged) => {
+  const { store, wait, put, merge } = await opened();
+  await put(keysOf(10), Buffer.alloc(limits.encryptedReadBytes / 2));
+  if (isMerged) await merge();
+  const iterator = store.iterate({});
+  expect((await wait(iterator.nextMany(10))).map(([key]) => String(key))).toEqual(keysOf(2));
+  await iterator.close();
 });

@@ -9,7 +9,7 @@ import {
   utimesSync,
   writeSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { CorruptionError } from '../../errors.js';
@@ -277,4 +277,23 @@ it('a defragmentation leaves no overwritten or deleted value in any file', async
   await store.compactRange(Buffer.from('a'), Buffer.from('z'));
   const stored = Buffer.concat([...named('.ldb'), ...named('.log')].map((file) => readFileSync(file)));
   expect([stored.includes('former value'), stored.includes('present value')]).toEqual([false, true]);
+});
+
+it('does not report an intact table that a merge has removed', async () => {
+  const { db, table } = await openRaw();
+  const { scrub, reported } = await scrubOf(db);
+  await mergeAll(db);
+  expect(named('.ldb')).not.toContain(table);
+  await rounds(scrub, 2);
+  expect(reported).toEqual([]);
+});
+
+it('reports the first damage that a read finds, and refuses reads from then on', async () => {
+  const { db, table } = await openRaw();
+  const { scrub, reported } = await scrubOf(db);
+  const found = [0, 1].map((offset) => new CorruptionError(table, offset, 'a block is damaged'));
+  for (const error of found) scrub.found(basename(table), error);
+  expect(() => scrub.refuseIfTableDamaged()).toThrow(found[0]);
+  await scrub.round().catch(() => {});
+  expect(reported).toEqual([found[0]]);
 });

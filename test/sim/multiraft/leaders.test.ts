@@ -2,6 +2,8 @@
 
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { SplittingCluster } from '../../../jepsen-lite/sim/splitting.js';
+import { FIRST_PARTITION } from '../../../proto/slots.js';
 
 const SETTLE_MS = 60_000;
 
@@ -20,4 +22,14 @@ it('spreads leaders evenly after a restart, and then leaves them alone', async (
   expect(settled.map((all) => all.filter(({ isLeader }) => isLeader).length)).toEqual([2, 2, 2]);
   await cluster.world.advance(SETTLE_MS);
   expect(cluster.names.map(leaderships)).toEqual(settled);
+});
+
+it('S5: the system group follows the leader of the only partition in use', async () => {
+  const splitting = await SplittingCluster.start(3);
+  for (const name of splitting.cluster.names) {
+    await splitting.lead(FIRST_PARTITION, name);
+    await splitting.cluster.world.advance(SETTLE_MS);
+    const { system, groups } = splitting.services(name).router;
+    expect([system.leadership.isLeader, groups[0]?.leadership.isLeader]).toEqual([true, true]);
+  }
 });
