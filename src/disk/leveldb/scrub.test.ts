@@ -291,7 +291,7 @@ it('does not report an intact table that a merge has removed', async () => {
 it('reports the first damage that a read finds, and refuses reads from then on', async () => {
   const { db, table } = await openRaw();
   const { scrub, reported } = await scrubOf(db);
-  const found = [0, 1].map((offset) => new CorruptionError(table, offset, 'a block is damaged'));
+  const found = [0, 1].map((offset) => new CorruptionError(table, offset, 'a block is damaged', 'Repair it.'));
   for (const error of found) scrub.found(basename(table), error);
   expect(() => scrub.refuseIfTableDamaged()).toThrow(found[0]);
   await scrub.round().catch(() => {});
