@@ -89,7 +89,7 @@ export async function runStages({ settings, results, baselines }, copy, processe
     await distribute(processes, pending, async (testProcess, result) => {
       const active = result.id;
       // A module is loaded once for all files, so any test may depend on what it computed then.
-      const affectsLoading = Object.values(baselines).some(({ reachedInSetup }) => reachedInSetup.includes(active));
+      const affectsLoading = Object.values(baselines).some(({ reachedInLoading }) => reachedInLoading.includes(active));
       const candidates = filesFor(result).flatMap((file) =>
         baselines[file].passed
           .filter(({ reached }) => affectsLoading || reached.includes(active))

@@ -25,7 +25,7 @@ let imports = 0;
 class JobRunner extends TestRunner {
   #job;
   /** @type {import('./test-process.mjs').Outcome} */
-  #outcome = { passed: [], failures: [], reachedInSetup: [] };
+  #outcome = { passed: [], failures: [], reachedInLoading: [] };
   /** The running test, or the setup between tests. */
   #step;
   /** What `beforeAll` hooks have reached, which any later test of the file may depend on. */
@@ -61,7 +61,7 @@ class JobRunner extends TestRunner {
   }
 
   onCollected([file]) {
-    this.#outcome.reachedInSetup = mutationSwitch.takeReached();
+    this.#outcome.reachedInLoading = mutationSwitch.takeReached();
     const { tests } = this.#job;
     if (tests === undefined) return;
     const ids = new Set(tests.map(({ id }) => id));

@@ -9,7 +9,7 @@ import { compiledName } from './copy.mjs';
 /**
  * @typedef {{ id: string, name: string, cpuMs: number, idleMs: number, reached: number[] }} Test
  * @typedef {{ id?: string, name?: string, reason: string }} Failure It has no `id` if it occurred outside of a test.
- * @typedef {{ passed: Test[], failures: Failure[], reachedInSetup: number[], cpuMs: number, idleMs: number }} Outcome
+ * @typedef {{ passed: Test[], failures: Failure[], reachedInLoading: number[], cpuMs: number, idleMs: number }} Outcome
  * @typedef {object} Job
  * @property {string} file
  * @property {Test[]} [tests] The tests to run, until one fails. Default: all, despite failures.
@@ -47,7 +47,7 @@ export class TestProcess {
     if (this.#child === undefined) await this.#start();
     this.#socket.write(`${JSON.stringify({ ...job, file: compiledName(job.file) })}\n`);
     const { value } = await this.#lines.next().catch(() => ({}));
-    const outcome = { passed: [], reachedInSetup: [], cpuMs: 0, idleMs: 0, ...(value ? JSON.parse(value) : CRASH) };
+    const outcome = { passed: [], reachedInLoading: [], cpuMs: 0, idleMs: 0, ...(value ? JSON.parse(value) : CRASH) };
     if (outcome.isAborted) this.stop();
     this.#onCpuTime(outcome.cpuMs);
     return outcome;
