@@ -32,8 +32,9 @@ export const leaseLimits = {
   leaseStubsMax: local(2_000_000, [5, 50], 'rejects'),
   /**
    * How often a partition's leader checks whether the leases that it uses but that other partitions store still exist.
+   * A check wakes those partitions, so the interval must leave them time to become quiescent.
    */
-  leaseStubCheckIntervalMs: local(10_000, [200, 2_000]),
+  leaseStubCheckIntervalMs: local(10_000, [3_000, 5_000]),
   /** A lease revocation waits this long for an unreachable partition, and then proceeds in the other partitions. */
   leaseSettleTimeoutMs: fixed(1_000, TIMEOUT),
   /** The maximum backoff between attempts to revoke a lease in an unreachable partition. */
