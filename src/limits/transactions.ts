@@ -61,7 +61,7 @@ export const transactionLimits = {
    * coordinator for the outcome.
    */
   txnOutcomePollMs: local(500, [5, 100]),
-  /** The timeout for sending a transaction's outcome to a partition, and the delay before the retry. */
+  /** The timeout for sending a transaction's outcome to a partition, and the delay before retrying it or a prepare. */
   txnNotifyTimeoutMs: fixed(2_000, TIMEOUT),
   txnNotifyRetryMs: local(50, [5, 20]),
   /** Bytes of keys and values that one batch of cross-partition transactions may write. The batch is a single log entry. */

@@ -30,6 +30,7 @@ import { CommandKind } from '../mvcc/state-machine-types.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
 import type { Router, Routes } from '../placement/routing/router-types.js';
+import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
 import type { Revisions } from '../sequencer/sequencer.js';
 import type { Decided, WaitingTxn, Work } from './batch-types.js';
@@ -192,6 +193,8 @@ class Coordinator {
   readonly #active = new Set<string>();
   /** Partitions that failed to prepare in time. They are excluded from batches until they respond. */
   readonly #excluded = new Set<number>();
+  /** Partitions that were excluded, and have not prepared since. */
+  readonly #readmitted = new Set<number>();
   #prepareTimeoutMs: number = limits.txnPrepareTimeoutMsMin;
   #next = 1;
   #isBusy = false;
@@ -381,7 +384,9 @@ class Coordinator {
     const body = TxnPrepare.encode({ name, waitMs: patienceMs });
     try {
       const call = group.callLeader(PeerMethod.txnPrepare, body, patienceMs);
-      return TxnPrepared.decode(await within(call, patienceMs, this.#parts.runtime.timers));
+      const prepared = TxnPrepared.decode(await within(call, patienceMs, this.#parts.runtime.timers));
+      this.#readmitted.delete(group.id);
+      return prepared;
     } catch {
       this.#excluded.add(group.id);
       return undefined;
@@ -448,6 +453,9 @@ class Coordinator {
 
   async #abortAndReadmit(group: TxnGroup, body: Uint8Array): Promise<void> {
     await this.#delivery.sendOutcome(group, body);
+    // An overloaded partition refuses at once. Retries without a pause would take the CPU that it needs to catch up.
+    if (this.#readmitted.has(group.id)) await sleep(this.#parts.runtime.timers, limits.txnNotifyRetryMs);
+    this.#readmitted.add(group.id);
     this.#excluded.delete(group.id);
     this.#start();
   }
