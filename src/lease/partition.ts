@@ -96,13 +96,17 @@ export class LeasePartition {
     return packNumbers(...(await Promise.all(decodeLeaseIds(body).map((id) => this.#attachOne(attempts, id)))));
   }
 
-  #attachOne({ term, byLease }: Attempts, id: bigint): Promise<number> {
+  /** With `hasWaited`, any registration in progress has started after the request. */
+  #attachOne(attempts: Attempts, id: bigint, hasWaited = false): Promise<number> {
+    const { term, byLease } = attempts;
     const { store } = this.#group;
     if (store.acceptsLease(id)) return Promise.resolve(ATTACHED);
     // F10: the sender has an older routing table, in which this partition is not the home.
     if (this.#router.forLease(id) === this.#group) return Promise.resolve(UNDECIDED);
     const inFlight = byLease.get(id);
-    if (inFlight !== undefined) return inFlight.outcome;
+    // An earlier registration may have found no lease just before the grant that this request follows.
+    const confirm = (status: number) => (status === GONE ? this.#attachOne(attempts, id, true) : status);
+    if (inFlight !== undefined) return hasWaited ? inFlight.outcome : inFlight.outcome.then(confirm);
     if (store.leaseStubCount + byLease.size >= limits.leaseStubsMax) return Promise.reject(errors.tooManyRequests());
     const state: Registering = { cancelled: false, stub: undefined };
     const closed = store.leaseStub(id);

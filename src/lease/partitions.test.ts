@@ -164,6 +164,17 @@ describe('attaching', () => {
     expect(kinds(2)).toEqual([CommandKind.put]);
   });
 
+  it('does not reject a put with a response about its lease from before the grant', async () => {
+    const open = holdCalls(HOME, PeerMethod.leaseRegister, 'after');
+    const early = await now(put('2a'));
+    await now(lessors[0]!.grant(LEASE, 60));
+    const late = await now(put('2b', LEASE, 0));
+    open();
+    await world.scheduler.advance(100);
+    expect([NOT_FOUND, 'ok']).toContain(early.value);
+    expect([late.value, has('2b')]).toEqual(['ok', true]);
+  });
+
   it('registers nothing with a single partition', async () => {
     build(1, 1);
     await now(lessors[0]!.grant(LEASE, 5));
