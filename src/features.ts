@@ -54,6 +54,7 @@ export const features = {
   writeFence: { since: 6, name: 'fencing the source of a standby' },
   segments: { since: 7, name: 'storing history in segments' },
   rangeChanges: { since: 7, name: 'deleting a range in several partitions without listing its keys' },
+  systemVoters: { since: 8, name: 'limiting the voters of the system group' },
 } as const satisfies Record<string, Feature>;
 
 /** The newest cluster version that this release supports. New clusters start at it. */
