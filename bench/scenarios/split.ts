@@ -1,5 +1,5 @@
-// Splits a partition with a million keys under load. Reports the duration and the latency that writers see.
-// `npm run bench:split -- [--keys N] [--rate PUTS] [--seconds S] [--first]`
+// Splits a partition under load, in under a minute. Reports the rate at which keys move and the latency of writes.
+// `npm run bench:split -- [--keys N] [--rate PUTS] [--baseline S] [--seconds S] [--first]`
 
 import { Command } from 'commander';
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
@@ -9,7 +9,7 @@ import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Caller } from '../../test/support/harness/rpc.js';
 import { sleep } from '../../test/support/harness/wait.js';
 import { Connection } from '../load/connection.js';
-import { residentBytes } from '../measure/cpu.js';
+import { processCpuUs, residentBytes } from '../measure/cpu.js';
 import { Host, slowWrites } from '../measure/machine.js';
 
 const PARTITIONS = 3;
@@ -21,11 +21,7 @@ const WRITERS = 8;
 /** Number of keys written in the partition that is not split. */
 const OTHER_KEYS = 10_000;
 /** Pause after loading, until the disk has caught up. */
-const SETTLE_MS = 10_000;
-/**
- * Duration of the baseline. It must include some LevelDB compactions, which occur about once a minute under this load.
- */
-const BASELINE_MS = 120_000;
+const SETTLE_MS = 8_000;
 const LONG_MS = 100;
 /** Puts that get no response within this time after the run ends count as failed. */
 const DRAIN_TIMEOUT_MS = 10_000;
@@ -176,16 +172,17 @@ function tableOf(parts: Readonly<Record<string, readonly Puts[]>>): string {
 
 async function main(): Promise<void> {
   const command = new Command()
-    .option('--keys <number>', 'number of keys in the partition', '1000000')
+    .option('--keys <number>', 'number of keys in the partition', '200000')
     .option('--rate <number>', 'puts a second to each of the two partitions', '200')
-    .option('--seconds <number>', 'how much of the split to measure; default: all of it', 'Infinity')
+    .option('--baseline <number>', 'seconds to measure before the split; LevelDB compacts about once a minute', '10')
+    .option('--seconds <number>', 'seconds of the split to measure at most', '20')
     .option(
       '--first',
       'measure the first split of a cluster with default settings, which has no other partition',
       false,
     )
     .parse();
-  const options = command.opts<{ keys: string; rate: string; seconds: string; first: boolean }>();
+  const options = command.opts<{ keys: string; rate: string; baseline: string; seconds: string; first: boolean }>();
   const { first } = options;
   const count = Number(options.keys);
   const rate = Number(options.rate);
@@ -198,6 +195,7 @@ async function main(): Promise<void> {
   // Exclude file-backed pages, which are LevelDB's memory-mapped tables.
   const ownBytes = (pid: number): number => residentBytes(pid) - residentBytes(pid, 'RssFile');
   const memory = (): number => Math.max(...cluster.members.map(({ pid }) => ownBytes(pid ?? 0))) / 2 ** 20;
+  const cpuUs = (): number => cluster.members.reduce((sum, { pid }) => sum + processCpuUs(pid ?? 0), 0);
   const writers: Writers[] = [];
   try {
     await fill(callers, split, count);
@@ -212,10 +210,12 @@ async function main(): Promise<void> {
     await sleep(SETTLE_MS);
     take();
     const host = new Host();
-    await sleep(BASELINE_MS);
+    const firstUs = cpuUs();
+    await sleep(1_000 * Number(options.baseline));
     const baseline = take();
     const stolenBefore = host.take();
     const beganMs = performance.now();
+    const beganUs = cpuUs();
     let mostMemory = memory();
     const before = mostMemory;
     await caller.unary(PartitionsService.split, { from: 1, to: 3, noWait: true }, 60_000);
@@ -229,12 +229,14 @@ async function main(): Promise<void> {
       await sleep(200);
     }
     const seconds = (performance.now() - beganMs) / 1_000;
+    const moveUs = cpuUs() - beganUs - ((beganUs - firstUs) * seconds) / Number(options.baseline);
     // Wait for in-flight puts, so that puts blocked while the last batch of keys was moving are counted.
     await Promise.all(writers.map((one) => one.stop()));
     process.stdout.write(`${tableOf({ before: baseline, 'during the split': take() })}\n\n`);
     process.stdout.write(
       `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s${isOver ? '' : ', and the split was not over'}; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
     );
+    process.stdout.write(`${(moved / seconds).toFixed(0)} keys a second; ${(moveUs / moved).toFixed(0)} µs of CPU for a key, on all members\n`);
     process.stdout.write(`CPU steal time: ${stolenBefore} before, ${host.take()} during the split\n`);
     const slow = (await slowWrites(cluster.endpoints)) - slowAtFirst;
     process.stdout.write(`WAL fsyncs that took more than 128 ms: ${slow}\n`);
