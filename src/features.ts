@@ -55,6 +55,7 @@ export const features = {
   segments: { since: 7, name: 'storing history in segments' },
   rangeChanges: { since: 7, name: 'deleting a range in several partitions without listing its keys' },
   systemVoters: { since: 8, name: 'limiting the voters of the system group' },
+  watchFilters: { since: 8, name: 'filtering watch events at a replica' },
 } as const satisfies Record<string, Feature>;
 
 /** The newest cluster version that this release supports. New clusters start at it. */
