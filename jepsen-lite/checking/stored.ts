@@ -39,6 +39,9 @@ export async function checkStored(disk: StateGeneration, report: StoreReport): P
     report.expect('the stored key counter', counters.keyCount, currents.length);
     report.expect('the stored counter of live bytes', counters.liveBytes, liveBytesOf(currents));
     report.expect('the stored size of the history', counters.sizeBytes, bytesOf(changes));
+    const movedBytes = bytesOf(leftByMoves(changes));
+    if (counters.movedBytes > movedBytes)
+      report.expect('the stored size of moved keys', counters.movedBytes, movedBytes);
     if (!isWhole) return;
     if (hasSegments) await checkLinks(view, changes, counters.compactRevision, report);
     checkCurrents(currents, changes, report);
@@ -52,6 +55,17 @@ export async function checkStored(disk: StateGeneration, report: StoreReport): P
   } finally {
     await view.close();
   }
+}
+
+/** The tombstones of the keys that have moved out, and the versions that they replaced. */
+function leftByMoves(changes: readonly StoredChange[]): StoredChange[] {
+  const newest = new Map<string, StoredChange>();
+  return changes.flatMap((change) => {
+    const before = newest.get(nameOf(change));
+    newest.set(nameOf(change), change);
+    if (change.moved !== true || change.type === 'put') return [];
+    return before === undefined ? [change] : [before, change];
+  });
 }
 
 async function recordedChanges(view: StateSnapshot, disk: StateGeneration): Promise<StoredChange[]> {

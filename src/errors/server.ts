@@ -268,6 +268,10 @@ export const errors = {
     Code.failedPrecondition,
     'hexkeep: keys cannot move between partitions while an alarm is active: check "kvctl alarm list", resolve the cause, and disarm the alarm',
   ),
+  moveBlockedByDisk: define(
+    Code.failedPrecondition,
+    'hexkeep: keys cannot move between partitions while the disk of a member is full: "kvctl doctor" names the member',
+  ),
   upgradeUnfinished: (feature: string, needed: number, current: number): RpcError =>
     new RpcError(
       Code.failedPrecondition,

@@ -68,6 +68,11 @@ export const requestLimits = {
   txnOpsMax: fixed(128, SETTING),
   /** Default of --quota-backend-bytes, as in etcd. */
   quotaBytesDefault: fixed(2 * 1024 * MiB, SETTING),
+  /**
+   * The copies that moved keys leave behind are exempt from a member's space quota, up to this many times that quota.
+   * Without a limit, repeated moves could fill a disk if nobody compacts.
+   */
+  movedCopiesQuotasMax: fixed(2, SETTING),
   /** Load shedding: a request is rejected immediately if it has waited, or is expected to wait, for this fraction of its timeout. */
   shedTimeoutFraction: fixed(0.5, CONTRACT),
   /** Load shedding rejects a write only if at least this many proposals are pending in its partition. */

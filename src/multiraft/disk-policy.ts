@@ -93,6 +93,11 @@ export class DiskPolicy implements DiskStatus {
     return (this.state & DiskState.full) !== 0;
   }
 
+  /** Whether the disk of this node or of a connected peer is full. */
+  get isAnyFull(): boolean {
+    return this.#fullNodes().length > 0;
+  }
+
   /** Whether leader balancing must give this node no leadership. */
   get declinesLeadership(): boolean {
     return this.#probationBeats > 0 || this.#isOnSlowProbation;
@@ -186,9 +191,13 @@ export class DiskPolicy implements DiskStatus {
     if (this.isLeftBehind && !was) for (const listener of this.#listeners) listener();
   }
 
-  #findAlarms(): readonly AlarmMember[] {
+  #fullNodes(): NodeId[] {
     const ids = [this.#host.self, ...Array.from(this.#host.peers, ({ id }) => id)];
-    const full = ids.filter((id) => ((this.stateOf(id) ?? 0) & DiskState.full) !== 0);
+    return ids.filter((id) => ((this.stateOf(id) ?? 0) & DiskState.full) !== 0);
+  }
+
+  #findAlarms(): readonly AlarmMember[] {
+    const full = this.#fullNodes();
     if (full.length === 0) return [];
     const lacking = [...this.#host.groups].filter((group) => !this.#hasQuorum(group, DiskState.full));
     return full

@@ -253,7 +253,7 @@ export class MvccStore extends MvccReads {
 
   /** What counts towards the quota. How much of the history a late removal will leave is unknown, so none of it counts. */
   get quotaUsedBytes(): number {
-    return this.#background.isRemovalLate ? this.sizeInUseBytes : this.sizeBytes;
+    return this.#background.isRemovalLate ? this.sizeInUseBytes : this.sizeBytes - this.movedBytes;
   }
 
   // ---- the layout ----

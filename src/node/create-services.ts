@@ -116,7 +116,7 @@ export function createServices(options: ServicesOptions): {
     }),
   );
   const { creator } = placement;
-  register(new RuleChanges({ groups, system, runtime, jobs, mover, creator }));
+  register(new RuleChanges({ groups, system, runtime, jobs, mover, creator, disks: host.disks }));
   if (grows && config.autoSplit !== false && creator !== undefined)
     new Growth({ router, creator, self, runtime, jobs, isConnected });
   const membership = new Membership({

@@ -8,6 +8,7 @@ import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { CheckCounters } from '../divergence/checker.js';
 import { activeAlarms } from '../kv/alarms.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { countedBytes } from '../mvcc/eval/request-checks.js';
 import { isSettled } from '../placement/replicas/planner.js';
 import type { CallObserver } from '../rpc/handlers.js';
 import type { RecordFile } from '../runtime/ports.js';
@@ -167,10 +168,10 @@ function addMvcc(sources: Sources, services: NodeServices): void {
   sources.counter('etcd_mvcc_put_total', 'Total number of puts seen by this member.', () => puts);
   sources.counter('etcd_mvcc_delete_total', 'Total number of deletes seen by this member.', () => deletes);
   sources.gauge('etcd_mvcc_db_total_size_in_bytes', 'Bytes that count against the space quota.', () =>
-    sum(services, (group) => group.store.sizeBytes),
+    countedBytes(services.router.groups),
   );
   sources.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', 'Equal to the total size, which has no free pages.', () =>
-    sum(services, (group) => group.store.sizeBytes),
+    countedBytes(services.router.groups),
   );
   sources.gauge('etcd_debugging_mvcc_keys_total', 'Total number of keys.', () =>
     sum(services, (group) => group.store.keyCount),

@@ -174,7 +174,7 @@ describe('a split', () => {
     const alarm = (action: AlarmAction) =>
       cluster.system.propose(
         CommandKind.alarm,
-        AlarmRequest.encode({ action, memberID: 1n, alarm: AlarmType.NOSPACE }),
+        AlarmRequest.encode({ action, memberID: 1n, alarm: AlarmType.CORRUPT }),
       );
     await alarm(AlarmAction.ACTIVATE);
     const refused = cluster.edit({ slots: { from: 1, to: 3 } });
@@ -198,7 +198,7 @@ describe('a split', () => {
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.settle();
     const alarm = (action: AlarmAction) =>
-      cluster.system.propose(CommandKind.alarm, AlarmRequest.encode({ action, alarm: AlarmType.NOSPACE }));
+      cluster.system.propose(CommandKind.alarm, AlarmRequest.encode({ action, alarm: AlarmType.CORRUPT }));
     await alarm(AlarmAction.ACTIVATE);
     await cluster.scheduler.advance(LONG_MS);
     expect(cluster.system.store.routing.table).toMatchObject({ moving: true, step: 1 });

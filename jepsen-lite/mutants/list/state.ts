@@ -68,12 +68,12 @@ export const stateMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/history/segments/removal.ts',
-        find: "if (change.type === 'delete') mark(refOf(change));",
-        replace: 'if (revision < to) mark(refOf(change));',
+        find: "if (change.type === 'delete') mark(refOf(change), isMovedOut);",
+        replace: 'if (revision < to) mark(refOf(change), isMovedOut);',
       },
       {
         file: 'src/mvcc/history/segments/removal.ts',
-        find: 'if (previous !== undefined && previous.revision < revision) mark(previous);',
+        find: 'if (previous !== undefined && previous.revision < revision) mark(previous, isMovedOut);',
         replace: '',
       },
     ],

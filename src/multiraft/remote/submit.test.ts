@@ -128,7 +128,7 @@ describe('commands for a partition without a local replica', () => {
     ['a revocation', false, CommandKind.leaseRevoke, key],
     ['a compaction', false, CommandKind.compact, key],
   ])('are rejected by a full leader if they need space: %s, %s', async (_, isRefused, kind, payload) => {
-    const full = { isHere: true, store: { quotaBytes: 1_000, quotaUsedBytes: 1_000 } };
+    const full = { isHere: true, store: { quotaBytes: 1_000, quotaUsedBytes: 1_000, sizeBytes: 1_000, movedBytes: 0 } };
     const call = leader(() => Promise.resolve(applied(7)), new IdempotencyTable(), [full]);
     for (const count of [1, 2]) {
       const commands = Array.from({ length: count }, () => ({ kind, payload, waitMs: 100 }));

@@ -12,6 +12,7 @@ import type {
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { type Interval, intervalOf, watchSpan } from '../format/key-range.js';
 
 export function checkRange(r: RangeRequest): void {
@@ -167,18 +168,33 @@ const KEY_OVERHEAD_BYTES = 256;
 interface HostedGroup {
   /** Whether this member has a replica of the group. If not, the size in `store` is stale. */
   readonly isHere: boolean;
-  readonly store: { readonly quotaBytes: number; readonly quotaUsedBytes: number };
+  readonly store: Readonly<Record<'quotaBytes' | 'quotaUsedBytes' | 'sizeBytes' | 'movedBytes', number>>;
+}
+
+/** How much of the copies that moved keys have left on a member counts against its quota. */
+const countedCopies = (movedBytes: number, quotaBytes: number): number =>
+  quotaBytes > 0 ? Math.max(0, movedBytes - limits.movedCopiesQuotasMax * quotaBytes) : 0;
+
+/** The size that the member that hosts `groups` reports, for comparison with its quota. */
+export function countedBytes(groups: readonly HostedGroup[]): number {
+  const stores = groups.filter(({ isHere }) => isHere).map(({ store }) => store);
+  const size = stores.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const moved = stores.reduce((sum, { movedBytes }) => sum + movedBytes, 0);
+  return size - moved + countedCopies(moved, stores[0]?.quotaBytes ?? 0);
 }
 
 /** Bytes left in the quota of the member that hosts `groups`. A write of this size or more exceeds the quota. */
 export function quotaBytesLeft(groups: Iterable<HostedGroup>): number {
   let used = KEY_OVERHEAD_BYTES;
+  let moved = 0;
   let quota = 0;
   for (const { isHere, store } of groups) {
-    if (isHere) used += store.quotaUsedBytes;
     quota = store.quotaBytes;
+    if (!isHere) continue;
+    used += store.quotaUsedBytes;
+    moved += store.movedBytes;
   }
-  return quota > 0 ? quota - used : Number.POSITIVE_INFINITY;
+  return quota > 0 ? quota - used - countedCopies(moved, quota) : Number.POSITIVE_INFINITY;
 }
 
 export const exceedsQuota = (groups: Iterable<HostedGroup>, bytes: number): boolean => bytes >= quotaBytesLeft(groups);

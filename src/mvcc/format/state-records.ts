@@ -334,6 +334,11 @@ export interface Counters {
   /** Logical size of live keys plus history (`sizeBytes`), and of live keys alone (`liveBytes`). */
   sizeBytes: number;
   liveBytes: number;
+  /**
+   * The part of `sizeBytes` that keys have left behind when they moved to another partition: their last versions and their
+   * tombstones. Invariant: it is never too high. It omits what was stored in the layout of records, or by release 0.2.0.
+   */
+  movedBytes: number;
 }
 
 const COUNTERS = metaKey('counters');
@@ -346,6 +351,7 @@ const FIELDS = [
   'sizeBytes',
   'liveBytes',
   'revisionBound',
+  'movedBytes',
 ] as const;
 
 export const newCounters = (): Counters => ({
@@ -357,6 +363,7 @@ export const newCounters = (): Counters => ({
   keyCount: 0,
   sizeBytes: 0,
   liveBytes: 0,
+  movedBytes: 0,
 });
 
 export function putCounters(batch: StateBatch, counters: Counters): void {

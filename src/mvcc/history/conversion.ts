@@ -91,7 +91,8 @@ export async function convert(host: ConversionHost, layout: Layout, work: Mainte
       built.keyCount === keyCount && (uncountedKeys > 0 || built.liveBytes === known.liveBytes),
       `the history has ${built.keyCount} keys of ${built.liveBytes} bytes, but the state has ${keyCount} of ${known.liveBytes}`,
     );
-    Object.assign(known, { keyCount, liveBytes: built.liveBytes, sizeBytes: built.sizeBytes });
+    const { liveBytes, sizeBytes, movedBytes } = built;
+    Object.assign(known, { keyCount, liveBytes, sizeBytes, movedBytes });
     memory.useHistory(builder.history);
     return true;
   });

@@ -112,6 +112,11 @@ export class MvccReads {
     return this.memory.counters.sizeBytes;
   }
 
+  /** The part of `sizeBytes` that keys have left behind when they moved to another partition. */
+  get movedBytes(): number {
+    return this.memory.counters.movedBytes;
+  }
+
   get sizeInUseBytes(): number {
     return this.memory.counters.liveBytes;
   }

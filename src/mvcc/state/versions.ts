@@ -21,6 +21,7 @@ import {
   decodeCurrent,
   keyOfCurrent,
   newCounters,
+  refOfCurrent,
   sinceOf,
   valueBytesOf,
   writeCurrent,
@@ -383,6 +384,8 @@ export class Versions {
     const { type, name, sub, kv, old, came, moved } = change;
     const [revision, isPut] = [sinceOf(change), type === 'put'];
     counters.sizeBytes += changeBytes(change);
+    if (moved === true && !isPut && this.history.keys.isLinked)
+      counters.movedBytes += changeBytes(change) + (old === null ? 0 : refOfCurrent(old).bytes);
     this.history.add({ type, name, kv, moved, revision, sub }, old, batch);
     if (old !== null) this.#subtract(name, old, counters, isPut && old.kv.lease === kv.lease ? undefined : leases);
     if (isPut === (old === null)) {

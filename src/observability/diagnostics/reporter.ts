@@ -12,6 +12,7 @@ import { CODE_NAMES } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
+import { countedBytes } from '../../mvcc/eval/request-checks.js';
 import type { ProcessInspector } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import { VERSION } from '../../version.js';
@@ -198,7 +199,7 @@ export class Reporter {
       router.groups.reduce((total, { store }) => total + value(store), 0);
     return {
       memoryBytes: this.#sources.inspector?.residentBytes() ?? 0,
-      sizeBytes: sum((store) => store.sizeBytes),
+      sizeBytes: countedBytes(router.groups),
       inUseBytes: sum((store) => store.sizeInUseBytes),
       quotaBytes: router.system.store.quotaBytes,
       keys: sum((store) => store.keyCount),

@@ -350,7 +350,7 @@ describe('while the first partition owns all keys and assigns revisions', () => 
     const { scheduler, system } = await grown();
     await system.propose(
       CommandKind.alarm,
-      AlarmRequest.encode({ action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE }),
+      AlarmRequest.encode({ action: AlarmAction.ACTIVATE, alarm: AlarmType.CORRUPT }),
     );
     const edited = world.edit({ slots: { from: 1, to: 2 } });
     await scheduler.settle();

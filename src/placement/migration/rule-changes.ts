@@ -55,12 +55,12 @@ import {
   tableAfterDrop,
 } from './key-move.js';
 import { startLeaseSpreading } from './lease-spreading.js';
+import { alarmBlocksMoves, checkKeysCanMove, type MoveConditions } from './move-obstacles.js';
 import { MovePace } from './move-pace.js';
 
-export interface RuleChangesOptions {
+export interface RuleChangesOptions extends MoveConditions {
   /** The partitions' groups. */
   readonly groups: readonly GroupHandle[];
-  readonly system: GroupHandle;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly jobs: Jobs;
   /** Undefined: keys never move, and a change that would move any is rejected. */
@@ -189,8 +189,7 @@ export class RuleChanges {
     const nextSlots =
       slots === undefined ? table.slots : movedSlots(new RoutingView(groups.length, table).slots, slots);
     const canMove = supportsMoves && table.numbering === Numbering.settled;
-    // The move would stall until the alarm is disarmed, and would block the deletions that free space.
-    if (canMove && !edit.countsOnly && system.store.alarms.length > 0) throw errors.moveBlockedByAlarm();
+    if (canMove && !edit.countsOnly) checkKeysCanMove(this.#options);
     const version = table.version + 1;
     const pending = { ...table, version, pending: true, next, nextSlots, nextPlaced: table.placed, moving: canMove };
     if (edit.countsOnly && edit.plan) return { table: { ...pending, moving: false }, canMove };
@@ -258,7 +257,7 @@ export class RuleChanges {
   }
 
   async #move(version: number, term: LeaderTerm): Promise<void> {
-    const { system, mover, runtime } = this.#options;
+    const { system, mover, runtime, disks } = this.#options;
     const { clock, timers, logger } = runtime;
     const pace = new MovePace();
     for (;;) {
@@ -266,10 +265,9 @@ export class RuleChanges {
       if (term.isOver) return;
       // I5: stop if another change began during the last pause, since not every partition knows of it yet.
       if (table.version !== version || !table.moving) break;
-      if (system.store.alarms.length > 0) {
-        if (table.step === 0) return this.#drop(table, term);
-        // Pause the move during an alarm: moved keys keep their old revisions in the old partition until compaction,
-        // and there may be no space for both copies.
+      const hasAlarm = alarmBlocksMoves(system.store.alarms);
+      if (hasAlarm && table.step === 0) return this.#drop(table, term);
+      if (hasAlarm || disks?.isAnyFull === true) {
         await sleep(timers, limits.moveRetryMs);
         continue;
       }
@@ -298,7 +296,7 @@ export class RuleChanges {
     const { table } = system.store.routing;
     if (table.numbering === Numbering.first) {
       movedSlots(new RoutingView(groups.length, table).slots, slots);
-      if (system.store.alarms.length > 0) throw errors.moveBlockedByAlarm();
+      checkKeysCanMove(this.#options);
       this.#options.creator?.check(slots.to);
     }
     return this.#settle(term);

@@ -10,14 +10,14 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
 import type { LogFields } from '../../runtime/ports.js';
+import { checkKeysCanMove, type MoveConditions } from '../migration/move-obstacles.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { RoutingView } from '../routing/routing-view.js';
 import { changedPrefixes, findPrefix } from './placed-prefixes.js';
 import { type PlacementPlan, planPlacement, quoted, refuse } from './placement-plan.js';
 
-export interface PlacementChangesOptions {
+export interface PlacementChangesOptions extends MoveConditions {
   readonly groups: readonly GroupHandle[];
-  readonly system: GroupHandle;
   readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'restrict'> | undefined;
 }
 
@@ -102,11 +102,11 @@ export class PlacementChanges {
   }
 
   #checkIdle(): void {
-    const { routing, alarms } = this.#store;
+    const { routing } = this.#store;
     requireFeature(this.#store, features.regions);
     if (routing.table.moving) throw errors.keysMoving();
     if (routing.table.pending) throw errors.leaderChanged();
-    if (alarms.length > 0) throw errors.moveBlockedByAlarm();
+    checkKeysCanMove(this.#options);
   }
 
   #move(table: RoutingTable, nextPlaced: PlacedPrefix[], caller: Caller | undefined): Promise<RoutingEditedInit> {

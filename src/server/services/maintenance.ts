@@ -18,6 +18,7 @@ import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
+import { countedBytes } from '../../mvcc/eval/request-checks.js';
 import { CommandKind, type HashResult } from '../../mvcc/state-machine-types.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
@@ -111,7 +112,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       // A member without a replica of the first partition does not follow its leader, which also leads the system group.
       const main = router.main.isHere ? router.main : system;
       const raft = main.status();
-      const dbSize = sum(router.groups.map((g) => g.store.sizeBytes));
+      const dbSize = countedBytes(router.groups);
       const problems = activeAlarms(services).map(alarmText);
       return {
         header: answers.headerNow(),
@@ -184,5 +185,3 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     }),
   ];
 }
-
-const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);

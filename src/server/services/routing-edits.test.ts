@@ -106,7 +106,7 @@ describe('the client learns the outcome of', () => {
   const raiseAlarm = () =>
     cluster.system.propose(
       CommandKind.alarm,
-      AlarmRequest.encode({ action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE }),
+      AlarmRequest.encode({ action: AlarmAction.ACTIVATE, alarm: AlarmType.CORRUPT }),
     );
 
   it.each([

@@ -8,6 +8,7 @@ import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { countConflictingKeys, type KeysCounted } from '../../placement/migration/conflicting-keys.js';
+import { alarmBlocksMoves } from '../../placement/migration/move-obstacles.js';
 import { changedPrefixes } from '../../placement/regions/placed-prefixes.js';
 import { sameRules } from '../../placement/routing/routing-rules.js';
 import type { CallContext } from '../../rpc/handlers.js';
@@ -99,7 +100,7 @@ export class RoutingEdits {
     const follow = (): void => {
       if (!isUnderWay(last)) return;
       last = store.routing.table;
-      hasAlarm = store.alarms.length > 0;
+      hasAlarm = alarmBlocksMoves(store.alarms);
     };
     const isBegun = (): boolean => last.version === begun.version && last.step > 0;
     this.#tableListeners.add(follow);

@@ -24,23 +24,26 @@ export async function removeFromSegments(list: SegmentList, to: number, work: Ma
   let { replaced, own } = list.progress;
   const marks = new Map<Segment, ChangeRef[]>();
   let marked = 0;
+  let movedBytes = 0;
   const stepBytes = list.pace();
 
-  const mark = (ref: ChangeRef): void => {
+  const mark = (ref: ChangeRef, isMovedOut = false): void => {
     getOrAdd(marks, list.all[indexOfSegment(list.all, ref)] as Segment, () => []).push(ref);
     marked++;
+    if (isMovedOut) movedBytes += ref.bytes;
   };
 
   const pass = (change: StoredChange): void => {
     const { revision, previous } = change;
+    const isMovedOut = change.moved === true && change.type === 'delete';
     if (isBefore(replaced, change)) {
-      if (previous !== undefined && previous.revision < revision) mark(previous);
+      if (previous !== undefined && previous.revision < revision) mark(previous, isMovedOut);
       replaced = change;
     }
     if (revision === to || !isBefore(own, change)) return;
     // A link to a deletion has no size. The deletion removes itself.
     if (previous?.revision === revision && previous.bytes > 0) mark(previous);
-    if (change.type === 'delete') mark(refOf(change));
+    if (change.type === 'delete') mark(refOf(change), isMovedOut);
     if (isAnchor(change)) deleteAnchor(work.batch, change);
     own = change;
   };
@@ -56,6 +59,8 @@ export async function removeFromSegments(list: SegmentList, to: number, work: Ma
     list.progress = { replaced: positionOf(replaced), own: positionOf(own) };
     list.changed();
     counters.removedRevision = Math.max(counters.removedRevision, removedRevision);
+    counters.movedBytes = Math.max(0, counters.movedBytes - movedBytes);
+    movedBytes = 0;
     marks.clear();
     marked = 0;
     return work.flushed();
