@@ -2,7 +2,7 @@
 // as it would without it.
 
 import { getOrAdd } from '../../src/collections.js';
-import type { MvccStore } from '../../src/mvcc/state-machine.js';
+import { MvccStore } from '../../src/mvcc/state-machine.js';
 import type { Node } from '../../src/node/node.js';
 import type { SimNode } from '../runtime/sim-node.js';
 import type { SimWorld } from '../runtime/sim-world.js';
@@ -52,6 +52,8 @@ export class ClusterChecks {
   async #check(): Promise<number> {
     const groups = new Map<string, Replica[]>();
     for (const [name, { services }] of this.#intact()) {
+      // The checks read private fields, which differ in an earlier release.
+      if (!(services.router.system.store instanceof MvccStore)) continue;
       this.#cluster.machine(name).disk.readInstantly();
       for (const { id, isHere, store } of new Set([services.router.system, ...services.router.groups]))
         if (isHere && store.appliedIndex > 0) getOrAdd(groups, `group ${id}`, () => []).push({ name, store });

@@ -138,6 +138,14 @@ export class MemberChanges {
     });
   }
 
+  /** Removes a member without a replacement, if one may be removed. */
+  shrink(random: SimRandom): void {
+    const victim = this.#victim(random);
+    if (victim === undefined || this.#staying.length <= NODES_MIN) return;
+    this.#leaving.add(victim);
+    this.#enqueue(() => this.#remove(victim));
+  }
+
   /** Adds a temporary member. Returns a description and a function that removes it, or undefined at the size limit. */
   extra(random: SimRandom): readonly [string, () => void] | undefined {
     if (this.#cluster.names.length >= NODES_MAX) return undefined;

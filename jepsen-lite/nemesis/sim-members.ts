@@ -34,7 +34,7 @@ export const operated = (cluster: SimCluster): Operated => ({
 
 export class SimMembers {
   readonly #cluster: SimCluster;
-  readonly #changes: MemberChanges;
+  readonly changes: MemberChanges;
   readonly #onEmptied: (name: string) => void;
   #refactoredAtMs = Number.NEGATIVE_INFINITY;
   #lostAtMs = Number.NEGATIVE_INFINITY;
@@ -44,12 +44,12 @@ export class SimMembers {
   constructor(cluster: SimCluster, onEmptied: (name: string) => void) {
     this.#onEmptied = onEmptied;
     this.#cluster = cluster;
-    this.#changes = new MemberChanges(operated(cluster), cluster.followsReplacements ? 0 : FOUNDERS_MIN);
+    this.changes = new MemberChanges(operated(cluster), cluster.followsReplacements ? 0 : FOUNDERS_MIN);
   }
 
   /** True if no membership change is in progress. */
   get idle(): boolean {
-    return this.#changes.idle;
+    return this.changes.idle;
   }
 
   /**
@@ -59,12 +59,12 @@ export class SimMembers {
     kind: MemberFault | 'emptyDisk' | 'replaceChain',
     random: SimRandom,
   ): readonly [what: string, end: (() => void) | undefined] | undefined {
-    if (kind === 'extraMember') return this.#changes.extra(random);
+    if (kind === 'extraMember') return this.changes.extra(random);
     const what = {
-      replaceMember: () => this.#changes.replace(random),
-      loseMember: () => this.#changes.replaceLost(random, (victim) => this.#lose(victim)),
-      emptyDisk: () => this.#changes.replaceLost(random, (victim) => this.#empty(victim, random)),
-      replaceChain: () => this.#changes.replaceInTurn(random, (victim) => this.#lose(victim)),
+      replaceMember: () => this.changes.replace(random),
+      loseMember: () => this.changes.replaceLost(random, (victim) => this.#lose(victim)),
+      emptyDisk: () => this.changes.replaceLost(random, (victim) => this.#empty(victim, random)),
+      replaceChain: () => this.changes.replaceInTurn(random, (victim) => this.#lose(victim)),
       moveReplica: () => this.#moveReplica(random),
       refactor: () => this.#refactor(random),
     }[kind]();
@@ -75,7 +75,7 @@ export class SimMembers {
   rollBack(random: SimRandom, note: (what: string) => void): void {
     const cluster = this.#cluster;
     if (!this.idle) return;
-    this.#changes.replaceLost(random, async (victim) => {
+    this.changes.replaceLost(random, async (victim) => {
       this.#isRollingBack = true;
       const isRolledBack = await rollBackVolume(cluster, victim, random, () => !this.#mayShrink);
       if (isRolledBack) {

@@ -45,7 +45,7 @@ export class SimNemesis {
   readonly #lost = new Set<string>();
   readonly #mangling: Mangling = { duplicate: 0, reorder: 0, lateOutcomes: 0, lost: this.#lost };
   readonly #open = new Set<() => void>();
-  readonly #members: SimMembers;
+  readonly members: SimMembers;
   readonly #joining: SimJoining | undefined;
   #healed = false;
   /** Set by the fault `emptyMajority`, which is deferred until `finish`. */
@@ -56,19 +56,20 @@ export class SimNemesis {
     this.#cluster = cluster;
     this.#onFault = onFault;
     this.#beginMs = cluster.world.nowMs;
-    this.#members = new SimMembers(cluster, (name) => this.#note(STARTED_ON_EMPTY_DISK, name));
+    this.members = new SimMembers(cluster, (name) => this.#note(STARTED_ON_EMPTY_DISK, name));
     const isNode = (name: string): boolean => cluster.nodes.has(name);
     cluster.network.mangle = mangler(this.#mangling, cluster.world.randomOf('mangler'), isNode);
   }
 
   schedule(faults: readonly Fault[]): void {
-    for (const fault of faults) this.#cluster.world.after(fault.atMs, () => this.#begin(fault));
+    for (const fault of faults) this.#cluster.world.after(fault.atMs, () => this.begin(fault));
   }
 
-  #begin(fault: Fault): void {
+  /** `victim` replaces the random member of a crash, freeze, isolation, reset, slow disk or leadership transfer. */
+  begin(fault: Omit<Fault, 'atMs'>, victim?: string): void {
     if (this.#healed || (this.#joining !== undefined && MANUAL_FAULTS.includes(fault.kind))) return;
     const random = new SimRandom(fault.seed);
-    const started = this.#start(fault.kind, random);
+    const started = this.#start(fault.kind, random, victim);
     if (started === undefined) return;
     const [what, end] = started;
     const { world } = this.#cluster;
@@ -88,7 +89,7 @@ export class SimNemesis {
 
   /** True if no membership change is in progress, and no member still acts on a hung or full disk. */
   get idle(): boolean {
-    return this.#members.idle && this.#joining?.idle !== false && disksHaveRecovered(this.#cluster);
+    return this.members.idle && this.#joining?.idle !== false && disksHaveRecovered(this.#cluster);
   }
 
   /** Ends all faults, prevents new ones, and restarts the nodes that are down. */
@@ -122,11 +123,11 @@ export class SimNemesis {
     this.#onFault?.(band, true);
   }
 
-  #start(kind: FaultKind, random: SimRandom): StartedFault | undefined {
+  #start(kind: FaultKind, random: SimRandom, victim: string | undefined): StartedFault | undefined {
     const { names, leader } = this.#cluster;
     switch (kind) {
       case 'isolate':
-        return this.#isolate(this.#any(random));
+        return this.#isolate(victim ?? this.#any(random));
       case 'isolateLeader':
         return this.#isolate(leader ?? this.#any(random));
       case 'halves':
@@ -138,7 +139,7 @@ export class SimNemesis {
       case 'delay':
         return this.#delay(random);
       case 'reset':
-        return this.#reset(random);
+        return this.#reset(victim ?? this.#any(random));
       case 'duplicate':
       case 'reorder':
       case 'lateOutcomes':
@@ -155,7 +156,7 @@ export class SimNemesis {
       case 'clockStep':
         return stepClocks(this.#cluster, random);
       case 'freeze':
-        return this.#freeze(random.float() < 0.5 ? this.#any(random) : (leader ?? this.#any(random)));
+        return this.#freeze(victim ?? (random.float() < 0.5 ? undefined : leader) ?? this.#any(random));
       case 'freezeClient': {
         const { clientMachines } = this.#cluster;
         const name = clientMachines[random.below(clientMachines.length)];
@@ -164,7 +165,7 @@ export class SimNemesis {
       case 'block':
         return this.#block(random);
       case 'crash':
-        return this.#crash([this.#any(random)]);
+        return this.#crash([victim ?? this.#any(random)]);
       case 'crashLeader':
         return this.#crash([leader ?? this.#any(random)]);
       case 'crashSome':
@@ -176,7 +177,7 @@ export class SimNemesis {
       case 'crashBetweenWrites':
         return this.#crashBetweenWrites(random);
       case 'slowDisk': {
-        const name = this.#any(random);
+        const name = victim ?? this.#any(random);
         const { disk } = this.#cluster.machine(name);
         const slowness = Math.round(10 ** (1 + random.float() * 2));
         return during(`${name}, ${slowness} times`, (isOn) => {
@@ -192,7 +193,7 @@ export class SimNemesis {
       case 'diskFills':
         return holdUpDisk(this.#cluster, (random.float() < 0.6 && leader) || this.#any(random), kind, random);
       case 'moveLeader':
-        return this.#moveLeader(random);
+        return this.#moveLeader(random, victim);
       case 'compact':
         return this.#compact(random);
       case 'replaceMember':
@@ -202,7 +203,7 @@ export class SimNemesis {
       case 'refactor':
       case 'emptyDisk':
       case 'replaceChain':
-        return this.#members.begin(kind, random);
+        return this.members.begin(kind, random);
       case 'reroute':
         return changeRules(this.#cluster, random);
       case 'settle':
@@ -218,7 +219,7 @@ export class SimNemesis {
       case 'emptyQuorum':
         return void this.#joining?.begin(kind, random, (what) => this.#note(kind, what));
       case 'rollBackVolume':
-        return void (this.#joining ?? this.#members).rollBack(random, (what) => this.#note(kind, what));
+        return void (this.#joining ?? this.members).rollBack(random, (what) => this.#note(kind, what));
       case 'cloneVolume':
         return cloneVolume(this.#cluster, random);
       case 'emptyMajority':
@@ -307,9 +308,8 @@ export class SimNemesis {
     return this.#slow(`${way} of ${clients.join(', ')} and ${nodes.join(', ')}`, ways, factor);
   }
 
-  #reset(random: SimRandom): StartedFault {
+  #reset(victim: string): StartedFault {
     const { names, network, clientMachines } = this.#cluster;
-    const victim = this.#any(random);
     for (const other of [...names, ...clientMachines]) network.reset(victim, other);
     return [`all of ${victim}`, undefined];
   }
@@ -441,13 +441,15 @@ export class SimNemesis {
   /**
    * Transfers the leadership of the system group or of a random partition. Returns undefined if that is not possible.
    */
-  #moveLeader(random: SimRandom): StartedFault | undefined {
+  #moveLeader(random: SimRandom, victim: string | undefined): StartedFault | undefined {
     const running = this.#cluster.names.flatMap((name) => {
       const services = this.#cluster.node(name)?.services;
       return services === undefined ? [] : [{ name, services }];
     });
     const partitions = running[0]?.services.router.groups.length ?? 0;
-    const at = random.float() < 0.5 ? -1 : random.below(partitions);
+    const groups = running.find(({ name }) => name === victim)?.services.router.groups ?? [];
+    const led = groups.flatMap(({ leadership }, at) => (leadership.isLeader ? [at] : []));
+    const at = shuffled(led, random)[0] ?? (random.float() < 0.5 ? -1 : random.below(partitions));
     const groupOf = ({ services: { router } }: (typeof running)[number]): GroupHandle =>
       at < 0 ? router.system : (router.groups[at] as GroupHandle);
     const from = running.find((node) => groupOf(node).leadership.isLeader);

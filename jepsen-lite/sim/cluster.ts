@@ -62,8 +62,8 @@ export class SimCluster {
   readonly #keys = new Map<string, RotatingKeys>();
   readonly #clients: Pick<Client, 'close'>[] = [];
   #config: Partial<NodeConfig>;
-  /** Further dependencies of a node, from its next start on. */
-  depsOf: (name: string) => Partial<NodeDeps> = () => ({});
+  /** May be wrapped, to give nodes further dependencies or the code of another release. */
+  startNode: (config: NodeConfig, runtime: Runtime, deps: NodeDeps) => Promise<Node> = startNode;
   /** The `--region` of nodes, by name, from their next start on. */
   readonly regions = new Map<string, string>();
   /** Called when the machine of a new member has been created. */
@@ -216,11 +216,8 @@ export class SimCluster {
     const life = machine.life;
     try {
       const runtime = machine.runtime(this.#logger(name));
-      const node = await startNode(this.#configOf(name), runtime, {
-        createFront: simListener(runtime),
-        processMetrics: false,
-        ...this.depsOf(name),
-      });
+      const deps = { createFront: simListener(runtime), processMetrics: false };
+      const node = await this.startNode(this.#configOf(name), runtime, deps);
       if (machine.life !== life) return;
       this.#running.set(name, node);
       this.#joining.delete(name);
@@ -461,8 +458,10 @@ export class SimCluster {
       const partitions = router.groups.filter(
         (group) => group !== router.system && this.node(name)?.services.hasGroup(group.id),
       );
+      const systemVoters = voting.filter((id) => !confState.learners.includes(id));
       return (
-        isSettled(confState, voting) &&
+        isSettled(confState, systemVoters) &&
+        systemVoters.length >= Math.min(voting.length, Math.max(5, placement.replicationFactor)) &&
         partitions.every(({ id, store, isHere }) => {
           const conf = this.confOf(id, routers.values());
           if (conf === undefined || !isSettled(conf, placement.voters.get(id) ?? [])) return false;

@@ -41,7 +41,7 @@ const ENCRYPTION_KEY = Buffer.alloc(32, 1);
 /** A workload that paces and checks itself. */
 export interface Load {
   /** Starts with the faults. It must start no request after the plan's `safetyMs`. */
-  run(): Promise<void>;
+  run(nemesis: SimNemesis): Promise<void>;
   /** Runs when the cluster has recovered, and advances the world itself. */
   finish(): Promise<void>;
 }
@@ -52,7 +52,8 @@ export interface RunOptions {
   readonly config?: Partial<NodeConfig>;
   /** A run with a load has no last fault, so its cluster need not survive one. */
   readonly load?: (cluster: SimCluster) => Promise<Load>;
-  readonly depsOf?: SimCluster['depsOf'];
+  /** Called before any node starts. */
+  readonly prepare?: (cluster: SimCluster) => void;
 }
 
 export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<RunResult> {
@@ -124,7 +125,6 @@ class SimRun {
       ...options.config,
     };
     this.#cluster = new SimCluster(plan.seed, founders, config, this.#trace?.clusterEvents);
-    if (options.depsOf !== undefined) this.#cluster.depsOf = options.depsOf;
     this.#cluster.world.epochMs = plan.epochMs ?? 0;
     this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
     this.#cluster.pipelining = plan.pipelining ?? false;
@@ -136,6 +136,7 @@ class SimRun {
     });
     if (plan.workloads.includes(regions.name)) watchRegions(this.#cluster, (why) => this.fail(why));
     this.#trace?.attach(this.#cluster);
+    options.prepare?.(this.#cluster);
   }
 
   fail(why: string): void {
@@ -170,7 +171,7 @@ class SimRun {
     this.#nemesis.schedule(this.#plan.faults);
     if (this.#plan.upgradeAtMs !== undefined) finishUpgrade(this.#cluster, this.#plan.upgradeAtMs);
     for (const driver of running) driver.start();
-    const loaded = load?.run();
+    const loaded = load?.run(this.#nemesis);
     await world.advance(this.#plan.safetyMs);
     this.#nemesis.heal();
     restoreCatchUpSpeed();

@@ -2,10 +2,9 @@
 // nothing is batched, and a fault would rarely meet a request in flight.
 
 import type { SimWorld } from '../../runtime/sim-world.js';
-import type { Plan } from '../../sim/plan.js';
 import type { Dice } from '../model/profile.js';
 
-/** A burst starts at most this long before each fault. */
+/** A burst starts at most this long before each fault or other event. */
 const LEAD_MS_MAX = 40;
 
 export class Bursts {
@@ -13,9 +12,9 @@ export class Bursts {
   #allowed = 0;
   #hasEnded = false;
 
-  constructor(world: SimWorld, { faults, safetyMs }: Plan, dice: Dice, requests: number) {
+  constructor(world: SimWorld, eventsMs: readonly number[], safetyMs: number, dice: Dice, requests: number) {
     const startsMs = [
-      ...faults.map(({ atMs }) => atMs - dice.scale(0, LEAD_MS_MAX)),
+      ...eventsMs.map((atMs) => atMs - dice.scale(0, LEAD_MS_MAX)),
       ...Array.from({ length: dice.scale(4, 60) }, () => dice.below(0.9 * safetyMs)),
     ];
     for (const startMs of startsMs) {

@@ -1,30 +1,21 @@
 // The search world "cluster": the model's workload on a simulated cluster, while keys and replicas move and members fail.
 
 import { features } from '../../../src/features.js';
-import type { SimDiskBehaviour } from '../../runtime/disk-behaviour.js';
-import type { SimCluster } from '../../sim/cluster.js';
-import { type Load, runPlan } from '../../sim/run.js';
 import { Dice, drawProfile } from '../model/profile.js';
-import { Workload } from '../model/workload.js';
 import type { SeedResult } from '../types.js';
-import { Bursts } from './bursts.js';
-import { ClusterTarget } from './cluster-target.js';
 import { forwardAsEarlierRelease } from './earlier-peers.js';
-import { logIn } from './logins.js';
 import { operator } from './operator.js';
 import { runProcedure } from './procedures.js';
 import { quotas } from './quotas.js';
+import { runScenario } from './run-scenario.js';
 import { drawScenario } from './scenario.js';
-import { Scene } from './scene.js';
+import type { Activity, Scene } from './scene.js';
 import { sessions } from './sessions.js';
 import { standby } from './standby.js';
-import { CheckingTracer } from './tracer.js';
 import { userChanges } from './user-changes.js';
 
 const KEYS_MAX = 500;
 const VALUE_BYTES_MAX = 4_000;
-/** Longer than the workload waits, so that it reports what is missing. */
-const FINISH_MS = 1_000_000;
 
 export async function runSeed(
   seed: number,
@@ -57,46 +48,17 @@ export async function runSeed(
     pauseMsMax: dice.pick([0, 0, 5]),
     ...focus?.profile,
   };
-  trace?.(JSON.stringify({ ...scenario, profile }));
-  const result = { operations: 0, anomalies: [] as string[] };
-  const tracer = scenario.isTraced ? new CheckingTracer(result.anomalies) : undefined;
-  const load = async (cluster: SimCluster): Promise<Load> => {
-    const { world } = cluster;
-    const disks: SimDiskBehaviour[] = [...cluster.nodes.values()].map(({ disk }) => disk);
-    for (const disk of disks) disk.entriesPerRead = dice.pick([5, 100, 1_000, 1_000]);
-    const target = new ClusterTarget(cluster, scenario, dice, await world.wait(logIn(cluster, dice), FINISH_MS));
-    const workload = new Workload({ world, target, dice, profile, trace });
-    const scene = new Scene({ cluster, scenario, dice, workload, target, result, trace });
-    const activities = [
-      operator(scene),
-      ...(scenario.hasSessions ? [sessions(scene)] : []),
-      ...(dice.chance(0.3) ? [userChanges(scene)] : []),
-      ...(dice.chance(0.3) ? [quotas(scene)] : []),
-      ...(scenario.hasStandby ? [standby(scene)] : []),
-    ];
-    const finish = async (): Promise<void> => {
-      await scene.untilShortLeasesExpire();
-      const { operations, anomalies } = await workload.finish().finally(() => target.close());
-      result.operations += operations;
-      result.anomalies.push(...anomalies);
-      for (const activity of activities) if (result.anomalies.length === 0) await activity.check?.();
-      if (result.anomalies.length === 0) await runProcedure(scene);
-    };
-    return {
-      async run() {
-        if ((config.firstClusterVersion ?? Infinity) < features.deferredReads.since)
-          forwardAsEarlierRelease(cluster, plan.upgradeAtMs ?? 0);
-        const bursts = new Bursts(world, plan, dice, Math.min(scenario.requests, requestsMax));
-        await Promise.all([workload.run(() => bursts.isOver()), ...activities.map((activity) => activity.run())]);
-      },
-      finish: () => world.wait(finish(), FINISH_MS),
-    };
-  };
-  const { failures } = await runPlan(plan, {
-    config,
-    load,
-    depsOf: () => ({ tracer }),
-    ...(trace && { onTrace: trace }),
-  });
-  return { operations: result.operations, anomalies: [...failures, ...result.anomalies] };
+  const activities = (scene: Scene): Activity[] => [
+    ...((config.firstClusterVersion ?? Infinity) < features.deferredReads.since
+      ? [{ run: async () => forwardAsEarlierRelease(scene.cluster, plan.upgradeAtMs ?? 0) }]
+      : []),
+    operator(scene),
+    ...(scenario.hasSessions ? [sessions(scene)] : []),
+    ...(dice.chance(0.3) ? [userChanges(scene)] : []),
+    ...(dice.chance(0.3) ? [quotas(scene)] : []),
+    ...(scenario.hasStandby ? [standby(scene)] : []),
+    { check: () => runProcedure(scene) },
+  ];
+  const requests = Math.min(scenario.requests, requestsMax);
+  return runScenario({ ...scenario, requests }, { dice, profile, activities, trace });
 }

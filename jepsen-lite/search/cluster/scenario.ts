@@ -37,9 +37,9 @@ const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
   'clientsDelay',
 ];
 /** Wall clocks start here, so that they stay positive after a step back. */
-const EPOCH_MS = Date.UTC(2026, 0);
+export const EPOCH_MS = Date.UTC(2026, 0);
 /** The callers log in once, so their tokens must outlast every step of the clocks. */
-const TOKEN_TTL_SECONDS = 1e9;
+export const TOKEN_TTL_SECONDS = 1e9;
 const EARLIER_VERSIONS = [5, 6];
 const REQUESTS_MAX = 5_000;
 /** The requests of a focus are more expensive. */

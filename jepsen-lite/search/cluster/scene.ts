@@ -6,6 +6,7 @@ import type { Client } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
 import type { Router } from '../../../src/placement/routing/router-types.js';
 import { sleep } from '../../../src/runtime/sleep.js';
+import type { SimNemesis } from '../../nemesis/sim.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import { difference } from '../model/difference.js';
 import { EVERYTHING, type History, spanOf } from '../model/history.js';
@@ -26,7 +27,9 @@ const COMPARED_REVISIONS = 6;
 
 export interface Activity {
   /** Runs beside the workload and the faults. */
-  run(): Promise<void>;
+  run?(nemesis: SimNemesis): Promise<void>;
+  /** Runs when the cluster has recovered, before the last requests of the workload. */
+  settle?(): Promise<void>;
   /** Runs when the cluster has recovered, the model is complete, and no key changes any more. */
   check?(): Promise<void>;
 }

@@ -19,18 +19,20 @@ export function standby(scene: Scene): Activity {
   const cluster = new SimCluster(source, dice.pick([1, 1, 3]), config, {
     log: (name, _level, message, fields) => trace?.(`${name}: ${message} ${show(fields)}`),
   });
-  cluster.depsOf = (name) => {
+  const { startNode } = cluster;
+  cluster.startNode = (settings, runtime, deps) => {
     const options = () => ({
       ...source.connectionOptions('standby'),
-      environment: simEnvironment(cluster.machine(name).runtime()),
+      environment: simEnvironment(cluster.machine(settings.name).runtime()),
     });
-    return {
+    return startNode(settings, runtime, {
+      ...deps,
       standbyOf: {
         urls: [],
         open: async () => remoteSource(options()),
         control: async (id) => sourceControl(options(), id),
       },
-    };
+    });
   };
   const settingsOf = async (client: Client): Promise<object> => ({
     leases: await scene.leases(client),

@@ -208,7 +208,8 @@ export class Generator {
     if (this.uses('integer'))
       return fromName(dice.chance(0.1) ? dice.pick(UNUSUAL_INTEGERS) : `${dice.below(200) - 100}`);
     const bytes = dice.scale(0, Math.min(bytesMax, this.#profile.valueBytesMax));
-    return fromName(''.padEnd(bytes, `${String.fromCharCode(dice.below(256))}${++this.#serial}`));
+    const text = ''.padEnd(bytes, `${String.fromCharCode(dice.below(256))}${++this.#serial}`);
+    return fromName((this.#profile.valuePrefix ?? '') + text);
   }
 
   #newLeaseId(): bigint {

@@ -100,6 +100,8 @@ export interface Profile {
   /** 1 picks keys uniformly, and higher values favour a few. */
   readonly skew: number;
   readonly valueBytesMax: number;
+  /** Every value that is not an integer begins with this text, so that a check can recognize it. */
+  readonly valuePrefix?: string;
   readonly leases: number;
   readonly watchStreams: number;
   readonly watchesPerStream: number;

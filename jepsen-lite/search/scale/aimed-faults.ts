@@ -1,0 +1,57 @@
+// A step of a transaction takes a millisecond and involves few members, so a fault at a random time and member rarely meets
+// one. These faults wait for a request between members, and hit its sender, its receiver or a voter of the system group.
+
+import type { FaultKind } from '../../nemesis/types.js';
+import type { Activity, Scene } from '../cluster/scene.js';
+import { observeCalls } from './peer-calls.js';
+
+const KINDS: readonly FaultKind[] = [
+  'crash',
+  'crash',
+  'freeze',
+  'isolate',
+  'reset',
+  'slowDisk',
+  'moveLeader',
+  'moveLeader',
+];
+const METHODS = [/^txn/, /^txn(?!Execute)/, /^txn(?!Execute|Prepare|Read)/, /^(txnMove|lease|read|follow|submit)/];
+/** About one round of consensus. */
+const DELAY_MS_MAX = 4;
+
+export function aimedFaults({ cluster, dice, trace }: Scene, timesMs: readonly number[]): Activity {
+  const { world } = cluster;
+  const isSystemVoter = (name: string): boolean => {
+    const services = cluster.node(name)?.services;
+    return services?.router.system.store.confState.voters.includes(services.memberId) === true;
+  };
+  return {
+    async run(nemesis) {
+      let wanted: RegExp | undefined;
+      for (const atMs of timesMs) {
+        world.after(atMs, () => {
+          wanted = dice.pick(METHODS);
+        });
+      }
+      observeCalls(
+        cluster,
+        () => wanted !== undefined,
+        ({ from, to, name }) => {
+          if (!wanted?.test(name) || dice.chance(0.6)) return;
+          wanted = undefined;
+          const victim = dice.pick([
+            from,
+            from,
+            to,
+            to,
+            cluster.leader,
+            dice.pick(cluster.names.filter(isSystemVoter)),
+          ]);
+          const fault = { kind: dice.pick(KINDS), forMs: dice.scale(20, 2_500), seed: dice.below(2 ** 31) };
+          trace?.(`a fault follows ${name} from ${from} to ${to}`);
+          world.after(dice.float() ** 2 * DELAY_MS_MAX, () => nemesis.begin(fault, victim));
+        },
+      );
+    },
+  };
+}

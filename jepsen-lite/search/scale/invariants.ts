@@ -1,0 +1,30 @@
+// What must hold inside the members, although no client would notice a violation at once.
+
+import type { GroupHandle } from '../../../src/multiraft/group-handle.js';
+import type { SimCluster } from '../../sim/cluster.js';
+import type { Activity, Scene } from '../cluster/scene.js';
+
+/** Records only the first failure, because such a violation repeats at every member. */
+export function report({ failures, world }: SimCluster, failure: string): void {
+  if (failures.length === 0) failures.push(`${failure}, at ${world.nowMs.toFixed(3)} ms`);
+}
+
+export function finalState(scene: Scene): Activity {
+  const replicas = (): GroupHandle[] =>
+    scene.cluster.names
+      .map((name) => scene.router(name))
+      .flatMap(({ system, groups }) => [system, ...groups])
+      .filter(({ isHere }) => isHere);
+  const untilAll = (what: string, holds: (store: GroupHandle['store']) => boolean): Promise<void> =>
+    scene.until(what, () => replicas().every(({ store }) => holds(store)));
+  return {
+    async check() {
+      await scene.untilMovesEnd();
+      const client = scene.client();
+      await scene.expectHistory('at the end', client);
+      await scene.expectRevocations('at the end', client);
+      await untilAll('no partition is prepared', ({ txns }) => txns.prepared === undefined);
+      await untilAll('no decision is left', ({ txns }) => [...txns.decisions()].length === 0);
+    },
+  };
+}

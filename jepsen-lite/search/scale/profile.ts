@@ -1,0 +1,36 @@
+// The workload of a seed: few keys in many folders, so that most transactions and ranges span partitions.
+
+import { type Dice, drawProfile, type Profile } from '../model/profile.js';
+
+export const VALUE_PREFIX = 'value:';
+
+export function drawScaleProfile(dice: Dice): Profile {
+  const drawn = drawProfile(dice);
+  const usesLeases = dice.chance(0.4);
+  return {
+    ...drawn,
+    callers: dice.scale(20, 120),
+    pauseMsMax: dice.pick([0, 0, 5]),
+    keys: dice.scale(12, 150),
+    folders: dice.chance(0.1) ? 1 : dice.scale(4, 20),
+    keysPerPutMax: dice.pick([3, 10, 30]),
+    valueBytesMax: dice.scale(8, 1_000),
+    valuePrefix: VALUE_PREFIX,
+    watchStreams: dice.below(7),
+    watchesPerStream: dice.scale(1, 4),
+    watchActionChance: dice.pick([0.05, 0.1, 0.3]),
+    weights: {
+      ...drawn.weights,
+      txn: dice.scale(10, 80),
+      putMany: dice.scale(1, 15),
+      ...(usesLeases && { put: 30, grant: 3, revoke: 5, keepAlive: 2, timeToLive: 2 }),
+    },
+    chances: {
+      ...drawn.chances,
+      lease: usesLeases ? 0.6 : 0.05,
+      // The run lasts until these leases have expired.
+      shortTtl: dice.chance(0.15) ? 0.4 : 0,
+      idempotent: dice.pick([0, 0.2, 0.7]),
+    },
+  };
+}

@@ -1,0 +1,39 @@
+// The search world "scale": the model's workload on up to 12 members, most of which have no replica of a given partition.
+
+import type { SimCluster } from '../../sim/cluster.js';
+import { operator } from '../cluster/operator.js';
+import { runScenario } from '../cluster/run-scenario.js';
+import type { Activity, Scene } from '../cluster/scene.js';
+import { userChanges } from '../cluster/user-changes.js';
+import { Dice } from '../model/profile.js';
+import type { SeedResult } from '../types.js';
+import { aimedFaults } from './aimed-faults.js';
+import { automaticGrowth, resizes } from './growth.js';
+import { finalState } from './invariants.js';
+import { loadPreviousRelease } from './previous-release.js';
+import { drawScaleProfile } from './profile.js';
+import { RollingUpgrade } from './rolling-upgrade.js';
+import { drawScenario } from './scenario.js';
+
+export async function runSeed(seed: number, trace?: (line: string) => void): Promise<SeedResult> {
+  const dice = new Dice(seed);
+  const scenario = drawScenario(seed, dice);
+  const { plan, aimedMs, resizesMs } = scenario;
+  const { upgradeAtMs } = plan;
+  const startPrevious = upgradeAtMs === undefined ? undefined : await loadPreviousRelease();
+  let upgrade: RollingUpgrade | undefined;
+  const prepare = (cluster: SimCluster): void => {
+    if (upgradeAtMs !== undefined) upgrade = new RollingUpgrade(cluster, dice, startPrevious);
+  };
+  const activities = (scene: Scene): Activity[] => [
+    aimedFaults(scene, aimedMs),
+    resizes(scene, resizesMs),
+    ...(upgrade === undefined ? [] : [upgrade.activity(scene)]),
+    ...(scenario.splitsByItself ? [automaticGrowth(scene)] : []),
+    ...(scenario.changesRules || dice.chance(0.1) ? [operator(scene)] : []),
+    ...(plan.tokens !== undefined && dice.chance(0.5) ? [userChanges(scene)] : []),
+    finalState(scene),
+  ];
+  const eventsMs = [...aimedMs, ...resizesMs, ...(upgradeAtMs === undefined ? [] : [upgradeAtMs, upgradeAtMs])];
+  return runScenario(scenario, { dice, profile: drawScaleProfile(dice), activities, eventsMs, prepare, trace });
+}

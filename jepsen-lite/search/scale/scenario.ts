@@ -1,0 +1,132 @@
+// What a seed decides about its cluster and its faults. Node heartbeats cost the square of the member count for every
+// simulated second, so a run is short, and so are its faults.
+
+import { limits } from '../../../src/limits.js';
+import { generateFaults } from '../../nemesis/generate.js';
+import { type Fault, type FaultKind, PARTIAL_FAULTS } from '../../nemesis/types.js';
+import { drawLimits, type TightLimits } from '../../sim/tight-limits.js';
+import { EPOCH_MS, type Scenario, TOKEN_TTL_SECONDS } from '../cluster/scenario.js';
+import type { Dice } from '../model/profile.js';
+import { PREVIOUS_VERSION } from './previous-release.js';
+
+export const MEMBERS_MAX = 12;
+const REQUESTS = 400;
+const PROCESS_FAULTS: readonly FaultKind[] = [
+  'crash',
+  'crashLeader',
+  'crashSome',
+  'crashAll',
+  'crashBetweenWrites',
+  'freeze',
+  'block',
+  'slowDisk',
+  'drift',
+];
+const NETWORK_FAULTS: readonly FaultKind[] = [
+  ...PARTIAL_FAULTS,
+  'isolate',
+  'isolateLeader',
+  'halves',
+  'bridge',
+  'oneWay',
+  'delay',
+  'reset',
+  'duplicate',
+  'reorder',
+  'lateOutcomes',
+  'lateOutcomes',
+  'clientsDelay',
+];
+/** The limits of work between members. Those of storage make a run slow, and other worlds vary them. */
+const VARIED_LIMITS =
+  /^(txn|move|remote|forward|follow|read|watch|lease|revision|rerout|growth|history|applyRead|massDeletion)/;
+
+export interface ScaleScenario extends Scenario {
+  /** From each of these times, a fault waits for a request between members. */
+  readonly aimedMs: readonly number[];
+  /** When members are added or removed. */
+  readonly resizesMs: readonly number[];
+  readonly splitsByItself: boolean;
+}
+
+function drawFaults(dice: Dice, lengthMs: number, movesKeys: boolean, replacesMembers: boolean): Fault[] {
+  const schedule = (isWanted: boolean, kinds: readonly FaultKind[], everyMs: number): Fault[] =>
+    isWanted ? generateFaults({ seed: dice.below(2 ** 31), lengthMs, kinds, everyMs }) : [];
+  const some = (kinds: readonly FaultKind[]): FaultKind[] =>
+    Array.from({ length: dice.scale(1, 4) }, () => dice.pick(kinds));
+  return [
+    ...schedule(dice.chance(0.4), some(PROCESS_FAULTS), 1_500),
+    ...schedule(dice.chance(0.7), some(NETWORK_FAULTS), 800),
+    ...schedule(movesKeys, ['moveSlots'], 1_000),
+    ...schedule(dice.chance(0.5), ['moveLeader'], 400),
+    ...schedule(dice.chance(0.3), ['moveReplica'], 600),
+    ...schedule(replacesMembers, ['replaceMember', 'loseMember'], 3_000),
+  ].map((fault) => ({ ...fault, forMs: Math.round(fault.forMs * dice.pick([0.1, 0.3, 0.6])) }));
+}
+
+/** A policy under which a few kilobytes cause splits and merges within a run. */
+const drawGrowth = (dice: Dice): TightLimits => ({
+  growthSampleMs: dice.scale(100, 300),
+  growthSamplesToSplit: dice.pick([1, 2]),
+  growthSamplesToMerge: dice.pick([3, limits.growthSamplesToMerge]),
+  growthIndivisibleMs: 500,
+  partitionSplitWrites: 10,
+  partitionSplitBytes: dice.scale(2_000, 50_000),
+});
+
+export function drawScenario(seed: number, dice: Dice): ScaleScenario {
+  const nodes = dice.pick([4, 4, 4, 5, 6, 6, 6, 6, 7, 7, 8, 9, dice.pick([10, 11]), MEMBERS_MAX]);
+  const partitions = dice.pick([2, 3, 3, 4, 4, 5, 6]);
+  const replicationFactor = dice.chance(0.85) ? 3 : dice.pick([1, 5]);
+  const safetyMs = 2_500 + dice.below(2_000);
+  const [grows, upgrades] = [dice.chance(0.25), dice.chance(0.3)];
+  const splitsByItself = grows && dice.chance(0.7);
+  const movesKeys = (grows && !splitsByItself) || dice.chance(0.35);
+  const times = (count: number): number[] => Array.from({ length: count }, () => dice.below(0.85 * safetyMs));
+  const effects = (['slows', 'rejects'] as const).filter(() => dice.chance(0.2));
+  const drawn = drawLimits(seed, { effects });
+  // The members of the previous release keep their production limits, and the others must agree with them.
+  const tight = Object.entries(dice.chance(0.6) ? { ...drawn.members[0], ...(!upgrades && drawn.shared) } : {});
+  const hasShortLog = dice.chance(0.5);
+  return {
+    requests: REQUESTS,
+    plan: {
+      seed,
+      nodes,
+      partitions,
+      grows,
+      safetyMs,
+      faults: drawFaults(dice, 0.85 * safetyMs, movesKeys, replicationFactor > 1 && dice.chance(0.1)),
+      workloads: [],
+      snapshotCount: hasShortLog ? dice.scale(15, 100) : 10_000,
+      catchUpEntries: hasShortLog ? dice.scale(3, 30) : 5_000,
+      recordsTimes: true,
+      epochMs: EPOCH_MS,
+      ...(upgrades && { upgradeAtMs: Math.round(safetyMs * (0.5 + 0.3 * dice.float())) }),
+      ...(dice.chance(0.15) && { tokens: 'simple' }),
+      limits: {
+        ...Object.fromEntries(tight.filter(([name]) => VARIED_LIMITS.test(name))),
+        ...(grows && { partitionsGrownMax: partitions }),
+        ...(splitsByItself && drawGrowth(dice)),
+      },
+    },
+    config: {
+      replicationFactor,
+      authToken: { ttlSeconds: TOKEN_TTL_SECONDS },
+      watchProgressIntervalMs: dice.scale(300, 5_000),
+      ...(upgrades && { firstClusterVersion: PREVIOUS_VERSION }),
+      ...(splitsByItself && dice.chance(0.6) && { quotaBytes: dice.scale(10_000, 100_000) }),
+    },
+    aimedMs: times(dice.below(6)),
+    resizesMs: times(dice.chance(splitsByItself ? 0.4 : 0.15) ? dice.pick([1, 2]) : 0).map((atMs) => atMs / 2),
+    splitsByItself,
+    changesRules: dice.chance(0.2),
+    restarts: false,
+    focus: undefined,
+    hasSessions: false,
+    raisesAlarms: false,
+    isTraced: !upgrades && dice.chance(0.1),
+    hasStandby: false,
+    isUndisturbed: false,
+  };
+}
