@@ -20,11 +20,16 @@ import { comparisonSections } from './report/sections.js';
 import { FAILURE_PREFIX } from './report/tables.js';
 import { rowsNamed } from './rows/all-rows.js';
 import type { Row } from './rows/row.js';
+import { parseOptions } from './scale-out/options.js';
+import { runScaleOut } from './scale-out/run.js';
 
-function partsNamed(text: string): Part[] {
+/** This part is an alias for the puts of `npm run bench:scale-out`. */
+const SPLITS = 'splits';
+
+function partsNamed(text: string): (Part | typeof SPLITS)[] {
   return text.split(',').flatMap((name) => {
     if (name === 'main') return MAIN_PARTS;
-    if (Object.hasOwn(PARTS, name)) return name as Part;
+    if (name === SPLITS || Object.hasOwn(PARTS, name)) return name as Part | typeof SPLITS;
     throw new InvalidArgumentError(`there is no part "${name}": choose from main, ${Object.keys(PARTS).join(', ')}.`);
   });
 }
@@ -63,6 +68,7 @@ Parts ("main" selects the first four; the README shows these and "production"):
 ${Object.entries(PARTS)
   .map(([name, { summary }]) => `  ${name.padEnd(12)}${summary}`)
   .join('\n')}
+  ${SPLITS.padEnd(12)}runs bench:scale-out --parts emulated --rows put
 
 HEXKEEP_GO_LOAD selects a build of bench/go; by default it is built from Debian's packages.
 HEXKEEP_ETCD selects the etcd binary; the default is the one on the PATH. With --out, each part is saved when it ends.
@@ -75,7 +81,7 @@ const options = command.parse().opts<
   ReportOptions & {
     out?: string;
     render: boolean;
-    parts?: readonly Part[];
+    parts?: readonly (Part | typeof SPLITS)[];
     rows?: readonly Row[];
     operations?: readonly string[];
   }
@@ -94,7 +100,12 @@ async function results(): Promise<Comparison> {
     publish(earlier);
     return earlier;
   }
-  if (rows === undefined && operations === undefined) return measureParts(parts, options, publish);
+  if (rows === undefined && operations === undefined)
+    return measureParts(
+      parts.filter((part) => part !== SPLITS),
+      options,
+      publish,
+    );
   return {
     ...(rows !== undefined && {
       variants: await rowResults(
@@ -110,3 +121,8 @@ async function results(): Promise<Comparison> {
 const text = Object.values(comparisonSections(await results())).join('\n\n');
 process.stdout.write(`${text}\n`);
 process.exitCode = text.includes(FAILURE_PREFIX) ? 1 : 0;
+if (options.parts?.includes(SPLITS) === true) {
+  const { seconds, runs, render, out } = options;
+  const puts = parseOptions(['--parts=emulated', '--rows=put']);
+  if (!(await runScaleOut({ ...puts, seconds, runs, render, ...(out !== undefined && { out }) }))) process.exitCode = 1;
+}

@@ -68,9 +68,10 @@ export function measureCpu(pids: readonly number[], generatorPid?: number): () =
   const loadUs = (): number => ownCpuUs() + (generatorPid === undefined ? 0 : processCpuUs(generatorPid));
   const allThreads = (): [string, number][] => pids.flatMap((pid) => [...threadsCpuUs(pid)]);
   const threads = new Map(allThreads());
-  const [servers, own, machine, start] = [pids.map(processCpuUs), loadUs(), machineCpuUs(), performance.now()];
+  // The scale-out benchmark slows `performance.now` down.
+  const [servers, own, machine, start] = [pids.map(processCpuUs), loadUs(), machineCpuUs(), process.uptime()];
   return () => {
-    const seconds = (performance.now() - start) / 1_000;
+    const seconds = process.uptime() - start;
     const used = pids.map((pid, i) => processCpuUs(pid) - (servers[i] as number));
     const serversUs = used.reduce((total, us) => total + us, 0);
     const busiest = {

@@ -23,18 +23,6 @@ interface CpuProfile {
   readonly nodes: readonly ProfileNode[];
   readonly samples: readonly number[];
   readonly timeDeltas: readonly number[];
-  /** In µs, on the clock of `process.hrtime`. */
-  readonly startTime: number;
-}
-
-/** A time span within a profile, in µs on the clock of `process.hrtime`. */
-export interface Span {
-  readonly fromUs: number;
-  readonly toUs: number;
-}
-
-export function nowUs(): number {
-  return Number(process.hrtime.bigint() / 1_000n);
 }
 
 /** Node options that write a CPU profile into `folder` when the process exits normally. */
@@ -42,7 +30,8 @@ export function profilingOptions(folder: string): string[] {
   return ['--cpu-prof', `--cpu-prof-dir=${folder}`, '--cpu-prof-interval=500'];
 }
 
-const NOT_WORK = new Set(['(idle)', '(root)']);
+/** The last one is where a member on an emulated machine sleeps. */
+const NOT_WORK = new Set(['(idle)', '(root)', 'waitForSlowCore']);
 
 function shortUrl(url: string): string {
   return url
@@ -66,7 +55,6 @@ function originOf(frame: CallFrame, map: SourceMap): CallFrame {
 function selfTimes(
   profile: CpuProfile,
   map: SourceMap,
-  span: Span,
 ): { byFunction: Map<string, number>; byFile: Map<string, number> } {
   const frames = new Map(profile.nodes.map(({ id, callFrame }) => [id, originOf(callFrame, map)]));
   const byFunction = new Map<string, number>();
@@ -74,12 +62,10 @@ function selfTimes(
   const add = (map: Map<string, number>, name: string, us: number): void => {
     map.set(name, (map.get(name) ?? 0) + us);
   };
-  let atUs = profile.startTime;
   profile.samples.forEach((id, i) => {
     const frame = frames.get(id);
     const us = profile.timeDeltas[i] ?? 0;
-    atUs += us;
-    if (frame === undefined || NOT_WORK.has(frame.functionName) || atUs < span.fromUs || atUs > span.toUs) return;
+    if (frame === undefined || NOT_WORK.has(frame.functionName)) return;
     const file = shortUrl(frame.url) || frame.functionName;
     add(byFile, file, us);
     add(byFunction, `${frame.functionName || '(anonymous)'} ${shortUrl(frame.url)}:${frame.lineNumber + 1}`, us);
@@ -102,18 +88,13 @@ function observingShare(byFile: ReadonlyMap<string, number>, total: number): str
   return `${((100 * us) / total).toFixed(1)} %`;
 }
 
-const ALL: Span = { fromUs: 0, toUs: Number.POSITIVE_INFINITY };
-
-/**
- * Summarizes each profile in the folder, starting with the busiest process (usually the leader). `span` restricts the
- * time range.
- */
-export function summarizeProfiles(folder: string, span = ALL): string {
+/** Summarizes each profile in the folder, starting with the busiest process (usually the leader). */
+export function summarizeProfiles(folder: string): string {
   const map = new SourceMap(JSON.parse(readFileSync(`${SERVER}.map`, 'utf8')));
   const profiles = readdirSync(folder)
     .filter((name) => name.endsWith('.cpuprofile'))
     .map((name) => {
-      const times = selfTimes(JSON.parse(readFileSync(join(folder, name), 'utf8')) as CpuProfile, map, span);
+      const times = selfTimes(JSON.parse(readFileSync(join(folder, name), 'utf8')) as CpuProfile, map);
       const total = [...times.byFile.values()].reduce((a, b) => a + b, 0);
       return { name, total, ...times };
     })

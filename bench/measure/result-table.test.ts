@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { plan } from '../load/h2load.js';
+import { plan } from '../load/connection-plan.js';
 import { rows, rowsNamed } from '../rows/all-rows.js';
 import { formatTable, OTHER_BUILD } from './result-table.js';
 

@@ -33,10 +33,21 @@ text { font: 13px system-ui, sans-serif; fill: #1f2328; }
 }`;
 
 const escaped = (content: string): string => content.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
-const text = (x: number, y: number, content: string, style?: string): string =>
+export const text = (x: number, y: number, content: string, style?: string): string =>
   `<text x="${x}" y="${y}"${style === undefined ? '' : ` class="${style}"`}>${escaped(content)}</text>`;
 const bar = (x: number, y: number, width: number, server: string): string =>
   `<rect x="${x}" y="${y}" width="${width}" height="${BAR_HEIGHT}" rx="2" class="${server}"/>`;
+
+/** A whole image, with its background. `style` adds CSS rules. */
+export const svg = (title: string, height: number, shapes: readonly string[], style = ''): string =>
+  [
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img">`,
+    `<title>${title}</title>`,
+    `<style>${STYLE}${style}\n</style>`,
+    `<rect x="0.5" y="0.5" width="${WIDTH - 1}" height="${height - 1}" rx="6" class="background"/>`,
+    ...shapes,
+    '</svg>\n',
+  ].join('\n');
 
 /** The rows differ by orders of magnitude, so each pair of bars has its own scale, which starts at zero. */
 function bars({ outcomes }: RowOutcomes, y: number, panel: (typeof PANELS)[number]): string[] {
@@ -57,11 +68,7 @@ export function chart(comparison: Comparison): string {
   // The failover has no throughput, and its p99 is an outage.
   const rows = headlineRows(comparison).filter(({ name }) => name !== gapRow.name);
   const height = TOP + rows.length * ROW_HEIGHT + 28;
-  const parts = [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img">`,
-    '<title>Throughput and p99 latency of Hexkeep and etcd</title>',
-    `<style>${STYLE}\n</style>`,
-    `<rect x="0.5" y="0.5" width="${WIDTH - 1}" height="${height - 1}" rx="6" class="background"/>`,
+  return svg('Throughput and p99 latency of Hexkeep and etcd', height, [
     bar(MARGIN, 22, BAR_HEIGHT, OURS),
     text(MARGIN + 20, 34, 'Hexkeep'),
     bar(MARGIN + 100, 22, BAR_HEIGHT, PEER),
@@ -72,7 +79,5 @@ export function chart(comparison: Comparison): string {
       return [text(MARGIN, y + 19, row.title), ...PANELS.flatMap((panel) => bars(row, y, panel))];
     }),
     text(MARGIN, height - 14, 'Three members on one machine. Each pair of bars has its own scale.', 'muted'),
-    '</svg>',
-  ];
-  return `${parts.join('\n')}\n`;
+  ]);
 }

@@ -16,7 +16,6 @@ import { type Failure, failureOf } from '../operations/run-scenario.js';
 import { type BigMemberSize, bigMemberFlags, bigMemberKeys, measureBigMember } from '../parts/big-member.js';
 import { measureDiskUse } from '../parts/disk-use.js';
 import { measureDeletion } from '../parts/mass-deletion.js';
-import { type Layout, measureSplits } from '../parts/splits.js';
 import { LARGE_VALUE_BYTES } from '../rows/put-and-get.js';
 import type { Row } from '../rows/row.js';
 import { GROUPS, measureRows, onClusters } from './measure-rows.js';
@@ -33,12 +32,6 @@ export interface ReportOptions extends Load, BigMemberSize {
 }
 
 export type Part = keyof Parts;
-
-const LAYOUTS: readonly Layout[] = [
-  { members: 6, replicas: 5 },
-  { members: 8, replicas: 5 },
-  { members: 10, replicas: 5 },
-];
 
 const serversOf = ({ against }: ReportOptions): Server[] => [
   HEXKEEP,
@@ -172,17 +165,6 @@ export const PARTS: PartTable = {
         ...about,
         outcomes: await onEach([HEXKEEP], { size: 1, flags: bigMemberFlags(options) }, seconds, work),
       };
-    },
-  },
-  splits: {
-    summary: 'throughput before and after a split, with a CPU limit for each member; needs root',
-    measure: async ({ seconds }) => {
-      const layouts: Parts['splits']['layouts'][number][] = [];
-      for (const layout of LAYOUTS) {
-        layouts.push({ ...layout, outcome: await measureSplits(layout, seconds).catch(failureOf) });
-        note(JSON.stringify(layouts.at(-1)));
-      }
-      return { run: describeRun(), seconds, layouts };
     },
   },
 };

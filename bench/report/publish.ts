@@ -5,13 +5,16 @@ import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
 import { ROOT } from '../../test/support/harness/paths.js';
 import { note } from '../note.js';
+import { scaleOutChart } from '../scale-out/chart.js';
+import { merge, type Point } from '../scale-out/results.js';
+import { scaleOutSections } from '../scale-out/tables.js';
 import { chart } from './chart.js';
 import type { Comparison, Scaling } from './results.js';
 import { comparisonSections, readmeSections, scalingSections, withSections } from './sections.js';
 
 export const DOCS = join(ROOT, 'docs');
 
-type Name = 'comparison' | 'scaling' | 'encrypted-scaling';
+type Name = 'comparison' | 'scaling' | 'encrypted-scaling' | 'scale-out';
 
 const PAGE = 'benchmarks.md';
 
@@ -54,20 +57,29 @@ export function publishScaling(folder: string, name: Name, results: Scaling): vo
   );
 }
 
-/**
- * Replaces the given parts of the comparison, and keeps the others: those of the folder, or else the published ones. Only
- * the project's own docs/ has a README beside it.
- */
-export function publishComparison(folder: string, parts: Comparison): void {
-  const earlier = saved<Comparison>(existsSync(resultsFile(folder, 'comparison')) ? folder : DOCS, 'comparison');
+/** Saves and returns changed results. The earlier ones are those of the folder, or else the published ones. */
+function update<T extends object>(folder: string, name: Name, change: (earlier: T) => T): T {
+  save(folder, name, change(saved<T>(existsSync(resultsFile(folder, name)) ? folder : DOCS, name)));
   // The tables must show the figures as they are saved, or rounding could change them when they are rendered again.
-  const results = JSON.parse(JSON.stringify({ ...earlier, ...parts }, rounded)) as Comparison;
-  save(folder, 'comparison', results);
+  return saved<T>(folder, name);
+}
+
+function updatePage(folder: string, sections: Record<string, string>): void {
   const page = join(folder, PAGE);
-  write(
-    page,
-    withSections(readFileSync(existsSync(page) ? page : join(DOCS, PAGE), 'utf8'), comparisonSections(results)),
-  );
+  write(page, withSections(readFileSync(existsSync(page) ? page : join(DOCS, PAGE), 'utf8'), sections));
+}
+
+/** Replaces the given results of the scale-out benchmark, and keeps the others. */
+export function publishScaleOut(folder: string, points: readonly Point[]): void {
+  const results = update<Point[]>(folder, 'scale-out', (earlier) => merge(earlier, points));
+  updatePage(folder, scaleOutSections(results));
+  write(join(folder, 'images', 'scale-out.svg'), scaleOutChart(results));
+}
+
+/** Replaces the given parts of the comparison, and keeps the others. Only the project's own docs/ has a README beside it. */
+export function publishComparison(folder: string, parts: Comparison): void {
+  const results = update<Comparison>(folder, 'comparison', (earlier) => ({ ...earlier, ...parts }));
+  updatePage(folder, comparisonSections(results));
   write(join(folder, 'images', 'benchmark.svg'), chart(results));
   if (resolve(folder) !== DOCS) return;
   const readme = join(ROOT, 'README.md');

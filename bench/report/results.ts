@@ -8,7 +8,6 @@ import { type Failure, isFailure } from '../operations/run-scenario.js';
 import type { BigMember, BigMemberSize } from '../parts/big-member.js';
 import type { DiskUse } from '../parts/disk-use.js';
 import type { DeletionDelays } from '../parts/mass-deletion.js';
-import type { Layout, SplitGain } from '../parts/splits.js';
 
 export interface Run {
   readonly date: string;
@@ -64,12 +63,6 @@ export interface ServerResults<T> extends Conditions {
   readonly outcomes: Record<string, T | Failure>;
 }
 
-export interface SplitResults {
-  readonly run: Run;
-  readonly seconds: number;
-  readonly layouts: readonly (Layout & { readonly outcome: SplitGain | Failure })[];
-}
-
 /** The parts whose rows the README and the chart show. */
 export const MAIN_PARTS = ['small', 'large', 'kubernetes', 'failover'] as const;
 export const ROW_PARTS = [...MAIN_PARTS, 'production', 'variants', 'more'] as const;
@@ -81,7 +74,6 @@ export interface Parts extends Record<RowPart, RowResults> {
   readonly deletion: ServerResults<DeletionDelays>;
   readonly disk: ServerResults<DiskUse>;
   readonly 'big-member': Pick<ServerResults<BigMember>, 'run' | 'keys' | 'outcomes'> & BigMemberSize;
-  readonly splits: SplitResults;
 }
 
 /** The parts that have been measured. */

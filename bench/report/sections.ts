@@ -4,7 +4,6 @@ import { formatNumber, PREVIOUS } from '../measure/result-table.js';
 import type { BigMember } from '../parts/big-member.js';
 import type { DiskUse } from '../parts/disk-use.js';
 import type { DeletionDelays } from '../parts/mass-deletion.js';
-import { SHARE, SPLIT_KEYS, type SplitGain } from '../parts/splits.js';
 import {
   type Comparison,
   type Conditions,
@@ -24,14 +23,13 @@ import {
   rowsTable,
   scalingTable,
   targetsTable,
-  times,
 } from './tables.js';
 import { GROWTH_MAX, SCALING_FACTOR, verdicts } from './targets.js';
 
 export type Sections = Readonly<Record<string, string>>;
 
 const count = (n: number): string => n.toLocaleString('en-US');
-const machine = ({ date, cores, node }: Run): string => `on ${date} with ${cores} cores and Node.js ${node}`;
+export const machine = ({ date, cores, node }: Run): string => `on ${date} with ${cores} cores and Node.js ${node}`;
 
 function measured({ run, etcd, etcdBuild, previous }: Conditions): string {
   const others = [`etcd ${etcd}${etcdBuild === undefined ? '' : ` (${etcdBuild})`}`];
@@ -110,34 +108,9 @@ const bigMemberSection = (part: Parts['big-member']): string =>
     ],
   )}`;
 
-function splitsSection({ run, seconds, layouts }: Parts['splits']): string {
-  const outcomes = Object.fromEntries(
-    layouts.map(({ members, replicas, outcome }) => [`${members}, ${replicas}`, outcome]),
-  );
-  const text = outcomesTable<SplitGain>('members, replication factor', outcomes, [
-    ['puts/s', ({ before, after }) => `${formatNumber(before.perSecond)} / ${formatNumber(after.perSecond)}`],
-    ['gain', ({ before, after }) => times(after.perSecond / before.perSecond)],
-    [
-      'busiest member µs/put',
-      ({ before, after }) => `${formatNumber(before.busiestUs)} / ${formatNumber(after.busiestUs)}`,
-    ],
-  ]);
-  return `Measured ${machine(run)}. Each member has ${100 * SHARE} % of a core. Each figure is one run of ${seconds} s with ${count(SPLIT_KEYS)} keys.\nCells show one partition / two partitions.\n\n${text}`;
-}
-
 /** Has a section for each table of which `comparison` has a part. */
 export function comparisonSections(comparison: Comparison): Sections {
-  const {
-    failover,
-    production,
-    variants,
-    more,
-    operations,
-    deletion,
-    disk,
-    'big-member': bigMember,
-    splits,
-  } = comparison;
+  const { failover, production, variants, more, operations, deletion, disk, 'big-member': bigMember } = comparison;
   const [main, all] = [mainResults(comparison), verdicts(comparison)];
   // The watch row has a fixed rate, so most of its CPU time does not depend on the requests.
   const saturated = headlineRows(comparison).filter(
@@ -155,7 +128,6 @@ export function comparisonSections(comparison: Comparison): Sections {
     ...(deletion !== undefined && { deletion: deletionSection(deletion) }),
     ...(disk !== undefined && { disk: diskSection(disk) }),
     ...(bigMember !== undefined && { 'big-member': bigMemberSection(bigMember) }),
-    ...(splits !== undefined && { splits: splitsSection(splits) }),
     ...(all.length > 0 && { targets: `${score}\n\n${targetsTable(all)}` }),
   };
 }

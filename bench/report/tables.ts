@@ -11,7 +11,7 @@ import { growthOf, type Verdict } from './targets.js';
 const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
 
 /** A heading that ends with a colon is aligned right. */
-function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
   const head = headings.map((heading) => heading.replace(/:$/, ''));
   const rule = headings.map((heading) => (heading.endsWith(':') ? '---:' : '---'));
   return [head, rule, ...rows].map(line).join('\n');

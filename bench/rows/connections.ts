@@ -2,9 +2,9 @@
 
 import { KVService } from '../../proto/gen/rpc.js';
 import { Connection } from '../load/connection.js';
+import { plan } from '../load/connection-plan.js';
 import { BENCH_KEYS, type Keys, VALUE_BYTES } from '../load/data.js';
 import { fill } from '../load/fill.js';
-import { plan } from '../load/h2load.js';
 import type { RowContext } from './row.js';
 
 /** Passes `work` one connection for each caller. Callers share a few connections to each member. */
