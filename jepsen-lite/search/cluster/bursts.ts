@@ -3,6 +3,7 @@
 
 import type { SimWorld } from '../../runtime/sim-world.js';
 import type { Dice } from '../model/profile.js';
+import type { Scenario } from './scenario.js';
 
 /** A burst starts at most this long before each fault or other event. */
 const LEAD_MS_MAX = 40;
@@ -12,10 +13,16 @@ export class Bursts {
   #allowed = 0;
   #hasEnded = false;
 
-  constructor(world: SimWorld, eventsMs: readonly number[], safetyMs: number, dice: Dice, requests: number) {
+  constructor(
+    world: SimWorld,
+    { plan, requests, randomBurstsMax = 60 }: Scenario,
+    dice: Dice,
+    eventsMs: readonly number[],
+  ) {
+    const { faults, safetyMs } = plan;
     const startsMs = [
-      ...eventsMs.map((atMs) => atMs - dice.scale(0, LEAD_MS_MAX)),
-      ...Array.from({ length: dice.scale(4, 60) }, () => dice.below(0.9 * safetyMs)),
+      ...[...faults.map(({ atMs }) => atMs), ...eventsMs].map((atMs) => atMs - dice.scale(0, LEAD_MS_MAX)),
+      ...Array.from({ length: dice.scale(4, randomBurstsMax) }, () => dice.below(0.9 * safetyMs)),
     ];
     for (const startMs of startsMs) {
       world.after(startMs, () => {

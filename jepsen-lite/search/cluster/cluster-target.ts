@@ -1,8 +1,9 @@
 // Sends the workload's requests to the members of a simulated cluster, without the retries of the client library.
 
-import { WatchRequest, WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
+import { KVService, WatchRequest, WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { MAX_STALENESS_MS } from '../../../proto/metadata.js';
 import type { Channel } from '../../../src/client/connection/environment.js';
+import type { Client } from '../../../src/client/index.js';
 import { getOrAdd } from '../../../src/collections.js';
 import { Code, errors, RpcError } from '../../../src/errors.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
@@ -27,6 +28,7 @@ export class ClusterTarget implements Target {
   readonly #dice: Dice;
   readonly #runtime: Runtime;
   readonly #logins: Logins;
+  readonly #library: Client | undefined;
   readonly #channels = new Map<string, Channel>();
 
   constructor(cluster: SimCluster, scenario: Scenario, dice: Dice, logins: Logins) {
@@ -36,6 +38,7 @@ export class ClusterTarget implements Target {
     this.#scenario = scenario;
     this.#dice = dice;
     this.#runtime = cluster.machine('callers').runtime();
+    if (scenario.routesReads) this.#library = cluster.client('callers', { routing: true, pipelining: true });
   }
 
   /** Prefers a member that is connected. */
@@ -46,6 +49,8 @@ export class ClusterTarget implements Target {
   }
 
   call(one: Request, metadata: Metadata): Promise<Response> {
+    if (this.#library && one.method === 'range' && this.#dice.chance(0.7))
+      return this.#library.call(KVService.range, one.request, 'read');
     const permitted = (): Promise<Response> => this.#send(one, { ...metadata, ...this.#logins.for(one) });
     const restricted = this.#logins.restrictedFor(one);
     if (restricted === undefined) return permitted();

@@ -26,7 +26,7 @@ interface ScenarioOptions extends Pick<RunOptions, 'prepare'> {
 }
 
 export async function runScenario(scenario: Scenario, options: ScenarioOptions): Promise<SeedResult> {
-  const { plan, config, requests } = scenario;
+  const { plan, config } = scenario;
   const { dice, profile, trace, eventsMs = [] } = options;
   trace?.(JSON.stringify({ ...scenario, profile }));
   const result = { operations: 0, anomalies: [] as string[] };
@@ -54,8 +54,7 @@ export async function runScenario(scenario: Scenario, options: ScenarioOptions):
     };
     return {
       async run(nemesis) {
-        const timesMs = [...plan.faults.map(({ atMs }) => atMs), ...eventsMs];
-        const bursts = new Bursts(world, timesMs, plan.safetyMs, dice, requests);
+        const bursts = new Bursts(world, scenario, dice, eventsMs);
         await Promise.all([workload.run(() => bursts.isOver()), ...activities.map((one) => one.run?.(nemesis))]);
       },
       finish: () => world.wait(finish(), FINISH_MS),

@@ -51,6 +51,10 @@ export interface Scenario {
   readonly plan: Plan;
   readonly config: Partial<NodeConfig>;
   readonly requests: number;
+  /** The most bursts of requests besides those at faults. Few large bursts are batched better, and so cost less. */
+  readonly randomBurstsMax?: number;
+  /** Whether some gets go through the client library, which chooses a replica for them. */
+  readonly routesReads?: boolean;
   readonly changesRules: boolean;
   /** Whether members are stopped cleanly and started again. */
   readonly restarts: boolean;

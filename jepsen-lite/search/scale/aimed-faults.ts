@@ -16,7 +16,7 @@ const KINDS: readonly FaultKind[] = [
   'moveLeader',
 ];
 const METHODS = [/^txn/, /^txn(?!Execute)/, /^txn(?!Execute|Prepare|Read)/, /^(txnMove|lease|read|follow|submit)/];
-/** About one round of consensus. */
+/** With the network's round trip, this is about one round of consensus. */
 const DELAY_MS_MAX = 4;
 
 export function aimedFaults({ cluster, dice, trace }: Scene, timesMs: readonly number[]): Activity {
@@ -49,7 +49,9 @@ export function aimedFaults({ cluster, dice, trace }: Scene, timesMs: readonly n
           ]);
           const fault = { kind: dice.pick(KINDS), forMs: dice.scale(20, 2_500), seed: dice.below(2 ** 31) };
           trace?.(`a fault follows ${name} from ${from} to ${to}`);
-          world.after(dice.float() ** 2 * DELAY_MS_MAX, () => nemesis.begin(fault, victim));
+          world.after(dice.float() ** 2 * (DELAY_MS_MAX + cluster.network.slowness), () =>
+            nemesis.begin(fault, victim),
+          );
         },
       );
     },

@@ -1,12 +1,25 @@
 // What must hold inside the members, although no client would notice a violation at once.
 
+import { KVService } from '../../../proto/gen/rpc.js';
 import type { GroupHandle } from '../../../src/multiraft/group-handle.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import type { Activity, Scene } from '../cluster/scene.js';
+import { VALUE_PREFIX } from './profile.js';
 
 /** Records only the first failure, because such a violation repeats at every member. */
 export function report({ failures, world }: SimCluster, failure: string): void {
   if (failures.length === 0) failures.push(`${failure}, at ${world.nowMs.toFixed(3)} ms`);
+}
+
+/** In a healed cluster, a transaction succeeds at its first attempt through any member. */
+async function commitAt(scene: Scene, name: string): Promise<void> {
+  const client = scene.client(scene.cluster, name);
+  const value = Buffer.from(VALUE_PREFIX + name);
+  const keys = ['x', 'y', 'z'].map((folder) => Buffer.from(`${folder}${scene.dice.below(100)}/${name}`));
+  const success = keys.map((key) => ({ requestPut: { key, value } }));
+  const { header } = await client.call(KVService.txn, { success }, 'write');
+  const { kvs } = await client.call(KVService.range, { key: scene.dice.pick(keys) }, 'read');
+  scene.expect(`the last transaction at ${name}`, kvs, [{ value, modRevision: header?.revision }]);
 }
 
 export function finalState(scene: Scene): Activity {
@@ -23,6 +36,7 @@ export function finalState(scene: Scene): Activity {
       const client = scene.client();
       await scene.expectHistory('at the end', client);
       await scene.expectRevocations('at the end', client);
+      await Promise.all(scene.cluster.names.map((name) => commitAt(scene, name)));
       await untilAll('no partition is prepared', ({ txns }) => txns.prepared === undefined);
       await untilAll('no decision is left', ({ txns }) => [...txns.decisions()].length === 0);
     },

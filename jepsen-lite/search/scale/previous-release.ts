@@ -3,8 +3,10 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ConfigError, RemovedError } from '../../../src/errors.js';
+import { limits } from '../../../src/limits.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import type { simListener } from '../../sim/listener.js';
+import type { Profile } from '../model/profile.js';
 
 export const PREVIOUS_VERSION = 7;
 
@@ -16,6 +18,12 @@ export const PREVIOUS_METHODS: ReadonlySet<number> = new Set(
 export const PREVIOUS_COMMANDS: ReadonlySet<number> = new Set(
   [span(1, 15), span(20, 36), span(40, 44), span(50, 53), span(55, 57)].flat(),
 );
+
+/** Omits the requests that 0.2.0 gets wrong by itself; the changelog of 0.3.0 lists the fixes. */
+export const withoutKnownBugs = (profile: Profile): Profile => ({
+  ...profile,
+  chances: { ...profile.chances, filter: 0, past: 0 },
+});
 
 /** The simulator tells by an error's class why a member has stopped, and each release has its own classes. */
 function adopt<T extends Error | undefined>(error: T): T {
@@ -33,7 +41,9 @@ export async function loadPreviousRelease(): Promise<SimCluster['startNode'] | u
     throw new Error(`HEXKEEP_PREVIOUS_RELEASE: ${folder} has cluster version ${version}, not ${PREVIOUS_VERSION}`);
   const server = await load<{ startNode: SimCluster['startNode'] }>('src/node/node.js');
   const simulator = await load<{ simListener: typeof simListener }>('jepsen-lite/sim/listener.js');
+  const previous = await load<{ limits: object }>('src/limits.js');
   return async (config, runtime, deps) => {
+    Object.assign(previous.limits, { partitionsGrownMax: limits.partitionsGrownMax });
     const node = await server
       .startNode(config, runtime, { ...deps, createFront: simulator.simListener(runtime) })
       .catch((error: Error) => Promise.reject(adopt(error)));

@@ -9,7 +9,7 @@ export function drawScaleProfile(dice: Dice): Profile {
   const usesLeases = dice.chance(0.4);
   return {
     ...drawn,
-    callers: dice.scale(20, 120),
+    callers: dice.scale(40, 200),
     pauseMsMax: dice.pick([0, 0, 5]),
     keys: dice.scale(12, 150),
     folders: dice.chance(0.1) ? 1 : dice.scale(4, 20),
@@ -21,6 +21,7 @@ export function drawScaleProfile(dice: Dice): Profile {
     watchActionChance: dice.pick([0.05, 0.1, 0.3]),
     weights: {
       ...drawn.weights,
+      get: dice.scale(5, 60),
       txn: dice.scale(10, 80),
       putMany: dice.scale(1, 15),
       ...(usesLeases && { put: 30, grant: 3, revoke: 5, keepAlive: 2, timeToLive: 2 }),

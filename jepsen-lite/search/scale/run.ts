@@ -10,7 +10,7 @@ import type { SeedResult } from '../types.js';
 import { aimedFaults } from './aimed-faults.js';
 import { automaticGrowth, resizes } from './growth.js';
 import { finalState } from './invariants.js';
-import { loadPreviousRelease } from './previous-release.js';
+import { loadPreviousRelease, withoutKnownBugs } from './previous-release.js';
 import { drawScaleProfile } from './profile.js';
 import { RollingUpgrade } from './rolling-upgrade.js';
 import { drawScenario } from './scenario.js';
@@ -21,8 +21,11 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   const { plan, aimedMs, resizesMs } = scenario;
   const { upgradeAtMs } = plan;
   const startPrevious = upgradeAtMs === undefined ? undefined : await loadPreviousRelease();
+  const drawn = drawScaleProfile(dice);
+  const profile = startPrevious === undefined ? drawn : withoutKnownBugs(drawn);
   let upgrade: RollingUpgrade | undefined;
   const prepare = (cluster: SimCluster): void => {
+    cluster.network.slowness = scenario.networkSlowness;
     if (upgradeAtMs !== undefined) upgrade = new RollingUpgrade(cluster, dice, startPrevious);
   };
   const activities = (scene: Scene): Activity[] => [
@@ -35,5 +38,5 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
     finalState(scene),
   ];
   const eventsMs = [...aimedMs, ...resizesMs, ...(upgradeAtMs === undefined ? [] : [upgradeAtMs, upgradeAtMs])];
-  return runScenario(scenario, { dice, profile: drawScaleProfile(dice), activities, eventsMs, prepare, trace });
+  return runScenario(scenario, { dice, profile, activities, eventsMs, prepare, trace });
 }

@@ -10,7 +10,7 @@ import type { Dice } from '../model/profile.js';
 import { PREVIOUS_VERSION } from './previous-release.js';
 
 export const MEMBERS_MAX = 12;
-const REQUESTS = 400;
+const REQUESTS = 250;
 const PROCESS_FAULTS: readonly FaultKind[] = [
   'crash',
   'crashLeader',
@@ -21,6 +21,8 @@ const PROCESS_FAULTS: readonly FaultKind[] = [
   'block',
   'slowDisk',
   'drift',
+  'hungDisk',
+  'diskFills',
 ];
 const NETWORK_FAULTS: readonly FaultKind[] = [
   ...PARTIAL_FAULTS,
@@ -47,6 +49,8 @@ export interface ScaleScenario extends Scenario {
   /** When members are added or removed. */
   readonly resizesMs: readonly number[];
   readonly splitsByItself: boolean;
+  /** Multiplies the latency of a local network. Transactions then overlap more with each other and with faults. */
+  readonly networkSlowness: number;
 }
 
 function drawFaults(dice: Dice, lengthMs: number, movesKeys: boolean, replacesMembers: boolean): Fault[] {
@@ -57,8 +61,8 @@ function drawFaults(dice: Dice, lengthMs: number, movesKeys: boolean, replacesMe
   return [
     ...schedule(dice.chance(0.4), some(PROCESS_FAULTS), 1_500),
     ...schedule(dice.chance(0.7), some(NETWORK_FAULTS), 800),
-    ...schedule(movesKeys, ['moveSlots'], 1_000),
-    ...schedule(dice.chance(0.5), ['moveLeader'], 400),
+    ...schedule(movesKeys, ['moveSlots'], 1_300),
+    ...schedule(dice.chance(0.5), ['moveLeader'], 600),
     ...schedule(dice.chance(0.3), ['moveReplica'], 600),
     ...schedule(replacesMembers, ['replaceMember', 'loseMember'], 3_000),
   ].map((fault) => ({ ...fault, forMs: Math.round(fault.forMs * dice.pick([0.1, 0.3, 0.6])) }));
@@ -88,8 +92,11 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
   // The members of the previous release keep their production limits, and the others must agree with them.
   const tight = Object.entries(dice.chance(0.6) ? { ...drawn.members[0], ...(!upgrades && drawn.shared) } : {});
   const hasShortLog = dice.chance(0.5);
-  return {
+  const scenario: ScaleScenario = {
     requests: REQUESTS,
+    randomBurstsMax: 6,
+    routesReads: dice.chance(0.2),
+    networkSlowness: dice.pick([1, 4, 10, 20]),
     plan: {
       seed,
       nodes,
@@ -112,6 +119,7 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
     },
     config: {
       replicationFactor,
+      heartbeatMs: dice.pick([100, 200, 200]),
       authToken: { ttlSeconds: TOKEN_TTL_SECONDS },
       watchProgressIntervalMs: dice.scale(300, 5_000),
       ...(upgrades && { firstClusterVersion: PREVIOUS_VERSION }),
@@ -129,4 +137,8 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
     hasStandby: false,
     isUndisturbed: false,
   };
+  if (grows || upgrades || effects.length > 0 || dice.chance(0.8)) return scenario;
+  // Only a run without faults shows requests that block each other until one times out.
+  const plan = { ...scenario.plan, faults: [], safetyMs: 1_000 };
+  return { ...scenario, plan, aimedMs: [], resizesMs: [], changesRules: false, isUndisturbed: true };
 }
