@@ -1,6 +1,6 @@
 // Limits of Raft, its log, snapshots and the traffic between members. Use them through src/limits.ts.
 
-import { CONTRACT, fixed, local, NO_BRANCH, REAL_IO, SETTING, TIMEOUT } from './declare.js';
+import { CONTRACT, fixed, local, NO_BRANCH, REAL_IO, SAFETY, SETTING, TIMEOUT } from './declare.js';
 import { KiB, MiB } from './units.js';
 
 export const replicationLimits = {
@@ -96,4 +96,8 @@ export const replicationLimits = {
   logBatchBytes: local(1 * MiB, [100, 2_000]),
   /** Number of recently read batches that are cached. Old entries are usually read sequentially. */
   logCachedBatches: local(4, [1, 2]),
+  /** Voters of the system group in a larger cluster, unless the replication factor is higher. */
+  systemVoters: fixed(5, SAFETY),
+  /** The interval at which a leadership transfer checks for its outcome. */
+  leaderTransferPollMs: fixed(5, NO_BRANCH),
 } as const;

@@ -17,6 +17,7 @@ import { Connectivity } from './leadership/connectivity.js';
 import { LeaderBalancer, planHandOver } from './leadership/leader-balancer.js';
 import { logLeaders, logTransfer } from './leadership/leader-log.js';
 import { LinkFailover } from './leadership/link-failover.js';
+import type { SpareVoters } from './leadership/spare-voters.js';
 import type { Liveness } from './quiescence/liveness.js';
 import { Group } from './replica/group.js';
 import type { GroupHost } from './replica/group-host.js';
@@ -58,6 +59,8 @@ export class MultiRaft implements GroupHost<Group> {
   readonly rounds: WriteRounds;
   readonly disks: DiskPolicy;
   readonly links: Connectivity = new Connectivity(this);
+  /** Set when the node's services are created. */
+  spareVoters: SpareVoters | undefined;
   readonly #linkFailover = new LinkFailover(this);
   /** The election timeout in Raft ticks. */
   readonly electionTicks: number;

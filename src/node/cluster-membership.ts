@@ -158,7 +158,7 @@ function followVersion(options: ClusterMembershipOptions, admission: Admission):
     runtime,
     lineage: () => admission.lineage,
     peers: () => transport.peers.values(),
-    firstVersion: restoredFormat || config.firstClusterVersion,
+    firstVersion: config.firstClusterVersion && Math.max(config.firstClusterVersion, restoredFormat),
   });
   let logged = identity.lineage?.clusterVersion ?? 0;
   const enforce = (): void => {

@@ -113,8 +113,10 @@ export function createServices(options: ServicesOptions): {
       replicationFactor: config.replicationFactor,
       replaceAfterMs: config.replaceAfterMs ?? limits.replaceAfterMsDefault,
       isConnected,
+      diskOf,
     }),
   );
+  host.spareVoters = placement.systemVoters;
   const { creator } = placement;
   register(new RuleChanges({ groups, system, runtime, jobs, mover, creator, disks: host.disks }));
   if (grows && config.autoSplit !== false && creator !== undefined)

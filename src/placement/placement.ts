@@ -17,9 +17,11 @@ import { Departures, PartitionStatusCache, servePartitionStatus } from './replic
 import { type DriverOptions, PlacementDriver } from './replicas/placement-driver.js';
 import { desiredConfiguration, type PlacedGroup, Reconfigurer } from './replicas/reconfigurer.js';
 import { type MovableGroup, ReplicaLifecycle } from './replicas/replica-lifecycle.js';
+import { SystemVoters, type SystemVotersOptions } from './replicas/system-voters.js';
 
 export interface PlacementOptions
-  extends Omit<DriverOptions, 'groups' | 'system' | 'runtime' | 'standings' | 'existing'> {
+  extends Omit<DriverOptions, 'groups' | 'system' | 'runtime' | 'standings' | 'existing'>,
+    Pick<SystemVotersOptions, 'diskOf'> {
   readonly groups: readonly (PlacedGroup & MovableGroup)[];
   readonly system: PlacedGroup;
   readonly owners: () => readonly number[];
@@ -55,6 +57,7 @@ export class Placement {
   readonly #partitions: readonly PlacedGroup[];
   readonly #statuses: PartitionStatusCache;
   readonly lifecycle: ReplicaLifecycle;
+  readonly systemVoters: SystemVoters;
   readonly #departures: Departures;
   /** Undefined if the cluster has a single partition, which every member then holds. */
   readonly driver: PlacementDriver | undefined;
@@ -81,6 +84,7 @@ export class Placement {
     this.#departures = new Departures(system, () => existing.among(partitions));
     this.#statuses = new PartitionStatusCache(runtime.clock);
     this.lifecycle = new ReplicaLifecycle({ ...options, existing, groups: partitions });
+    this.systemVoters = new SystemVoters({ ...options, kick: () => this.kick() });
     this.#driven = [system, ...this.#partitions].map((group) => ({
       group,
       reconfigurer: new Reconfigurer(group, self, runtime.logger),
@@ -138,8 +142,10 @@ export class Placement {
     for (const id of this.#leavingSince.keys()) if (!memberTable.leaving.has(id)) this.#leavingSince.delete(id);
     const conf = group.store.confState;
     const now = { conf, members: memberTable.version, placement: placement.version, term: group.leadership.term };
-    if (driven.done !== undefined && same(driven.done, now) && memberTable.leaving.size === 0) return;
     const isSystem = group === this.#options.system;
+    // The choice among spare voters also depends on the members' health, which is in no table.
+    const isLimited = isSystem && this.systemVoters.isLimiting;
+    if (driven.done !== undefined && same(driven.done, now) && memberTable.leaving.size === 0 && !isLimited) return;
     if (!isSystem && !this.#hasCurrentTables(driven)) return;
     const placed = isSystem ? undefined : placement.voters.get(group.id);
     // A leaving member keeps its vote in a partition until the placement table names a replacement. It stays in the
@@ -158,7 +164,8 @@ export class Placement {
     const isAbsent = (id: NodeId): boolean => isSystem && id !== self && !isConnected(id);
     const isAllowed = (id: NodeId): boolean => mayHold(placement.regions.get(group.id), memberTable.regions.get(id));
     const wanted = desiredConfiguration({ conf, table: memberTable, placed, keep, lingers, isAbsent, isAllowed });
-    driven.done = driven.reconfigurer.step(wanted) && !lingering ? now : undefined;
+    const isDone = driven.reconfigurer.step(isLimited ? this.systemVoters.limit(wanted) : wanted);
+    driven.done = isDone && !lingering ? now : undefined;
     if (driven.done !== undefined) this.#forgetSurplus(group.id);
   }
 

@@ -11,6 +11,7 @@ import type { Liveness } from '../quiescence/liveness.js';
 import type { Connectivity } from './connectivity.js';
 import { gathering, votersOf } from './gathering.js';
 import { MeanLoad } from './mean-load.js';
+import type { SpareVoters } from './spare-voters.js';
 import { TransferBackoff } from './transfer-backoff.js';
 
 /** A group that this node may lead. */
@@ -39,6 +40,7 @@ export interface LeaderBalancerHost {
   /** Liveness of all other nodes, connected or not. */
   readonly livenesses: Iterable<Liveness>;
   readonly links: Pick<Connectivity, 'cuts' | 'isWorseConnected'>;
+  readonly spareVoters?: Pick<SpareVoters, 'of'> | undefined;
   /** Undefined if `node` is not connected. */
   liveness(node: NodeId): Liveness | undefined;
   /** L5: whether `node` is outside the region that a placement rule or the sequencer's pin prefers for the leader. */
@@ -79,6 +81,13 @@ const STEADY_ELECTIONS = 3;
  */
 export const isConnectedLongEnough = (group: number, liveTicks: number, healthyTicks: number): boolean =>
   group !== SYSTEM_GROUP || liveTicks >= healthyTicks;
+
+/** The members to which a group can be transferred. Its voters come first, because they need no promotion. */
+export const possibleLeaders = (
+  { spareVoters }: Pick<LeaderBalancerHost, 'spareVoters'>,
+  group: number,
+  voters: readonly NodeId[],
+): NodeId[] => [...voters, ...(spareVoters?.of(group) ?? [])];
 
 interface Led {
   readonly term: number;
@@ -186,7 +195,7 @@ export class LeaderBalancer {
     const { self, groups } = this.#host;
     const nodes = new Set([self]);
     for (const { id, isQuiet, voters } of groups) {
-      if (!isQuiet && this.#led.has(id)) for (const node of voters) nodes.add(node);
+      if (!isQuiet && this.#led.has(id)) for (const node of possibleLeaders(this.#host, id, voters)) nodes.add(node);
     }
     this.#meanLoad.note(nodes, (node) => (node === self ? busy : this.#busy(node)));
   }
@@ -348,8 +357,8 @@ export class LeaderBalancer {
     having: (node: NodeId) => number,
   ): { readonly node: NodeId; readonly has: number } | undefined {
     let least: { node: NodeId; has: number; leads: number } | undefined;
-    for (const node of status.conf.voters) {
-      if (!this.#canLead(group, node, status)) continue;
+    for (const node of possibleLeaders(this.#host, group, status.conf.voters)) {
+      if (!this.#isReadyToLead(group, node, status)) continue;
       const [has, leads] = [having(node), this.#host.liveness(node)?.leading ?? 0];
       if (least === undefined || has < least.has || (has === least.has && leads < least.leads))
         least = { node, has, leads };
@@ -357,11 +366,17 @@ export class LeaderBalancer {
     return least;
   }
 
-  #canLead(group: number, node: NodeId, { conf, progress, commit }: RaftStatus): boolean {
+  #canLead(group: number, node: NodeId, status: RaftStatus): boolean {
+    return (
+      possibleLeaders(this.#host, group, status.conf.voters).includes(node) && this.#isReadyToLead(group, node, status)
+    );
+  }
+
+  #isReadyToLead(group: number, node: NodeId, { progress, commit }: RaftStatus): boolean {
     if (this.#host.isOutsideLeaderRegion?.(group, node) === true) return false;
     if (this.#backoff.isPaused(node)) return false;
     const follower = progress.get(node);
-    if (!conf.voters.includes(node) || follower?.state !== 'replicate' || follower.match < commit) return false;
+    if (follower?.state !== 'replicate' || follower.match < commit) return false;
     const liveness = this.#host.liveness(node);
     if (liveness === undefined || liveness.leaving || this.#host.links.isWorseConnected(node)) return false;
     if (liveness.liveTicks < STEADY_ELECTIONS * this.#host.electionTicks) return false;

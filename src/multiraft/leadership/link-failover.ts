@@ -9,12 +9,12 @@ import { isJoint } from '../../raft/conf-change.js';
 import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { Connectivity } from './connectivity.js';
-import { acceptsLeadership, type BalancedGroup, type LeaderBalancerHost } from './leader-balancer.js';
+import { acceptsLeadership, type BalancedGroup, type LeaderBalancerHost, possibleLeaders } from './leader-balancer.js';
 
 export interface LinkFailoverHost
   extends Pick<
     LeaderBalancerHost,
-    'self' | 'groups' | 'isSinglePartition' | 'beatsPerElection' | 'liveness' | 'isOutsideLeaderRegion'
+    'self' | 'groups' | 'isSinglePartition' | 'beatsPerElection' | 'liveness' | 'isOutsideLeaderRegion' | 'spareVoters'
   > {
   readonly hostsMany: boolean;
   readonly links: Pick<Connectivity, 'cutBeats' | 'cuts' | 'unreliableLinks'>;
@@ -97,6 +97,6 @@ export class LinkFailover {
       isAway(a) - isAway(b) ||
       links.unreliableLinks(a) - links.unreliableLinks(b) ||
       Number(a - b);
-    return conf.voters.filter(isBetter).sort(byPreference)[0];
+    return possibleLeaders(host, group.id, conf.voters).filter(isBetter).sort(byPreference)[0];
   }
 }

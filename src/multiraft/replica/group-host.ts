@@ -2,6 +2,7 @@
 
 import type { DiskStatus } from '../disk-policy.js';
 import type { GroupHandle } from '../group-handle.js';
+import type { SpareVoters } from '../leadership/spare-voters.js';
 import type { SeenRevision } from '../seen-revision.js';
 import type { LeaderClientHost } from '../transport/leader-client.js';
 import type { WriteRounds } from '../write-rounds.js';
@@ -15,6 +16,7 @@ export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly ticks: number;
   readonly beatsPerElection: number;
   readonly hostsMany: boolean;
+  readonly spareVoters?: SpareVoters | undefined;
   schedule(group: G): void;
   needsTicks(group: G, needed: boolean): void;
   fail(error: unknown): void;

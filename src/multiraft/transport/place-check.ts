@@ -135,7 +135,7 @@ export class PlaceCheck {
     this.#options.stop({ reason, isReplaceable: false }, isLasting);
   }
 
-  /** A voter of the system group stays one until its removal begins, so a peer that only lags knows no other voter. */
+  /** The system group has a sole voter only if all former ones are leaving (M22), so a peer that lags knows no other. */
   #lacksVoter({ incarnationId, voters }: Pick<PeerLineage, 'incarnationId' | 'voters'>): boolean {
     const { self, system, incarnation } = this.#options;
     const { leaving, removed } = system.store.memberTable;

@@ -7,6 +7,7 @@ import type { NodeId } from '../../raft/raft-types.js';
 import { poll } from '../../runtime/poll.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { PlacementOperations } from '../operator-requests.js';
+import { spareVotersOf } from '../replicas/system-voters.js';
 import type { Router } from '../routing/router-types.js';
 
 /** A learner may be promoted once it has this fraction of the leader's log (the same threshold as etcd). */
@@ -32,12 +33,12 @@ export async function hasCaughtUp(
 }
 
 /**
- * Whether a member votes in the system group and, if there is only one partition and every member should replicate it,
- * in that partition too.
+ * Whether a member is a voter or a spare voter of the system group and, if there is only one partition and every member
+ * should replicate it, votes in that partition too.
  */
 export function votesWhereNeeded({ inUse, system }: Pick<Router, 'inUse' | 'system'>, id: NodeId): boolean {
   const { confState, memberTable, placement } = system.store;
-  if (!confState.voters.includes(id)) return false;
+  if (!confState.voters.includes(id) && !spareVotersOf(system.store).includes(id)) return false;
   const voters = [...memberTable.members.values()].filter((m) => !m.isLearner && !memberTable.leaving.has(m.ID));
   // With several partitions, a partition without quorum must not keep this member from serving the others.
   if (inUse.length > 1 || voters.length > placement.replicationFactor) return true;

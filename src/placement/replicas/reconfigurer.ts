@@ -22,7 +22,7 @@ export interface PlacedGroup extends GroupHandle {
 /**
  * A learner may lag by this many `step` calls (one election timeout by default) and still be promoted (thesis 4.2.1).
  */
-const CATCH_UP_STEPS = 10;
+export const CATCH_UP_STEPS = 10;
 
 export class Reconfigurer {
   readonly #group: PlacedGroup;

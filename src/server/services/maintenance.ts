@@ -15,7 +15,6 @@ import { errors } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import { activeAlarms } from '../../kv/alarms.js';
 import type { NodeServices } from '../../kv/node-services.js';
-import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../../mvcc/eval/request-checks.js';
@@ -172,14 +171,10 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       const { main } = router;
       if (!main.leadership.isLeader) throw errors.notLeader();
       if (request.targetID === memberId) return { header: answers.headerNow() };
-      const { voters } = main.store.confState;
-      if (!voters.includes(request.targetID)) throw errors.badLeaderTransferee();
       await main.transferLeadership(request.targetID);
       // The operator wants this member to lead no group, so transfer the others too. Leaders are rebalanced over time,
-      // so a failed transfer is not an error.
-      const canTransfer = (group: GroupHandle): boolean =>
-        group.leadership.isLeader && group.store.confState.voters.includes(request.targetID);
-      const others = [system, ...router.groups].filter((group) => group !== main && canTransfer(group));
+      // so a transfer that fails, or whose target has no replica, is not an error.
+      const others = [system, ...router.groups].filter((group) => group !== main && group.leadership.isLeader);
       await Promise.allSettled(others.map((group) => group.transferLeadership(request.targetID)));
       return { header: answers.headerNow() };
     }),

@@ -10,6 +10,7 @@ import { NO_NODE, type NodeId } from '../../../raft/raft-types.js';
 import type { Timer } from '../../../runtime/ports.js';
 import { isRequestFailure, retry } from '../../../runtime/retry.js';
 import { sleep } from '../../../runtime/sleep.js';
+import { spareVotersOf } from '../../replicas/system-voters.js';
 import type { Membership } from '../membership.js';
 import { Absences } from './absences.js';
 import { Admitter } from './admitter.js';
@@ -105,7 +106,7 @@ export class MembershipManager {
       reason: asks ? this.#admitter.consider(candidate) : '',
       size: settings.size?.() ?? 0,
       stopPhase: this.#stopPhase,
-      voters: place.voters,
+      voters: [...place.voters, ...spareVotersOf(router.system.store)],
       hasLeader: router.system.leadership.leader !== NO_NODE,
     };
   }
