@@ -1,15 +1,12 @@
 // Upgrades a default cluster from release 0.1.0 under load, rolls it back, and upgrades it again.
 
-import { execFile } from 'node:child_process';
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, op } from '../../src/client/index.js';
 import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { VERSION } from '../../src/version.js';
 import { expectWritesDurable } from '../faults/checks.js';
 import { Load } from '../faults/load.js';
+import { kvctlOf, returnBySnapshot } from '../release/return-by-snapshot.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
@@ -20,12 +17,6 @@ import { until } from '../support/harness/wait.js';
 /** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 40;
 const WRITE_PAUSE_MS = 25;
-
-/** Runs the kvctl that belongs to the build `kvd`, and resolves to its output. */
-async function kvctlOf(kvd: string, { endpoint }: Member, ...args: string[]): Promise<string> {
-  const command = [join(kvd, '..', 'kvctl.js'), `--endpoints=${endpoint}`, ...args];
-  return (await promisify(execFile)(process.execPath, command)).stdout;
-}
 
 describe.skipIf(!hasRelease(FIRST_RELEASE))(`a default cluster of release ${FIRST_RELEASE}`, () => {
   let folder: string;
@@ -92,23 +83,7 @@ describe.skipIf(!hasRelease(FIRST_RELEASE))(`a default cluster of release ${FIRS
 
     const before = await client.kv.get('restarts');
     expect(before).toMatchObject({ version: restarts, lease });
-    const file = join(cluster.folder, 'snapshot.db');
-    await kvctl('snapshot', 'save', file);
-    await Promise.all(cluster.members.map((member) => member.stop()));
-    first.kvd = released;
-    first.start();
-    expect(await first.exited).not.toBe(0);
-    expect(first.log).toContain(`has data format ${NEWEST_CLUSTER_VERSION}`);
-
-    await Promise.all(
-      cluster.members.map((member) => {
-        rmSync(member.options.dataDir, { recursive: true });
-        member.kvd = released;
-        const flags = member.args().filter((flag) => /^--(name|data-dir|initial-(?!cluster-state))/.test(flag));
-        return kvctlOf(released, member, 'snapshot', 'restore', file, ...flags);
-      }),
-    );
-    await cluster.startAll();
+    await returnBySnapshot(cluster, released);
     using restored = new Client({ endpoints: cluster.endpoints });
     expect(await restored.kv.get('restarts')).toEqual(before);
     expect([await restored.users.list(), await restored.lease.list()]).toEqual([['anna'], [lease]]);

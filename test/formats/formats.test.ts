@@ -19,6 +19,7 @@ import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { RealDisk } from '../../src/disk/real-disk.js';
+import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { reconcile } from '../../src/multiraft/replica/reconcile.js';
 import { openMvcc } from '../../src/mvcc/state-machine.js';
 import { freePorts } from '../../src/net/free-ports.js';
@@ -129,7 +130,7 @@ it('created-group: a member keeps its incarnation, and the keys, history and lea
   await client.lease.revoke(id);
   expect([await client.kv.get('a/leased'), await client.kv.get('c/leased')]).toEqual([undefined, undefined]);
   expect(await member.stop()).toBe(0);
-  expect(identity()).toMatchObject({ format: 7, lineage });
+  expect(identity()).toMatchObject({ format: NEWEST_CLUSTER_VERSION, lineage });
 });
 
 it('stored-version: a member keeps its cluster version, and completes the response of a retry from history', async () => {
@@ -169,6 +170,7 @@ it.each(['segments', 'segments-encrypted'])(
       expect(await Promise.all(counts)).toEqual([120, 0, 1]);
     };
     await expectContents();
+    await client.call(UpgradeService.finish, {}, 'read');
     // This collects the compacted changes.
     await client.maintenance.defragment();
     await expectContents();

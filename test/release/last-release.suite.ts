@@ -1,4 +1,4 @@
-// Upgrades a cluster from the last release under load, and rolls it back. Both have the same cluster version.
+// Upgrades a cluster from the last release under load, rolls it back, and upgrades it again.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
@@ -13,6 +13,7 @@ import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
 import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
+import { returnBySnapshot } from './return-by-snapshot.js';
 
 /** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 40;
@@ -20,6 +21,7 @@ const WRITE_PAUSE_MS = 25;
 /** These keys lie in several partitions, and their values are stored only in segments. */
 const KEYS = ['a/x', 'b/x', 'c/x', 'd/x'];
 const VALUE_BYTES = 5_000;
+const RELEASED_VERSION = 7;
 
 describe.skipIf(!hasRelease(LAST_RELEASE))('a cluster of release 0.2.0', () => {
   let folder: string;
@@ -31,11 +33,14 @@ describe.skipIf(!hasRelease(LAST_RELEASE))('a cluster of release 0.2.0', () => {
   }, 120_000);
   afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
-  it('is upgraded and rolled back one member at a time, also after "upgrade finish"', async () => {
+  it('can be rolled back until the upgrade is finished, and from a snapshot afterwards', async () => {
     await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released, flags: ['--partitions=3'] });
     using client = new Client({ endpoints: cluster.endpoints });
     const { id: lease } = await client.lease.grant(600);
     const load = new Load(cluster, 4, WRITE_PAUSE_MS);
+    const [first] = cluster.members as [Member];
+    const finish = () => cluster.caller(first).unary(UpgradeService.finish, {});
+    let clusterVersion = RELEASED_VERSION;
     let restarts = 0;
     const restart = async (member: Member, kvd: string): Promise<void> => {
       await member.stop();
@@ -51,23 +56,31 @@ describe.skipIf(!hasRelease(LAST_RELEASE))('a cluster of release 0.2.0', () => {
       const status = () => cluster.caller(member).unary(UpgradeService.status, {});
       await until('all members to connect', async () => (await status()).members.every(({ connected }) => connected));
       expect(await status()).toMatchObject({
-        clusterVersion: NEWEST_CLUSTER_VERSION,
-        obstacle: '',
-        finishesAutomatically: false,
+        clusterVersion,
         members: cluster.members.map((one) => ({ release: one.kvd === KVD ? VERSION : '0.2.0' })),
       });
       using own = new Client({ endpoints: [member.endpoint] });
       for (const key of KEYS) expect(await own.kv.get(key)).toMatchObject({ value, version: restarts, lease });
     };
     try {
-      for (const member of cluster.members) await restart(member, KVD);
-      await client.call(UpgradeService.finish, {}, 'read');
-      for (const member of cluster.members) await restart(member, released);
+      await restart(first, KVD);
+      await expect(finish()).rejects.toThrow('runs release 0.2.0, which supports cluster versions up to 7');
+      for (const member of cluster.members.slice(1)) await restart(member, KVD);
+      for (const kvd of [released, KVD]) for (const member of cluster.members) await restart(member, kvd);
+      await finish();
+      clusterVersion = NEWEST_CLUSTER_VERSION;
+      await restart(first, KVD);
     } catch (error) {
       throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });
     } finally {
       await load.stop();
     }
     await expectWritesDurable(cluster, load);
+
+    const contents = ({ kv }: Client) => Promise.all(KEYS.map((key) => kv.get(key)));
+    const before = await contents(client);
+    await returnBySnapshot(cluster, released);
+    using restored = new Client({ endpoints: cluster.endpoints });
+    expect(await contents(restored)).toEqual(before);
   }, 300_000);
 });

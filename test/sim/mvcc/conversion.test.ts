@@ -13,6 +13,7 @@ import type { Client } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
 import { formatOf, identityFileIn, readIdentity } from '../../../src/data-directory/member-identity.js';
+import { NEWEST_CLUSTER_VERSION as NEWEST } from '../../../src/features.js';
 import { hasLeftovers, layoutIn } from '../../../src/mvcc/history/open-history.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import { openStores } from '../../../src/storage/stores.js';
@@ -117,13 +118,14 @@ class Scene {
     return [formatOf(await this.wait(readIdentity(`/${name}`, runtime.disk))), ...found];
   }
 
-  /** Delays the writes of a member's identity file that record format 7. Returns whether one has completed. */
+  /** Delays the writes of a member's identity file that record the new format. Returns whether one has completed. */
   delayFormat(name: string): () => boolean {
     const { disk } = this.cluster.machine(name);
     const write = disk.writeFile.bind(disk);
     let isWritten = false;
     vi.spyOn(disk, 'writeFile').mockImplementation(async (path, data) => {
-      const isNew = !isWritten && path === identityFileIn(`/${name}`) && Buffer.from(data).includes('"format":7');
+      const isNew =
+        !isWritten && path === identityFileIn(`/${name}`) && Buffer.from(data).includes(`"format":${NEWEST}`);
       if (isNew) await sleep(this.cluster.world, 500);
       await write(path, data);
       isWritten ||= isNew;
@@ -170,7 +172,7 @@ describe('after an upgrade', () => {
       expect(scene.lines.map(([, message]) => message)).toEqual([STARTED, ENDED, STARTED, ENDED, STARTED, ENDED]);
       for (const name of scene.cluster.names) expect(await scene.contents(name)).toEqual(before);
       await scene.stop('n1');
-      expect(await scene.stored('n1')).toEqual([7, 'segments', false]);
+      expect(await scene.stored('n1')).toEqual([NEWEST, 'segments', false]);
     }),
   );
 
@@ -282,12 +284,12 @@ describe('after an upgrade', () => {
       await scene.until('the step begins', () => scene.layouts('n1')[0] === layout);
       await scene.stop('n1');
       scene.cluster.machine('n1').disk.slowness = 1;
-      expect(await scene.stored('n1')).toEqual([7, layout, true]);
+      expect(await scene.stored('n1')).toEqual([NEWEST, layout, true]);
       await scene.cluster.startAll();
       await scene.converted();
       expect([scene.lines.at(-1)?.[1], await scene.contents()]).toEqual([ENDED, before]);
       await scene.stop('n1');
-      expect(await scene.stored('n1')).toEqual([7, 'segments', false]);
+      expect(await scene.stored('n1')).toEqual([NEWEST, 'segments', false]);
     }),
   );
 });
@@ -318,6 +320,7 @@ describe('offline tools', () => {
         await scene.cluster.startAll();
         await scene.converted();
         expect([await scene.contents(), scene.lines.length]).toEqual([await source.contents(), isDowngraded ? 2 : 0]);
+        expect(scene.cluster.node('n1')?.services.router.system.store.clusterVersion).toBe(NEWEST);
       }
     },
   );
@@ -325,7 +328,7 @@ describe('offline tools', () => {
   it.each([
     [6, 'records', 1],
     [6, 'records', 2],
-    [7, 'segments', 1],
+    [NEWEST, 'segments', 1],
     [7, 'segments', 2],
   ])('read format %i, and a forced cluster keeps its %s (%i partitions)', async (format, layout, partitions) => {
     const scene = await new Scene(3, { firstClusterVersion: format, partitions }).fill();

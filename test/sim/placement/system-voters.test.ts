@@ -106,9 +106,10 @@ it('a promoted learner becomes a spare voter, and only then a target of move-lea
 });
 
 it('removals do not wait for a spare voter that is down, unless a sole voter would remain', async () => {
-  const scene = await start(6, { strictReconfigCheck: false, replaceAfterMs: 1_000 });
-  const { cluster, world, voters, follower, remove } = scene;
-  const down = follower();
+  const scene = await start(6, { strictReconfigCheck: false, replaceAfterMs: 1_000, replicationFactor: 1 });
+  const { cluster, world, voters, follower, remove, idOf } = scene;
+  const holders = [1, 2].flatMap((partition) => cluster.confOf(partition)?.voters);
+  const down = voters().find((name) => !holders.includes(idOf(name))) ?? '';
   cluster.crash(down);
   await world.advance(5_000);
   await remove(cluster.leader ?? '');

@@ -15,7 +15,7 @@ export const PREVIOUS_RELEASE = '36151dd';
 /** Release 0.1.0, to which a cluster can return until its upgrade is finished. */
 export const FIRST_RELEASE = 'a2d589eb';
 
-/** Release 0.2.0, to which a cluster can return at any time. */
+/** Release 0.2.0, to which a cluster can return until its upgrade is finished. */
 export const LAST_RELEASE = '34bdfbb2';
 
 /** A built release has thousands of files, whose removal takes over ten seconds on a busy disk. */
