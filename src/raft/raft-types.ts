@@ -182,6 +182,8 @@ export interface RaftConfig {
   readonly diskOf?: (id: NodeId) => number | undefined;
   /** Whether appends to a node are still queued in the transport, where heartbeats overtake them. Default: never. */
   readonly hasQueuedAppends?: (id: NodeId) => boolean;
+  /** Whether learners need a command only with the next heartbeat, ReadIndex round or other entry. Default: never. */
+  readonly mayDelayForLearners?: ((command: Uint8Array) => boolean) | undefined;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   readonly appendBytesMax: number;

@@ -663,7 +663,7 @@ export class Raft implements RaftCore {
 
   #append(type: EntryType, data: Uint8Array): void {
     this.#log.append({ term: this.#term, index: this.#log.lastIndex + 1, type, data });
-    if (this.#replication !== undefined) this.#replication.due = true;
+    this.#replication?.appended(type, data);
   }
 
   #onLeaderMessage(m: Message): void {

@@ -10,6 +10,7 @@ import {
   type ConfState,
   DISK_FLAGS,
   DiskState,
+  EntryType,
   type Message,
   MessageType,
   type NodeId,
@@ -39,6 +40,8 @@ export class Replication {
   readonly followers = new Map<NodeId, FollowerProgress>();
   /** Ticks since this node became leader. */
   #ticks = 0;
+  /** Learners are sent the entries up to this index, and their commit, without delay. Later ones wait to form a batch. */
+  #urgentIndex = 0;
   /** Something may need sending: there are new entries, a new commit index, or free space in a follower's window. */
   due = true;
 
@@ -64,6 +67,19 @@ export class Replication {
 
   #add(id: NodeId, learner: boolean): void {
     this.followers.set(id, new FollowerProgress(id, this.#log.lastIndex + 1, learner, this.#ticks));
+  }
+
+  /** Call after the leader has appended an entry. */
+  appended(type: EntryType, data: Uint8Array): void {
+    const mayDelay = type === EntryType.normal && data.length > 0 && this.#config.mayDelayForLearners?.(data) === true;
+    if (!mayDelay) this.#urgentIndex = this.#log.lastIndex;
+    this.due = true;
+  }
+
+  #releaseToLearners(commit: number): void {
+    if (commit <= this.#urgentIndex) return;
+    this.#urgentIndex = commit;
+    this.due = true;
   }
 
   /** Highest index that `id` is known to have on disk. */
@@ -180,6 +196,7 @@ export class Replication {
       return;
     }
     if (to.state === 'snapshot') return;
+    if (to.learner && to.sentCommit >= this.#urgentIndex && !to.verify) return;
     for (let read = 0; to.next <= this.#log.lastIndex && !this.#windowFull(to); ) {
       if (this.#log.mustRead(to.next) && ++read > READ_APPENDS_MAX) break;
       if (!this.#append(to, commit, false)) return;
@@ -228,6 +245,7 @@ export class Replication {
 
   /** Skips followers that recently acknowledged an append, unless a read is pending (`context` is not 0). */
   heartbeat(commit: number, context: number): void {
+    this.#releaseToLearners(commit);
     for (const to of this.followers.values()) {
       if (context === 0 && this.#ticks - to.acknowledgedAtTick < this.#config.heartbeatTicks) continue;
       this.#heartbeat(to, commit, context);
@@ -244,6 +262,8 @@ export class Replication {
    * fastest quorum and do not wait for a distant region.
    */
   startReadRound(conf: ConfState, commit: number, round: number, lastQuorum: ReadonlySet<NodeId>): void {
+    // The read may be a learner's, which waits until it has applied `commit`.
+    this.#releaseToLearners(commit);
     const enough = (conf.voters.length >> 1) + 1;
     const responsive: FollowerProgress[] = [];
     for (const to of this.followers.values()) {

@@ -376,7 +376,8 @@ export class LeaderBalancer {
     if (this.#host.isOutsideLeaderRegion?.(group, node) === true) return false;
     if (this.#backoff.isPaused(node)) return false;
     const follower = progress.get(node);
-    if (follower?.state !== 'replicate' || follower.match < commit) return false;
+    // A spare voter gets entries in batches, and catches up during its promotion.
+    if (follower?.state !== 'replicate' || (follower.match < commit && !follower.learner)) return false;
     const liveness = this.#host.liveness(node);
     if (liveness === undefined || liveness.leaving || this.#host.links.isWorseConnected(node)) return false;
     if (liveness.liveTicks < STEADY_ELECTIONS * this.#host.electionTicks) return false;

@@ -2,9 +2,12 @@
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import type { Member } from '../../../proto/gen/rpc.js';
+import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT } from '../../config.js';
 import { limits } from '../../limits.js';
-import { openMvcc } from '../../mvcc/state-machine.js';
+import { decodeCommand } from '../../mvcc/format/command.js';
+import { type MvccStore, openMvcc } from '../../mvcc/state-machine.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { KeyOwnershipOf } from '../../mvcc/tables/routing-record.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { type LeaseConfig, LeasedRaft } from '../../raft/leased.js';
@@ -76,6 +79,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     heartbeatPhase: () => host.heartbeatPhase,
     diskOf: host.disks.stateOf,
     hasQueuedAppends: (node) => host.peer(node)?.hasQueuedAppends(id) === true,
+    mayDelayForLearners: id === SYSTEM_GROUP ? (command) => mayDelayForLearners(store, command) : undefined,
     log,
     hardState: log.hardState,
     confState: store.confState,
@@ -120,3 +124,13 @@ const leasesOf = (host: MultiRaft): LeaseConfig => ({
 });
 
 export { firstConf };
+
+/**
+ * Transactions cause nearly all entries of the system group, and only its leader waits for them. The pages of a key move
+ * are an exception, because every member routes by their cursor.
+ */
+function mayDelayForLearners({ confState, routing }: MvccStore, command: Uint8Array): boolean {
+  if (confState.learners.length === 0 || confState.voters.length < limits.systemVoters) return false;
+  const { kind } = decodeCommand(command);
+  return kind === CommandKind.txnForget || (kind === CommandKind.txnDecide && !routing.table.pending);
+}

@@ -3,6 +3,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { ClusterService, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { op } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { features } from '../../../src/features.js';
 import { limits } from '../../../src/limits.js';
@@ -75,6 +76,31 @@ it('a spare voter is a full member to clients, and move-leader makes it the lead
   await wait(client().call(MaintenanceService.moveLeader, { targetID: idOf(spare) }, 'write'));
   expect(cluster.leader).toBe(spare);
   expect(voters()).toHaveLength(5);
+});
+
+it('a spare voter gets the decisions of transactions in batches, and at once when it needs them', async () => {
+  const { world, spares, client, wait, services } = await start(7);
+  const [leader, spare] = [services().router.system, services(spares()[0]).router.system];
+  const { kv } = client();
+  const lags: number[] = [];
+  const write = async (): Promise<void> => {
+    await kv
+      .txn()
+      .do(...[...'abcd'].map((key) => op.put(key, 'value')))
+      .commit();
+    lags.push(leader.status().commit - spare.status().lastIndex);
+  };
+  for (let i = 0; i < 20; i++) await wait(write());
+  expect(Math.max(...lags)).toBeGreaterThan(3);
+  await world.advance(120);
+  expect(spare.store.appliedIndex).toBe(leader.store.appliedIndex);
+  for (const request of [() => spare.readIndex(), () => pinSequencer(spare, '', undefined)]) {
+    for (let i = 0; i < 5; i++) {
+      await wait(write());
+      const startMs = world.nowMs;
+      expect(await wait(request().then(() => world.nowMs - startMs))).toBeLessThan(25);
+    }
+  }
 });
 
 it('replaces dead voters, and changes nothing when they return', async () => {
