@@ -214,6 +214,9 @@ describe('partition recovery', { timeout: 120_000 }, () => {
     await scene.cluster.world.advance(4_000);
     await scene.wait(scene.on([ahead as string]).kv.put(key, 'second'));
     await scene.cluster.world.advance(500);
+    // One member fails earlier, because three at once may be a majority of the system group's voters.
+    scene.cluster.crash(scene.lost[0] as string);
+    await scene.cluster.world.advance(4_000);
     scene.kept = [];
     await scene.lose();
     // The lagging replica could catch up only from a leader, and there is none.
