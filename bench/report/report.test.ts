@@ -9,6 +9,7 @@ import type { Measurement } from '../measure/result-table.js';
 import { operationNames } from '../operations/all-operations.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import { rowsNamed } from '../rows/all-rows.js';
+import { scaleOutSections } from '../scale-out/tables.js';
 import { chart } from './chart.js';
 import { GROUPS, type GroupMeter, measureRows } from './measure-rows.js';
 import { PARTS } from './parts.js';
@@ -202,6 +203,7 @@ describe('the page', () => {
       'targets',
       'main',
       'cores',
+      ...Object.keys(scaleOutSections([])),
       ...Object.keys(PARTS).filter((part) => !MAIN_PARTS.some((main) => main === part)),
     ];
     const page = readFileSync(join(DOCS, 'benchmarks.md'), 'utf8');

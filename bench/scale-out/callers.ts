@@ -7,6 +7,8 @@ export type Interval = readonly [fromMs: number, toMs: number];
 
 const POLL_MS = 10;
 const STALL_MS = 60_000;
+const SHED = "the limit of this member's capacity is reached";
+const SHED_PAUSE_MS = 200;
 
 /**
  * Counts each request by the fraction of its duration that lies in the interval. Responses arrive in large batches, so
@@ -37,12 +39,23 @@ export class Callers {
       const sentMs = realMs();
       this.#waiting.set(caller, sentMs);
       try {
-        await request();
+        await this.#untilAdmitted(request);
         this.finished.push([sentMs, realMs()]);
       } catch (error) {
         this.#error ??= error;
       }
       this.#waiting.delete(caller);
+    }
+  }
+
+  /** A member under a CPU quota sheds load after a long pause. The retries count as part of the request. */
+  async #untilAdmitted(request: () => Promise<unknown>): Promise<unknown> {
+    for (; ; await sleep(SHED_PAUSE_MS)) {
+      try {
+        return await request();
+      } catch (error) {
+        if (this.#error !== undefined || !(error as Error).message.includes(SHED)) throw error;
+      }
     }
   }
 

@@ -1,6 +1,7 @@
 // Measures how much data a cluster with default settings accepts, with its sizes and its sampling interval scaled down.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { KVService } from '../../proto/gen/rpc.js';
 import { errors } from '../../src/errors.js';
 import { type LimitName, limits } from '../../src/limits.js';
@@ -42,7 +43,8 @@ export async function measureCapacity(server: Server, members: number): Promise<
     ...clusterOptions(server),
     size: members,
     flags: [`--quota-backend-bytes=${QUOTA_BYTES}`],
-    nodeOptions: [`--import=${new URL('./member/override-limits.js', import.meta.url)}`],
+    // At this low load, V8's optimizing compiler would use more CPU time than it saves.
+    nodeOptions: ['--no-opt', `--import=${new URL('./member/override-limits.js', import.meta.url)}`],
   });
   let client: StockClient | undefined;
   try {
@@ -52,7 +54,11 @@ export async function measureCapacity(server: Server, members: number): Promise<
     const written = await fillUp(client);
     const { count } = await client.unary(KVService.range, { ...KEYS.range, countOnly: true });
     if (count < written) throw new Error(`${written} keys were written, but the cluster has ${count}`);
-    return { value: (written * (KEYS.at(0).length + VALUE_BYTES)) / QUOTA_BYTES };
+    const { partitions } = await client.unary(PartitionsService.ring, {});
+    return {
+      partitions: partitions.filter(({ slots }) => slots > 0).length,
+      value: (written * (KEYS.at(0).length + VALUE_BYTES)) / QUOTA_BYTES,
+    };
   } finally {
     client?.close();
     await cluster.close();

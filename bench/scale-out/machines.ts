@@ -43,7 +43,6 @@ export interface Machines {
   /** Lets the members use all CPU time, for a warm-up. */
   release(): Promise<void>;
   limit(): Promise<void>;
-  /** `cpuMs` is the CPU time to which the limit applies. */
   read(): Promise<Reading[]>;
   /** Call it after the members have exited. */
   close(): Promise<void>;
@@ -73,7 +72,15 @@ export function machinesWithQuotas(agents: readonly Agent[], slowdown: number, p
   for (const pid of pids) shares.add(pid);
   const read = async (pid: number, i: number): Promise<Reading> => {
     const [atMs, cpuUs] = [realMs(), [...threadsCpuUs(pid).values()].reduce((sum, us) => sum + us, 0)];
-    return { frames: 0, bytes: 0, lateMs: 0, ...(await agents[i]?.send({ do: 'read' })), atMs, cpuMs: cpuUs / 1_000 };
+    return {
+      frames: 0,
+      bytes: 0,
+      lateMs: 0,
+      loopMs: 0,
+      ...(await agents[i]?.send({ do: 'read' })),
+      atMs,
+      cpuMs: cpuUs / 1_000,
+    };
   };
   return {
     release: async () => {

@@ -65,9 +65,9 @@ export function parseOptions(argv: readonly string[]): Options {
     .option('--rate <n>', 'requests per real second for each member (default: as many as it serves)', positive)
     .option(
       '--warm-up <n>',
-      'requests for each member before the first workload; later ones get a quarter',
+      'requests for each member before the first workload; later ones get a fifth',
       positive,
-      20_000,
+      25_000,
     )
     .option('--settle <seconds>', 'real time under load before each run', positive, 0.7)
     .option('--seconds <n>', 'real length of a run', positive, 3)

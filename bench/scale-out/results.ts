@@ -28,6 +28,8 @@ export interface Sample {
   readonly p99Ms?: number;
   /** The mean of the members in each role. */
   readonly costs?: Partial<Record<Role, Cost>>;
+  /** The partitions of a full cluster. */
+  readonly partitions?: number;
   /** Why the run cannot be trusted. */
   readonly refusal?: string | undefined;
 }

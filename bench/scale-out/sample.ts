@@ -11,6 +11,8 @@ import { type Cost, ROLES, type Role, type Sample } from './results.js';
 const LATE_MAX = 0.1;
 /** Above this utilization, the real machine or the load generator's thread limits the throughput. */
 const UTILIZATION_MAX = 0.9;
+/** While V8 still compiles the workload, the event loops get less than this fraction of the members' CPU time. */
+const LOOP_SHARE_MIN = 0.5;
 
 export interface Observation {
   readonly slowdown: number;
@@ -39,6 +41,9 @@ function refusalOf(observation: Observation): string | undefined {
   if (otherCores > OTHER_CORES_MAX) return `other processes used ${otherCores.toFixed(1)} cores`;
   if (coresOf(generatorUs) > UTILIZATION_MAX) return 'the load generator was saturated';
   if (coresOf(serversUs + generatorUs) > UTILIZATION_MAX * observation.cores) return 'the machine was saturated';
+  const total = (name: keyof Reading): number => ratesOf(observation, name).reduce((sum, rate) => sum + rate, 0);
+  if (observation.roles.length > 0 && total('loopMs') < LOOP_SHARE_MIN * total('cpuMs'))
+    return 'background threads used most of the CPU quotas; raise --warm-up';
   return undefined;
 }
 

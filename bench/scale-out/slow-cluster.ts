@@ -23,7 +23,7 @@ const REPLICAS = 3;
 /** Under a quota, a garbage collection can take seconds, which must not cause an election. */
 const ELECTION_FLAGS = ['--heartbeat-interval=500', '--election-timeout=5000'];
 /** Later workloads share most of their code with the first, and get this fraction of its warm-up. */
-const LATER_WARM_UP = 0.25;
+const LATER_WARM_UP = 0.2;
 
 export interface Setup {
   readonly part: Part;

@@ -97,10 +97,11 @@ export function costsTable(points: readonly Point[]): string {
 
 const capacityTable = (points: readonly Point[]): string =>
   table(
-    ['server', 'members:', 'data, in quotas of one member:', 'target'],
+    ['server', 'members:', 'partitions:', 'data, in quotas of one member:', 'target'],
     points.map((point) => [
       point.server,
       String(point.members),
+      String(point.partitions ?? '–'),
       spread(point, 1),
       verdict(point.value, CAPACITY_MIN[point.members], formatNumber),
     ]),

@@ -236,7 +236,9 @@ async function main(): Promise<void> {
     process.stdout.write(
       `${count} keys; at least ${moved} moved in ${seconds.toFixed(1)} s${isOver ? '' : ', and the split was not over'}; memory of a member: ${before.toFixed(0)} MiB before, at most ${mostMemory.toFixed(0)} MiB\n`,
     );
-    process.stdout.write(`${(moved / seconds).toFixed(0)} keys a second; ${(moveUs / moved).toFixed(0)} µs of CPU for a key, on all members\n`);
+    process.stdout.write(
+      `${(moved / seconds).toFixed(0)} keys a second; ${(moveUs / moved).toFixed(0)} µs of CPU for a key, on all members\n`,
+    );
     process.stdout.write(`CPU steal time: ${stolenBefore} before, ${host.take()} during the split\n`);
     const slow = (await slowWrites(cluster.endpoints)) - slowAtFirst;
     process.stdout.write(`WAL fsyncs that took more than 128 ms: ${slow}\n`);

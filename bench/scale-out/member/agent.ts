@@ -21,7 +21,9 @@ export type Order =
 /** A member's totals, which are the response to every order. Times are real. */
 export interface Reading {
   readonly atMs: number;
+  /** The CPU time that counts against the member's limit, and that of its event loop. */
   readonly cpuMs: number;
+  readonly loopMs: number;
   readonly lateMs: number;
   /** Writes to peer connections, and their bytes. */
   readonly frames: number;
@@ -94,7 +96,8 @@ async function carryOut(order: Order): Promise<Reading> {
   // Otherwise the reading would include work whose time has not passed yet.
   waitForSlowCore();
   const bytes = [...isToPeer].reduce((sum, [socket, isPeer]) => sum + (isPeer ? socket.bytesWritten : 0), 0);
-  return { ...loopTimes(), lateMs: core?.lateMs ?? 0, frames, bytes };
+  const { atMs, cpuMs } = loopTimes();
+  return { atMs, cpuMs, loopMs: cpuMs, lateMs: core?.lateMs ?? 0, frames, bytes };
 }
 
 afterEachTick();
