@@ -49,7 +49,7 @@ export class CityRun {
     this.area = area;
     this.prefix = cities === 1 ? '' : `${role}/`;
     this.cells = cityCells(cells, area);
-    this.drivers = new Drivers(rate * DRIVERS_PER_RATE, seed ^ 0xd21e, performance.now(), area);
+    this.drivers = new Drivers(rate * DRIVERS_PER_RATE, seed ^ 0xd21e, performance.now(), area, this.cells);
     this.observer = new Observer(this.drivers, onChange);
     this.fleet = new Fleet({
       names: Array.from({ length: dispatchers }, (_, i) => `${role}-${i + 1}`),

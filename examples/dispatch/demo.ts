@@ -57,6 +57,7 @@ export class Demo {
   #regions: Regions | undefined;
   /** The rides that were not requested because their city was overloaded. */
   #skipped = 0;
+  #faultsInProgress = 0;
   #trafficTimer: NodeJS.Timeout | undefined;
   #cleaning: Promise<void> | undefined;
 
@@ -293,12 +294,19 @@ export class Demo {
     for (let i = 0; performance.now() < until; i++) {
       // Faults of dispatchers and of nodes alternate, so each city gets one of each in turn.
       const city = this.#cities[Math.floor(i / 2) % this.#cities.length] as CityRun;
-      const fault = inject(FAULTS[i % FAULTS.length] as Fault, sceneOf(city));
+      this.#countFaults(1);
+      const fault = inject(FAULTS[i % FAULTS.length] as Fault, sceneOf(city)).finally(() => this.#countFaults(-1));
       if (overlaps) inProgress.push(fault);
       else await fault;
       await pause(gapMs);
     }
     await Promise.all(inProgress);
+  }
+
+  #countFaults(change: number): void {
+    this.#faultsInProgress += change;
+    const sinceMs = this.#faultsInProgress > 0 ? Number.POSITIVE_INFINITY : performance.now();
+    for (const { fleet } of this.#cities) fleet.faultlessSinceMs = sinceMs;
   }
 
   async #leadingNode(): Promise<string | undefined> {

@@ -16,7 +16,8 @@ import {
 } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
 import { Billing } from './billing.js';
-import { type Assignment, assignedKey, driverKey, finishedKey, GROUP } from './keys.js';
+import { districtOf, isFrom, untagged } from './districts.js';
+import { type Assignment, assignedKey, driverKey, finishedKey, GROUP, resourceOf } from './keys.js';
 import type { Arrival, FromDispatcher, Positions, Start, ToDispatcher } from './messages.js';
 import { Nearby } from './nearby.js';
 import type { Ride } from './rides.js';
@@ -36,7 +37,9 @@ class Dispatcher {
   readonly #start: Start;
   readonly #client: Client;
   readonly #city: Keys;
-  readonly #billing: Billing;
+  /** The billing of each district. */
+  readonly #billings: ReadonlyMap<string, Billing>;
+  #latestSession: Session | undefined;
   /** The latest acquisition of each cell, even if it has ended. */
   readonly #leads = new Map<string, Lead>();
   /** The rides whose completion is being written. */
@@ -49,7 +52,11 @@ class Dispatcher {
     this.#start = start;
     this.#client = new Client({ endpoints: start.endpoints });
     this.#city = start.prefix === '' ? this.#client : this.#client.namespace(start.prefix);
-    this.#billing = new Billing(this.#city, this.#onError);
+    this.#billings = new Map(
+      start.billingCells
+        .map(districtOf)
+        .map((district) => [district, new Billing(this.#city, this.#onError, district)]),
+    );
   }
 
   /** Retries until the dispatcher has joined and added its cells. From then on, the worker recovers from errors by itself. */
@@ -58,7 +65,7 @@ class Dispatcher {
     const options = { name: this.#start.name, address, session: () => this.#session(), onError: this.#onError };
     const group = this.#city.ownership.group(GROUP);
     while (!(await group.join(options, (cell) => this.#serve(cell)).catch(this.#onError))) await pause(RETRY_MS);
-    while (!(await group.add(this.#start.cells).then(() => true, this.#onError))) await pause(RETRY_MS);
+    while (!(await group.add(this.#start.cells.map(resourceOf)).then(() => true, this.#onError))) await pause(RETRY_MS);
   }
 
   async #session(): Promise<Session> {
@@ -75,16 +82,22 @@ class Dispatcher {
         throw error;
       });
     report({ type: 'session', lease: session.lease.toString(16) });
-    this.#billing.work(session);
+    this.#latestSession = session;
     return session;
   }
 
   /** Leads a cell until its signal aborts, and then finishes the assignments in progress. */
   async #serve(cell: OwnedResource): Promise<void> {
     const attempts = new Set<Promise<unknown>>();
-    this.#leads.set(cell.id, { cell, attempts });
+    const id = untagged(cell.id);
+    this.#leads.set(id, { cell, attempts });
+    if (this.#start.billingCells.includes(id)) this.#billingOf(id).work(this.#latestSession as Session, cell.signal);
     if (!cell.signal.aborted) await once(cell.signal, 'abort');
     await Promise.all(attempts);
+  }
+
+  #billingOf(cell: string): Billing {
+    return this.#billings.get(districtOf(cell)) as Billing;
   }
 
   /** This deliberately does not check `cell.held`, to show that the guard is sufficient. */
@@ -98,10 +111,11 @@ class Dispatcher {
   }
 
   /** Resolves to whether the ride has a driver. It gives up when the cell is lost. */
-  async #assign(cell: OwnedResource, { id, pickup }: Ride): Promise<boolean> {
-    const key = assignedKey(cell.id, id);
+  async #assign(cell: OwnedResource, ride: Ride): Promise<boolean> {
+    const { id, pickup } = ride;
+    const [key, district] = [assignedKey(ride.cell, id), districtOf(ride.cell)];
     do {
-      const driver = this.#nearby.take(pickup);
+      const driver = this.#nearby.take(pickup, district);
       if (driver === undefined) {
         await pause(RETRY_MS);
         continue;
@@ -121,7 +135,11 @@ class Dispatcher {
         continue;
       }
       if (response.succeeded) {
-        report({ type: 'assigned', writeMs: performance.now() - beganMs });
+        report({
+          type: 'assigned',
+          writeMs: performance.now() - beganMs,
+          isAcrossDistricts: !isFrom(district, driver),
+        });
         return true;
       }
       const [owner, existing] = response.responses.map(({ responseRange }) => responseRange?.kvs[0]);
@@ -139,11 +157,11 @@ class Dispatcher {
     this.#ending.add(ride);
     try {
       const signature = JSON.stringify({ dispatcher: this.#start.name, token: cell.token });
-      const bill = await this.#billing.startOp(arrival);
+      const bill = await this.#billingOf(arrival.cell).startOp(arrival);
       const { succeeded, responses } = await this.#city.kv
         .txn()
         .if(cell.guard(), when.value(driverKey(driver), '=', ride))
-        .do(op.put(finishedKey(cell.id, ride), signature), op.delete(driverKey(driver)), bill)
+        .do(op.put(finishedKey(arrival.cell, ride), signature), op.delete(driverKey(driver)), bill)
         .else(op.get(cell.key))
         .commit();
       if (!succeeded) this.#isRefused(cell, ride, responses[0]?.responseRange?.kvs[0]);
@@ -155,7 +173,7 @@ class Dispatcher {
   /** Returns whether a write failed because the cell was lost, and reports that. `owner` is the cell's owner key. */
   #isRefused({ id, token }: OwnedResource, ride: string, owner: KeyValue | undefined): boolean {
     if (owner?.createRevision === token) return false;
-    report({ type: 'refused', dispatcher: this.#start.name, cell: id, ride, token });
+    report({ type: 'refused', dispatcher: this.#start.name, cell: untagged(id), ride, token });
     return true;
   }
 

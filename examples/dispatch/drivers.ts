@@ -1,13 +1,16 @@
 // Simulates the drivers. Their positions are not stored in the cluster: they are sent to the dispatchers twice a
 // second, as phones would send them.
 
-import { VIENNA } from './city.js';
+import { cityCells, VIENNA } from './city.js';
+import { districtOf, tagged } from './districts.js';
 import type { Arrival, Positions } from './messages.js';
 import { distance, type Place } from './place.js';
-import { generator, Places, type Ride } from './rides.js';
+import { generator, type Ride, rideStream } from './rides.js';
 
 /** A run simulates a whole day, so a car crosses the city in seconds. */
 const DEGREES_PER_SECOND = 0.03;
+/** Enough cells to cover a city. */
+const CELLS_DEFAULT = 90;
 const FARE_CENTS_BASE = 400;
 /** About 1.50 for each kilometre. */
 const FARE_CENTS_PER_DEGREE = 16_000;
@@ -18,6 +21,8 @@ const fareOf = ({ pickup, dropOff }: Ride): number =>
 /** A driver who moves in a straight line at constant speed. */
 class Driver {
   readonly id: string;
+  /** The places in the driver's home district between which it cruises while it is free. */
+  readonly stands: readonly Place[];
   #from: Place;
   #to: Place;
   #beganMs: number;
@@ -25,8 +30,9 @@ class Driver {
   /** The driver's current ride. */
   ride: Ride | undefined;
 
-  constructor(id: string, at: Place, nowMs: number) {
+  constructor(id: string, stands: readonly Place[], at: Place, nowMs: number) {
     this.id = id;
+    this.stands = stands;
     this.#from = at;
     this.#to = at;
     this.#beganMs = nowMs;
@@ -59,12 +65,26 @@ class Driver {
 
 export class Drivers {
   readonly #drivers = new Map<string, Driver>();
-  readonly #places: Places;
+  readonly #random: () => number;
 
-  constructor(count: number, seed: number, nowMs: number, area = VIENNA) {
-    this.#places = new Places(generator(seed), area);
+  /** Each district of `cells` gets drivers in proportion to the rides that start there. */
+  constructor(
+    count: number,
+    seed: number,
+    nowMs: number,
+    area = VIENNA,
+    cells: readonly string[] = cityCells(CELLS_DEFAULT, area),
+  ) {
+    this.#random = generator(seed);
+    const demand = rideStream(seed, new Set(cells), area);
+    const standsOf = new Map<string, Place[]>();
     for (let i = 1; i <= count; i++) {
-      const driver = new Driver(`driver-${i}`, this.#places.anywhere(), nowMs);
+      const { cell, pickup } = demand.next().value;
+      const district = districtOf(cell);
+      const stands = standsOf.get(district) ?? [];
+      stands.push(pickup);
+      standsOf.set(district, stands);
+      const driver = new Driver(tagged(district, `driver-${i}`), stands, pickup, nowMs);
       this.#drivers.set(driver.id, driver);
     }
   }
@@ -102,13 +122,13 @@ export class Drivers {
     const free: Positions['free'][number][] = [];
     const arrived: Arrival[] = [];
     for (const driver of this.#drivers.values()) {
-      const { id, ride } = driver;
+      const { id, ride, stands } = driver;
       if (ride !== undefined) {
         if (driver.hasArrived(nowMs))
           arrived.push({ cell: ride.cell, ride: ride.id, driver: id, fareCents: fareOf(ride) });
         continue;
       }
-      if (driver.hasArrived(nowMs)) driver.drive(this.#places.next(), nowMs);
+      if (driver.hasArrived(nowMs)) driver.drive(stands[Math.floor(this.#random() * stands.length)] as Place, nowMs);
       const { latitude, longitude } = driver.at(nowMs);
       free.push([id, latitude, longitude]);
     }

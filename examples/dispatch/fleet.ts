@@ -4,6 +4,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { oneCellPerDistrict } from './districts.js';
 import type { FromDispatcher, Positions, SessionTimes, ToDispatcher } from './messages.js';
 
 const RESTART_MS = 3_000;
@@ -48,6 +49,12 @@ export class Fleet {
   contended = 0;
   /** The milliseconds that each assignment's transaction took. */
   readonly writeTimes: number[] = [];
+  /** Those of `writeTimes` that overlapped no fault. */
+  readonly writeTimesOutsideFaults: number[] = [];
+  /** When the last fault ended. It is infinite during a fault. */
+  faultlessSinceMs = 0;
+  /** The number of assignments to a driver of another district. */
+  acrossDistricts = 0;
   /** The most recent distinct errors of the dispatchers. */
   readonly troubles: string[] = [];
 
@@ -86,7 +93,7 @@ export class Fleet {
         return;
       }
       if (message.type === 'refused') this.refused++;
-      else if (message.type === 'assigned') this.writeTimes.push(message.writeMs);
+      else if (message.type === 'assigned') this.#recordAssignment(message);
       else if (message.type === 'taken') this.contended++;
       else this.#recordError(message.text);
     });
@@ -111,6 +118,12 @@ export class Fleet {
     if (child?.connected === true) child.send(message, () => {});
   }
 
+  #recordAssignment({ writeMs, isAcrossDistricts }: Extract<FromDispatcher, { type: 'assigned' }>): void {
+    this.writeTimes.push(writeMs);
+    if (performance.now() - writeMs >= this.faultlessSinceMs) this.writeTimesOutsideFaults.push(writeMs);
+    if (isAcrossDistricts) this.acrossDistricts++;
+  }
+
   #recordError(text: string): void {
     const before = this.troubles.indexOf(text);
     if (before >= 0) this.troubles.splice(before, 1);
@@ -127,7 +140,15 @@ export class Fleet {
     // Any dispatcher could add the cells, but one is enough.
     const cells = name === this.names[0] ? this.#cells : [];
     const [endpoints, session, prefix] = [this.endpoints, this.#session, this.#prefix];
-    this.#send(name, { type: 'start', name, endpoints, session, prefix, cells });
+    this.#send(name, {
+      type: 'start',
+      name,
+      endpoints,
+      session,
+      prefix,
+      cells,
+      billingCells: oneCellPerDistrict(this.#cells),
+    });
   }
 
   /** Sends the drivers' positions to every dispatcher. */

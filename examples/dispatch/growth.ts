@@ -100,7 +100,9 @@ export class Growth {
       const { pending, keysMoved } = await client.call(RoutingService.list, {}, 'read');
       this.#keysMoved = keysMoved;
       if (pending) throw new Error('keys are still moving');
-      return ringOf(client, cells);
+      const ring = await ringOf(client, cells);
+      if (ring.isStale) throw new Error('a node has not applied the split yet');
+      return ring;
     });
   }
 

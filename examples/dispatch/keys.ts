@@ -1,16 +1,18 @@
-// The key layout of the demo.
-//   cells/.group/...           the ownership group of the dispatchers
-//   cells/CELL/owner           the leader of a cell
-//   cells/CELL/assigned/RIDE   the assignment of a ride, written by the cell's leader with its fencing token
-//   cells/CELL/finished/RIDE   the completion of a ride, written in the same way, possibly by a later leader
-//   rides/CELL/RIDE            a ride request
-//   drivers/DRIVER             the current ride of a busy driver
-//   billing/sagas/...          the billing sagas
-//   billing/ledger/RIDE/ENTRY  the charge, payout or refund of a ride
+// The key layout of the demo. {D} is the hash tag of a district.
+//   cells/.group/...              the ownership group of the dispatchers
+//   cells/{D}CELL/owner           the leader of a cell
+//   cells/{D}CELL/assigned/RIDE   the assignment of a ride, written by the cell's leader with its fencing token
+//   cells/{D}CELL/finished/RIDE   the completion of a ride, written in the same way, possibly by a later leader
+//   rides/{D}CELL/RIDE            a ride request
+//   drivers/{D}DRIVER             the current ride of a busy driver, whose ID has the tag of its home district
+//   {D}billing/sagas/...          the billing sagas
+//   {D}billing/ledger/RIDE/ENTRY  the charge, payout or refund of a ride
 // With two cities, each has these keys under its own prefix, such as `vienna/`.
-// An assignment writes the cell's key and the driver's key atomically, although they may be in different partitions.
+// All transactions of a ride stay in one partition, unless its driver comes from another district.
 
-/** Hashes each cell's and each driver's keys separately, so that a partition split can separate any two of them. */
+import { districtOf, tagged, untagged } from './districts.js';
+
+/** A hash tag counts only in the hashed part of a key, which these rules extend to the second segment. */
 export const ROUTING_RULES = ['cells/ +1', 'rides/ +1', 'drivers/ +1'];
 
 export const GROUP = 'cells';
@@ -18,11 +20,15 @@ export const BILLING = 'billing/sagas';
 
 export type Entry = 'charge' | 'payout' | 'refund';
 
-export const ownerKey = (cell: string): string => `${GROUP}/${cell}/owner`;
+/** The ID of a cell in the ownership group. */
+export const resourceOf = (cell: string): string => tagged(districtOf(cell), cell);
+
+export const ownerKey = (cell: string): string => `${GROUP}/${resourceOf(cell)}/owner`;
+/** Like `BILLING`, this needs the tag of the ride's district. */
 export const ledgerKey = (ride: string, entry: Entry): string => `billing/ledger/${ride}/${entry}`;
-export const rideKey = (cell: string, ride: string): string => `rides/${cell}/${ride}`;
-export const assignedKey = (cell: string, ride: string): string => `cells/${cell}/assigned/${ride}`;
-export const finishedKey = (cell: string, ride: string): string => `cells/${cell}/finished/${ride}`;
+export const rideKey = (cell: string, ride: string): string => `rides/${resourceOf(cell)}/${ride}`;
+export const assignedKey = (cell: string, ride: string): string => `${GROUP}/${resourceOf(cell)}/assigned/${ride}`;
+export const finishedKey = (cell: string, ride: string): string => `${GROUP}/${resourceOf(cell)}/finished/${ride}`;
 export const driverKey = (driver: string): string => `drivers/${driver}`;
 
 /** Identifies the leader that wrote a change to a ride. */
@@ -48,11 +54,12 @@ const OF_CELL: ReadonlySet<string> = new Set(['leader', 'assigned', 'finished'])
 
 /** Parses a key. Returns undefined if it is not one of the demo's keys. */
 export function placeOf(key: Uint8Array): Place | undefined {
-  const [first, cell = '', second = '', id = ''] = Buffer.from(key).toString('utf8').split('/');
+  const [first = '', name = '', second = '', id = ''] = Buffer.from(key).toString('utf8').split('/');
+  const cell = untagged(name);
   if (cell === '.group') return undefined;
   if (first === 'rides') return { kind: 'ride', cell, id: second };
-  if (first === 'drivers') return { kind: 'driver', cell: '', id: cell };
-  if (first === 'billing' && cell === 'ledger') return { kind: id as Entry, cell: '', id: second };
+  if (first === 'drivers') return { kind: 'driver', cell: '', id: name };
+  if (untagged(first) === 'billing' && cell === 'ledger') return { kind: id as Entry, cell: '', id: second };
   if (first === GROUP && second === 'owner') return { kind: 'leader', cell, id };
   if (first === GROUP && OF_CELL.has(second)) return { kind: second as Place['kind'], cell, id };
   return undefined;

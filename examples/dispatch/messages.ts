@@ -14,6 +14,8 @@ export interface Start {
   readonly prefix: string;
   /** The cells that this dispatcher adds to the group. */
   readonly cells: readonly string[];
+  /** The leader of each of these cells bills the rides of the cell's district. */
+  readonly billingCells: readonly string[];
 }
 
 /** Reports that a driver has reached the destination of a ride. */
@@ -48,7 +50,7 @@ export type FromDispatcher =
       readonly token: number;
     }
   /** The dispatcher has assigned a ride, with a transaction that took this long. */
-  | { readonly type: 'assigned'; readonly writeMs: number }
+  | { readonly type: 'assigned'; readonly writeMs: number; readonly isAcrossDistricts: boolean }
   /** The dispatcher of another cell assigned this driver first. */
   | { readonly type: 'taken'; readonly driver: string }
   | { readonly type: 'trouble'; readonly text: string };

@@ -46,6 +46,8 @@ export function report(
     { 'rides assigned': proof.assigned },
     { 'wait for an assignment': spread(waits) },
     { "an assignment's transaction": spread(fleet.writeTimes) },
+    { 'the same, outside faults': spread(fleet.writeTimesOutsideFaults) },
+    { 'drivers from another district': fleet.acrossDistricts },
     { 'rides delayed by over a second': waits.filter((wait) => wait > DELAYED_MS).length },
     { 'rides completed by a later leader': proof.handedOver },
     { 'drivers chosen by two cells at once': fleet.contended },

@@ -15,6 +15,8 @@ export interface Ring {
   readonly nodes: number;
   /** Replicas are being moved between nodes. */
   readonly isMoving: boolean;
+  /** The cells were counted with the routes of a node that has not applied the latest split. */
+  readonly isStale: boolean;
 }
 
 /** Rejects if the server has no partition service, like etcd. `keyOf` returns a key of a cell. */
@@ -47,6 +49,7 @@ export async function ringOf(client: Client, cells: readonly string[], keyOf = o
     holdings: holdings.sort((a, b) => a.partition - b.partition),
     spare: byWork(spare, filled).map(({ number }) => number),
     nodes: members.length,
+    isStale: partitions.some((partition) => partition.slots > 0 && slots.slotsOf(partition.number) === 0),
     isMoving: partitions.some(({ voters, target }) => !isSame(voters, target)),
   };
 }

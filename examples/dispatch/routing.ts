@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import type { OwnerDirectory } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
+import { resourceOf } from './keys.js';
 import type { Ride } from './rides.js';
 
 const ASSIGNED = 204;
@@ -47,11 +48,12 @@ export class RideRouter {
 
   /** Resolves when the ride is assigned. Rejects only if the router is closed first. */
   async send(ride: Ride): Promise<void> {
+    const resource = resourceOf(ride.cell);
     for (let isAssigned = false; !isAssigned; ) {
-      const { address, token } = await this.#directory.waitFor(ride.cell);
+      const { address, token } = await this.#directory.waitFor(resource);
       const attempt = new AbortController();
       // A leader that is paused or cut off does not respond, so a new leader gets the ride without waiting for it.
-      const replaced = this.#directory.waitFor(ride.cell, { afterToken: token, signal: attempt.signal });
+      const replaced = this.#directory.waitFor(resource, { afterToken: token, signal: attempt.signal });
       const responded = this.#post(address, { ride, token }).then(async (isDone) => isDone || pause(RETRY_MS));
       isAssigned = (await Promise.race([responded, replaced])) === true;
       attempt.abort();

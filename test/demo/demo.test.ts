@@ -77,6 +77,7 @@ it('proves its claim under faults and while the store grows, and leaves nothing 
   expect(run.output()).toMatch(/dispatcher killed +│ +[1-9]\d* │ +\d+ ms/);
   expect(run.output()).toMatch(/rides requested +│ ([1-9]\d+) .*\n.*\n.*rides assigned +│ \1 /);
   expect(run.output()).toMatch(/riders refunded +│ [1-9]/);
+  expect(run.output()).toMatch(/the same, outside faults +│ p50 \d+ ms/);
   for (const node of ['node4', 'node5']) expect(run.output()).toContain(`${node} joined the cluster`);
   expect(run.output()).toMatch(/partition 1 was split: [1-9]\d* of its 20 cells moved to partition 2/);
   const [before, after] = run.output().split('after the rides:');
