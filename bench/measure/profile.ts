@@ -66,6 +66,8 @@ function selfTimes(
     const frame = frames.get(id);
     const us = profile.timeDeltas[i] ?? 0;
     if (frame === undefined || NOT_WORK.has(frame.functionName)) return;
+    // This native function of the inspector starts the profiler.
+    if (frame.functionName === 'dispatch' && frame.url === '') return;
     const file = shortUrl(frame.url) || frame.functionName;
     add(byFile, file, us);
     add(byFunction, `${frame.functionName || '(anonymous)'} ${shortUrl(frame.url)}:${frame.lineNumber + 1}`, us);

@@ -100,7 +100,7 @@ export function scaleOutChart(points: readonly Point[]): string {
     return `<g class="${style}"><polyline points="${x},${y} ${x + 24},${y}"/></g>${text(x + 32, y + 4, label)}`;
   });
   const caption =
-    'The machines are emulated on one host, and rates are converted to one core per member. Compare etcd with the dashed line.';
+    'The machines are emulated on one host, and rates are converted to one core per member. Compare etcd with the dashed blue line.';
   const shapes = [
     ...legend,
     ...PANELS.flatMap((panel) => plot(points, panel)),
