@@ -1,6 +1,6 @@
 // Runs writes that attach keys to leases, on the node that serves the request. A lease is stored in one partition, its
 // home. Any other partition needs a stub (a local record of the lease) before it accepts such keys, so that is created
-// first (rule F1). This costs nothing if the target partition is the home, or its local replica already has the stub.
+// first (rule F1). This costs nothing if the target partition is the home, or is known to have the stub.
 
 import { getOrAdd } from '../collections.js';
 import { errors, type RpcError } from '../errors.js';
@@ -29,6 +29,8 @@ export class Attacher {
   readonly #router: Router;
   readonly #runtime: Pick<Runtime, 'clock' | 'timers'>;
   readonly #calls = new Map<GroupHandle, HomeCalls>();
+  /** For groups without a local replica: the leases that their leaders have accepted. Some may have been revoked since. */
+  readonly #accepted = new Map<GroupHandle, Set<bigint>>();
 
   constructor(router: Router, runtime: Pick<Runtime, 'clock' | 'timers'>) {
     this.#router = router;
@@ -53,7 +55,7 @@ export class Attacher {
   };
 
   /** Like `propose`, for a write to several groups, each with its own leases. `write` may be called more than once. */
-  readonly attempt = async <T extends Attempted>(
+  readonly attempt = <T extends Attempted>(
     wanted: readonly Attachment[],
     timeoutMs: number,
     write: (timeoutMs: number) => Promise<T>,
@@ -61,19 +63,39 @@ export class Attacher {
     if (wanted.every(({ leases }) => leases.length === 0)) return write(timeoutMs);
     const deadlineMs = this.#nowMs() + timeoutMs;
     const timedWrite = carried(write);
-    const once = async () => {
-      // Write even if a lease is missing: it may be used only in a transaction branch that is not taken, so the state
-      // machine decides.
-      const attached = await Promise.all(wanted.map((one) => this.#attach(one, deadlineMs)));
-      const result = await timedWrite(Math.max(1, deadlineMs - this.#nowMs()));
-      if (attached.includes(false) || !errors.leaseNotFound.is(result.error)) return result;
+    const settle = async (result: T): Promise<T | typeof AGAIN> => {
+      for (const { group, leases } of wanted) for (const id of leases) this.#accepted.get(group)?.delete(id);
       // F5: the write was rejected because a lease is being revoked. Report "not found" only once the home partition
       // has deleted the lease.
       const atHome = wanted.flatMap(({ group, leases }) => leases.map((id) => this.#isGoneAtHome(group, id)));
       return (await Promise.all(atHome)).includes(true) ? result : AGAIN;
     };
-    return untilDecided<T>(this.#runtime, once, deadlineMs);
+    const once = async () => {
+      // Write even if a lease is missing: it may be used only in a transaction branch that is not taken, so the state
+      // machine decides.
+      const attached = await Promise.all(wanted.map((one) => this.#attach(one, deadlineMs)));
+      const result = await timedWrite(Math.max(1, deadlineMs - this.#nowMs()));
+      return attached.includes(false) || !errors.leaseNotFound.is(result.error) ? result : settle(result);
+    };
+    const attachFirst = (): Promise<T> => untilDecided<T>(this.#runtime, once, deadlineMs);
+    if (!wanted.every(({ group, leases }) => leases.every((id) => this.#accepts(group, id)))) return attachFirst();
+    return write(timeoutMs).then((result) => {
+      if (!errors.leaseNotFound.is(result.error)) return result;
+      return settle(result).then((settled) => (settled === AGAIN ? attachFirst() : settled));
+    });
   };
+
+  /** The stub may be gone by now. That is safe: the write is checked again when it is applied. */
+  #accepts(group: GroupHandle, id: bigint): boolean {
+    const isKnown = group.isHere ? group.store.acceptsLease(id) : this.#accepted.get(group)?.has(id) === true;
+    return isKnown || this.#router.forLease(id) === group;
+  }
+
+  #remember(group: GroupHandle, id: bigint): void {
+    const accepted = getOrAdd(this.#accepted, group, () => new Set<bigint>());
+    if (accepted.size * this.#accepted.size >= limits.acceptedLeasesMax) accepted.clear();
+    accepted.add(id);
+  }
 
   async #isGoneAtHome(group: GroupHandle, id: bigint): Promise<boolean> {
     if (this.#router.forLease(id) !== group) return false;
@@ -90,10 +112,9 @@ export class Attacher {
 
   #attachOne(group: GroupHandle, id: bigint, deadlineMs: number): Promise<boolean> {
     const once = async () => {
-      const home = this.#router.forLease(id);
-      // The stub may be removed right after this check. That is safe: the write is checked again when it is applied.
-      if (home === group || (group.isHere && group.store.acceptsLease(id))) return true;
-      const status = await this.#callsOf(group).ask(home, id);
+      if (this.#accepts(group, id)) return true;
+      const status = await this.#callsOf(group).ask(this.#router.forLease(id), id);
+      if (status === ATTACHED && !group.isHere) this.#remember(group, id);
       return status === ATTACHED || status === GONE ? status === ATTACHED : AGAIN;
     };
     return untilDecided(this.#runtime, once, deadlineMs);

@@ -29,6 +29,8 @@ export const leaseLimits = {
   /** Lease IDs batched into one message to the leader, and such messages in flight. */
   leaseCallsPerMessageMax: local(4_096, [1, 5]),
   leaseMessagesInFlightMax: local(16, [1, 3]),
+  /** Leases of which a member remembers that partitions without a local replica have their stubs. */
+  acceptedLeasesMax: local(100_000, [1, 8]),
   /** Lease stubs in one partition. A stub records a lease that has keys in this partition but is stored in another. */
   leaseStubsMax: local(2_000_000, [5, 50], 'rejects'),
   /**
