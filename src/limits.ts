@@ -13,6 +13,7 @@ import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
 import { leaseLimits } from './limits/leases.js';
 import { linkLimits } from './limits/links.js';
 import { placementLimits } from './limits/placement.js';
+import { readLimits } from './limits/reads.js';
 import { recordRemovalLimits } from './limits/record-removal.js';
 import { repairLimits } from './limits/repair.js';
 import { replicationLimits } from './limits/replication.js';
@@ -44,6 +45,7 @@ export const declaredLimits = {
   ...repairLimits,
   ...leaseCheckpointLimits,
   ...tickLimits,
+  ...readLimits,
 } as const;
 
 export type LimitName = keyof typeof declaredLimits;

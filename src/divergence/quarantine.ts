@@ -2,7 +2,7 @@
 // on its state machine.
 //
 // This contains the corruption, because only leaders pass state to other members: snapshots, reads for members without
-// a replica, and migrated keys. The source of a repair checks the alarm itself.
+// a replica, and migrated keys. The source of a repair, and a follower that serves reads, check the alarm themselves.
 
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';

@@ -3,6 +3,7 @@
 
 import { RangeRequest, type RangeResponse, type TxnRequest } from '../../proto/gen/rpc.js';
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
+import { getOrAdd } from '../collections.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -22,9 +23,11 @@ import { type TickBudget, tickBudgetOf } from '../runtime/tick-budget.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { readAt, rereading } from '../txn/read-retries.js';
 import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots, SERIALIZABLE } from '../txn/read-snapshots.js';
+import { ForwardedGets } from './forwarded-gets.js';
 import { keysScanned, LongScans } from './long-scans.js';
 import type { NodeServices } from './node-services.js';
 import { bytesOf, RangeEncoder } from './range-encoder.js';
+import { ReadBatches } from './read-batches.js';
 import { evaluateReads, isSerializable } from './read-txn.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
 import { lacksLeader, type ReadLimitOptions, rangeBytesMax, UnsizedReadLimiter } from './response-bounds.js';
@@ -81,6 +84,9 @@ export class Reads {
   readonly #longScans: LongScans;
   /** Requests that have waited for the tick budget. They do not wait again if they have to start over. */
   readonly #admitted = new WeakSet<CallContext>();
+  readonly #forwarded = new Map<GroupHandle, ForwardedGets>();
+  /** The linearizable reads that wait for each local replica. */
+  readonly #rounds = new Map<GroupHandle, ReadBatches<undefined, number>>();
 
   constructor(services: NodeServices, answers: ResponseEncoder) {
     this.#services = services;
@@ -103,7 +109,7 @@ export class Reads {
       if (!this.#snapshots.isWithin(groups, ageMsMax)) {
         const replica = group.isHere ? ReplicaView.of(group) : undefined;
         return replica === undefined
-          ? this.#forwardToLeader(group, request, routes, ageMsMax, context)
+          ? this.#forward(group, request, routes, ageMsMax, context)
           : this.#readLinearizable(group, replica, request, routes, ageMsMax, context);
       }
       // Before revision `pastUntil`, the keys may have been in other partitions, so an older local state cannot be read
@@ -169,7 +175,7 @@ export class Reads {
    */
   #encodeRange(response: LongRange, group: GroupHandle, revision: number, context: CallContext): Encoded {
     const respond = (): Encoded => this.#responses.range(response, group, revision, context);
-    const bytes = response.kvs.length === 1 ? bytesOf(response) : 0;
+    const bytes = response.kvs.length === 1 ? bytesOf(response) - (this.#grantedBytes.get(context) ?? 0) : 0;
     return (bytes > limits.largeMessageBytes ? context.memory?.grow(bytes)?.then(respond) : undefined) ?? respond();
   }
 
@@ -191,6 +197,16 @@ export class Reads {
     });
   }
 
+  /** Resolves to a closed revision of the local replica that is recent enough for a read that has just arrived. */
+  #readIndex(group: GroupHandle, ageMsMax: number, { record }: CallContext): Promise<number> {
+    const sequencer = this.#sequencerFor(ageMsMax);
+    const round = (): Promise<number> => atNewest(sequencer, () => group.readIndex());
+    // Without a query to the sequencer, the group's own batching is enough.
+    if (sequencer?.isSinglePartition !== false) return round();
+    const batches = getOrAdd(this.#rounds, group, () => new ReadBatches(this.#services.runtime, round));
+    return batches.add(undefined, record)?.result ?? round();
+  }
+
   /** Linearizable read from this member's replica, after a ReadIndex request to the partition's leader. */
   #readLinearizable(
     group: GroupHandle,
@@ -200,15 +216,15 @@ export class Reads {
     ageMsMax: number,
     context: CallContext,
   ): Encoded {
-    return atNewest(this.#sequencerFor(ageMsMax), () => group.readIndex()).then(
+    return this.#readIndex(group, ageMsMax, context).then(
       (revision) => {
-        if (replica.isGone) return this.#forwardToLeader(group, request, routes, ageMsMax, context);
+        if (replica.isGone) return this.#forward(group, request, routes, ageMsMax, context);
         this.#checkRoutes(routes);
         if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], Math.max(revision, replica.store.revision));
         return this.#readLocal(group, request, revision, context);
       },
       (error) => {
-        if (errors.replicaGone.is(error)) return this.#forwardToLeader(group, request, routes, ageMsMax, context);
+        if (errors.replicaGone.is(error)) return this.#forward(group, request, routes, ageMsMax, context);
         throw error;
       },
     );
@@ -233,7 +249,7 @@ export class Reads {
     const isQueued = !isSingle(request.rangeEnd) && this.#wouldWait(group, request, context);
     let fast = isQueued ? undefined : store.rangeFast(request);
     if (fast !== undefined && (fast.kvs.length < 2 || bytesOf(fast) <= limits.smallCallBytes)) {
-      const granted = fast.kvs.length === 1 ? this.#chargeValue(fast, context) : undefined;
+      const granted = fast.kvs.length === 1 ? this.#chargeValue(bytesOf(fast), context) : undefined;
       // Drop the value while waiting for memory and read it again later: a thousand waiting requests could each hold a
       // different one.
       if (granted !== undefined) return granted.then(() => this.range(request, context));
@@ -294,8 +310,7 @@ export class Reads {
     return this.#readLocal(group, request, closed, context);
   }
 
-  #chargeValue(found: RangeResponse, context: CallContext): Promise<void> | undefined {
-    const bytes = bytesOf(found);
+  #chargeValue(bytes: number, context: CallContext): Promise<void> | undefined {
     if (bytes <= limits.largeMessageBytes) return undefined;
     const missing = bytes - (this.#grantedBytes.get(context) ?? 0);
     if (missing <= 0) return undefined;
@@ -304,7 +319,26 @@ export class Reads {
     return memory?.grow(missing)?.then(() => void this.#grantedBytes.set(context, bytes));
   }
 
-  /** Forwards the read to the partition's leader, because this member has no replica. */
+  /** Forwards the read, in a batch if possible, because this member has no replica. */
+  #forward(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext): Encoded {
+    const gets = getOrAdd(this.#forwarded, group, () => new ForwardedGets(group, this.#services));
+    const batch = gets.add(request, ageMsMax === LINEARIZABLE, context.record);
+    const alone = (): Encoded => this.#forwardToLeader(group, request, routes, ageMsMax, context);
+    if (batch === undefined) return alone();
+    const position = batch.items.length - 1;
+    return batch.result.then(({ responses, revision, rulesRank }) => {
+      const response = responses[position];
+      // H5: a read on its own also tells the router that its table is outdated.
+      if (response === undefined || rulesRank > routes.view.rank) return alone();
+      this.#checkRoutes(routes);
+      const granted = this.#chargeValue(response.length, context);
+      // A read that kept its value while it waits for memory would keep the whole batch.
+      if (granted !== undefined) return granted.then(alone);
+      if (ageMsMax !== LINEARIZABLE) this.#shown.note(routes, [group], revision);
+      return Buffer.concat([this.#responses.message(group, revision), response]);
+    });
+  }
+
   #forwardToLeader(group: GroupHandle, request: RangeRequest, routes: Routes, ageMsMax: number, context: CallContext) {
     const encoder = this.#encoder(context);
     const read = (): Promise<ReadAnswer> =>

@@ -85,6 +85,9 @@ export const PeerMethod = {
   submitMany: 71,
   /** To a group: compare the state hashes of its replicas. */
   stateHash: 72,
+  /** A batch of single-key reads; see remote/get-server.ts. Both require `features.batchedGets`. */
+  getMany: 73,
+  getManyAtFollower: 74,
   /**
    * Recovery of partitions without a quorum: an operator's request (to the system group), and one member's part of it
    * (to any member).

@@ -37,6 +37,7 @@ export const COMMON = [
   'checksum',
   'collections',
   'passing-map',
+  'read-balancer',
   'features',
   'version',
   'config',
@@ -51,7 +52,7 @@ const QUEUE = 'queue';
 const X509 = 'x509';
 
 /** The client library runs in the user's program, so it must not depend on the server. */
-const CLIENT_MAY_IMPORT = ['proto', 'errors', QUEUE];
+const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'read-balancer', QUEUE];
 
 /**
  * External modules without side effects, which any layer may import. Other modules must be allowed explicitly below.
@@ -124,7 +125,9 @@ export function forbidden(from: string, to: string): string | undefined {
   if (to === 'client') return 'the client library is for users, not for the server';
   if (from === 'proto') return 'proto/ imports nothing of ours';
   if (from === 'client')
-    return isOneOf(CLIENT_MAY_IMPORT, to) ? undefined : 'client/ imports queue, proto and errors only';
+    return isOneOf(CLIENT_MAY_IMPORT, to)
+      ? undefined
+      : 'client/ imports collections, read-balancer, queue, proto and errors only';
   if (from === QUEUE) return isOneOf(['proto', 'errors'], to) ? undefined : 'queue/ imports proto and errors only';
   if (isOneOf(COMMON, from)) return isOneOf(COMMON, to) ? undefined : 'a common file imports common files only';
   if (to === 'proto' || isOneOf(COMMON, to)) return undefined;

@@ -19,7 +19,7 @@ import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environ
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
 import type { Incarnation } from './incarnation.js';
-import { isSerializable, keyOf, Routes } from './leader-cache.js';
+import { isGet, isSerializable, keyOf, Routes } from './leader-cache.js';
 import { type Credentials, checkCredentials, Login, needsToken } from './login.js';
 import { Nearest } from './nearest.js';
 import {
@@ -42,6 +42,8 @@ interface EncodedRequest {
   readonly key: Uint8Array | undefined;
   /** A serializable or bounded-staleness read, which any replica can serve. */
   readonly allowsStale: boolean;
+  /** A linearizable get, which followers may serve in place of the leader. */
+  readonly maySpread: boolean;
 }
 
 /** The streams that stay open, and that their owners reopen when they fail. They go to a near endpoint. */
@@ -199,6 +201,7 @@ export class EndpointsConnection implements OwnConnection {
     const key = keyOf(method.path, request);
     const allowsStale =
       kind === 'read' && (options.metadata?.[MAX_STALENESS_MS] !== undefined || isSerializable(method.path, request));
+    const maySpread = !allowsStale && options.endpoint === undefined && isGet(method.path, request);
     if (shouldDescribe && method.path !== ServerService.describe.path) void this.#fetchCapabilities();
     let first: RpcError | undefined;
     const uncertain = (failure: RpcError): void => {
@@ -207,7 +210,7 @@ export class EndpointsConnection implements OwnConnection {
     };
     try {
       const response = await this.#attempts(
-        { path: method.path, body, kind, key, allowsStale },
+        { path: method.path, body, kind, key, allowsStale, maySpread },
         write,
         options,
         uncertain,
@@ -224,7 +227,7 @@ export class EndpointsConnection implements OwnConnection {
   }
 
   async #attempts(
-    { path, body, kind, key, allowsStale }: EncodedRequest,
+    { path, body, kind, key, allowsStale, maySpread }: EncodedRequest,
     write: NamedWrite | undefined,
     options: UnaryOptions,
     onUncertain: (failure: RpcError) => void,
@@ -253,6 +256,15 @@ export class EndpointsConnection implements OwnConnection {
       const sentAtMs = this.environment.nowMs();
       let failure: RpcError;
       try {
+        if (maySpread && key !== undefined && preferred !== undefined && this.#routes !== undefined) {
+          const [server, response] = await this.#routes.spread(key, endpoint, async (to = endpoint) => {
+            if (this.#closed) throw clientErrors.closed();
+            return [to, await this.#send(to, path, body, attemptDeadlineMs, attemptOptions)] as const;
+          });
+          if (options.route !== undefined) options.route.endpoint = server;
+          server.succeeded();
+          return response;
+        }
         const response = await this.#send(endpoint, path, body, attemptDeadlineMs, attemptOptions);
         endpoint.succeeded();
         return response;

@@ -26,6 +26,7 @@ import { type GroupHandle, type LeaderHandler, PeerMethod } from '../group-handl
 import type { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { FollowServer } from './follow-server.js';
+import { serveGets } from './get-server.js';
 import { historyOf, pageOf, sizeOf } from './history-response.js';
 import { attachmentsIn, leaseIdsIn, readNow } from './replica-reader.js';
 import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
@@ -35,7 +36,7 @@ export interface ReadServerOptions {
   readonly group: GroupHandle;
   readonly self: NodeId;
   readonly seen: SeenRevision;
-  readonly runtime: Pick<Runtime, 'timers' | 'random'>;
+  readonly runtime: Pick<Runtime, 'timers' | 'random'> & Partial<Pick<Runtime, 'workload'>>;
   /** All groups of this node. */
   readonly groups: () => Iterable<GroupHandle>;
   readonly disks?: Pick<DiskStatus, 'alarms'>;
@@ -59,6 +60,7 @@ export class ReadServer {
     this.#seen = seen;
     this.#self = self;
     this.#remainders = new Cursors(runtime, abandon);
+    serveGets({ group, self, runtime, groups, closedRevision: (known) => this.#closedRevision(known) });
     serveSubmitted(group, groups, disks);
     const { kept } = new FollowServer({
       group,
