@@ -6,11 +6,14 @@ import {
   type SubmitInit,
   SubmitMany,
   SubmitOutcome,
+  type SubmitOutcomeInit,
   Submitted,
   type SubmittedInit,
+  SubmittedMany,
 } from '../../../proto/gen/remote.js';
 import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { decodePeerError, errors, peerErrorName, type RpcError, statusOfError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { quotaOf } from '../../mvcc/format/command-table.js';
 import {
@@ -19,7 +22,9 @@ import {
   encodeTxn,
   extract,
   field,
+  isLongTxn,
   piecesOfDeletion,
+  responseOfDeletion,
 } from '../../mvcc/format/long-responses.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import type { DiskStatus } from '../disk-policy.js';
@@ -27,8 +32,8 @@ import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { withWholeResponse } from './whole-response.js';
 
 /**
- * Tags of SubmittedMany.outcomes, SubmitOutcome.applied, Submitted.delete_range and Submitted.txn. These fields bypass the
- * generated codecs, which would hold a long response as objects.
+ * Tags of SubmittedMany.outcomes, SubmitOutcome.applied, Submitted.delete_range and Submitted.txn. In a long message these
+ * fields bypass the generated codecs, which would hold the response as objects.
  */
 const Tag = { outcome: 0x0a, applied: 0x0a, deletion: 0x3a, txn: 0x42 } as const;
 
@@ -64,35 +69,64 @@ export function serveSubmitted(
   group.setLeaderHandler(PeerMethod.submitMany, async (body) => {
     const bytesLeft = quotaBytesLeft(all());
     const settled = await Promise.allSettled(SubmitMany.decode(body).commands.map((one) => propose(one, bytesLeft)));
+    if (!settled.some(isLong)) return SubmittedMany.encode({ outcomes: settled.map(shortOutcomeOf) });
     return Buffer.concat(settled.flatMap((one) => field(Tag.outcome, outcomeOf(one))));
   });
 }
 
-function outcomeOf(settled: PromiseSettledResult<ApplyResult>): readonly Uint8Array[] {
-  if (settled.status === 'fulfilled') return field(Tag.applied, piecesOf(settled.value));
-  const { code, message, retryAfterMs = 0 } = statusOfError(settled.reason);
-  return [SubmitOutcome.encode({ code, error: peerErrorName(message), retryAfterMs })];
+function isLong(settled: PromiseSettledResult<ApplyResult>): boolean {
+  if (settled.status === 'rejected') return false;
+  const { response } = settled.value;
+  return response.kind === 'txn'
+    ? isLongTxn(response.txn)
+    : response.kind === 'deleteRange' && isLongTxn(responseOfDeletion(response.deleteRange));
 }
+
+function shortOutcomeOf(settled: PromiseSettledResult<ApplyResult>): SubmitOutcomeInit {
+  if (settled.status === 'fulfilled') return { applied: toWire(settled.value) };
+  const { code, message, retryAfterMs = 0 } = statusOfError(settled.reason);
+  return { code, error: peerErrorName(message), retryAfterMs };
+}
+
+const outcomeOf = (settled: PromiseSettledResult<ApplyResult>): readonly Uint8Array[] =>
+  settled.status === 'fulfilled'
+    ? field(Tag.applied, piecesOf(settled.value))
+    : [SubmitOutcome.encode(shortOutcomeOf(settled))];
 
 /** Encodes one request for a batch of commands. The response has an outcome for each. */
 export function submitted(batch: readonly SubmitInit[]): readonly [method: PeerMethod, body: Uint8Array] {
-  const commands = batch.map((command) => ({ ...command, servesDeferredReads: true }));
-  const [first, ...others] = commands;
-  if (first !== undefined && others.length === 0) return [PeerMethod.submit, Submit.encode(first)];
+  // Spreading each command would cost more than encoding it.
+  const commands = batch.map(({ kind, payload, waitMs, fence, trace }) => ({
+    kind,
+    payload,
+    waitMs,
+    fence,
+    trace,
+    servesDeferredReads: true,
+  }));
+  const [first] = commands;
+  if (first !== undefined && commands.length === 1) return [PeerMethod.submit, Submit.encode(first)];
   return [PeerMethod.submitMany, SubmitMany.encode({ commands })];
 }
 
 /** Decodes the outcome of each of `count` commands. */
 export function outcomesOf(body: Uint8Array, count: number): readonly (ApplyResult | RpcError)[] {
-  if (count === 1) return [resultOf(body)];
-  const outcomes = extract(body, Tag.outcome).bodies;
+  if (count === 1) return [resultOf(decodeSubmitted(body))];
+  const { outcomes } =
+    body.length <= limits.longResponseBytes
+      ? SubmittedMany.decode(body)
+      : { outcomes: extract(body, Tag.outcome).bodies.map(decodeOutcome) };
   if (outcomes.length !== count) throw errors.outcomesMissing();
-  return outcomes.map((outcome) => {
-    const [applied] = extract(outcome, Tag.applied).bodies;
-    if (applied !== undefined) return resultOf(applied);
-    const { code, error, retryAfterMs } = SubmitOutcome.decode(outcome);
-    return decodePeerError(code, error, retryAfterMs);
-  });
+  return outcomes.map(({ applied, code, error, retryAfterMs }) =>
+    applied === undefined ? decodePeerError(code, error, retryAfterMs) : resultOf(applied),
+  );
+}
+
+function decodeOutcome(message: Uint8Array): SubmitOutcome {
+  const [applied] = extract(message, Tag.applied).bodies;
+  return applied === undefined
+    ? SubmitOutcome.decode(message)
+    : { ...SubmitOutcome.empty(), applied: decodeSubmitted(applied) };
 }
 
 /**
@@ -109,7 +143,7 @@ function grows(kind: number, payload: Uint8Array): boolean {
 /** Encodes a Submitted message. */
 function piecesOf(result: ApplyResult): readonly Uint8Array[] {
   const { response } = result;
-  const rest = Submitted.encode(toWire(result));
+  const rest = Submitted.encode({ ...toWire(result), txn: undefined, deleteRange: undefined });
   if (response.kind === 'txn') return [rest, ...field(Tag.txn, [encodeTxn(response.txn)])];
   return response.kind === 'deleteRange'
     ? [rest, ...field(Tag.deletion, piecesOfDeletion(response.deleteRange))]
@@ -117,14 +151,18 @@ function piecesOf(result: ApplyResult): readonly Uint8Array[] {
 }
 
 function toWire({ index, term, revision, error, response }: ApplyResult): SubmittedInit {
-  const refusal = error === undefined ? {} : { code: error.code, error: peerErrorName(error.message) };
-  return { index, term, revision, ...refusal, ...wireOf(response) };
+  const refusal = error === undefined ? undefined : { code: error.code, error: peerErrorName(error.message) };
+  return Object.assign({ index, term, revision }, refusal, wireOf(response));
 }
 
 function wireOf(response: ApplyResult['response']): Partial<Submitted> {
   switch (response.kind) {
     case 'put':
       return { put: response.put };
+    case 'txn':
+      return { txn: response.txn };
+    case 'deleteRange':
+      return { deleteRange: response.deleteRange };
     case 'leaseGrant':
       return { granted: { lease: response.id, ttlSeconds: response.ttlSeconds } };
     case 'leaseRevoke': {
@@ -139,24 +177,24 @@ function wireOf(response: ApplyResult['response']): Partial<Submitted> {
   }
 }
 
-/** Decodes a Submitted message. */
-function resultOf(message: Uint8Array): ApplyResult {
-  const txn = extract(message, Tag.txn);
-  const deletion = extract(txn.rest, Tag.deletion);
-  const m = Submitted.decode(deletion.rest);
-  const { index, term, revision } = m;
-  const error = m.code === 0 ? undefined : decodePeerError(m.code, m.error);
-  return { index, term, revision, error, response: responseOf(m, txn.bodies[0], deletion.bodies[0]) };
+function decodeSubmitted(message: Uint8Array): Submitted {
+  if (message.length <= limits.longResponseBytes) return Submitted.decode(message);
+  const withoutTxn = extract(message, Tag.txn);
+  const { rest, bodies } = extract(withoutTxn.rest, Tag.deletion);
+  const [[txn], [deletion]] = [withoutTxn.bodies, bodies];
+  return { ...Submitted.decode(rest), txn: txn && decodeTxn(txn), deleteRange: deletion && decodeDeletion(deletion) };
 }
 
-function responseOf(
-  m: Submitted,
-  txn: Uint8Array | undefined,
-  deletion: Uint8Array | undefined,
-): ApplyResult['response'] {
+function resultOf(m: Submitted): ApplyResult {
+  const { index, term, revision } = m;
+  const error = m.code === 0 ? undefined : decodePeerError(m.code, m.error);
+  return { index, term, revision, error, response: responseOf(m) };
+}
+
+function responseOf(m: Submitted): ApplyResult['response'] {
   if (m.put !== undefined) return { kind: 'put', put: m.put };
-  if (deletion !== undefined) return { kind: 'deleteRange', deleteRange: decodeDeletion(deletion) };
-  if (txn !== undefined) return { kind: 'txn', txn: decodeTxn(txn) };
+  if (m.deleteRange !== undefined) return { kind: 'deleteRange', deleteRange: m.deleteRange };
+  if (m.txn !== undefined) return { kind: 'txn', txn: m.txn };
   if (m.granted !== undefined) return { kind: 'leaseGrant', id: m.granted.lease, ttlSeconds: m.granted.ttlSeconds };
   if (m.ending !== undefined) {
     return { kind: 'leaseRevoke', revoking: { id: m.ending.lease, incarnation: m.ending.incarnation } };
