@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { parseRule } from '../src/placement/routing/routing-rules.js';
 import { SLOTS, SlotMap } from './slots.js';
@@ -136,4 +137,12 @@ describe('a rule', () => {
   it.each(['cells', 'cells/', 'cells +1', 'cells/ +0', 'cells/ 1', '/ +'])('"%s" is rejected', (text) => {
     expect(() => parseRule(text)).toThrow(/routing rule/);
   });
+});
+
+it("the slot of a key of any length and content is zlib's CRC-32 of its routing part", () => {
+  const map = new SlotMap(4);
+  for (let i = 0; i < 2_000; i++) {
+    const key = Uint8Array.from({ length: i % 90 }, (_, at) => Math.imul(i * 91 + at, 0x9e3779b1) >>> 24);
+    expect(map.slotOf(key)).toBe(crc32(map.locate(key).routingPart) % SLOTS);
+  }
 });

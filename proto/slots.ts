@@ -99,7 +99,8 @@ export class SlotMap {
   }
 
   slotOf(key: Uint8Array): number {
-    return crc32(routingPart(key.subarray(0, this.#extent(key).end))) % SLOTS;
+    const { end } = this.#extent(key);
+    return (shortCrc32(key, end) ?? crc32(routingPart(key.subarray(0, end)))) % SLOTS;
   }
 
   locate(key: Uint8Array): Location {
@@ -163,12 +164,29 @@ export class SlotMap {
     // Without a rule, the extent ends at the first `/` that is not the key's first byte.
     let at = rule === undefined ? 1 : rule.prefix.length;
     for (let segments = rule?.segments ?? 1; segments > 0; segments--) {
-      const slash = key.indexOf(SLASH, at);
-      if (slash < 0) return { end: key.length, closed: false };
-      at = slash + 1;
+      while (at < key.length && key[at] !== SLASH) at++;
+      if (at++ >= key.length) return { end: key.length, closed: false };
     }
     return { end: at - 1, closed: true };
   }
+}
+
+const SHORT_EXTENT_BYTES = 64;
+const CRC_OF_BYTE = Int32Array.from({ length: 256 }, (_, byte) => crc32(Uint8Array.of(byte)) ^ crc32(Uint8Array.of(0)));
+
+/**
+ * The CRC-32 of the first `end` bytes; undefined if they are many or may have a hash tag. Every replica routes each key
+ * that it applies, and a call into zlib costs several times as much as this loop.
+ */
+function shortCrc32(key: Uint8Array, end: number): number | undefined {
+  if (end > SHORT_EXTENT_BYTES) return undefined;
+  let crc = -1;
+  for (let at = 0; at < end; at++) {
+    const byte = key[at] as number;
+    if (byte === OPEN) return undefined;
+    crc = (CRC_OF_BYTE[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8);
+  }
+  return ~crc >>> 0;
 }
 
 /** The bytes between the first `{` and the next `}` if there are any, and otherwise the whole extent. */
