@@ -11,7 +11,7 @@ import { hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
 import { hasFilters } from '../mvcc/eval/range-response.js';
 import { isSingle } from '../mvcc/format/key-range.js';
 import type { NodeId } from '../raft/raft-types.js';
-import { ReadBalancer } from '../read-balancer.js';
+import { ReplicaBalancer } from '../replica-balancer.js';
 import { beginWait, type CallRecord, onBehalfOf } from '../rpc/call-record.js';
 import { atNewest, type CurrentRevision } from '../txn/read-snapshots.js';
 import type { NodeServices } from './node-services.js';
@@ -25,7 +25,7 @@ const UNSERVED: GetResults = { revision: 0, rulesRank: 0, followers: [], respons
 export class ForwardedGets {
   readonly #group: GroupHandle;
   readonly #services: Services;
-  readonly #balancer: ReadBalancer<NodeId>;
+  readonly #balancer: ReplicaBalancer<NodeId>;
   readonly #linearizable: ReadBatches<RangeRequest, GetResults>;
   /** Reads that may be stale have their own batches, which do not wait for the sequencer. */
   readonly #others: ReadBatches<RangeRequest, GetResults>;
@@ -38,7 +38,10 @@ export class ForwardedGets {
     const { runtime, revisions } = services;
     this.#group = group;
     this.#services = services;
-    this.#balancer = new ReadBalancer({ nowMs: () => this.#nowMs(), after: (ms, fn) => runtime.timers.after(ms, fn) });
+    this.#balancer = new ReplicaBalancer({
+      nowMs: () => this.#nowMs(),
+      after: (ms, fn) => runtime.timers.after(ms, fn),
+    });
     this.#linearizable = new ReadBatches(runtime, (requests) => this.#run(requests, revisions));
     this.#others = new ReadBatches(runtime, (requests) => this.#run(requests, undefined));
   }
@@ -80,7 +83,7 @@ export class ForwardedGets {
     const wait = beginWait(PeerMethod.getMany, this.#group.id, this.#nowMs());
     const send = (id: NodeId | undefined) => (id === undefined ? this.#atLeader(body) : this.#atFollower(id, body));
     // The call's one wait covers all replicas that are tried.
-    return onBehalfOf(undefined, () => this.#balancer.read(followers, send), undefined, undefined).finally(() => {
+    return onBehalfOf(undefined, () => this.#balancer.send(followers, send), undefined, undefined).finally(() => {
       if (wait !== undefined) wait.endedMs = this.#nowMs();
     });
   }

@@ -37,7 +37,7 @@ export const COMMON = [
   'checksum',
   'collections',
   'passing-map',
-  'read-balancer',
+  'replica-balancer',
   'features',
   'version',
   'config',
@@ -52,7 +52,7 @@ const QUEUE = 'queue';
 const X509 = 'x509';
 
 /** The client library runs in the user's program, so it must not depend on the server. */
-const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'read-balancer', QUEUE];
+const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'replica-balancer', QUEUE];
 
 /**
  * External modules without side effects, which any layer may import. Other modules must be allowed explicitly below.
@@ -127,7 +127,7 @@ export function forbidden(from: string, to: string): string | undefined {
   if (from === 'client')
     return isOneOf(CLIENT_MAY_IMPORT, to)
       ? undefined
-      : 'client/ imports collections, read-balancer, queue, proto and errors only';
+      : 'client/ imports collections, replica-balancer, queue, proto and errors only';
   if (from === QUEUE) return isOneOf(['proto', 'errors'], to) ? undefined : 'queue/ imports proto and errors only';
   if (isOneOf(COMMON, from)) return isOneOf(COMMON, to) ? undefined : 'a common file imports common files only';
   if (to === 'proto' || isOneOf(COMMON, to)) return undefined;

@@ -19,7 +19,7 @@ import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environ
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
 import type { Incarnation } from './incarnation.js';
-import { isGet, isSerializable, keyOf, Routes } from './leader-cache.js';
+import { isSerializable, keyOf, Routes } from './leader-cache.js';
 import { type Credentials, checkCredentials, Login, needsToken } from './login.js';
 import { Nearest } from './nearest.js';
 import {
@@ -30,20 +30,20 @@ import {
   type UnaryOptions,
 } from './options.js';
 import { waitForShared } from './serial.js';
+import { Spreading } from './spreading.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { backoffMs, pause, whenAborted } from './timing.js';
 import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
 
 interface EncodedRequest {
   readonly path: string;
+  readonly request: unknown;
   readonly body: Uint8Array;
   readonly kind: CallKind;
   /** The key that selects the endpoint, if there is one. */
   readonly key: Uint8Array | undefined;
   /** A serializable or bounded-staleness read, which any replica can serve. */
   readonly allowsStale: boolean;
-  /** A linearizable get, which followers may serve in place of the leader. */
-  readonly maySpread: boolean;
 }
 
 /** The streams that stay open, and that their owners reopen when they fail. They go to a near endpoint. */
@@ -136,6 +136,7 @@ export class EndpointsConnection implements OwnConnection {
   readonly #pipelining: boolean;
   /** Undefined if requests go to the endpoints round-robin. */
   readonly #routes: Routes | undefined;
+  readonly #spreading: Spreading | undefined;
   readonly #nearest: Nearest | undefined;
   readonly #onAttempt: ConnectionOptions['onAttempt'];
   readonly #tracer: ClientTracer | undefined;
@@ -170,6 +171,7 @@ export class EndpointsConnection implements OwnConnection {
       this.#login = new Login(options.credentials, (credentials) => this.#authenticate(credentials), environment.nowMs);
     const identity = (): CallMetadata | undefined => (this.#login === undefined ? {} : this.#login.present);
     if (options.routing !== false && all.length > 1) this.#routes = new Routes(environment, all, identity);
+    this.#spreading = this.#routes && new Spreading(environment, this.#routes);
     if ((options.nearest ?? options.routing) !== false && all.length > 1) this.#nearest = new Nearest(environment, all);
     this.#callTimeoutMs = options.callTimeoutMs ?? 10_000;
     this.#connectTimeoutMs = settings.connectTimeoutMs;
@@ -201,7 +203,6 @@ export class EndpointsConnection implements OwnConnection {
     const key = keyOf(method.path, request);
     const allowsStale =
       kind === 'read' && (options.metadata?.[MAX_STALENESS_MS] !== undefined || isSerializable(method.path, request));
-    const maySpread = !allowsStale && options.endpoint === undefined && isGet(method.path, request);
     if (shouldDescribe && method.path !== ServerService.describe.path) void this.#fetchCapabilities();
     let first: RpcError | undefined;
     const uncertain = (failure: RpcError): void => {
@@ -210,7 +211,7 @@ export class EndpointsConnection implements OwnConnection {
     };
     try {
       const response = await this.#attempts(
-        { path: method.path, body, kind, key, allowsStale, maySpread },
+        { path: method.path, request, body, kind, key, allowsStale },
         write,
         options,
         uncertain,
@@ -227,7 +228,7 @@ export class EndpointsConnection implements OwnConnection {
   }
 
   async #attempts(
-    { path, body, kind, key, allowsStale, maySpread }: EncodedRequest,
+    { path, request, body, kind, key, allowsStale }: EncodedRequest,
     write: NamedWrite | undefined,
     options: UnaryOptions,
     onUncertain: (failure: RpcError) => void,
@@ -254,19 +255,33 @@ export class EndpointsConnection implements OwnConnection {
           ? options
           : { ...options, metadata: { ...options.metadata, ...write?.metadata, ...identity } };
       const sentAtMs = this.environment.nowMs();
+      const noteFailure = (error: RpcError): void => {
+        if (error.retryable) return;
+        if (!REFUSALS.has(error.code)) onUncertain(error);
+        if (kind === 'once') deadlineMs = Math.min(deadlineMs, sentAtMs + WRITE_RETRY_WINDOW_MS);
+      };
+      const send = (to: Endpoint, method: string, bytes: Uint8Array): Promise<Uint8Array> =>
+        this.#closed
+          ? Promise.reject(clientErrors.closed())
+          : this.#send(to, method, bytes, attemptDeadlineMs, attemptOptions);
+      const isAtLeader = !allowsStale && preferred !== undefined && options.endpoint === undefined;
       let failure: RpcError;
       try {
-        if (maySpread && key !== undefined && preferred !== undefined && this.#routes !== undefined) {
-          const [server, response] = await this.#routes.spread(key, endpoint, async (to = endpoint) => {
-            if (this.#closed) throw clientErrors.closed();
-            return [to, await this.#send(to, path, body, attemptDeadlineMs, attemptOptions)] as const;
-          });
-          if (options.route !== undefined) options.route.endpoint = server;
-          server.succeeded();
-          return response;
-        }
-        const response = await this.#send(endpoint, path, body, attemptDeadlineMs, attemptOptions);
-        endpoint.succeeded();
+        const spread =
+          isAtLeader && key !== undefined && mayRepeat()
+            ? this.#spreading?.[kind === 'read' ? 'read' : 'write']({
+                path,
+                request,
+                body,
+                key,
+                leader: endpoint,
+                send,
+                onRepeat: noteFailure,
+              })
+            : undefined;
+        const [server, response] = spread === undefined ? [endpoint, await send(endpoint, path, body)] : await spread;
+        if (options.route !== undefined) options.route.endpoint = server;
+        server.succeeded();
         return response;
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
@@ -276,10 +291,7 @@ export class EndpointsConnection implements OwnConnection {
         hasRenewed = true;
         continue;
       }
-      if (!failure.retryable) {
-        if (!REFUSALS.has(failure.code)) onUncertain(failure);
-        if (kind === 'once') deadlineMs = Math.min(deadlineMs, sentAtMs + WRITE_RETRY_WINDOW_MS);
-      }
+      noteFailure(failure);
       const { code } = failure;
       const hung = code === Code.deadlineExceeded;
       if (hung || code === Code.unavailable) endpoint.failed(hung);

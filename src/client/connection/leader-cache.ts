@@ -4,8 +4,6 @@
 import { type RoutesResponse, ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService, type RangeRequestInit, type RequestOpInit, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
-import { getOrAdd } from '../../collections.js';
-import { ReadBalancer, type SendRead } from '../../read-balancer.js';
 import type { Endpoint } from './endpoints.js';
 import type { CallMetadata, ClientEnvironment } from './environment.js';
 
@@ -14,11 +12,6 @@ const FRESH_MS = 10_000;
 /** The delay of the refresh after a failed request, which allows time for an election. */
 const SUSPECT_MS = 500;
 const REQUEST_TIMEOUT_MS = 1_000;
-/**
- * A follower needs one more round trip for a get. Followers are therefore used only with this many gets in flight at the
- * leader, or if other load delays its responses by this much.
- */
-const SPREAD_FROM = { gets: 4, queueMs: 5 } as const;
 
 /** The partitions that an endpoint led according to its last response. */
 type Leads = ReadonlySet<number>;
@@ -29,7 +22,6 @@ export class Routes {
   readonly #leads = new Map<Endpoint, Leads>();
   /** The partitions of which each endpoint held a replica according to its last response. */
   readonly #replicas = new Map<Endpoint, readonly number[]>();
-  readonly #balancers = new Map<number, ReadBalancer<Endpoint>>();
   #slots = new SlotMap(1);
   #rulesVersion = -1;
   #staleAtMs = Number.NEGATIVE_INFINITY;
@@ -55,14 +47,17 @@ export class Routes {
     return this.#endpoints.find((endpoint) => this.#leads.get(endpoint)?.has(partition) === true);
   }
 
-  /** Sends a linearizable get of `key` to one of the replicas of its partition, which `leader` leads. */
-  spread<T>(key: Uint8Array, leader: Endpoint, send: SendRead<Endpoint, T>): Promise<T> {
-    const partition = this.#slots.partitionOf(key);
-    const balancer = getOrAdd(this.#balancers, partition, () => new ReadBalancer<Endpoint>(this.#environment));
-    const isLoaded = balancer.atLeader >= SPREAD_FROM.gets || balancer.leaderQueueMs >= SPREAD_FROM.queueMs;
-    const isFollower = (one: Endpoint): boolean =>
-      one !== leader && this.#replicas.get(one)?.includes(partition) === true && !one.isResting && one.connect();
-    return balancer.read(isLoaded ? this.#endpoints.filter(isFollower) : [], send);
+  partitionOf(key: Uint8Array): number {
+    return this.#slots.partitionOf(key);
+  }
+
+  /** The healthy endpoints that follow in `partition`, except those that lead a partition that `isLoaded`. */
+  followersOf(partition: number, isLoaded: (partition: number) => boolean): Endpoint[] {
+    return this.#endpoints.filter((endpoint) => {
+      if (this.#replicas.get(endpoint)?.includes(partition) !== true) return false;
+      for (const led of this.#leads.get(endpoint) ?? []) if (led === partition || isLoaded(led)) return false;
+      return !endpoint.isResting && endpoint.connect();
+    });
   }
 
   /** Returns a test for whether an endpoint is known to hold a replica of the partition of `key`. */
@@ -122,10 +117,6 @@ export function isSerializable(path: string, request: unknown): boolean {
   const isLocal = ({ requestRange }: RequestOpInit): boolean => requestRange?.serializable === true;
   return success.length + failure.length > 0 && success.every(isLocal) && failure.every(isLocal);
 }
-
-/** Whether the request reads one key. The cost of other reads varies too much to tell a slow follower by its latency. */
-export const isGet = (path: string, request: unknown): boolean =>
-  path === KVService.range.path && ((request as RangeRequestInit).rangeEnd?.length ?? 0) === 0;
 
 /** Returns the key that selects a request's partition, or undefined if it has none. */
 export function keyOf(path: string, request: unknown): Uint8Array | undefined {

@@ -1,9 +1,10 @@
-// Gets through a member without a replica, and gets that the library spreads, while a follower has a fault.
+// Gets through a member without a replica, and requests that the library spreads, while a follower has a fault.
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
+import { clientErrors, errors } from '../../../src/errors.js';
 import { features } from '../../../src/features.js';
 import { limits } from '../../../src/limits.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
@@ -36,7 +37,13 @@ async function start(through: 'member' | 'library' = 'member', regions = ['eu', 
   const outsider = cluster.names.find((name) => !holders.includes(name))!;
   cluster.regions.set('c', 'eu');
   const endpoints = (through === 'member' ? [outsider] : cluster.names).map((name) => `${name}:2379`);
-  const client = cluster.client('c', { endpoints, routing: true, pipelining: true, callTimeoutMs: 10_000 });
+  const client = cluster.client('c', {
+    endpoints,
+    routing: true,
+    pipelining: true,
+    retryWrites: true,
+    callTimeoutMs: 10_000,
+  });
   const writer = scene.client('eu', [leader]);
   await scene.wait(client.kv.put(KEY, 'first'));
   cluster.machine(leader).workload.busy = 0.7;
@@ -112,6 +119,50 @@ describe.each(['member', 'library'] as const)('gets through a %s', (through) => 
     while (groupAt(leader).store.confState.voters.includes(memberId));
     await scene.wait(removal);
   });
+});
+
+it('the library sends many concurrent writes through followers, and each takes effect once', async () => {
+  const { cluster, leader, follower, client } = await start('library');
+  const proposed = vi.spyOn(groupAt(follower), 'propose');
+  let version = 1;
+  const write = async (count: number, lease = 0n): Promise<string[]> => {
+    const beganMs = cluster.world.nowMs;
+    const puts = Array.from({ length: count }, () => client.kv.put(KEY, 'v', { lease }));
+    const outcomes = await scene.wait(Promise.allSettled(puts));
+    if (lease === 0n) expect(cluster.world.nowMs - beganMs).toBeLessThan(100);
+    version += outcomes.filter(({ status }) => status === 'fulfilled').length;
+    await cluster.world.advance(400);
+    return [...new Set(outcomes.flatMap((one) => (one.status === 'rejected' ? one.reason.message : [])))];
+  };
+  const warmUp = async (count: number): Promise<number> => {
+    proposed.mockClear();
+    for (let i = 0; i < 4; i++) expect(await write(count)).toEqual([]);
+    return proposed.mock.calls.length;
+  };
+  // The client learns the routes.
+  await warmUp(1);
+  expect(await warmUp(20)).toBe(0);
+  for (const [from, to] of [
+    [leader, follower],
+    [follower, leader],
+    ['c', follower],
+  ] as const) {
+    expect(await warmUp(60)).toBeGreaterThan(10);
+    scene.delay(from, to, 150);
+    expect(await write(60)).toEqual([]);
+    expect(await warmUp(60)).toBe(0);
+    scene.delay(from, to, 0);
+  }
+  expect((await scene.wait(client.kv.get(KEY)))?.version).toBe(version);
+
+  // A refusal is certain, unless a follower may still apply the write.
+  const missing = [1n, 2n].find((id) => scene.services(leader).router.forLease(id) === groupAt(leader));
+  const refusal = errors.leaseNotFound();
+  await warmUp(60);
+  expect(await write(60, missing)).toEqual([refusal.message]);
+  await warmUp(60);
+  scene.delay('c', follower, 150);
+  expect(await write(60, missing)).toEqual([refusal.message, clientErrors.unknownOutcome(refusal).message]);
 });
 
 it('concurrent gets share a request, which goes only to the leader while that is not busy', async () => {
