@@ -7,11 +7,13 @@ import { damageLimits } from './limits/damage.js';
 import { valuesOf } from './limits/declare.js';
 import { diskLimits } from './limits/disk.js';
 import { encryptionLimits } from './limits/encryption.js';
+import { growthLimits } from './limits/growth.js';
 import { hashCheckLimits } from './limits/hash-checks.js';
 import { keyStoreLimits } from './limits/key-store.js';
 import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
 import { leaseLimits } from './limits/leases.js';
 import { linkLimits } from './limits/links.js';
+import { moveLimits } from './limits/moves.js';
 import { placementLimits } from './limits/placement.js';
 import { readLimits } from './limits/reads.js';
 import { recordRemovalLimits } from './limits/record-removal.js';
@@ -46,6 +48,8 @@ export const declaredLimits = {
   ...leaseCheckpointLimits,
   ...tickLimits,
   ...readLimits,
+  ...moveLimits,
+  ...growthLimits,
 } as const;
 
 export type LimitName = keyof typeof declaredLimits;

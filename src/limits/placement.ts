@@ -1,6 +1,6 @@
-// Limits and timeouts of routing, key moves, splits and replica placement. Use them through src/limits.ts.
+// Limits and timeouts of routing and replica placement. Use them through src/limits.ts.
 
-import { CONTRACT, fixed, local, NO_BRANCH, POLICY, REAL_IO, SAFETY, SETTING, TIMEOUT } from './declare.js';
+import { CONTRACT, fixed, local, NO_BRANCH, REAL_IO, SAFETY, SETTING, TIMEOUT } from './declare.js';
 import { MiB } from './units.js';
 
 export const placementLimits = {
@@ -32,78 +32,6 @@ export const placementLimits = {
   /** Requests that may wait for a routing change, and the longest delay before they retry without having been notified. */
   reroutedWaitingMax: local(20_000, [1, 8], 'rejects'),
   reroutePauseMs: local(100, [10, 50]),
-  /** Keys in one page (batch) of a key migration between partitions. Writes wait while a page moves. */
-  movePageKeys: local(100, [1, 4]),
-  /**
-   * The minimum number of keys in a page (batch) of a key migration. Pages are smaller when the latency between members
-   * is low, because processing the keys then dominates the delay for writes.
-   */
-  movePageKeysMin: local(32, [1, 4]),
-  /** Bytes moved, and keys scanned, for one page (batch) of a key migration. */
-  movePageBytes: local(256 * 1024, [1, 500]),
-  movePageScanKeys: local(1_000, [1, 10]),
-  /**
-   * Before a batch of keys migrates, their leases are registered in the target partitions. Keys whose leases take
-   * longer than this are left for the next batch.
-   */
-  moveLeasesMs: local(500, [10, 100], 'slows'),
-  /** Approximate bytes of idempotency records that are copied with one batch of a key migration. */
-  movePageIdempotencyBytes: local(1024 * 1024, [1, 500]),
-  /**
-   * The pause between two pages (batches) of a key migration is `movePauseFactor` times the duration of the page,
-   * capped at `movePauseMsMax`, which is enough for the delayed writes to finish. While pages are slower than usual,
-   * the pause is multiplied by up to `movePauseStretchMax`.
-   */
-  movePauseFactor: fixed(6, NO_BRANCH),
-  movePauseMsMax: local(80, [1, 20]),
-  movePauseStretchMax: fixed(8, NO_BRANCH),
-  /** The delay before retrying a failed batch of a key migration. */
-  moveRetryMs: local(100, [10, 90]),
-  /**
-   * A key migration that falls this many bytes behind clients' writes throttles writes to the keys that still have to
-   * move.
-   */
-  moveDebtBytesMax: local(4 * MiB, [1, 20_000]),
-  /**
-   * A key migration also throttles writes after this many batches without progress, and again after every
-   * `moveStallsRepeat` batches.
-   */
-  moveStallsMax: local(2, [1, 2]),
-  moveStallsRepeat: local(32, [4, 8]),
-  /**
-   * A key migration's write throttle ends after this time unless its next batch renews it, so a stuck migration does
-   * not block writes.
-   */
-  moveThrottleMs: local(2_000, [50, 500]),
-  /**
-   * Keys that one batch of a key migration may scan in addition to `movePageScanKeys`, to get past the keys created
-   * since the previous batch.
-   */
-  movePageScanExtraKeysMax: local(64_000, [1, 20], 'slows'),
-  /** The maximum number of partitions in a cluster that splits partitions automatically. */
-  partitionsGrownMax: fixed(24, 'It is stored when the cluster is created, so a plan sets it.'),
-  /**
-   * A partition is split automatically if its leader is busy for this fraction of the time and it writes `partitionSplitWrites`
-   * log entries per second, or if its size reaches `partitionSplitBytes`.
-   */
-  partitionSplitBusy: fixed(0.6, POLICY),
-  partitionSplitWrites: fixed(100, POLICY),
-  partitionSplitBytes: fixed(1024 ** 3, POLICY),
-  /**
-   * A split for load must leave the members with at most this many replicas each, on average. Partitions that share
-   * members serve fewer writes than one partition (docs/benchmarks.md#splits).
-   */
-  partitionSplitReplicasPerMemberMax: fixed(1, POLICY),
-  /** Two partitions may be merged automatically if together they write at most this many log entries per second. */
-  partitionMergeWrites: fixed(5, POLICY),
-  /** The interval at which partition load is sampled, and the consecutive samples that must call for the same split or merge. */
-  growthSampleMs: fixed(5_000, POLICY),
-  growthSamplesToSplit: fixed(3, POLICY),
-  growthSamplesToMerge: fixed(120, POLICY),
-  /** A partition whose keys a split would not divide is not considered for splitting again for this long. */
-  growthIndivisibleMs: fixed(10 * 60_000, POLICY),
-  /** The stored keys, and the latest writes, that are sampled to decide how to divide a partition. */
-  growthSampleKeys: local(4_096, [16, 64]),
   /** Voters per partition unless an operator sets the replication factor. In a smaller cluster every member is a voter. */
   replicationFactorDefault: fixed(5, SETTING),
   /** Partitions whose replicas may be moved concurrently. */

@@ -1,7 +1,7 @@
 // Limits of revisions, cross-partition transactions and idempotency records. Use them through src/limits.ts.
 
 import { CONTRACT, fixed, local, SAFETY, shared, TIMEOUT } from './declare.js';
-import { KiB, MiB } from './units.js';
+import { MiB } from './units.js';
 
 export const transactionLimits = {
   /** The maximum assumed drift of a node's clock, as a fraction of the elapsed time. */
@@ -84,21 +84,8 @@ export const transactionLimits = {
   /** Idempotency records are retained for at least this long, and at most about twice as long. Clients stop retrying a write sooner. */
   idempotencyRetentionMs: fixed(60_000, CONTRACT),
 
-  /** Keys that are read at a time to sample a partition for a split. */
-  growthSamplePageKeys: local(1_000, [2, 10]),
-  /** Sampled keys whose sizes are read together. */
-  growthSampleReads: local(16, [1, 4]),
   /** Keys that the coordinator reads from a partition's leader at a time. */
   txnReadPageKeys: local(10_000, [1, 5]),
-  /**
-   * Size limit of the first batch (page) of keys moved in a term, and the increment for each later one. Batches start
-   * small because members are slow until the JIT has warmed up.
-   */
-  moveRampUpBytes: local(512, [1, 50]),
-  /** If even the fastest of this many small pages was slow, latency is the cause, and small pages only prolong the move. */
-  moveRampUpTrialPages: local(8, [1, 3]),
-  /** In the scan for a key migration, a key counts once more for each multiple of this size. */
-  moveScanBytesPerKey: local(16 * KiB, [16, 200]),
   /**
    * Several freshness proofs are kept, because the newest one is usable only once all local replicas have applied every
    * write up to its revision.

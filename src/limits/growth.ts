@@ -1,0 +1,34 @@
+// When partitions are split and merged automatically. Use these limits through src/limits.ts.
+
+import { fixed, local, POLICY } from './declare.js';
+
+export const growthLimits = {
+  /** The maximum number of partitions in a cluster that splits partitions automatically. */
+  partitionsGrownMax: fixed(24, 'It is stored when the cluster is created, so a plan sets it.'),
+  /**
+   * A partition is split automatically if its leader is busy for this fraction of the time and it writes `partitionSplitWrites`
+   * log entries per second, or if its size reaches `partitionSplitBytes`.
+   */
+  partitionSplitBusy: fixed(0.6, POLICY),
+  partitionSplitWrites: fixed(100, POLICY),
+  partitionSplitBytes: fixed(1024 ** 3, POLICY),
+  /**
+   * A split for load must leave the members with at most this many replicas each, on average. Partitions that share
+   * members serve fewer writes than one partition (docs/benchmarks.md#splits).
+   */
+  partitionSplitReplicasPerMemberMax: fixed(1, POLICY),
+  /** Two partitions may be merged automatically if together they write at most this many log entries per second. */
+  partitionMergeWrites: fixed(5, POLICY),
+  /** The interval at which partition load is sampled, and the consecutive samples that must call for the same split or merge. */
+  growthSampleMs: fixed(5_000, POLICY),
+  growthSamplesToSplit: fixed(3, POLICY),
+  growthSamplesToMerge: fixed(120, POLICY),
+  /** A partition whose keys a split would not divide is not considered for splitting again for this long. */
+  growthIndivisibleMs: fixed(10 * 60_000, POLICY),
+  /** The stored keys, and the latest writes, that are sampled to decide how to divide a partition. */
+  growthSampleKeys: local(4_096, [16, 64]),
+  /** Keys that are read at a time to sample a partition for a split. */
+  growthSamplePageKeys: local(1_000, [2, 10]),
+  /** Sampled keys whose sizes are read together. */
+  growthSampleReads: local(16, [1, 4]),
+} as const;
