@@ -115,6 +115,7 @@ export const PeerMethod = {
   /** To any member: get its ConversionStatus (proto/upgrade.proto). Requires `features.segments`. */
   memberConversion: 107,
 } as const;
+/** Open-ended, because each release may add methods. @internal */
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
 
 /** Runs at the leader. `body` and result are opaque to multiraft. May throw RpcError. */

@@ -123,6 +123,7 @@ export const CommandKind = {
    */
   raiseClusterVersion: 57,
 } as const;
+/** Open-ended, because each release may add kinds. @internal */
 export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
 
 export interface Command {

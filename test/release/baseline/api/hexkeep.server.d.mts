@@ -498,7 +498,7 @@ declare const CommandKind: {
     readonly leaseCheckpoint: 56;
     readonly raiseClusterVersion: 57;
 };
-declare type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];
+declare type CommandKind = any;
 declare interface Compare {
     result: CompareResult;
     target: CompareTarget;
@@ -2759,7 +2759,7 @@ declare const PeerMethod: {
     readonly usageTraffic: 97;
     readonly memberConversion: 107;
 };
-declare type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];
+declare type PeerMethod = any;
 declare interface PeerReply {
     id: number;
     code: number;
