@@ -40,7 +40,7 @@ export async function checkStored(disk: StateGeneration, report: StoreReport): P
     report.expect('the stored counter of live bytes', counters.liveBytes, liveBytesOf(currents));
     report.expect('the stored size of the history', counters.sizeBytes, bytesOf(changes));
     const movedBytes = bytesOf(leftByMoves(changes));
-    if (counters.movedBytes > movedBytes)
+    if ((counters.movedBytes ?? 0) > movedBytes)
       report.expect('the stored size of moved keys', counters.movedBytes, movedBytes);
     if (!isWhole) return;
     if (hasSegments) await checkLinks(view, changes, counters.compactRevision, report);

@@ -146,7 +146,6 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'mvcc/state/cache.ts CHUNK_BYTES_MIN TABLE_SHARE_MAX',
     'passing-map.ts SETS_MIN',
     'raft/replication.ts READ_APPENDS_MAX',
-    'replica-balancer.ts',
     'sequencer/sequencer.ts ATTEMPTS_MAX',
     'server/limits/quotas.ts WATCHES_FRESH_MS',
     'server/limits/usage.ts FRESH_MS',

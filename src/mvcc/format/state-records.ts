@@ -338,7 +338,7 @@ export interface Counters {
    * The part of `sizeBytes` that keys have left behind when they moved to another partition: their last versions and their
    * tombstones. Invariant: it is never too high. It omits what was stored in the layout of records, or by release 0.2.0.
    */
-  movedBytes: number;
+  movedBytes?: number;
 }
 
 const COUNTERS = metaKey('counters');
@@ -367,7 +367,7 @@ export const newCounters = (): Counters => ({
 });
 
 export function putCounters(batch: StateBatch, counters: Counters): void {
-  batch.put(COUNTERS, encodeDoubles(FIELDS.map((field) => counters[field])));
+  batch.put(COUNTERS, encodeDoubles(FIELDS.map((field) => counters[field] ?? 0)));
 }
 
 export const getCounters = (state: Pick<GroupState, 'getSync'>): Counters => decodeCounters(state.getSync(COUNTERS));

@@ -114,7 +114,7 @@ export class MvccReads {
 
   /** The part of `sizeBytes` that keys have left behind when they moved to another partition. */
   get movedBytes(): number {
-    return this.memory.counters.movedBytes;
+    return this.memory.counters.movedBytes ?? 0;
   }
 
   get sizeInUseBytes(): number {

@@ -385,7 +385,8 @@ export class Versions {
     const [revision, isPut] = [sinceOf(change), type === 'put'];
     counters.sizeBytes += changeBytes(change);
     if (moved === true && !isPut && this.history.keys.isLinked)
-      counters.movedBytes += changeBytes(change) + (old === null ? 0 : refOfCurrent(old).bytes);
+      counters.movedBytes =
+        (counters.movedBytes ?? 0) + changeBytes(change) + (old === null ? 0 : refOfCurrent(old).bytes);
     this.history.add({ type, name, kv, moved, revision, sub }, old, batch);
     if (old !== null) this.#subtract(name, old, counters, isPut && old.kv.lease === kv.lease ? undefined : leases);
     if (isPut === (old === null)) {

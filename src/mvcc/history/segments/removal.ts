@@ -59,7 +59,7 @@ export async function removeFromSegments(list: SegmentList, to: number, work: Ma
     list.progress = { replaced: positionOf(replaced), own: positionOf(own) };
     list.changed();
     counters.removedRevision = Math.max(counters.removedRevision, removedRevision);
-    counters.movedBytes = Math.max(0, counters.movedBytes - movedBytes);
+    counters.movedBytes = Math.max(0, (counters.movedBytes ?? 0) - movedBytes);
     movedBytes = 0;
     marks.clear();
     marked = 0;
