@@ -55,6 +55,7 @@ export const features = {
   segments: { since: 7, name: 'storing history in segments' },
   rangeChanges: { since: 7, name: 'deleting a range in several partitions without listing its keys' },
   batchedGets: { since: 8, name: 'forwarding gets in batches' },
+  exemptCopies: { since: 8, name: 'exempting the copies of moved keys from the space quota' },
   stagedChanges: { since: 8, name: 'staging the changes of a transaction in its partitions' },
   systemVoters: { since: 8, name: 'limiting the voters of the system group' },
   watchFilters: { since: 8, name: 'filtering watch events at a replica' },

@@ -1348,6 +1348,8 @@ export interface Standing {
   keys: number;
   sizeBytes: number;
   busy: number;
+  liveBytes: number;
+  copiesBytes: number;
 }
 
 /** Standing as input to the encoder: omitted fields have their zero value. */
@@ -1360,13 +1362,15 @@ export interface StandingInit {
   keys?: number | undefined;
   sizeBytes?: number | undefined;
   busy?: number | undefined;
+  liveBytes?: number | undefined;
+  copiesBytes?: number | undefined;
 }
 
 export const Standing: Codec<Standing, StandingInit> = {
   name: 'hexkeep.remote.v1.Standing',
-  fields: { configuration: () => ConfState, leaderMemberId: 'bigint', term: 'number', appliedIndex: 'number', revision: 'number', keys: 'number', sizeBytes: 'number', busy: 'number' },
+  fields: { configuration: () => ConfState, leaderMemberId: 'bigint', term: 'number', appliedIndex: 'number', revision: 'number', keys: 'number', sizeBytes: 'number', busy: 'number', liveBytes: 'number', copiesBytes: 'number' },
   empty(): Standing {
-    return { configuration: undefined, leaderMemberId: 0n, term: 0, appliedIndex: 0, revision: 0, keys: 0, sizeBytes: 0, busy: 0 };
+    return { configuration: undefined, leaderMemberId: 0n, term: 0, appliedIndex: 0, revision: 0, keys: 0, sizeBytes: 0, busy: 0, liveBytes: 0, copiesBytes: 0 };
   },
   encodeTo(m: StandingInit, w: Writer): Writer {
     if (m.configuration !== undefined) ConfState.encodeTo(m.configuration, w.uint32(10).fork()).ldelim();
@@ -1377,6 +1381,8 @@ export const Standing: Codec<Standing, StandingInit> = {
     if (m.keys !== undefined && m.keys !== 0) writeNumber(w.uint32(48), m.keys);
     if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(56), m.sizeBytes);
     if (m.busy !== undefined && m.busy !== 0) w.uint32(64).uint32(m.busy);
+    if (m.liveBytes !== undefined && m.liveBytes !== 0) writeNumber(w.uint32(72), m.liveBytes);
+    if (m.copiesBytes !== undefined && m.copiesBytes !== 0) writeNumber(w.uint32(80), m.copiesBytes);
     return w;
   },
   encode(m: StandingInit): Uint8Array {
@@ -1415,8 +1421,14 @@ export const Standing: Codec<Standing, StandingInit> = {
         case 64:
           m.busy = r.uint32();
           break;
+        case 72:
+          m.liveBytes = readUint64(r);
+          break;
+        case 80:
+          m.copiesBytes = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.Standing');
