@@ -7,6 +7,7 @@ import {
   type Session,
   when,
 } from '../../src/client/index.js';
+import { STEADY_MS } from '../../src/client/recipes/ownership/crash-loops.js';
 import { checkOwnership, type GroupState, problemsOf } from '../checkers/ownership.js';
 import { NoEffect, observed, operate, settled, workload } from './operate.js';
 import { learnsOfLossesInTime } from './turns.js';
@@ -42,6 +43,8 @@ class Participant {
   joined: OwnershipWorker | undefined;
   /** Handlers that start before this time fail. */
   brokenUntilMs = Number.NEGATIVE_INFINITY;
+  /** The sessions that it has opened with a restart delay. After three ends, the coordinator may see a crash loop. */
+  reservingSessions = 0;
   readonly #world: World;
   readonly #client: Client;
   readonly #loads: ReadonlyMap<string, number>;
@@ -64,6 +67,7 @@ class Participant {
   async join(): Promise<void> {
     const session = async (): Promise<Session> => {
       this.#session = await this.#client.lease.session(TTL_SECONDS);
+      if (timing.restartDelayMs > 0) this.reservingSessions++;
       return this.#session;
     };
     const { random } = this.#world;
@@ -192,7 +196,8 @@ export const ownership = workload(
       async finish() {
         for (const participant of all) await settled(world, () => participant.join());
         for (const id of RESOURCES) setLoad(id, 1);
-        const deadlineMs = world.nowMs() + restMs;
+        const mayLoop = all.some(({ reservingSessions }) => reservingSessions >= 3);
+        const deadlineMs = world.nowMs() + restMs + (mayLoop ? STEADY_MS : 0);
         let state = await settled(world, read);
         while (problemsOf(state).length > 0 && world.nowMs() < deadlineMs) {
           await world.sleep(POLL_MS);

@@ -77,6 +77,20 @@ describe('failing handlers', () => {
   });
 });
 
+it('writes little while all handlers fail, and serves every resource soon after the fault', async () => {
+  const { world, keys, wait, join } = await start(200);
+  let isBroken = true;
+  const run = () => isBroken && sleep(world, 20).then(fail);
+  const workers = [await join('a', run), await join('b', run), await join('c', run)];
+  const revision = async () => (await wait(keys.kv.put('probe', ''))).revision;
+  await world.advance(5_000);
+  const before = await revision();
+  await world.advance(10_000);
+  expect((await revision()) - before).toBeLessThan(200);
+  isBroken = false;
+  await world.until('all are served', 1_500, () => workers.flatMap(({ owned }) => owned).length === 200);
+});
+
 describe('an owner key', () => {
   const MESSAGE = expect.stringContaining('"c0" was written without a lease');
 
@@ -221,6 +235,23 @@ describe('a deploy', () => {
     }
     await world.advance(6_000);
     expect(acquired).toHaveLength(30);
+  });
+
+  it('reserves nothing for a worker in a crash loop, until it has run for a minute', async () => {
+    const { world, join, owns } = await start(4);
+    const options = { restartDelayMs: 30_000 };
+    const steady = await join('steady', undefined, options);
+    for (let crashes = 0; crashes < 3; crashes++) {
+      const looping = await join('looping', undefined, options);
+      await owns([steady, looping], [2, 2], 1_000);
+      await world.advance(200);
+      looping.client.close();
+      await world.advance(3_000);
+    }
+    const mended = await join('looping', undefined, options);
+    await world.advance(55_000);
+    expect([steady.owned.length, mended.owned.length]).toEqual([4, 0]);
+    await owns([steady, mended], [2, 2], 6_000);
   });
 
   it('waits no longer than the delay, although the coordinator is replaced twice', async () => {

@@ -84,10 +84,9 @@ export class Health {
     whenAborted(signal, () => timer.cancel());
   }
 
-  failed(id: string, error: unknown): void {
+  failed(id: string, error: unknown, ranMs: number): void {
     const attempts = this.#assigned.get(id);
     if (attempts === undefined) return;
-    const ranMs = this.#environment.nowMs() - attempts.startedMs;
     this.#provenMs = Math.max(PROVEN_MS_MIN, 2 * Math.min(ranMs, SERIES_MS_MAX));
     this.#failed.add(id);
     attempts.failures = ranMs > SERIES_MS_MAX ? 1 : attempts.failures + 1;

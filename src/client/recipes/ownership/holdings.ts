@@ -16,6 +16,7 @@ import type { Health } from './health.js';
 import { Meter } from './meter.js';
 import { OwnedResource } from './owned.js';
 import type { Progress } from './records.js';
+import { Retries } from './retries.js';
 
 /** How often a worker checks that nobody has deleted its owner keys. */
 const AUDIT_EVERY_MS = 5_000;
@@ -41,6 +42,8 @@ interface Slot {
   isAssigned: boolean;
   /** A claim had an unknown outcome, so it may create the key at any later time in this session. */
   isUncertain: boolean;
+  /** The handler has failed in the current step. */
+  hasFailed: boolean;
   /** Interrupts the current step of the loop. While a handler runs, this is its signal. */
   step: AbortController;
   /** Set while the handler runs. */
@@ -57,6 +60,7 @@ export class Holdings {
   readonly #batches: Batches;
   readonly #slots = new Map<string, Slot>();
   readonly #health: Health;
+  readonly #retries: Retries;
   readonly #onProgress: (id: string) => void;
   #isStopped = false;
 
@@ -67,6 +71,7 @@ export class Holdings {
     this.#context = context;
     this.#handling = handling;
     this.#batches = new Batches(context.connection, context.session.signal);
+    this.#retries = new Retries(context.connection.environment);
     void this.#auditRegularly();
   }
 
@@ -125,22 +130,28 @@ export class Holdings {
       key,
       isAssigned: true,
       isUncertain: false,
+      hasFailed: false,
       step: new AbortController(),
       running: undefined,
     };
     this.#slots.set(id, slot);
     for (let failures = 0; !this.#isStopped && (slot.isAssigned || slot.isUncertain); ) {
       const beganMs = connection.environment.nowMs();
+      const isAlone = failures > 0 && !slot.hasFailed;
+      slot.hasFailed = false;
       slot.step = new AbortController();
       try {
-        await (slot.isAssigned ? this.#acquire(slot, failures > 0) : this.#removeLateClaim(slot));
+        await (slot.isAssigned ? this.#acquire(slot, isAlone) : this.#removeLateClaim(slot));
         failures = 0;
       } catch (error) {
         if (this.#context.session.signal.aborted) break;
         report(error);
         if (connection.environment.nowMs() - beganMs > STABLE_MS) failures = 0;
         slot.step = new AbortController();
-        if (!this.#isStopped) await backOff(connection, failures++, slot.step.signal);
+        if (this.#isStopped) break;
+        const isPaced = slot.hasFailed && failures > 0 && this.#health.errorOf(id) !== undefined;
+        await (isPaced ? this.#retries.turn(slot.step.signal) : backOff(connection, failures, slot.step.signal));
+        failures++;
       }
     }
     this.#slots.delete(id);
@@ -181,7 +192,8 @@ export class Holdings {
     const { connection, session, report } = this.#context;
     const { run, handoverTimeoutMs } = this.#handling;
     let failure: { readonly error: unknown } | undefined;
-    const meter = new Meter(connection.environment.nowMs());
+    const startedMs = connection.environment.nowMs();
+    const meter = new Meter(startedMs);
     const resource = new OwnedResource(id, key, token, step.signal, session, meter);
     // The handler starts after `running` is set, because it may call `leave` at once.
     const returned = Promise.resolve(resource)
@@ -189,8 +201,7 @@ export class Holdings {
       .catch((error: unknown) => {
         if (!step.signal.aborted) {
           failure = { error };
-          this.#health.failed(id, error);
-          step.abort(ownershipErrors.handlerFailed(error));
+          this.#fail(slot, error, connection.environment.nowMs() - startedMs);
         } else if (!isCancellation(error, step.signal)) report(error);
       });
     const finished = new Promise<void>((resolve) => {
@@ -212,11 +223,19 @@ export class Holdings {
     });
     slot.running = { resource, meter, finished };
     this.#health.started(id, step.signal);
+    if (this.#health.errorOf(id) !== undefined) this.#retries.started(step.signal);
     this.#onProgress(id);
     whenAborted(step.signal, () => this.#onProgress(id));
     await finished;
     slot.running = undefined;
     if (failure !== undefined) throw failure.error;
+  }
+
+  #fail(slot: Slot, error: unknown, ranMs: number): void {
+    slot.hasFailed = true;
+    this.#health.failed(slot.id, error, ranMs);
+    if (ranMs <= STABLE_MS) this.#retries.failed(ranMs);
+    slot.step.abort(ownershipErrors.handlerFailed(error));
   }
 
   /**

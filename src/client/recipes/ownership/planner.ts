@@ -6,6 +6,7 @@ import { op } from '../../txn.js';
 import type { CacheChange } from '../../watch/near-cache.js';
 import { Balancer, type Intake, type Move } from './balancer.js';
 import { WRITES_PER_TXN_MAX } from './context.js';
+import { CrashLoops, STEADY_MS } from './crash-loops.js';
 import { Failures } from './failures.js';
 import { type Clock, Homes } from './homes.js';
 import type { AnyGroupKey, Layout } from './layout.js';
@@ -50,6 +51,8 @@ interface Member extends WorkerRecord {
   readonly lease: bigint;
   /** The create revision of the worker's key. */
   readonly token: number;
+  /** When this planner first saw the worker. */
+  readonly joinedMs: number;
 }
 
 export interface Plan {
@@ -65,6 +68,7 @@ export class Planner {
   readonly #balancer = new Balancer();
   readonly #weights = new Weights(this.#balancer);
   readonly #failures = new Failures();
+  readonly #crashLoops = new CrashLoops();
   readonly #homes: Homes;
   readonly #workers = new Map<string, Member>();
   readonly #drained = new Set<string>();
@@ -101,7 +105,7 @@ export class Planner {
       case 'drained':
         if (kv === undefined) this.#drained.delete(key.name);
         else this.#drained.add(key.name);
-        for (const [id, worker] of this.#workers) if (worker.name === key.name) this.#offer(id, worker);
+        this.#offerAll(key.name);
         break;
       case 'resource':
         this.#weights.setResource(key.resource, kv && decodeTraits(kv.value));
@@ -131,14 +135,18 @@ export class Planner {
   }
 
   #setWorker(id: string, kv: KeyValue | undefined): void {
+    const [old, nowMs] = [this.#workers.get(id), this.#clock.nowMs()];
     if (kv === undefined) {
-      for (const resource of this.#balancer.assignedTo(id))
-        this.#failures.set(id, resource, false, this.#clock.nowMs());
+      for (const resource of this.#balancer.assignedTo(id)) this.#failures.set(id, resource, false, nowMs);
       this.#workers.delete(id);
       this.#balancer.setWorker(id, undefined);
+      if (old === undefined || old.restartDelayMs === 0) return;
+      this.#crashLoops.ended(old.name, nowMs - old.joinedMs, nowMs);
+      this.#offerAll(old.name);
       return;
     }
-    const worker = { ...decodeWorker(kv.value), lease: kv.lease, token: kv.createRevision };
+    const joinedMs = old?.joinedMs ?? nowMs;
+    const worker = { ...decodeWorker(kv.value), lease: kv.lease, token: kv.createRevision, joinedMs };
     this.#workers.set(id, worker);
     this.#isColdStart &&= worker.phase === 'joining';
     this.#homes.returned(worker.name);
@@ -146,7 +154,23 @@ export class Planner {
   }
 
   #intakeOf({ name, phase }: Member): Intake {
-    return this.#drained.has(name) ? 'none' : INTAKES[phase];
+    if (this.#drained.has(name) || phase === 'draining') return 'none';
+    return this.#crashLoops.has(name) ? 'last' : INTAKES[phase];
+  }
+
+  #offerAll(name: string): void {
+    for (const [id, worker] of this.#workers) if (worker.name === name) this.#offer(id, worker);
+  }
+
+  #endCrashLoops(nowMs: number, wakeAt: (atMs: number) => void): void {
+    for (const { name, joinedMs } of this.#workers.values()) {
+      if (!this.#crashLoops.has(name)) continue;
+      if (joinedMs + STEADY_MS > nowMs) wakeAt(joinedMs + STEADY_MS);
+      else {
+        this.#crashLoops.forget(name);
+        this.#offerAll(name);
+      }
+    }
   }
 
   #offer(id: string, worker: Member): void {
@@ -180,6 +204,7 @@ export class Planner {
       if (untilMs <= nowMs) this.#pinnedUntilMs.delete(resource);
       else wakeAt(untilMs);
     }
+    this.#endCrashLoops(nowMs, wakeAt);
     const named = new Map<string, string[]>();
     const healthy: string[] = [];
     for (const [id, worker] of this.#workers) {
@@ -190,7 +215,8 @@ export class Planner {
       const home = this.#homes.get(resource);
       const present = home && named.get(home.name);
       if (present !== undefined) return present;
-      const untilMs = home === undefined || this.#drained.has(home.name) ? nowMs : this.#homes.awaitedUntilMs(home);
+      const isAwaited = home !== undefined && !this.#drained.has(home.name) && !this.#crashLoops.has(home.name);
+      const untilMs = isAwaited ? this.#homes.awaitedUntilMs(home) : nowMs;
       if (untilMs > nowMs) wakeAt(untilMs);
       return untilMs > nowMs || this.#isColdStart ? 'wait' : [];
     };
