@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { BOUND, coldStart, deploy, movingPeak, type Setup } from './ownership-scenarios.js';
+import { afterJump, BOUND, coldStart, deploy, movingPeak, type Setup } from './ownership-scenarios.js';
 
 /** The hottest cell alone exceeds the bound. */
 const SETUP: Setup = { seed: 1, cells: 600, workers: 10, skew: 1, rate: 4_000 };
@@ -13,6 +13,14 @@ it('keeps the workers near the mean while the peak shifts, and moves few cells w
 
 it('does not follow the noise of a few requests', () => {
   expect(movingPeak({ ...SETUP, skew: 0, rate: 20 }, 600_000, 1_000).steady.movesPerMinute).toBeLessThan(0.01);
+});
+
+it.each([1, 2, 3])('follows a jump of the peak within a minute at 200 requests a second (seed %i)', (seed) => {
+  expect(afterJump({ ...SETUP, seed, rate: 200 }, 1.3)).toBeLessThan(1.3);
+});
+
+it('moves hardly any cell while the peak stays at 200 requests a second', () => {
+  expect(movingPeak({ ...SETUP, rate: 200 }, 300_000, 1_000).steady.movesPerMinute).toBeLessThan(0.005);
 });
 
 it('moves cells twice in a deploy, about once with a join delay, and hardly at all with a restart delay', () => {

@@ -84,6 +84,19 @@ export function movingPeak(
   return { steady: calm, shift, jump: observe(model, setup, 2 * MINUTE_MS) };
 }
 
+/** Returns the worst result of `GroupModel.balance` for `bound` in the second minute after a jump of the peak. */
+export function afterJump(setup: Setup, bound: number): number {
+  const model = started(setup, steady(zipf(setup, 0)), { joinDelayMs: DELAY_MS });
+  model.run(2 * WARM_UP_MS);
+  model.demand = steady(zipf(setup, 0.71));
+  model.run(MINUTE_MS);
+  let worst = 0;
+  model.run(MINUTE_MS, () => {
+    worst = Math.max(worst, ...Object.values(model.balance(bound)));
+  });
+  return worst;
+}
+
 /** `plain` and `restart` stop each worker before it starts again under its name. `surge` starts a new worker first. */
 export type Strategy = 'plain' | 'restart' | 'surge';
 

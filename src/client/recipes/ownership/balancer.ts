@@ -14,7 +14,7 @@ const TOLERANCE = 0.02;
 const ZONE_PENALTY = 0.08;
 /** The least penalty, in units of the resource's own weight. Above 1, two evenly loaded workers exchange misplaced resources. */
 const ZONE_PENALTY_RESOURCES = 1.5;
-/** With measured loads, workers exchange resources only if they differ by this fraction of the mean, which exceeds the noise. */
+/** With measured loads, workers exchange resources only if they differ by this fraction of the mean, or by `Policy.gap`. */
 const MEASURED_GAP = 0.08;
 /** A worker makes room for a heavy resource by giving away those that are at least this many times lighter. */
 const LIGHTER_TIMES = 4;
@@ -51,6 +51,8 @@ export interface Capacity extends Traits {
 export interface Policy {
   /** The weights come from measurements, so they fluctuate. */
   readonly isMeasured: boolean;
+  /** The difference between two workers that the noise of the measurements may explain, as a fraction of the mean. */
+  readonly gap: number;
   /** The resources that must leave their workers, each with the workers that must not get it. */
   readonly failed: ReadonlyMap<string, ReadonlySet<string>>;
   /** Whether any resource prefers a worker. */
@@ -63,6 +65,7 @@ export interface Policy {
 
 export const NO_POLICY: Policy = {
   isMeasured: false,
+  gap: 0,
   failed: new Map(),
   hasHomes: false,
   homesOf: () => [],
@@ -91,6 +94,7 @@ const hasRoom = ({ assigned, resourcesMax }: Worker): boolean => assigned.size <
 const isHealthy = ({ intake }: Worker): boolean => intake === 'all' || intake === 'displaced';
 const evensOut = ({ intake, assigned }: Worker): boolean =>
   intake === 'all' || (intake === 'trial' && assigned.size === 0);
+const gapOf = ({ gap }: Policy): number => Math.max(MEASURED_GAP, gap);
 const heaviestFirst = (a: Resource, b: Resource): number => b.weight - a.weight;
 const resourcesOf = ({ classes }: Worker): Resource[] => [...classes.values()].flatMap((members) => [...members]);
 
@@ -272,7 +276,7 @@ export class Balancer {
         targets.set(name, to);
         const saving = this.#cost(resource, from, from.load - resource.weight) - this.#cost(resource, to, to.load);
         if (saving <= tolerance || saving * resource.weight <= bestGain) continue;
-        if (policy.isMeasured && !this.#isWorthMoving(resource, from, to, saving)) continue;
+        if (policy.isMeasured && !this.#isWorthMoving(resource, from, to, saving, gapOf(policy))) continue;
         bestGain = saving * resource.weight;
         best = { resource: resource.id, from: from.id, to: to.id };
       }
@@ -281,11 +285,11 @@ export class Balancer {
   }
 
   /** The best move closes about half of a gap, so the gap must grow considerably before the next one. */
-  #isWorthMoving({ weight, zone }: Resource, from: Worker, to: Worker, saving: number): boolean {
+  #isWorthMoving({ weight, zone }: Resource, from: Worker, to: Worker, saving: number, gap: number): boolean {
     if (zone !== '' && zone === to.zone && zone !== from.zone) return true;
     // A resource that would overload its new worker as well stays, and the others leave instead.
     if (2 * weight > from.load && to.weight <= from.weight) return false;
-    return saving + weight / from.weight > MEASURED_GAP * this.#meanUtilization;
+    return saving + weight / from.weight > gap * this.#meanUtilization;
   }
 
   /** Relieves a worker whose resources are each too heavy for any other worker, by way of one that has light ones. */
@@ -293,13 +297,13 @@ export class Balancer {
     const open = [...this.#workers.values()].filter(({ intake }) => intake === 'all');
     const level = open.reduce((sum, { load }) => sum + load, 0) / open.reduce((sum, { weight }) => sum + weight, 0);
     for (const from of open) {
-      if (from.assigned.size < 2 || from.load / from.weight <= (1 + MEASURED_GAP) * level) continue;
+      if (from.assigned.size < 2 || from.load / from.weight <= (1 + gapOf(policy)) * level) continue;
       const movable = resourcesOf(from).filter(
         ({ id, weight }) => !policy.isPinned(id) && weight > TOLERANCE * from.load,
       );
       const resource = movable.sort(heaviestFirst).at(-1);
       if (resource === undefined || 2 * resource.weight > from.load) continue;
-      let least = this.#cost(resource, from, from.load - resource.weight) - MEASURED_GAP * level;
+      let least = this.#cost(resource, from, from.load - resource.weight) - gapOf(policy) * level;
       let best: Worker | undefined;
       // Outside its zone, the penalty would bring the resource back whenever its pin ends.
       const staysIn = resource.zone !== '' && resource.zone === from.zone ? from.zone : undefined;

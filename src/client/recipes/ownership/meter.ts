@@ -3,9 +3,17 @@
 import { LOAD_MAX, type LoadReport } from './records.js';
 
 /** Counts are averaged over as many samples as it takes to know the worker's load to this fraction. */
-export const NOISE_WANTED = 0.015;
+const NOISE_WANTED = 0.015;
 /** The largest weight of the past in the average, which then spans about 20 samples. */
 const KEPT_MAX = 0.95;
+/** The weight of the past in the short average. */
+const KEPT_SHORT = 0.6;
+/** The two averages of a resource show a change if they differ by this many standard errors. */
+const CHANGE_ERRORS = 2.5;
+/** If such changes add up to this fraction of a worker's load, all its averages start again. */
+const SHIFT_MIN = 0.1;
+/** The most samples for which a resource that has just arrived is left out of the reports. */
+const SETTLED_SAMPLES_MAX = 4;
 /** After this many samples without a count, the average is 0. Otherwise it would shrink, and be reported, for hours. */
 const IDLE_SAMPLES_MAX = 60;
 /** A report is written if the total, or one resource's load, has changed by this fraction of the total. */
@@ -17,18 +25,59 @@ const ENTRY_BYTES = 12;
 const rounded = (load: number): number => Math.min(LOAD_MAX, Number(load.toPrecision(3)));
 const sum = (numbers: Iterable<number>): number => [...numbers].reduce((total, one) => total + one, 0);
 
-/** The load of one acquisition. */
+/** Sums over all samples, in which older ones weigh less. */
+class Average {
+  #amount = 0;
+  #seconds = 0;
+  /** These two use the squares of the samples' weights, as a variance does. */
+  #squares = 0;
+  #squaredSeconds = 0;
+
+  get rate(): number {
+    return this.#amount / this.#seconds;
+  }
+
+  /** The variance of `rate`. */
+  get variance(): number {
+    return this.#squares / this.#seconds ** 2;
+  }
+
+  add(amount: number, squares: number, seconds: number, kept: number): void {
+    this.#amount = this.#amount * kept + amount;
+    this.#seconds = this.#seconds * kept + seconds;
+    this.#squares = this.#squares * kept ** 2 + squares;
+    this.#squaredSeconds = this.#squaredSeconds * kept ** 2 + seconds;
+  }
+
+  /** The variance that this average would have if the requests were those of `other`. */
+  varianceAt(other: Average): number {
+    return ((other.#squares / other.#squaredSeconds) * this.#squaredSeconds) / this.#seconds ** 2;
+  }
+
+  copy(other: Average): void {
+    this.#amount = other.#amount;
+    this.#seconds = other.#seconds;
+    this.#squares = other.#squares;
+    this.#squaredSeconds = other.#squaredSeconds;
+  }
+
+  forgetCounts(): void {
+    this.#amount = 0;
+    this.#squares = 0;
+  }
+}
+
+/** The load of one acquisition. It reports a long average, and compares that with a short one to notice a change. */
 export class Meter {
   isUsed = false;
   /** The amounts since the last sample, and their squares, which estimate the variance of independent arrivals. */
   counted = 0;
   squares = 0;
+  samples = 0;
   #level = 0;
   #sampledMs: number;
-  /** Sums over all samples, in which older ones weigh less. */
-  #amount = 0;
-  #variance = 0;
-  #seconds = 0;
+  readonly #long = new Average();
+  readonly #short = new Average();
   #idleSamples = 0;
 
   constructor(nowMs: number) {
@@ -46,18 +95,39 @@ export class Meter {
     this.#level = level;
   }
 
-  /** Returns undefined until the meter has run for `leastMs`. `kept` is the weight of the earlier samples. */
-  sample(nowMs: number, leastMs: number, kept: number): { load: number; variance: number } | undefined {
-    if (this.#seconds === 0 && nowMs - this.#sampledMs < leastMs) return undefined;
+  get load(): number {
+    return this.#level + this.#long.rate;
+  }
+
+  get variance(): number {
+    return this.#long.variance;
+  }
+
+  /** How much the load has recently changed, or 0 if chance explains the difference. */
+  get change(): number {
+    const difference = Math.abs(this.#short.rate - this.#long.rate);
+    const variance = Math.max(this.#short.variance, this.#short.varianceAt(this.#long));
+    return difference > CHANGE_ERRORS * Math.sqrt(variance) ? difference : 0;
+  }
+
+  /** Returns false until the meter has run for `leastMs`. `kept` is the weight of the earlier samples. */
+  sample(nowMs: number, leastMs: number, kept: number): boolean {
+    if (this.samples === 0 && nowMs - this.#sampledMs < leastMs) return false;
+    const seconds = Math.max(1, nowMs - this.#sampledMs) / 1_000;
+    this.#long.add(this.counted, this.squares, seconds, kept);
+    this.#short.add(this.counted, this.squares, seconds, Math.min(kept, KEPT_SHORT));
     this.#idleSamples = this.counted > 0 ? 0 : this.#idleSamples + 1;
-    const isIdle = this.#idleSamples >= IDLE_SAMPLES_MAX;
-    this.#amount = isIdle ? 0 : this.#amount * kept + this.counted;
-    this.#variance = isIdle ? 0 : this.#variance * kept ** 2 + this.squares;
-    this.#seconds = this.#seconds * kept + Math.max(1, nowMs - this.#sampledMs) / 1_000;
+    if (this.#idleSamples >= IDLE_SAMPLES_MAX) for (const average of [this.#long, this.#short]) average.forgetCounts();
     this.#sampledMs = nowMs;
     this.counted = 0;
     this.squares = 0;
-    return { load: this.#level + this.#amount / this.#seconds, variance: this.#variance / this.#seconds ** 2 };
+    this.samples++;
+    return true;
+  }
+
+  /** Drops all but the recent past. */
+  restart(): void {
+    this.#long.copy(this.#short);
   }
 }
 
@@ -80,13 +150,20 @@ export class LoadSampler {
     const seen = sum(all.map(({ squares }) => squares));
     const wanted = (NOISE_WANTED * sum(all.map(({ counted }) => counted))) ** 2;
     const kept = seen === 0 ? KEPT_MAX : Math.max(0, Math.min(KEPT_MAX, (seen - wanted) / (seen + wanted)));
+    const sampled = [...meters].filter(([, meter]) => meter.sample(nowMs, this.#everyMs / 2, kept));
+    const total = sum(sampled.map(([, { load }]) => load));
+    // A large change rarely affects only the resources that are busy enough to show it.
+    const hasShifted = sum(sampled.map(([, { change }]) => change)) > SHIFT_MIN * total;
     const loads: [string, number][] = [];
     let variance = 0;
-    for (const [id, meter] of meters) {
-      const sample = meter.sample(nowMs, this.#everyMs / 2, kept);
-      if (sample === undefined) continue;
-      loads.push([id, rounded(sample.load)]);
-      variance += sample.variance;
+    const settled = Math.min(SETTLED_SAMPLES_MAX, 1 / (1 - kept));
+    const hasSettled = sampled.some(([, { samples }]) => samples >= settled);
+    for (const [id, meter] of sampled) {
+      if (hasShifted || meter.change > 0) meter.restart();
+      // The coordinator still has the previous owner's average, which is better than a few counts.
+      if (hasSettled && meter.samples < settled && seen > 0) continue;
+      loads.push([id, rounded(meter.load)]);
+      variance += meter.variance;
     }
     loads.sort((a, b) => b[1] - a[1]);
     let bytes = 0;

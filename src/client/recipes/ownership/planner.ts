@@ -222,6 +222,7 @@ export class Planner {
     };
     const moves = this.#balancer.plan(WRITES_PER_TXN_MAX, {
       isMeasured: this.#weights.isMeasured,
+      gap: this.#weights.gap,
       failed: this.#failures.due(nowMs, healthy, wakeAt),
       hasHomes: !this.#homes.isEmpty,
       homesOf,

@@ -1,13 +1,16 @@
 // Combines the declared weights of resources and the workers' load reports into the weights that the balancer uses.
 
 import type { Balancer } from './balancer.js';
-import { NOISE_WANTED } from './meter.js';
 import type { LoadReport, Traits } from './records.js';
 
 /** The balancer's units for one unit of declared weight, once loads are measured. */
 const UNITS = 1_000;
 /** The most that measurements decide. The rest is the declared weight, so that idle resources spread out too. */
 const TRUST_MAX = 0.97;
+/** Measurements count so little that the standard error of a worker's weight stays below this fraction of the mean. */
+const NOISE_MAX = 0.1;
+/** Workers exchange resources only if they differ by this many standard errors. */
+const GAP_ERRORS = 3;
 
 export class Weights {
   readonly #balancer: Balancer;
@@ -19,12 +22,19 @@ export class Weights {
   /** The total load and declared weight of the measured resources, and the share of a weight that is measured. */
   #scale: { readonly total: number; readonly weight: number; readonly trust: number } | undefined;
 
+  #gap = 0;
+
   constructor(balancer: Balancer) {
     this.#balancer = balancer;
   }
 
   get isMeasured(): boolean {
     return this.#scale !== undefined;
+  }
+
+  /** The difference between two workers that chance may explain, as a fraction of the mean. */
+  get gap(): number {
+    return this.#gap;
   }
 
   has(resource: string): boolean {
@@ -58,10 +68,15 @@ export class Weights {
     }
     // An idle group keeps its last weights, or resources would move at the start and at the end of each pause.
     if (total === 0 && this.#loads.size > 0) return;
+    // Only the part of the differences between resources that exceeds chance counts (a James-Stein estimator).
+    let spread = 0;
+    for (const [id, load] of this.#loads)
+      spread += (load / total - (this.#declared.get(id) as Traits).weight / weight) ** 2;
+    const chance = [...this.#noise.values()].reduce((sum, one) => sum + (one / total) ** 2, 0);
     // The noise of a typical worker, relative to its load. Few requests say little, so the declared weights count more.
-    const noises = [...this.#noise.values()];
-    const noise = Math.sqrt(noises.reduce((sum, one) => sum + one ** 2, 0) * noises.length) / total;
-    const trust = Math.min(TRUST_MAX, (2 * NOISE_WANTED) / noise);
+    const noise = Math.sqrt(chance * this.#noise.size);
+    const trust = chance > 0 ? Math.max(0, Math.min(TRUST_MAX, 1 - chance / spread, NOISE_MAX / noise)) : TRUST_MAX;
+    this.#gap = trust > 0 && total > 0 ? GAP_ERRORS * trust * noise : 0;
     this.#scale = total > 0 ? { total, weight, trust } : undefined;
     for (const [id, traits] of this.#declared) this.#balancer.setResource(id, this.#weigh(id, traits));
   }
