@@ -315,6 +315,7 @@ export class SimCluster {
       routing: this.routing,
       // Their requests would change what the saved schedules replay.
       nearest: false,
+      watchProgressIntervalMs: 0,
       detectRestores: false,
       ...(this.credentials !== undefined && { credentials: this.credentials }),
       ...options,

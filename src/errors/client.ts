@@ -32,6 +32,13 @@ export const clientErrors = {
     return withRetryDelay(error, afterMs);
   },
 
+  /** Names the object that `cause` concerns, and keeps its code. */
+  about(resource: string, cause: unknown): RpcError {
+    const { code, retryable } = cause instanceof RpcError ? cause : { code: Code.unknown, retryable: false };
+    const text = cause instanceof Error ? cause.message : 'it has failed';
+    return new RpcError(code, `${resource}: ${text}`, retryable, { cause });
+  },
+
   // Connections and requests
   closed: fixed(Code.canceled, 'the client is closed'),
   canceled: fixed(Code.canceled, 'the call was cancelled'),
@@ -51,6 +58,12 @@ export const clientErrors = {
   messageTooLarge: (action: string, bytes: number, max: number): RpcError =>
     new RpcError(Code.resourceExhausted, `${action} message larger than max (${bytes} vs. ${max})`),
   snapshotCanceled: fixed(Code.canceled, 'the snapshot was cancelled'),
+
+  // Logins
+  credentialsFailed: (text: string, cause: unknown): RpcError =>
+    new RpcError(Code.unauthenticated, `the function in options.credentials failed: ${text}`, false, { cause }),
+  awaitingCredentials: (cause: RpcError): RpcError =>
+    new RpcError(Code.unavailable, `waiting for renewed credentials: ${cause.message}`, true, { cause }),
 
   // The pipeline
   pipelineFull: (max: number): RpcError =>
@@ -116,6 +129,8 @@ export const clientErrors = {
   watchDenied: (reason: string): RpcError => new RpcError(Code.permissionDenied, reason),
   watchInvalid: (reason: string): RpcError => new RpcError(Code.invalidArgument, reason),
   watchCanceled: (reason: string): RpcError => new RpcError(Code.canceled, reason),
-  cacheBehind: (revision: number): RpcError =>
-    new RpcError(Code.deadlineExceeded, `the cache did not reach revision ${revision} in time`),
+  watchSuspended: fixed(Code.resourceExhausted, 'its events are not consumed as fast as they arrive'),
+  watchUnconfirmed: fixed(Code.unavailable, 'the member does not confirm that it has sent all events'),
+  cacheBehind: (cache: string, revision: number): RpcError =>
+    new RpcError(Code.deadlineExceeded, `${cache} did not reach revision ${revision} in time`),
 } as const;

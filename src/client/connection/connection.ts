@@ -32,7 +32,7 @@ import {
 import { waitForShared } from './serial.js';
 import { Spreading } from './spreading.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
-import { backoffMs, pause, whenAborted } from './timing.js';
+import { backoffMs, isRefused, pause, whenAborted } from './timing.js';
 import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
 
 interface EncodedRequest {
@@ -51,19 +51,6 @@ export const STANDING_STREAMS: ReadonlySet<string> = new Set([
   WatchService.watch.path,
   LeaseService.leaseKeepAlive.path,
   SessionsService.keep.path,
-]);
-
-/**
- * The codes with which a server rejects a request without applying it. RESOURCE_EXHAUSTED is not one of them: etcd
- * applies the write that exceeds its quota, and a response may be too large.
- */
-const REFUSALS: ReadonlySet<Code> = new Set([
-  Code.invalidArgument,
-  Code.notFound,
-  Code.permissionDenied,
-  Code.failedPrecondition,
-  Code.outOfRange,
-  Code.unauthenticated,
 ]);
 
 /** With less time left than this, an attempt may use all of it instead of half. */
@@ -131,6 +118,7 @@ export class EndpointsConnection implements OwnConnection {
   readonly #endpoints: Endpoints;
   readonly #callTimeoutMs: number;
   readonly #connectTimeoutMs: number;
+  readonly #progressIntervalMs: number;
   readonly #writes: WriteNames;
   readonly #retryWrites: boolean;
   readonly #pipelining: boolean;
@@ -175,6 +163,7 @@ export class EndpointsConnection implements OwnConnection {
     if ((options.nearest ?? options.routing) !== false && all.length > 1) this.#nearest = new Nearest(environment, all);
     this.#callTimeoutMs = options.callTimeoutMs ?? 10_000;
     this.#connectTimeoutMs = settings.connectTimeoutMs;
+    this.#progressIntervalMs = options.watchProgressIntervalMs ?? 5_000;
     this.#retryWrites = options.retryWrites ?? true;
     this.#pipelining = options.pipelining ?? true;
     this.#onAttempt = options.onAttempt;
@@ -257,7 +246,7 @@ export class EndpointsConnection implements OwnConnection {
       const sentAtMs = this.environment.nowMs();
       const noteFailure = (error: RpcError): void => {
         if (error.retryable) return;
-        if (!REFUSALS.has(error.code)) onUncertain(error);
+        if (!isRefused(error)) onUncertain(error);
         if (kind === 'once') deadlineMs = Math.min(deadlineMs, sentAtMs + WRITE_RETRY_WINDOW_MS);
       };
       const send = (to: Endpoint, method: string, bytes: Uint8Array): Promise<Uint8Array> =>
@@ -399,7 +388,8 @@ export class EndpointsConnection implements OwnConnection {
     if (route !== undefined) route.endpoint = endpoint;
     const sent = metadata === undefined ? identity : { ...metadata, ...identity };
     const stream = openStream(endpoint, method, this.#connectTimeoutMs, { ...handlers, onEnd }, sent);
-    return { ...stream, isOutdated, ...(nearest && { isFar: () => nearest.isFar(endpoint) }) };
+    const progressIntervalMs = this.#progressIntervalMs;
+    return { ...stream, isOutdated, progressIntervalMs, ...(nearest && { isFar: () => nearest.isFar(endpoint) }) };
   }
 
   #send(

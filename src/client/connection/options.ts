@@ -4,6 +4,7 @@ import { MAX_STALENESS_MS } from '../../../proto/metadata.js';
 import type { RpcError } from '../../errors.js';
 import {
   signal as abortSignal,
+  atLeast,
   callback,
   type Fields,
   flag,
@@ -39,6 +40,11 @@ export interface ConnectionOptions {
   readonly keepaliveTimeMs?: number;
   /** How long to wait for the response to a keepalive ping. Default: 2,000. */
   readonly keepaliveTimeoutMs?: number;
+  /**
+   * How often the client asks how far its watches are. An idle watch then resumes from a position that is at most twice
+   * this old, so that a compaction does not end it. 0 disables the requests. Default: 5,000.
+   */
+  readonly watchProgressIntervalMs?: number;
   /**
    * Retries puts, deletes and transactions whose outcome is unknown, until their deadline and for at most 50 s. Each is
    * applied once, because Hexkeep deduplicates by idempotency key. etcd does not, so such writes are not retried there.
@@ -83,6 +89,7 @@ export const connectionOptions: Fields<ConnectionOptions> = {
   connectTimeoutMs: milliseconds,
   keepaliveTimeMs: milliseconds,
   keepaliveTimeoutMs: milliseconds,
+  watchProgressIntervalMs: atLeast(0),
   retryWrites: flag,
   pipelining: flag,
   routing: flag,

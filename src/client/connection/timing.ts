@@ -71,6 +71,21 @@ export const isTransient = (error: unknown): boolean =>
     // etcd reports some timeouts without a status code.
     (error.code === Code.unknown && error.message === 'context deadline exceeded'));
 
+const REFUSALS: ReadonlySet<Code> = new Set([
+  Code.invalidArgument,
+  Code.notFound,
+  Code.permissionDenied,
+  Code.failedPrecondition,
+  Code.outOfRange,
+  Code.unauthenticated,
+]);
+
+/**
+ * Whether the server has rejected the request without applying it. RESOURCE_EXHAUSTED does not say so: etcd applies the
+ * write that exceeds its quota, and a response may be too large.
+ */
+export const isRefused = (error: unknown): boolean => error instanceof RpcError && REFUSALS.has(error.code);
+
 /** Sends a request until it gets a response or `signal` aborts. The request must be safe to apply more than once. */
 export async function persistently<T>(
   environment: ClientEnvironment,

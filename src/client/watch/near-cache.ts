@@ -17,9 +17,11 @@ import { callSafely, reporterOf } from '../callbacks.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { backoffMs, isTransient, pause, untilWoken, whenAborted } from '../connection/timing.js';
+import { sharingTimeout } from '../connection/serial.js';
+import { backoffMs, isTransient, pause, untilWoken, whenAborted, withCancellation } from '../connection/timing.js';
 import type { Kv } from '../kv.js';
 import { readPages } from '../paged-range.js';
+import { quoted, type Sync, SyncTracker } from '../sync.js';
 import type { Watches } from './watch.js';
 import { type Watcher, WatchRestoredError } from './watcher.js';
 
@@ -31,8 +33,8 @@ export interface CacheChange {
 
 export interface CacheOptions extends CallOptions {
   /**
-   * Called when the server refuses to reload the keys, for example because a permission was revoked. The last known keys
-   * remain, and the reload is retried. Default: a process warning.
+   * Called when the server refuses to reload the keys, for example because a permission was revoked or the password
+   * has changed. The last known keys remain, and the reload is retried. Default: a process warning.
    */
   readonly onError?: (error: unknown) => void;
 }
@@ -50,26 +52,28 @@ export interface Followed {
 const RELOAD_DELAY_MS = 200;
 const REFUSED_DELAY_MS_MAX = 5_000;
 const PROGRESS_RETRY_MS = 200;
+/** The codes of a missing permission, an invalid token and a wrong password. */
+const DENIALS: ReadonlySet<Code> = new Set([Code.permissionDenied, Code.unauthenticated, Code.invalidArgument]);
 
 /**
  * Reads all keys that start with `prefix`, and starts a watch at the next revision, so no change is missed or repeated.
+ * `remaining` returns the timeout of the next request.
  */
 export async function snapshotThenWatch(
   kv: Kv,
   watches: Watches,
   prefix: Bytes,
   signal?: AbortSignal,
-  timeoutMs?: number,
+  remaining: () => CallOptions = () => ({}),
 ): Promise<Followed> {
   checkOption('options.signal', signal, abortSignal);
   const options = signal === undefined ? {} : { signal };
-  const readOptions = timeoutMs === undefined ? options : { ...options, timeoutMs };
   const { key, rangeEnd } = prefixRange(prefix);
   const read = async (): Promise<Followed | undefined> => {
     const { incarnation } = watches;
     // One request reads all keys, unless the member refuses a response of that size.
     const pages = readPages({ key, limit: 0, revision: 0 }, ({ key, ...page }) =>
-      kv.range(key, rangeEnd, { ...readOptions, ...page }),
+      kv.range(key, rangeEnd, { ...remaining(), ...options, ...page }),
     );
     const kvs: KeyValue[] = [];
     let revision = 0;
@@ -96,6 +100,7 @@ export class NearCache implements Disposable {
   readonly #closing = new AbortController();
   /** Callbacks that run when the next watch response has been applied. */
   readonly #waiting = new Set<() => void>();
+  readonly #sync = new SyncTracker(() => `the cache of ${quoted(this.#prefix)}`);
   #watch: Watcher | undefined;
   /** Set while the cache holds the keys of an incarnation. */
   #stopListening: (() => void) | undefined;
@@ -126,11 +131,14 @@ export class NearCache implements Disposable {
         whenAborted(options.signal, () => cache.close()),
       );
     try {
-      const followed = await snapshotThenWatch(kv, watches, prefix, cache.signal, options.timeoutMs);
+      const { timeoutMs, onError } = options;
+      const remaining = sharingTimeout(connection.environment, timeoutMs === undefined ? {} : { timeoutMs });
+      const followed = await snapshotThenWatch(kv, watches, prefix, cache.signal, remaining);
       cache.#replace(followed);
-      const subject = `the cache of ${JSON.stringify(Buffer.from(prefix).toString())}`;
+      const { resource } = cache.#sync;
+      const report = reporterOf(resource, onError && ((error) => onError(clientErrors.about(resource, error))));
       // A cache whose watch was closed under it is no longer current.
-      void cache.#follow(followed.watch, reporterOf(subject, options.onError)).finally(() => cache.close());
+      void cache.#follow(followed.watch, report).finally(() => cache.close());
       return cache;
     } catch (error) {
       cache.close();
@@ -141,6 +149,11 @@ export class NearCache implements Disposable {
   /** Aborts when the cache is closed. */
   get signal(): AbortSignal {
     return this.#closing.signal;
+  }
+
+  /** Whether the cache is following the store. While it is stale, it serves the last known keys. */
+  get sync(): Sync {
+    return this.#sync;
   }
 
   /** The cache reflects all changes up to and including this revision. It is 0 while the cache is empty after a restore. */
@@ -163,20 +176,26 @@ export class NearCache implements Disposable {
 
   /**
    * Resolves when the cache reflects all writes up to `revision`. Rejects with CANCELLED if the cache is closed or
-   * `signal` aborts first, with DEADLINE_EXCEEDED after `timeoutMs`, and with PERMISSION_DENIED while the user may
-   * not read the keys.
+   * `signal` aborts first, with DEADLINE_EXCEEDED after `timeoutMs`, and with the server's error while it refuses the
+   * login or the user may not read the keys.
    */
   async caughtUp(revision: number, options: CallOptions = {}): Promise<void> {
     check('revision', revision, wholeNumber);
     checkOptions(options, callOptions);
     const { environment } = this.#connection;
-    const signal = options.signal === undefined ? this.signal : AbortSignal.any([this.signal, options.signal]);
     const deadlineMs = environment.nowMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY);
+    await withCancellation(environment, [this.signal, options.signal], undefined, clientErrors.canceled, (signal) =>
+      this.#reach(revision, deadlineMs, signal),
+    );
+  }
+
+  async #reach(revision: number, deadlineMs: number, signal: AbortSignal): Promise<void> {
+    const { environment } = this.#connection;
     while (this.#revision < revision) {
       if (signal.aborted) throw withCallerStack(clientErrors.canceled());
       if (this.#denial !== undefined) throw withCallerStack(this.#denial);
       const leftMs = deadlineMs - environment.nowMs();
-      if (leftMs <= 0) throw clientErrors.cacheBehind(revision);
+      if (leftMs <= 0) throw clientErrors.cacheBehind(this.#sync.resource, revision);
       // Writes outside the prefix produce no events, so the cache requests a progress notification.
       this.#watch?.requestProgress();
       await untilWoken(this.#connection.environment, this.#waiting, Math.min(PROGRESS_RETRY_MS, leftMs), signal);
@@ -198,11 +217,13 @@ export class NearCache implements Disposable {
     const { environment } = this.#connection;
     let refusals = 0;
     for (let watch: Watcher | undefined = first; !signal.aborted && !this.#connection.closed; ) {
+      let stopFollowing: (() => void) | undefined;
       try {
         watch ??= await this.#reload();
         this.#watch = watch;
         this.#denial = undefined;
         refusals = 0;
+        stopFollowing = this.#sync.follow([watch.sync]);
         for await (const { revision, events } of watch) {
           const changes = events.flatMap(({ type, kv }) =>
             kv === undefined ? [] : [{ key: kv.key, kv: type === EventType.DELETE ? undefined : kv }],
@@ -212,6 +233,7 @@ export class NearCache implements Disposable {
         return;
       } catch (error) {
         if (signal.aborted || this.#connection.closed) return;
+        this.#sync.set('stale', error);
         // Whatever has ended the watch, the cache reloads all keys. Only the result of that says whether it can continue.
         const isRefused = watch === undefined && !isTransient(error);
         watch = undefined;
@@ -220,11 +242,13 @@ export class NearCache implements Disposable {
           continue;
         }
         if (isRefused) report(error);
-        if (isRefused && error instanceof RpcError && error.code === Code.permissionDenied) this.#denial = error;
+        if (isRefused && error instanceof RpcError && DENIALS.has(error.code)) this.#denial = error;
         const pauseMs = isRefused
           ? backoffMs(environment, refusals++, RELOAD_DELAY_MS, REFUSED_DELAY_MS_MAX)
           : RELOAD_DELAY_MS;
         await pause(environment, pauseMs, signal).catch(() => {});
+      } finally {
+        stopFollowing?.();
       }
     }
   }
@@ -240,6 +264,7 @@ export class NearCache implements Disposable {
     this.#stopListening?.();
     this.#stopListening = undefined;
     this.#revision = 0;
+    this.#sync.set('stale', new WatchRestoredError());
     const deletions = [...this.#kvs.values()].map(({ key }) => ({ key, kv: undefined }));
     this.#apply(deletions, 0);
   }
@@ -267,6 +292,7 @@ export class NearCache implements Disposable {
 
   close(): void {
     this.#stopListening?.();
+    this.#sync.set('closed');
     this.#closing.abort();
     this.#listeners.clear();
   }

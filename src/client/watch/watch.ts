@@ -11,11 +11,14 @@ import {
 import { clientErrors } from '../../errors.js';
 import { signal as abortSignal, checkOptions, type Fields, flag, wholeNumber } from '../arguments.js';
 import { type Bytes, prefixRange, toBytes } from '../bytes.js';
+import { reporterOf } from '../callbacks.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
 import type { Incarnation } from '../connection/incarnation.js';
 import type { ClientStream } from '../connection/stream.js';
-import { backoffMs, whenAborted } from '../connection/timing.js';
+import { backoffMs, isRefused, whenAborted } from '../connection/timing.js';
+import { type Sync, SyncTracker } from '../sync.js';
+import { Progress } from './progress.js';
 import { cancelError, Watcher, type WatchOwner, WatchRestoredError } from './watcher.js';
 
 export interface WatchOptions {
@@ -55,6 +58,14 @@ export class Watches {
   /** The watchers whose last create request was refused for an outdated token. A second refusal ends them. */
   readonly #retried = new WeakSet<Watcher>();
   #stream: ClientStream<WatchRequestInit> | undefined;
+  /** Set together with `#stream`. */
+  #progress: Progress | undefined;
+  /** The revision at which each watch on the current stream has started, or 0 if that is not known yet. */
+  #starts = new Map<number, number>();
+  readonly #sync = new SyncTracker(() => 'the watch stream');
+  /** Why there is no stream, from the loss of one until the next is open. */
+  #failure: unknown;
+  readonly #warn = reporterOf('the watch stream');
   #opening: AbortController | undefined;
   #reopen: ClientTimer | undefined;
   /** Set while there are watchers. Invariant: their revisions all belong to the current incarnation. */
@@ -77,6 +88,11 @@ export class Watches {
   /** @internal */
   get incarnation(): Incarnation | undefined {
     return this.#connection.incarnation;
+  }
+
+  /** Stale while the watches cannot be served. @internal */
+  get sync(): Sync {
+    return this.#sync;
   }
 
   /** Watches one key. */
@@ -134,6 +150,7 @@ export class Watches {
   }
 
   #start(watcher: Watcher): void {
+    if (this.#failure !== undefined) watcher.setStale(this.#failure);
     if (this.#stream !== undefined) this.#create(this.#stream, watcher);
     else if (this.#reopen === undefined) this.#open();
   }
@@ -144,6 +161,7 @@ export class Watches {
     this.#ids.set(watcher, watchId);
     this.#creating.push(watchId);
     const startRevision = watcher.nextRevision !== 0 ? watcher.nextRevision : undefined;
+    this.#starts.set(watchId, startRevision ?? 0);
     stream.send({ createRequest: { ...watcher.request, watchId, startRevision } });
   }
 
@@ -154,6 +172,7 @@ export class Watches {
     if (watchId === undefined) return;
     this.#ids.delete(watcher);
     this.#byId.delete(watchId);
+    this.#starts.delete(watchId);
     this.#stream?.send({ cancelRequest: { watchId } });
   }
 
@@ -164,8 +183,8 @@ export class Watches {
   }
 
   #requestProgress(): void {
-    if (this.#stream === undefined) this.#progressWanted = true;
-    else this.#stream.send({ progressRequest: {} });
+    if (this.#progress === undefined) this.#progressWanted = true;
+    else this.#progress.request();
   }
 
   #open(): void {
@@ -176,28 +195,55 @@ export class Watches {
     this.#opening = opening;
     const handlers = {
       onMessage: (response: WatchResponse) => this.#receive(response),
-      onEnd: () => this.#lost(),
+      onEnd: (error: unknown) => this.#lost(error ?? clientErrors.streamEnded()),
     };
     this.#connection.stream(WatchService.watch, handlers, opening.signal).then(
       (stream) => {
         if (opening.signal.aborted) stream.close();
         else this.#opened(stream);
       },
-      () => {
-        if (!opening.signal.aborted) this.#lost();
+      (error: unknown) => {
+        if (opening.signal.aborted) return;
+        if (isRefused(error)) this.#refused(error);
+        else this.#lost(error);
       },
     );
+  }
+
+  /** The login was refused, and no other credentials are expected. */
+  #refused(error: unknown): void {
+    const watchers = [...this.#watchers];
+    this.#watchers.clear();
+    this.#drop();
+    for (const watcher of watchers) watcher.finish(clientErrors.about(watcher.sync.resource, error));
   }
 
   #opened(stream: ClientStream<WatchRequestInit>): void {
     this.#opening = undefined;
     this.#stream = stream;
+    this.#failure = undefined;
+    this.#progress = new Progress(this.#connection.environment, stream.progressIntervalMs ?? 0, {
+      request: () => stream.send({ progressRequest: {} }),
+      overdue: (revision) => this.#overdue(revision),
+    });
     for (const watcher of this.#watchers) {
       if (!watcher.isSuspended) this.#create(stream, watcher);
     }
     if (!this.#progressWanted) return;
     this.#progressWanted = false;
-    stream.send({ progressRequest: {} });
+    this.#progress.request();
+  }
+
+  /** The member is connected, but cannot serve some watch: for example, its partition has no quorum. */
+  #overdue(revision: number): void {
+    // Servers need not respond while a watch starts at a future revision.
+    for (const start of this.#starts.values()) if (start > revision) return;
+    this.#setStale(clientErrors.watchUnconfirmed());
+  }
+
+  #setStale(reason: unknown): void {
+    this.#sync.set('stale', reason);
+    for (const watcher of this.#watchers) if (!watcher.isSuspended) watcher.setStale(reason);
   }
 
   #receive(response: WatchResponse): void {
@@ -211,10 +257,14 @@ export class Watches {
       this.#progressed(response);
       return;
     }
+    this.#progress?.received(response);
+    if (!response.canceled) this.#sync.set('current');
+    if (this.#starts.get(id) === 0) this.#starts.set(id, (response.header?.revision ?? 0) + 1);
     const watcher = this.#byId.get(id);
     if (watcher !== undefined && response.created && this.#logsInAgain(watcher, response)) return;
     if (watcher?.receive(response) !== true) return;
     this.#byId.delete(id);
+    this.#starts.delete(id);
     this.#ids.delete(watcher);
     this.#watchers.delete(watcher);
     if (this.#watchers.size === 0) this.#drop();
@@ -227,18 +277,29 @@ export class Watches {
     if (!isOutdated || wasRetried) return false;
     this.#retried.add(watcher);
     this.#stream?.close();
-    this.#lost();
+    this.#lost(cancelError(response));
     return true;
   }
 
   #progressed({ header, events }: WatchResponse): void {
     if (header === undefined || events.length > 0) return;
     // The notification does not cover watches that the server had not created yet, whose events may still follow.
-    const [oldestPendingId = Number.POSITIVE_INFINITY] = this.#creating;
-    for (const [watcher, watchId] of this.#ids) if (watchId < oldestPendingId) watcher.progressed(header);
+    const [idLimit = this.#nextId] = this.#creating;
+    const trusted = this.#progress?.responded({ revision: header.revision, idLimit });
+    const isWanted = this.#progress?.isWanted === true;
+    this.#sync.set('current');
+    for (const [watcher, watchId] of this.#ids) {
+      if (watchId >= idLimit) continue;
+      if (trusted !== undefined && watchId < trusted.idLimit) watcher.idleUntil(trusted.revision);
+      watcher.setStale(undefined);
+      if (isWanted) watcher.progressed(header);
+    }
   }
 
   #forgetStream(): void {
+    this.#progress?.close();
+    this.#progress = undefined;
+    this.#starts = new Map();
     this.#stream = undefined;
     this.#opening = undefined;
     this.#byId = new Map();
@@ -246,16 +307,22 @@ export class Watches {
     this.#creating = [];
   }
 
-  #lost(): void {
+  #lost(reason: unknown): void {
     this.#forgetStream();
     if (this.#closed || this.#watchers.size === 0) return;
     for (const watcher of this.#watchers) watcher.interrupted();
+    this.#failure = reason;
+    // A single refusal usually means that the token has expired.
+    if (this.#attempt > 1 && isRefused(reason)) this.#warn(reason);
+    this.#setStale(reason);
     const { environment } = this.#connection;
     const pauseMs = backoffMs(environment, this.#attempt++, REOPEN_MS_MIN, REOPEN_MS_MAX);
     this.#reopen = environment.after(pauseMs, () => this.#open());
   }
 
   #drop(): void {
+    this.#failure = undefined;
+    this.#sync.set('current');
     this.#stopListening?.();
     this.#stopListening = undefined;
     this.#reopen?.cancel();

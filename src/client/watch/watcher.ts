@@ -4,6 +4,7 @@ import type { Event } from '../../../proto/gen/kv.js';
 import type { ResponseHeader, WatchCreateRequestInit, WatchResponse } from '../../../proto/gen/rpc.js';
 import { Code, clientErrors, RpcError } from '../../errors.js';
 import { withCallerStack } from '../caller-stack.js';
+import { quoted, type Sync, SyncTracker } from '../sync.js';
 
 /** The events of one or more whole revisions, in order. */
 export interface WatchBatch {
@@ -64,7 +65,7 @@ export interface WatchOwner {
 
 /**
  * One watch. Iterate over it once; leaving the loop closes it. It survives lost connections. The iteration throws
- * WatchCompactedError or its subclass WatchRestoredError, or an RpcError if the server rejects the watch.
+ * WatchCompactedError or its subclass WatchRestoredError, or an RpcError if the server rejects the watch or the login.
  *
  * States: starting (not confirmed yet), running, suspended (its buffer is full), ended.
  */
@@ -72,7 +73,11 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   readonly #owner: WatchOwner;
   /** The original create request. A resumed watch uses `nextRevision` instead of its `startRevision`. */
   readonly request: WatchCreateRequestInit;
+  /** The revision after the last one that was delivered. */
   #nextRevision: number;
+  /** The watch is known to have no further events up to this revision. */
+  #idleUntil = 0;
+  readonly #sync = new SyncTracker(() => `the watch of ${quoted(this.request.key)}`, 'starting');
   #queue: WatchBatch[] = [];
   #queuedEvents = 0;
   #queuedBytes = 0;
@@ -97,7 +102,22 @@ export class Watcher implements AsyncIterable<WatchBatch> {
 
   /** The revision at which the watch resumes if its stream is lost, or 0 if that is not known yet. */
   get nextRevision(): number {
-    return this.#nextRevision;
+    return this.#idleUntil === 0 ? this.#nextRevision : Math.max(this.#nextRevision, this.#idleUntil + 1);
+  }
+
+  /** Whether the watch is receiving its events. It is stale while it reconnects, and while its buffer is full. */
+  get sync(): Sync {
+    return this.#sync;
+  }
+
+  /** Called by Watches when all events up to `revision` have arrived. @internal */
+  idleUntil(revision: number): void {
+    this.#idleUntil = Math.max(this.#idleUntil, revision);
+  }
+
+  /** Called by Watches. Without a reason, the watch is current. @internal */
+  setStale(reason: unknown): void {
+    this.#sync.set(reason === undefined ? 'current' : 'stale', reason);
   }
 
   get isSuspended(): boolean {
@@ -115,6 +135,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
       this.finish(cancelError(response));
       return true;
     }
+    this.#sync.set('current');
     if (response.created && response.events.length === 0) return false;
     for (const event of response.events) this.#pieces.push(event);
     if (response.fragment) return false;
@@ -139,6 +160,8 @@ export class Watcher implements AsyncIterable<WatchBatch> {
         : events.filter((event) => (event.kv?.modRevision ?? 0) >= this.#nextRevision);
     if (fresh.length === 0) return;
     this.#nextRevision = last + 1;
+    // An event at or below that revision proves it wrong, and a later one replaces it.
+    this.#idleUntil = 0;
     this.#push({ revision: last, events: fresh, header }, sizeOf(fresh));
   }
 
@@ -147,8 +170,8 @@ export class Watcher implements AsyncIterable<WatchBatch> {
    * one. Watches also calls this for notifications that apply to the whole stream.
    */
   progressed(header: ResponseHeader | undefined): void {
-    // The watch does not resume from this revision, because in etcd before 3.4.25 a notification can overtake events.
-    const revision = Math.max(header?.revision ?? 0, this.#nextRevision - 1);
+    // The watch does not resume from this revision yet: see progress.ts.
+    const revision = Math.max(header?.revision ?? 0, this.nextRevision - 1);
     this.#push({ revision, events: [], header }, 0);
   }
 
@@ -159,6 +182,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#wake();
     if (!this.#suspended && (this.#queuedEvents > QUEUED_EVENTS_MAX || this.#queuedBytes > QUEUED_BYTES_MAX)) {
       this.#suspended = true;
+      this.#sync.set('stale', clientErrors.watchSuspended());
       this.#owner.suspend(this);
     }
   }
@@ -193,8 +217,10 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /** Called by Watches when no more responses will arrive. Buffered events are still delivered unless it was closed or they were undone. */
   finish(reason: RpcError | 'closed'): void {
     this.#end ??= reason;
+    this.#sync.set('closed', reason === 'closed' ? undefined : reason);
     this.#finished?.();
     this.#finished = undefined;
+    this.#pieces = [];
     if (reason === 'closed' || reason instanceof WatchRestoredError) this.#queue = [];
     this.#confirm?.();
     this.#wake();

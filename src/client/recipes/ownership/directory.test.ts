@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { EventType, KeyValue } from '../../../../proto/gen/kv.js';
+import { SyncTracker } from '../../sync.js';
 import type { GroupAccess } from './context.js';
 import { OwnerDirectory } from './directory.js';
 import { Layout } from './layout.js';
@@ -27,12 +28,13 @@ it('drops an owner as soon as its worker leaves, although its assignment still e
       kvs: [worker, assignment].filter(({ key }) => String(key).startsWith(Buffer.from(prefix).toString())),
     }),
   };
-  const watches = {
-    async *prefix(prefix: string) {
-      await left;
-      if (prefix === layout.workers) yield { revision: 8, events: [{ type: EventType.DELETE, kv: worker }] };
-    },
-  };
+  const sync = new SyncTracker(() => 'a watch');
+  async function* batches(prefix: string) {
+    await left;
+    if (prefix === layout.workers) yield { revision: 8, events: [{ type: EventType.DELETE, kv: worker }] };
+    await new Promise(() => {});
+  }
+  const watches = { prefix: (prefix: string) => Object.assign(batches(prefix), { sync }) };
   const access = { connection: {}, kv, watches, layout } as unknown as GroupAccess;
   const directory = await OwnerDirectory.open(access, {}, new AbortController().signal);
   const changed: string[] = [];
@@ -41,5 +43,8 @@ it('drops an owner as soon as its worker leaves, although its assignment still e
   leave();
   await new Promise((resolve) => setImmediate(resolve));
   expect([directory.lookup('c0'), changed]).toEqual([undefined, ['c0']]);
+  sync.set('stale', new Error('lost'));
+  expect(directory.sync.error?.message).toBe('the directory of "cells/.group/": lost');
   directory.close();
+  expect(directory.sync.state).toBe('closed');
 });

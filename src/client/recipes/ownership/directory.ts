@@ -6,7 +6,9 @@ import { clientErrors } from '../../../errors.js';
 import { callback, check, checkOptions, type Fields, refuseOptions, text, wholeNumber } from '../../arguments.js';
 import { callSafely, reporterOf } from '../../callbacks.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
+import { sharingTimeout, waitForShared } from '../../connection/serial.js';
 import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
+import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { type CacheChange, type CacheOptions, NearCache } from '../../watch/near-cache.js';
 import type { GroupAccess } from './context.js';
 import { LegacyTokens } from './legacy-tokens.js';
@@ -20,10 +22,11 @@ export interface OwnerWaitOptions extends CallOptions {
 
 const waitOptions: Fields<OwnerWaitOptions> = { ...callOptions, afterToken: wholeNumber };
 
-/** The owners of a group's resources. It may be stale: while the store is unreachable, it keeps the last known owners. */
+/** The owners of a group's resources. While the store is unreachable, it keeps the last known owners, and `sync` says so. */
 export class OwnerDirectory implements Disposable {
   readonly #access: GroupAccess;
   readonly #closing = new AbortController();
+  readonly #sync = new SyncTracker(() => `the directory of ${quoted(this.#access.layout.group)}`);
   readonly #legacy: LegacyTokens;
   readonly #workers = new Map<string, WorkerRecord>();
   /** For each assigned resource, its workers and their published tokens. No inner map is empty. */
@@ -33,7 +36,7 @@ export class OwnerDirectory implements Disposable {
 
   private constructor(access: GroupAccess, onError: CacheOptions['onError']) {
     this.#access = access;
-    const report = reporterOf('the directory of an ownership group', onError);
+    const report = reporterOf(this.#sync.resource, onError);
     this.#legacy = new LegacyTokens(access, this.#closing.signal, report, (id) => this.#review([id]));
   }
 
@@ -49,18 +52,34 @@ export class OwnerDirectory implements Disposable {
         whenAborted(other, () => directory.close()),
       );
     if (options.signal?.aborted === true) directory.close();
+    const remaining = sharingTimeout(connection.environment, { ...options, signal });
     try {
+      const parts: Sync[] = [];
       for (const prefix of [layout.workers, layout.assignments]) {
-        const cache = await NearCache.open(connection, kv, watches, prefix, { ...options, signal });
+        const cache = await NearCache.open(connection, kv, watches, prefix, remaining());
         directory.#apply([...cache.values()].map((one) => ({ key: one.key, kv: one })));
         cache.onChange((changes) => directory.#apply(changes));
+        whenAborted(cache.signal, () => directory.close());
+        parts.push(cache.sync);
       }
-      await directory.#legacy.attempted();
+      directory.#sync.follow(parts);
+      const attempted = directory.#legacy.attempted();
+      await waitForShared(
+        connection.environment,
+        attempted,
+        remaining(),
+        `${directory.sync.resource} is still loading`,
+      );
       return directory;
     } catch (error) {
       directory.close();
       throw error;
     }
+  }
+
+  /** Whether the directory is following the store. While it is stale, it may name former owners. */
+  get sync(): Sync {
+    return this.#sync;
   }
 
   /** The number of resources that have an owner. */
@@ -156,6 +175,7 @@ export class OwnerDirectory implements Disposable {
   }
 
   close(): void {
+    this.#sync.set('closed');
     this.#closing.abort(clientErrors.canceled());
     this.#listeners.clear();
   }

@@ -4,6 +4,7 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { callback, check, refuseOptions } from '../../arguments.js';
 import { jsonOf, textOf } from '../../bytes.js';
 import type { CallOptions } from '../../connection/options.js';
+import type { Sync } from '../../sync.js';
 import type { NearCache } from '../../watch/near-cache.js';
 
 export interface Instance<T = unknown> {
@@ -46,6 +47,11 @@ export class InstanceList<T = unknown> implements Disposable {
   get instances(): readonly Instance<T>[] {
     this.#instances ??= instancesOf<T>(this.#prefix, this.#cache.values());
     return this.#instances;
+  }
+
+  /** Whether the list is following the store. */
+  get sync(): Sync {
+    return this.#cache.sync;
   }
 
   /** The list reflects all changes up to and including this revision. */
