@@ -89,6 +89,7 @@ export { type LinkedKeys, type LinkOptions, RegionLink } from './regions/link.js
 export type { RegionalOptions, RegionOptions } from './regions/options.js';
 export { Region, RegionalClient } from './regions/regional-client.js';
 export { StmAttempt, type StmOptions, type StmPart } from './stm.js';
+export type { Sync, SyncOptions, SyncState, SyncStatus } from './sync.js';
 export { Times } from './time.js';
 export { type Operator, op, type SumBounds, Txn, when } from './txn.js';
 export { type KeysOfPermission, type PermissionKind, Roles, Users } from './users.js';
