@@ -137,6 +137,7 @@ export interface Answer {
   response: Uint8Array;
   copied: number;
   responseDropped: boolean;
+  isInPartition: boolean;
 }
 
 /** Answer as input to the encoder: omitted fields have their zero value. */
@@ -148,13 +149,14 @@ export interface AnswerInit {
   response?: Uint8Array | undefined;
   copied?: number | undefined;
   responseDropped?: boolean | undefined;
+  isInPartition?: boolean | undefined;
 }
 
 export const Answer: Codec<Answer, AnswerInit> = {
   name: 'hexkeep.answers.v1.Answer',
-  fields: { number: 'number', fingerprint: 'number', kind: 'number', revision: 'number', response: 'bytes', copied: 'number', responseDropped: 'bool' },
+  fields: { number: 'number', fingerprint: 'number', kind: 'number', revision: 'number', response: 'bytes', copied: 'number', responseDropped: 'bool', isInPartition: 'bool' },
   empty(): Answer {
-    return { number: 0, fingerprint: 0, kind: 0, revision: 0, response: EMPTY, copied: 0, responseDropped: false };
+    return { number: 0, fingerprint: 0, kind: 0, revision: 0, response: EMPTY, copied: 0, responseDropped: false, isInPartition: false };
   },
   encodeTo(m: AnswerInit, w: Writer): Writer {
     if (m.number !== undefined && m.number !== 0) writeNumber(w.uint32(8), m.number);
@@ -164,6 +166,7 @@ export const Answer: Codec<Answer, AnswerInit> = {
     if (m.response !== undefined && m.response.length > 0) w.uint32(42).bytes(m.response);
     if (m.copied !== undefined && m.copied !== 0) writeNumber(w.uint32(48), m.copied);
     if (m.responseDropped === true) w.uint32(56).bool(m.responseDropped);
+    if (m.isInPartition === true) w.uint32(64).bool(m.isInPartition);
     return w;
   },
   encode(m: AnswerInit): Uint8Array {
@@ -199,8 +202,11 @@ export const Answer: Codec<Answer, AnswerInit> = {
         case 56:
           m.responseDropped = r.bool();
           break;
+        case 64:
+          m.isInPartition = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.answers.v1.Answer');

@@ -216,23 +216,26 @@ export const TxnCame: Codec<TxnCame, TxnCameInit> = {
 export interface TxnPart {
   group: number;
   changes: TxnChange[];
+  selection: TxnSelection | undefined;
 }
 
 /** TxnPart as input to the encoder: omitted fields have their zero value. */
 export interface TxnPartInit {
   group?: number | undefined;
   changes?: readonly TxnChangeInit[] | undefined;
+  selection?: TxnSelectionInit | undefined;
 }
 
 export const TxnPart: Codec<TxnPart, TxnPartInit> = {
   name: 'hexkeep.txn.v1.TxnPart',
-  fields: { group: 'number', changes: [() => TxnChange] },
+  fields: { group: 'number', changes: [() => TxnChange], selection: () => TxnSelection },
   empty(): TxnPart {
-    return { group: 0, changes: [] };
+    return { group: 0, changes: [], selection: undefined };
   },
   encodeTo(m: TxnPartInit, w: Writer): Writer {
     if (m.group !== undefined && m.group !== 0) w.uint32(8).uint32(m.group);
     if (m.changes !== undefined) for (const v of m.changes) TxnChange.encodeTo(v, w.uint32(18).fork()).ldelim();
+    if (m.selection !== undefined) TxnSelection.encodeTo(m.selection, w.uint32(26).fork()).ldelim();
     return w;
   },
   encode(m: TxnPartInit): Uint8Array {
@@ -253,11 +256,176 @@ export const TxnPart: Codec<TxnPart, TxnPartInit> = {
         case 18:
           m.changes.push(TxnChange.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 26:
+          m.selection = TxnSelection.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnPart');
+    return m;
+  },
+};
+
+export interface TxnContents {
+  changes: TxnChange[];
+  records: DecidedAnswer[];
+}
+
+/** TxnContents as input to the encoder: omitted fields have their zero value. */
+export interface TxnContentsInit {
+  changes?: readonly TxnChangeInit[] | undefined;
+  records?: readonly DecidedAnswerInit[] | undefined;
+}
+
+export const TxnContents: Codec<TxnContents, TxnContentsInit> = {
+  name: 'hexkeep.txn.v1.TxnContents',
+  fields: { changes: [() => TxnChange], records: [() => DecidedAnswer] },
+  empty(): TxnContents {
+    return { changes: [], records: [] };
+  },
+  encodeTo(m: TxnContentsInit, w: Writer): Writer {
+    if (m.changes !== undefined) for (const v of m.changes) TxnChange.encodeTo(v, w.uint32(10).fork()).ldelim();
+    if (m.records !== undefined) for (const v of m.records) DecidedAnswer.encodeTo(v, w.uint32(18).fork()).ldelim();
+    return w;
+  },
+  encode(m: TxnContentsInit): Uint8Array {
+    return encodeMessage(m, TxnContents.encodeTo);
+  },
+  decode(bytes: Uint8Array): TxnContents {
+    return TxnContents.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): TxnContents {
+    if (end > r.len) throw new RangeError('truncated hexkeep.txn.v1.TxnContents');
+    const m = TxnContents.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.changes.push(TxnChange.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 18:
+          m.records.push(DecidedAnswer.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
           skipField(r, tag, [1,2]);
       }
     }
-    if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnPart');
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnContents');
+    return m;
+  },
+};
+
+export interface TxnStaged {
+  name: TxnName | undefined;
+  contents: Uint8Array;
+  isFinal: boolean;
+}
+
+/** TxnStaged as input to the encoder: omitted fields have their zero value. */
+export interface TxnStagedInit {
+  name?: TxnNameInit | undefined;
+  contents?: Uint8Array | undefined;
+  isFinal?: boolean | undefined;
+}
+
+export const TxnStaged: Codec<TxnStaged, TxnStagedInit> = {
+  name: 'hexkeep.txn.v1.TxnStaged',
+  fields: { name: () => TxnName, contents: 'bytes', isFinal: 'bool' },
+  empty(): TxnStaged {
+    return { name: undefined, contents: EMPTY, isFinal: false };
+  },
+  encodeTo(m: TxnStagedInit, w: Writer): Writer {
+    if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
+    if (m.contents !== undefined && m.contents.length > 0) w.uint32(18).bytes(m.contents);
+    if (m.isFinal === true) w.uint32(24).bool(m.isFinal);
+    return w;
+  },
+  encode(m: TxnStagedInit): Uint8Array {
+    return encodeMessage(m, TxnStaged.encodeTo);
+  },
+  decode(bytes: Uint8Array): TxnStaged {
+    return TxnStaged.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): TxnStaged {
+    if (end > r.len) throw new RangeError('truncated hexkeep.txn.v1.TxnStaged');
+    const m = TxnStaged.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.name = TxnName.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 18:
+          m.contents = r.bytes();
+          break;
+        case 24:
+          m.isFinal = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnStaged');
+    return m;
+  },
+};
+
+export interface TxnSelection {
+  isFinal: boolean;
+  candidates: number[];
+}
+
+/** TxnSelection as input to the encoder: omitted fields have their zero value. */
+export interface TxnSelectionInit {
+  isFinal?: boolean | undefined;
+  candidates?: readonly number[] | undefined;
+}
+
+export const TxnSelection: Codec<TxnSelection, TxnSelectionInit> = {
+  name: 'hexkeep.txn.v1.TxnSelection',
+  fields: { isFinal: 'bool', candidates: ['number'] },
+  empty(): TxnSelection {
+    return { isFinal: false, candidates: [] };
+  },
+  encodeTo(m: TxnSelectionInit, w: Writer): Writer {
+    if (m.isFinal === true) w.uint32(8).bool(m.isFinal);
+    if (m.candidates !== undefined && m.candidates.length > 0) {
+      w.uint32(18).fork();
+      for (const v of m.candidates) w.uint32(v);
+      w.ldelim();
+    }
+    return w;
+  },
+  encode(m: TxnSelectionInit): Uint8Array {
+    return encodeMessage(m, TxnSelection.encodeTo);
+  },
+  decode(bytes: Uint8Array): TxnSelection {
+    return TxnSelection.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): TxnSelection {
+    if (end > r.len) throw new RangeError('truncated hexkeep.txn.v1.TxnSelection');
+    const m = TxnSelection.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.isFinal = r.bool();
+          break;
+        case 16:
+          m.candidates.push(r.uint32());
+          break;
+        case 18: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.candidates.push(r.uint32());
+          break;
+        }
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnSelection');
     return m;
   },
 };
@@ -402,23 +570,29 @@ export const TxnAnswer: Codec<TxnAnswer, TxnAnswerInit> = {
 export interface TxnPrepare {
   name: TxnName | undefined;
   waitMs: number;
+  candidates: Uint8Array;
+  read: Uint8Array;
 }
 
 /** TxnPrepare as input to the encoder: omitted fields have their zero value. */
 export interface TxnPrepareInit {
   name?: TxnNameInit | undefined;
   waitMs?: number | undefined;
+  candidates?: Uint8Array | undefined;
+  read?: Uint8Array | undefined;
 }
 
 export const TxnPrepare: Codec<TxnPrepare, TxnPrepareInit> = {
   name: 'hexkeep.txn.v1.TxnPrepare',
-  fields: { name: () => TxnName, waitMs: 'number' },
+  fields: { name: () => TxnName, waitMs: 'number', candidates: 'bytes', read: 'bytes' },
   empty(): TxnPrepare {
-    return { name: undefined, waitMs: 0 };
+    return { name: undefined, waitMs: 0, candidates: EMPTY, read: EMPTY };
   },
   encodeTo(m: TxnPrepareInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
     if (m.waitMs !== undefined && m.waitMs !== 0) writeNumber(w.uint32(16), m.waitMs);
+    if (m.candidates !== undefined && m.candidates.length > 0) w.uint32(26).bytes(m.candidates);
+    if (m.read !== undefined && m.read.length > 0) w.uint32(34).bytes(m.read);
     return w;
   },
   encode(m: TxnPrepareInit): Uint8Array {
@@ -439,8 +613,14 @@ export const TxnPrepare: Codec<TxnPrepare, TxnPrepareInit> = {
         case 16:
           m.waitMs = readUint64(r);
           break;
+        case 26:
+          m.candidates = r.bytes();
+          break;
+        case 34:
+          m.read = r.bytes();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnPrepare');
@@ -451,23 +631,26 @@ export const TxnPrepare: Codec<TxnPrepare, TxnPrepareInit> = {
 export interface TxnPrepared {
   name: TxnName | undefined;
   index: number;
+  frozen: Uint8Array;
 }
 
 /** TxnPrepared as input to the encoder: omitted fields have their zero value. */
 export interface TxnPreparedInit {
   name?: TxnNameInit | undefined;
   index?: number | undefined;
+  frozen?: Uint8Array | undefined;
 }
 
 export const TxnPrepared: Codec<TxnPrepared, TxnPreparedInit> = {
   name: 'hexkeep.txn.v1.TxnPrepared',
-  fields: { name: () => TxnName, index: 'number' },
+  fields: { name: () => TxnName, index: 'number', frozen: 'bytes' },
   empty(): TxnPrepared {
-    return { name: undefined, index: 0 };
+    return { name: undefined, index: 0, frozen: EMPTY };
   },
   encodeTo(m: TxnPreparedInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
     if (m.index !== undefined && m.index !== 0) writeNumber(w.uint32(16), m.index);
+    if (m.frozen !== undefined && m.frozen.length > 0) w.uint32(26).bytes(m.frozen);
     return w;
   },
   encode(m: TxnPreparedInit): Uint8Array {
@@ -488,8 +671,11 @@ export const TxnPrepared: Codec<TxnPrepared, TxnPreparedInit> = {
         case 16:
           m.index = readUint64(r);
           break;
+        case 26:
+          m.frozen = r.bytes();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnPrepared');
@@ -736,6 +922,7 @@ export interface TxnOutcome {
   leases: Uint8Array;
   route: RoutingTable | undefined;
   copied: DecidedAnswer[];
+  selection: TxnSelection | undefined;
 }
 
 /** TxnOutcome as input to the encoder: omitted fields have their zero value. */
@@ -747,13 +934,14 @@ export interface TxnOutcomeInit {
   leases?: Uint8Array | undefined;
   route?: RoutingTableInit | undefined;
   copied?: readonly DecidedAnswerInit[] | undefined;
+  selection?: TxnSelectionInit | undefined;
 }
 
 export const TxnOutcome: Codec<TxnOutcome, TxnOutcomeInit> = {
   name: 'hexkeep.txn.v1.TxnOutcome',
-  fields: { name: () => TxnName, state: TxnState, revision: 'number', changes: [() => TxnChange], leases: 'bytes', route: () => RoutingTable, copied: [() => DecidedAnswer] },
+  fields: { name: () => TxnName, state: TxnState, revision: 'number', changes: [() => TxnChange], leases: 'bytes', route: () => RoutingTable, copied: [() => DecidedAnswer], selection: () => TxnSelection },
   empty(): TxnOutcome {
-    return { name: undefined, state: 0, revision: 0, changes: [], leases: EMPTY, route: undefined, copied: [] };
+    return { name: undefined, state: 0, revision: 0, changes: [], leases: EMPTY, route: undefined, copied: [], selection: undefined };
   },
   encodeTo(m: TxnOutcomeInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
@@ -763,6 +951,7 @@ export const TxnOutcome: Codec<TxnOutcome, TxnOutcomeInit> = {
     if (m.leases !== undefined && m.leases.length > 0) w.uint32(42).bytes(m.leases);
     if (m.route !== undefined) RoutingTable.encodeTo(m.route, w.uint32(50).fork()).ldelim();
     if (m.copied !== undefined) for (const v of m.copied) DecidedAnswer.encodeTo(v, w.uint32(58).fork()).ldelim();
+    if (m.selection !== undefined) TxnSelection.encodeTo(m.selection, w.uint32(82).fork()).ldelim();
     return w;
   },
   encode(m: TxnOutcomeInit): Uint8Array {
@@ -798,8 +987,11 @@ export const TxnOutcome: Codec<TxnOutcome, TxnOutcomeInit> = {
         case 58:
           m.copied.push(DecidedAnswer.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 82:
+          m.selection = TxnSelection.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnOutcome');

@@ -25,6 +25,7 @@ import { forgetIncarnation } from '../mvcc/tables/member-table.js';
 import { storedTable } from '../mvcc/tables/routing-record.js';
 import { StandbyTable } from '../mvcc/tables/standby-table.js';
 import { forgetTimes } from '../mvcc/tables/time-table.js';
+import { hasStagedChanges } from '../mvcc/tables/txn-table.js';
 import { forgetFence, UserTable } from '../mvcc/tables/user-table.js';
 import { type Entry, EntryType, type LogReader, NO_NODE } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -50,6 +51,8 @@ const MOVED = 'keys have moved between its partitions, by a split, a merge or a 
 const USERS = 'it has users or roles, which that release would not enforce';
 const BCRYPT = 'it has users with bcrypt passwords, which that release cannot verify (set their passwords again)';
 const LIMITS = 'it has limits, which that release would not enforce';
+const UNFINISHED_TXN =
+  'a transaction across partitions was interrupted (start the cluster, and stop it while it is idle)';
 const USER_WRITE =
   "its log has an unapplied write with a user's idempotency key, which that release would apply differently (start the member and stop it cleanly)";
 
@@ -66,6 +69,7 @@ function obstacleInState(state: GroupState, format: number): string | undefined 
   if (storedTable(state).hasMoved) return MOVED;
   if (getDeferredDeletions(state).length > 0)
     return 'a deletion of many keys was interrupted (start the member and stop it cleanly)';
+  if (hasStagedChanges(state)) return UNFINISHED_TXN;
   const standby = new StandbyTable();
   standby.load(state);
   if (standby.isReadOnly) return 'it is a standby, which that release would make writable (promote it first)';
@@ -117,6 +121,7 @@ function obstacleInLog(log: LogReader, appliedIndex: number, format: number): st
       return 'its log has an unapplied time sample or lease checkpoint: start the member, let it catch up, and stop it while the cluster is idle';
     if (kind === CommandKind.changeUsers) return USERS;
     if (kind === CommandKind.changeLimits) return LIMITS;
+    if (kind === CommandKind.txnPrepareStaged || kind === CommandKind.txnStage) return UNFINISHED_TXN;
     if (kind === CommandKind.raiseClusterVersion)
       return 'it has not applied the end of the upgrade (start the member, let it catch up, and stop it cleanly)';
     return `its log has an unapplied command of kind ${kind}, which that release does not know`;

@@ -42,6 +42,10 @@ export const transactionLimits = {
   txnsWaitingBytesMax: local(64 * MiB, [500, 5_000], 'rejects'),
   /** Cross-partition transactions that the coordinator commits or aborts together in one batch. */
   txnsPerBatchMax: local(500, [1, 3], 'slows'),
+  /** Batches that the coordinator runs at the same time, on different partitions. */
+  txnBatchesMax: local(8, [1, 3], 'slows'),
+  /** Bytes of candidate changes that a batch sends with its prepares. Further changes need another round of consensus. */
+  txnCandidateBytesMax: local(4 * MiB, [50, 2_000]),
   /**
    * The initial timeout for the prepare phase of a cross-partition transaction. A partition that misses it is left out
    * of further batches until it responds, so that it does not delay other transactions.
@@ -64,7 +68,7 @@ export const transactionLimits = {
   /** The timeout for sending a transaction's outcome to a partition, and the delay before retrying it or a prepare. */
   txnNotifyTimeoutMs: fixed(2_000, TIMEOUT),
   txnNotifyRetryMs: local(50, [5, 20]),
-  /** Bytes of keys and values that one batch of cross-partition transactions may write. The batch is a single log entry. */
+  /** Bytes of keys and values that one batch of cross-partition transactions may write. A partition's part is one log entry. */
   txnChangesBytesMax: local(8 * MiB, [2_000, 10_000], 'rejects'),
   /**
    * Total bytes of the responses to one batch of cross-partition transactions, which must fit in a message between

@@ -68,6 +68,8 @@ export const PeerMethod = {
    */
   txnRead: 44,
   txnMove: 45,
+  /** To a prepared partition: store its final changes. Requires `features.stagedChanges`. */
+  txnStage: 46,
   /** For nodes that hold no replica of the partition; see proto/remote.proto. */
   submit: 60,
   closedRevision: 61,

@@ -102,6 +102,7 @@ class Member {
       leases,
       current: KEYS.map((key) => store.current(key.toString('latin1'))),
       prepared: store.txns.prepared,
+      staged: store.txns.staged && Buffer.from(store.txns.staged.contents).toString(),
       decisions: Array.from(store.txns.decisions(), (decision) => txnId(nameIn(decision))).sort(),
       callers: store.answers.callers,
       misplaced: await store.misplacedKey(),

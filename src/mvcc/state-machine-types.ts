@@ -105,6 +105,12 @@ export const CommandKind = {
   txnAbort: 43,
   /** At the coordinator: drops the commit record when all participants have applied it. Payload: TxnName. */
   txnForget: 44,
+  /**
+   * At a participant. txnPrepareStaged prepares it and stages candidate changes, and txnStage replaces them with the
+   * final ones. Payload: TxnStaged. Both require `features.stagedChanges`.
+   */
+  txnPrepareStaged: 45,
+  txnStage: 46,
   /** Makes an empty group a standby. The payloads of these four are in format/standby-commands.ts. */
   standbyBegin: 50,
   /** A piece of a ChangeBatch. The last piece applies the whole batch, except for its routing rules. */

@@ -12,6 +12,8 @@ export interface OnceId {
   readonly fingerprint: number;
   /** The encoded request, as the client sent it. */
   readonly request: Uint8Array;
+  /** G4: an earlier attempt has committed, and a participant has its response. */
+  readonly hasCommitted?: boolean;
 }
 
 /**
@@ -20,7 +22,7 @@ export interface OnceId {
  */
 export type Work = (name: TxnName, revision: Promise<number>) => Promise<Decided | undefined>;
 
-/** The contents of the log entry that commits a batch of transactions. */
+/** What a batch commits. `parts`, `copied` and `records` are staged in the partitions, and the rest is the decision. */
 export interface Decided {
   /** Changes, by partition. */
   readonly parts: ReadonlyMap<number, readonly TxnChange[]>;
@@ -41,6 +43,8 @@ export interface Decided {
   readonly fenceBelow?: number;
   /** Idempotency records to copy, for writes whose keys may move to other partitions. */
   readonly copied?: readonly DecidedAnswer[];
+  /** G4: the idempotency records whose responses contain values, by partition. */
+  readonly records?: ReadonlyMap<number, readonly DecidedAnswer[]>;
 }
 
 export interface WaitingTxn {

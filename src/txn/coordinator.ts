@@ -1,19 +1,16 @@
-// Cross-partition transactions (rules E1 to E8 of docs/design/rules.md). Any node sends them to the system group's
-// leader, which is the coordinator. It runs all waiting transactions as one batch: it prepares their partitions, gets
-// revisions, evaluates the transactions in order against the locked state, and logs the decision. That entry is the
-// commit point; until it is appended, all state here is in memory only.
+// Cross-partition transactions (section E of docs/design/rules.md). Any node sends them to the system group's leader,
+// which is the coordinator. It runs waiting transactions as a batch: it prepares their partitions, gets revisions,
+// evaluates the transactions in order against the locked state, and logs the decision. That entry is the commit point;
+// until it is appended, all state here is in memory only.
 
-import type { DecidedAnswer, WriteId } from '../../proto/gen/answers.js';
+import type { WriteId } from '../../proto/gen/answers.js';
 import type { TxnResponse } from '../../proto/gen/rpc.js';
 import {
   TxnAnswer,
   TxnDecision,
   TxnExecute,
   type TxnExecuteInit,
-  type TxnName,
   TxnOutcome,
-  TxnPrepare,
-  TxnPrepared,
   TxnQuery,
   TxnState,
 } from '../../proto/gen/txn.js';
@@ -22,30 +19,26 @@ import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
-import { ReplicaView } from '../multiraft/remote/replica-view.js';
-import { spansOf } from '../mvcc/eval/request-checks.js';
 import { decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { decodeTxn } from '../mvcc/format/long-responses.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
-import type { Router, Routes } from '../placement/routing/router-types.js';
-import { sleep } from '../runtime/sleep.js';
+import type { Router } from '../placement/routing/router-types.js';
 import { within } from '../runtime/within.js';
 import type { Revisions } from '../sequencer/sequencer.js';
+import { type Batch, BatchPartitions } from './batch-partitions.js';
+import { idempotencyRecordsOf } from './batch-records.js';
 import type { Decided, WaitingTxn, Work } from './batch-types.js';
 import { Delivery, outcomeFor } from './decision-delivery.js';
-import { type BatchResult, Evaluation, evaluateBatch } from './evaluation.js';
-import { type FrozenGroup, freezeStates } from './frozen-states.js';
+import { Evaluation, evaluateBatch } from './evaluation.js';
+import { freezeStates, planReads } from './frozen-states.js';
 import { type DestinationLeases, KeyMoves } from './key-moves.js';
-import { dependsOnMove } from './move-throttle.js';
 import { participateIn, type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
-import { withoutPlacedValues } from './placed-values.js';
+import { Staging, UNSTAGED } from './staged-changes.js';
 import { Attempts, WaitingTxns } from './waiting-txns.js';
 
 const NOTHING = Buffer.alloc(0);
-/** The prepare timeout is this multiple of the time that the previous batch took to prepare. */
-const PREPARE_TIMEOUT_FACTOR = 4;
 
 export interface TransactionsOptions {
   /** The partitions' groups. `Transactions` must be created before they start. */
@@ -149,29 +142,6 @@ interface CoordinatorParts extends TransactionsOptions {
   groupOf(id: number): TxnGroup;
 }
 
-/** Transactions that share one two-phase commit. */
-interface Batch {
-  readonly name: TxnName;
-  readonly groups: readonly TxnGroup[];
-  /** The commit decision may be in the log, so the batch must no longer be aborted (E6). */
-  mayBeDecided: boolean;
-}
-
-/**
- * The idempotency records to store in the batch's commit entry, so that they take effect atomically with the writes
- * (G1).
- */
-function idempotencyRecordsOf(outcomes: BatchResult['outcomes'], { view }: Routes): DecidedAnswer[] {
-  return outcomes.flatMap(({ txn: { once, request }, outcome }) => {
-    if (once === undefined || outcome instanceof Error) return [];
-    const { id, fingerprint } = once;
-    // I4: if a retry reaches the coordinator at every stage of the pending key move, the move need not copy the record.
-    const copied = view.table.moving && !dependsOnMove(view, spansOf(request)) ? view.table.version : 0;
-    const answer = { number: id.number, fingerprint, kind: CommandKind.txn, copied, responseDropped: false };
-    return [withoutPlacedValues({ id, answer: { ...answer, ...outcome } }, view)];
-  });
-}
-
 /**
  * The leases that `txns` revoke, without duplicates. Duplicates occur when a home partition retries after a lost
  * response.
@@ -191,13 +161,12 @@ class Coordinator {
   readonly moves: KeyMoves;
   /** IDs of the batches in progress. A batch is removed when its decision is applied or it is aborted. */
   readonly #active = new Set<string>();
-  /** Partitions that failed to prepare in time. They are excluded from batches until they respond. */
-  readonly #excluded = new Set<number>();
-  /** Partitions that were excluded, and have not prepared since. */
-  readonly #readmitted = new Set<number>();
-  #prepareTimeoutMs: number = limits.txnPrepareTimeoutMsMin;
+  /** Invariant (E3): each of these partitions belongs to exactly one batch in progress. */
+  readonly #busy = new Set<number>();
+  readonly #partitions: BatchPartitions;
+  #batches = 0;
   #next = 1;
-  #isBusy = false;
+  #isScheduled = false;
 
   constructor(term: LeaderTerm, parts: CoordinatorParts) {
     this.#term = term;
@@ -205,6 +174,7 @@ class Coordinator {
     this.#waiting = new WaitingTxns(parts.runtime.clock);
     this.#attempts = new Attempts(parts.system.store.answers);
     this.#delivery = new Delivery(term, parts);
+    this.#partitions = new BatchPartitions(parts.runtime, this.#delivery, () => this.#start());
     this.moves = new KeyMoves(parts, term.number, (groups, work) => this.carryOut(groups, work));
     // Waiting transactions have not started, so they can safely be retried on the new leader.
     term.onEnd(() => this.#waiting.clear(errors.notLeader()));
@@ -220,12 +190,7 @@ class Coordinator {
     await system.confirmLeadership();
     this.#term.check();
     const decision = system.store.txns.decision(name);
-    if (decision !== undefined) {
-      return outcomeFor(
-        decision,
-        decision.parts.find(({ group }) => group === query.group),
-      );
-    }
+    if (decision !== undefined) return TxnOutcome.encode(outcomeFor(decision, query.group));
     // No commit record is applied. One that is in the log but not yet applied belongs to this term, so its batch is
     // still in `#active`. Any other transaction is aborted.
     return TxnOutcome.encode({ name, state: this.#active.has(txnId(name)) ? TxnState.ACTIVE : TxnState.ABORTED });
@@ -243,65 +208,81 @@ class Coordinator {
    * effect.
    */
   execute(asked: TxnExecute): Promise<TxnAnswer> {
-    return this.#attempts.run(asked, () => {
-      const answer = this.#waiting.add(asked);
-      this.#start();
+    return this.#attempts.run(asked, (hasCommitted) => {
+      const answer = this.#waiting.add(asked, hasCommitted);
+      // Otherwise it can start only when a batch ends.
+      if (!asked.groups.some((id) => this.#busy.has(id))) this.#start();
       return answer;
     });
   }
 
   #start(): void {
-    if (this.#isBusy || this.#term.isOver) return;
-    this.#isBusy = true;
+    if (this.#isScheduled || this.#term.isOver) return;
+    this.#isScheduled = true;
     // Defer, so that all transactions of this event-loop tick share a batch.
-    this.#parts.runtime.timers.defer(() => void this.#run());
+    this.#parts.runtime.timers.defer(() => {
+      this.#isScheduled = false;
+      this.#startBatches();
+    });
   }
 
-  /** E3: runs one batch at a time, so that no batch waits for a partition that another has locked. */
-  async #run(): Promise<void> {
-    while (!this.#term.isOver) {
-      const txns = this.#waiting.take((group) => this.#excluded.has(group));
-      if (txns.length === 0) break;
-      await this.#executeBatch(txns);
+  /** E3: batches in progress share no partition, so none waits for a partition that another has locked. */
+  #startBatches(): void {
+    while (!this.#term.isOver && this.#batches < limits.txnBatchesMax) {
+      const txns = this.#waiting.take((group) => this.#partitions.isExcluded(group), this.#busy);
+      if (txns.length === 0) return;
+      void this.#executeBatch(txns);
     }
-    this.#isBusy = false;
   }
 
   async #executeBatch(txns: readonly WaitingTxn[]): Promise<void> {
     const ids = new Set(txns.flatMap(({ groups }) => groups));
+    const { system, groupOf } = this.#parts;
     const batch: Batch = {
       name: { term: this.#term.number, number: this.#next++ },
-      groups: [...ids].map(this.#parts.groupOf),
+      groups: [...ids].map(groupOf),
+      // A batch keeps its form if the upgrade finishes meanwhile.
+      staging: isEnabled(system.store, features.stagedChanges) ? new Staging() : UNSTAGED,
       mayBeDecided: false,
     };
     this.#active.add(txnId(batch.name));
+    this.#batches++;
+    for (const id of ids) this.#busy.add(id);
     try {
       await this.#runBatch(batch, txns);
     } catch (error) {
       if (!batch.mayBeDecided) this.#abort(batch);
       // A participant's local replica was removed during the evaluation. The retry reads from that partition's leader.
-      if (!batch.mayBeDecided && errors.replicaGone.is(error)) return this.#putBack(txns);
-      const failure = this.#term.isOver ? errors.timeout() : (error as Error);
-      for (const txn of txns) txn.fail(failure);
+      if (!batch.mayBeDecided && errors.replicaGone.is(error)) this.#putBack(txns);
+      else for (const txn of txns) txn.fail(this.#term.isOver ? errors.timeout() : (error as Error));
     }
+    this.#batches--;
+    for (const id of ids) this.#busy.delete(id);
+    this.#startBatches();
   }
 
   async #runBatch(batch: Batch, txns: readonly WaitingTxn[]): Promise<void> {
-    const prepared = await this.#prepare(batch);
-    if (prepared === undefined) {
-      this.#abort(batch);
-      return this.#putBack(txns);
-    }
+    const { router } = this.#parts;
+    const { table } = router.routes.view;
+    const alone = txns.find(({ work }) => work !== undefined);
+    const revokes = txns.some(({ leases }) => leases.length > 0);
+    const isPrefetched = batch.staging !== UNSTAGED && alone === undefined && !revokes;
+    const remote = isPrefetched ? batch.groups.flatMap(({ id, isHere }) => (isHere ? [] : id)) : [];
+    const reads = planReads(txns, remote, router.routes);
+    batch.staging.addCandidates(txns, router.routes);
+    const prepared = await this.#partitions.prepare(batch, reads);
+    if (prepared === undefined) return this.#retry(batch, txns);
     // E5: request revisions only after all partitions have acknowledged the prepare.
     const asked = this.#takeRevisions(txns.length);
-    const alone = txns.find(({ work }) => work !== undefined);
     if (alone?.work !== undefined) return this.#work(batch, alone, alone.work, asked);
     const first = await asked;
-    if (txns.some(({ leases }) => leases.length > 0)) return this.#endLeases(batch, txns, first);
-    const { routes } = this.#parts.router;
+    if (revokes) return this.#endLeases(batch, txns, first);
+    const { routes } = router;
     const { fence } = this.#parts.system.store.users;
-    const here = await this.#localReplicas(batch, prepared);
-    const frozen = await freezeStates(batch.name, txns, here, routes);
+    // Under another table, the partitions may hold other keys of the batch.
+    const planned = routes.view.table === table ? reads : undefined;
+    const here = await this.#partitions.localReplicas(batch, prepared);
+    const frozen = await freezeStates(batch.name, txns, here, routes, planned);
     if (first <= frozen.revision) throw errors.timeout();
     // C2: every write in these partitions is below `first`, and later writes will get higher revisions. C4: every
     // revision that a client may validly request is below `first` too.
@@ -315,16 +296,12 @@ class Coordinator {
       first,
       fence,
     );
-    const answers = idempotencyRecordsOf(outcomes, routes);
+    const { answers, records } = idempotencyRecordsOf(outcomes, routes, batch.staging !== UNSTAGED);
     // A transaction that changed nothing may be retried too, so its response is logged if it has an idempotency key
     // (G1). A commit without changes still gets a revision above everything that was read.
     if (changes.size > 0 || answers.length > 0) {
-      await this.#decide(batch, {
-        parts: changes,
-        revision: Math.max(revision, first),
-        answers,
-        fenceBelow: fence + 1,
-      });
+      const decided = { parts: changes, revision: Math.max(revision, first), answers, records, fenceBelow: fence + 1 };
+      if (!(await this.#decide(batch, decided))) return this.#retry(batch, txns);
     } else {
       await this.#confirmLeadership();
       this.#abort(batch);
@@ -336,6 +313,12 @@ class Coordinator {
     this.#putBack([...rest, ...txns.slice(frozen.count)]);
   }
 
+  /** Aborts a batch that a partition has failed. Its transactions join later batches. */
+  #retry(batch: Batch, txns: readonly WaitingTxn[]): void {
+    this.#abort(batch);
+    this.#putBack(txns);
+  }
+
   #putBack(txns: readonly WaitingTxn[]): void {
     this.#waiting.putBack(txns);
     if (this.#term.isOver) this.#waiting.clear(errors.notLeader());
@@ -344,7 +327,7 @@ class Coordinator {
   async #work(batch: Batch, txn: WaitingTxn, work: Work, asked: Promise<number>): Promise<void> {
     const [revision, decided] = await Promise.all([asked, work(batch.name, asked)]);
     if (decided === undefined) this.#abort(batch);
-    else await this.#decide(batch, decided);
+    else if (!(await this.#decide(batch, decided))) return this.#retry(batch, [txn]);
     txn.answer({ response: NOTHING, revision });
   }
 
@@ -363,54 +346,6 @@ class Coordinator {
   }
 
   /**
-   * Prepares the batch's partitions. Undefined if any of them fails; those are excluded from batches until they
-   * respond.
-   */
-  async #prepare(batch: Batch): Promise<TxnPrepared[] | undefined> {
-    const patienceMs = this.#prepareTimeoutMs;
-    const { clock } = this.#parts.runtime;
-    const beganMs = clock.monotonicMs();
-    const answers = await Promise.all(batch.groups.map((group) => this.#prepareOne(group, batch.name, patienceMs)));
-    const prepared = answers.filter((answer) => answer !== undefined);
-    const allPrepared = prepared.length === batch.groups.length;
-    // Adapt the timeout, so that a slow partition succeeds eventually. If all partitions are slow, aborting would only
-    // add load.
-    const nextMs = allPrepared ? PREPARE_TIMEOUT_FACTOR * (clock.monotonicMs() - beganMs) : 2 * patienceMs;
-    this.#prepareTimeoutMs = Math.min(Math.max(nextMs, limits.txnPrepareTimeoutMsMin), limits.txnPrepareTimeoutMs);
-    return allPrepared ? prepared : undefined;
-  }
-
-  async #prepareOne(group: TxnGroup, name: TxnName, patienceMs: number): Promise<TxnPrepared | undefined> {
-    const body = TxnPrepare.encode({ name, waitMs: patienceMs });
-    try {
-      const call = group.callLeader(PeerMethod.txnPrepare, body, patienceMs);
-      const prepared = TxnPrepared.decode(await within(call, patienceMs, this.#parts.runtime.timers));
-      this.#readmitted.delete(group.id);
-      return prepared;
-    } catch {
-      this.#excluded.add(group.id);
-      return undefined;
-    }
-  }
-
-  /**
-   * Finds the local replicas that have applied their prepare entry, waiting briefly for lagging ones. The other
-   * partitions are read through their leaders.
-   */
-  #localReplicas({ groups }: Batch, prepared: readonly TxnPrepared[]): Promise<FrozenGroup[]> {
-    const { timers } = this.#parts.runtime;
-    const reached = async (group: TxnGroup, index: number): Promise<ReplicaView | undefined> => {
-      if (ReplicaView.of(group) !== undefined && group.store.appliedIndex < index) {
-        await within(group.whenApplied(index), limits.txnReplicaWaitMs, timers).catch(() => {});
-      }
-      return ReplicaView.of(group, { index });
-    };
-    return Promise.all(
-      groups.map(async (group, i) => ({ group, replica: await reached(group, (prepared[i] as TxnPrepared).index) })),
-    );
-  }
-
-  /**
    * A read-only result is valid only if this node is still the leader. A new leader could have told the participants to
    * abort and unlock.
    */
@@ -419,11 +354,16 @@ class Coordinator {
     if (this.#term.isOver) throw errors.timeout();
   }
 
-  async #decide(batch: Batch, { parts: changes, ...decided }: Decided): Promise<void> {
-    const { name, groups } = batch;
-    // Include partitions without changes, because they are prepared and must be unlocked.
-    const parts = groups.map(({ id }) => ({ group: id, changes: changes.get(id) ?? [] }));
-    const payload = TxnDecision.encode({ name, parts, ...decided });
+  /** Resolves to false if a partition has failed to stage its changes. Nothing is decided then. */
+  async #decide(batch: Batch, decided: Decided): Promise<boolean> {
+    const { name, groups, staging } = batch;
+    const { decision, finalContents } = staging.divide(decided, groups);
+    // E10: the decision contains no changes, so the partitions must have committed them first.
+    if (finalContents.size > 0 && !(await this.#partitions.stage(batch, finalContents))) {
+      // Rare branch: a partition fails to stage its final changes
+      return false;
+    }
+    const payload = TxnDecision.encode({ name, ...decision });
     // The commit decision may be proposed only in this leader term (E1). From here on it may be in the log, so the
     // batch must not be aborted (E6).
     batch.mayBeDecided = true;
@@ -436,27 +376,15 @@ class Coordinator {
     this.#active.delete(txnId(name));
     // If the term has ended meanwhile, the next leader delivers the decision.
     if (!this.#term.isOver) this.#delivery.deliver();
+    return true;
   }
 
   /**
    * E6: forgets the batch first, then notifies the participants. A participant that misses the message queries the
    * coordinator.
    */
-  #abort({ name, groups }: Batch): void {
-    this.#active.delete(txnId(name));
-    const body = TxnOutcome.encode({ name, state: TxnState.ABORTED });
-    for (const group of groups) {
-      if (this.#excluded.has(group.id)) void this.#abortAndReadmit(group, body);
-      else group.callLeader(PeerMethod.txnOutcome, body, limits.txnNotifyTimeoutMs).catch(() => {});
-    }
-  }
-
-  async #abortAndReadmit(group: TxnGroup, body: Uint8Array): Promise<void> {
-    await this.#delivery.sendOutcome(group, body);
-    // An overloaded partition refuses at once. Retries without a pause would take the CPU that it needs to catch up.
-    if (this.#readmitted.has(group.id)) await sleep(this.#parts.runtime.timers, limits.txnNotifyRetryMs);
-    this.#readmitted.add(group.id);
-    this.#excluded.delete(group.id);
-    this.#start();
+  #abort(batch: Batch): void {
+    this.#active.delete(txnId(batch.name));
+    this.#partitions.abort(batch);
   }
 }

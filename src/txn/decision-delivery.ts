@@ -17,12 +17,10 @@ interface DeliveryParts {
   groupOf(id: number): TxnGroup;
 }
 
-/** Encodes the commit message for one participant. */
-export function outcomeFor(
-  { parts: _, answers: __, plannedOn: ___, ...decided }: TxnDecision,
-  part: TxnPart | undefined,
-): Uint8Array {
-  return TxnOutcome.encode({ ...decided, state: TxnState.COMMITTED, changes: part?.changes ?? [] });
+/** The commit message for one participant. */
+export function outcomeFor({ name, revision, leases, route, copied, parts }: TxnDecision, group: number): TxnOutcome {
+  const { changes = [], selection } = parts.find((part) => part.group === group) ?? {};
+  return { name, state: TxnState.COMMITTED, revision, changes, leases, route, copied, selection };
 }
 
 /** Delivers decisions during one term of the coordinator. */
@@ -54,7 +52,8 @@ export class Delivery {
   async #deliver(decision: TxnDecision): Promise<void> {
     const { system } = this.#parts;
     const name = nameIn(decision);
-    const send = (part: TxnPart) => this.sendOutcome(this.#parts.groupOf(part.group), outcomeFor(decision, part));
+    const send = ({ group }: TxnPart) =>
+      this.sendOutcome(this.#parts.groupOf(group), TxnOutcome.encode(outcomeFor(decision, group)));
     await Promise.all(decision.parts.map(send));
     await this.#retry(() =>
       system.propose(CommandKind.txnForget, TxnName.encode(name), UNTIL_LEADERSHIP_ENDS, this.#term.number),

@@ -70,7 +70,7 @@ function remotely(name: TxnName, requests: readonly TxnRequest[], states: readon
   });
   return freezeStates(
     name,
-    requests.map((request) => ({ request, once: undefined })),
+    requests.map((request) => ({ request, once: undefined, groups: [] })),
     groups,
     partitionsOf(states),
   );

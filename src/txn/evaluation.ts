@@ -192,8 +192,8 @@ export interface BatchResult {
 }
 
 /**
- * I4: the response that a participant stored for this idempotency key before the keys moved, if any. Throws
- * idempotencyKeyReused.
+ * I4, G4: the response that a participant has stored for this idempotency key, if any. Throws idempotencyKeyReused and
+ * responseNotKept.
  */
 function storedResponse({ once }: WaitingTxn, states: readonly PartitionState[]): TxnAnswer | undefined {
   if (once === undefined) return undefined;
@@ -201,6 +201,8 @@ function storedResponse({ once }: WaitingTxn, states: readonly PartitionState[])
     const known = store.answers.find(once.id, CommandKind.txn, once.request);
     if (known !== undefined) return { response: known.response, revision: known.revision };
   }
+  // The partition's record has expired before that of the system group, or a recovery has lost it.
+  if (once.hasCommitted === true) throw errors.responseNotKept();
   return undefined;
 }
 

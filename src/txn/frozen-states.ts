@@ -1,8 +1,9 @@
 // Lets the coordinator read prepared partitions: from local replicas where it can, and otherwise from their leaders.
 
+import type { WriteId } from '../../proto/gen/answers.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { CompareTarget, type RangeRequest, type RangeResponse, type TxnRequest } from '../../proto/gen/rpc.js';
-import { TxnFrozen, type TxnFrozenInit, type TxnName, TxnRead } from '../../proto/gen/txn.js';
+import { TxnFrozen, type TxnFrozenInit, type TxnName, TxnRead, type TxnReadInit } from '../../proto/gen/txn.js';
 import { EMPTY } from '../../proto/wire.js';
 import { fromName, toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
@@ -36,21 +37,85 @@ export interface FrozenGroup {
   readonly replica: ReplicaView | undefined;
 }
 
-type BatchRequest = Pick<WaitingTxn, 'request' | 'once'>;
+type BatchRequest = Pick<WaitingTxn, 'request' | 'once' | 'groups'>;
 
-/** Makes the state of each prepared partition readable, locally or through its leader. Rejects with RpcError. */
+/** What the evaluation of a batch reads synchronously from one partition. */
+export class KeyReads {
+  /** Keys by name, without and with a use for their values. */
+  readonly plain = new Map<string, Uint8Array>();
+  readonly valued = new Map<string, Uint8Array>();
+  readonly leases = new Set<bigint>();
+  readonly writes: WriteId[] = [];
+  /** For each of `valued`, the position of the first transaction that needs it. */
+  readonly neededBy: number[] = [];
+  /** The response to `first`, if the partition has sent it with its acknowledgement of the prepare. */
+  prefetched: TxnFrozen | undefined;
+
+  first(name: TxnName): TxnReadInit {
+    const { plain, valued, leases, writes } = this;
+    const keys = [...plain.values(), ...valued.values()];
+    return {
+      name,
+      keys,
+      withoutValues: plain.size,
+      leases: [...leases],
+      writes,
+      bytesMax: limits.remoteResponseBytesMax,
+    };
+  }
+}
+
+/** Finds the reads of `txns` in each of `groups`. They are valid only for the routing table of `partitions`. */
+export function planReads(
+  txns: readonly BatchRequest[],
+  groups: readonly number[],
+  partitions: Pick<Partitions, 'forKey'>,
+): ReadonlyMap<number, KeyReads> {
+  const plans = new Map(groups.map((id) => [id, new KeyReads()]));
+  if (plans.size === 0) return plans;
+  const used = new Set<string>();
+  for (const { request } of txns) addKeysOfUsedValues(request, used);
+  const found = new Map<string, KeyReads | null>();
+  for (const [at, { request, once, groups: own }] of txns.entries()) {
+    for (const { key, rangeEnd } of spansOf(request)) {
+      if (rangeEnd.length > 0) continue;
+      const name = toName(key);
+      if (found.has(name)) continue;
+      const plan = plans.get(partitions.forKey(key).id);
+      found.set(name, plan ?? null);
+      if (used.has(name)) {
+        plan?.valued.set(name, key);
+        plan?.neededBy.push(at);
+      } else plan?.plain.set(name, key);
+    }
+    for (const put of putsOf(request))
+      for (const lease of leasesOfPut(put)) found.get(toName(put.key))?.leases.add(lease);
+    if (once !== undefined) for (const id of own) plans.get(id)?.writes.push(once.id);
+  }
+  return plans;
+}
+
+/**
+ * Makes the state of each prepared partition readable, locally or through its leader. `planned` may have the reads of
+ * some partitions. Rejects with RpcError.
+ */
 export async function freezeStates(
   name: TxnName,
   txns: readonly BatchRequest[],
   groups: readonly FrozenGroup[],
   all: Partitions,
+  planned: ReadonlyMap<number, KeyReads> = new Map(),
 ): Promise<Frozen> {
   const counts = [txns.length];
+  const unplanned = groups.flatMap(({ group: { id }, replica }) =>
+    replica !== undefined || planned.has(id) ? [] : id,
+  );
+  const plans = new Map([...planned, ...planReads(txns, unplanned, all)]);
   const states = await Promise.all(
     groups.map(async ({ group, replica }): Promise<PartitionState> => {
       if (replica !== undefined) return { id: group.id, store: localState(replica) };
       const state = new RemoteState(name, group);
-      counts.push(await state.load(txns, all));
+      counts.push(await state.load(plans.get(group.id) as KeyReads));
       return { id: group.id, store: state };
     }),
   );
@@ -82,15 +147,15 @@ const localState = (replica: ReplicaView): PartitionState['store'] => ({
   rangeAt: (range, revision, take) => replica.read((store) => store.rangeAt(range, revision, take)),
 });
 
-/** The keys of the compares and operations, in any branch, that use a stored value. */
-function* keysOfUsedValues({ compare, success, failure }: TxnRequest): Generator<Uint8Array> {
-  for (const { key, target } of compare) if (target === CompareTarget.VALUE) yield key;
+/** Adds the keys of the compares and operations, in any branch, that use a stored value. */
+function addKeysOfUsedValues({ compare, success, failure }: TxnRequest, names: Set<string>): void {
+  for (const { key, target } of compare) if (target === CompareTarget.VALUE) names.add(toName(key));
   for (const { requestRange, requestPut, requestDeleteRange, requestAdd, requestTxn } of [...success, ...failure]) {
-    if (requestRange !== undefined && valuesRead(requestRange) > 0) yield requestRange.key;
-    if (requestPut?.prevKv || requestPut?.ignoreValue) yield requestPut.key;
-    if (requestDeleteRange?.prevKv) yield requestDeleteRange.key;
-    if (requestAdd !== undefined) yield requestAdd.key;
-    if (requestTxn !== undefined) yield* keysOfUsedValues(requestTxn);
+    if (requestRange !== undefined && valuesRead(requestRange) > 0) names.add(toName(requestRange.key));
+    if (requestPut?.prevKv || requestPut?.ignoreValue) names.add(toName(requestPut.key));
+    if (requestDeleteRange?.prevKv) names.add(toName(requestDeleteRange.key));
+    if (requestAdd !== undefined) names.add(toName(requestAdd.key));
+    if (requestTxn !== undefined) addKeysOfUsedValues(requestTxn, names);
   }
 }
 
@@ -113,39 +178,23 @@ class RemoteState {
     this.#group = group;
   }
 
-  /** Resolves to the number of first transactions whose keys it has fetched. */
-  async load(txns: readonly BatchRequest[], partitions: Partitions): Promise<number> {
-    const isMine = (key: Uint8Array): boolean => partitions.forKey(key).id === this.#group.id;
-    const used = new Set(txns.flatMap(({ request }) => [...keysOfUsedValues(request)].map(toName)));
-    const [plain, valued] = [new Set<string>(), new Set<string>()];
-    const leases = new Set<bigint>();
-    /** For each transaction, how many of `valued` it and the earlier ones need. */
-    const needed: number[] = [];
-    for (const { request } of txns) {
-      for (const { key, rangeEnd } of spansOf(request)) {
-        if (rangeEnd.length > 0 || !isMine(key)) continue;
-        const name = toName(key);
-        (used.has(name) ? valued : plain).add(name);
-      }
-      for (const put of putsOf(request)) if (isMine(put.key)) for (const lease of leasesOfPut(put)) leases.add(lease);
-      needed.push(valued.size);
+  /** Resolves to the number of first transactions whose keys it has fetched, or to Infinity for all. */
+  async load(reads: KeyReads): Promise<number> {
+    const { plain, valued, neededBy } = reads;
+    const first = reads.prefetched ?? (await this.#fetch(reads.first(this.#name)));
+    // Only values fill a page, so the unread keys are the last of `valued`.
+    let unread = this.#addPage([...plain.keys(), ...valued.keys()], first);
+    while (unread.length > 0) {
+      const count = neededBy[valued.size - unread.length] as number;
+      if (count > 0 && this.#valueBytes > limits.txnResponseBytesMax) return count;
+      const keys = unread.map(fromName);
+      unread = this.#addPage(unread, await this.#fetch({ keys, bytesMax: limits.remoteResponseBytesMax }));
     }
-    const writes = txns.flatMap(({ once }) => once?.id ?? []);
-    let unread = await this.#loadPage([...plain, ...valued], {
-      withoutValues: plain.size,
-      leases: [...leases],
-      writes,
-    });
-    for (;;) {
-      const count = needed.filter((keys) => keys <= valued.size - unread.length).length;
-      if (unread.length === 0 || (count > 0 && this.#valueBytes > limits.txnResponseBytesMax)) return count;
-      unread = await this.#loadPage(unread);
-    }
+    return Number.POSITIVE_INFINITY;
   }
 
-  /** Fetches as many of the keys as fit in one message, and resolves to the others. */
-  async #loadPage(names: readonly string[], more?: Partial<TxnRead>): Promise<string[]> {
-    const fetched = await this.#fetch({ keys: names.map(fromName), bytesMax: limits.remoteResponseBytesMax, ...more });
+  /** Stores the response to a read of `names`, and returns those that did not fit in it. */
+  #addPage(names: readonly string[], fetched: TxnFrozen): string[] {
     const read = names.length - fetched.unread;
     this.answers.storeCopied(fetched.answers, 0);
     for (const name of names.slice(0, read)) this.#current.set(name, null);
@@ -159,7 +208,7 @@ class RemoteState {
     return names.slice(read);
   }
 
-  async #fetch(what: Partial<TxnRead>): Promise<TxnFrozen> {
+  async #fetch(what: TxnReadInit): Promise<TxnFrozen> {
     const body = TxnRead.encode({ name: this.#name, ...what });
     return TxnFrozen.decode(await this.#group.callLeader(PeerMethod.txnRead, body, limits.txnPrepareTimeoutMs));
   }

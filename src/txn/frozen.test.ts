@@ -10,6 +10,7 @@ import { encodeCommand, stamp } from '../mvcc/format/command.js';
 import { openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
+import type { WaitingTxn } from './batch-types.js';
 import { Evaluation, type Partitions } from './evaluation.js';
 import { freezeStates, readFrozen } from './frozen-states.js';
 import type { TxnGroup } from './participant.js';
@@ -30,8 +31,13 @@ async function frozenAfter(commands: readonly Command[]) {
   const callLeader = async (_method: PeerMethod, body: Uint8Array) => TxnFrozen.encode(await readFrozen(group, body));
   const group = { id: 1, store, callLeader } as unknown as TxnGroup;
   const partitions: Partitions = { forKey: () => group, forRange: () => [group] };
-  return (asked: Parameters<typeof freezeStates>[1]) =>
-    freezeStates(name, asked, [{ group, replica: undefined }], partitions);
+  return (asked: readonly Pick<WaitingTxn, 'request' | 'once'>[]) =>
+    freezeStates(
+      name,
+      asked.map((txn) => ({ ...txn, groups: [group.id] })),
+      [{ group, replica: undefined }],
+      partitions,
+    );
 }
 
 it('a put with ignoreLease keeps the lease when the coordinator has no replica', async () => {

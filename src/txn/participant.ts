@@ -1,4 +1,4 @@
-// A partition's leader as a participant in cross-partition transactions (rules E4 and E7 to E9 of
+// A partition's leader as a participant in cross-partition transactions (rules E4 and E7 to E11 of
 // docs/design/rules.md).
 
 import {
@@ -9,9 +9,10 @@ import {
   TxnPrepare,
   TxnPrepared,
   TxnQuery,
+  TxnStaged,
   TxnState,
 } from '../../proto/gen/txn.js';
-import { errors } from '../errors.js';
+import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, type OpenWork, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
@@ -22,6 +23,7 @@ import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import type { Runtime, Timer, Timers } from '../runtime/ports.js';
 import { readFrozen } from './frozen-states.js';
 import { LeavingKeys } from './leaving-keys.js';
+import { commitEntryOf } from './staged-changes.js';
 
 /** A partition's group. */
 export interface TxnGroup extends GroupHandle {
@@ -57,14 +59,25 @@ export function participateIn(parts: ParticipantParts): { close(): void } {
   const open = new OpenTxns(() => txns.prepared && txnId(txns.prepared.name));
   group.closingWaitsFor(open);
   const leading = new WhileLeading(group, (term) => new Participant(term, parts, open));
+  const serveRead = async (body: Uint8Array): Promise<Uint8Array> =>
+    TxnFrozen.encode(await atLeader(group, () => readFrozen(group, body)));
   group.setLeaderHandler(PeerMethod.txnPrepare, async (body) => {
     const prepare = TxnPrepare.decode(body);
     const name = nameIn(prepare);
-    return TxnPrepared.encode({ name, index: await leading.get().prepare(name, prepare.waitMs) });
+    const index = await leading.get().prepare(name, prepare.waitMs, prepare.candidates);
+    return TxnPrepared.encode({
+      name,
+      index,
+      frozen: prepare.read.length > 0 ? await serveRead(prepare.read) : NOTHING,
+    });
   });
   group.setLeaderHandler(PeerMethod.txnRead, async (body) => {
     leading.get();
-    return TxnFrozen.encode(await atLeader(group, () => readFrozen(group, body)));
+    return serveRead(body);
+  });
+  group.setLeaderHandler(PeerMethod.txnStage, async (body) => {
+    await leading.get().stage(body);
+    return NOTHING;
   });
   const leaving = new LeavingKeys(group, parts.partitions, parts.runtime.timers);
   group.setLeaderHandler(PeerMethod.txnMove, async (body) => {
@@ -89,15 +102,15 @@ interface Attempt {
 interface Outcome {
   readonly name: TxnName;
   /** Undefined if the transaction was aborted. */
-  readonly commit: Omit<TxnOutcome, 'name' | 'state'> | undefined;
+  readonly commit: TxnOutcome | undefined;
 }
 
 /** Decodes an outcome. Undefined if the transaction is still active. */
 function outcomeOf(body: Uint8Array): Outcome | undefined {
   const message = TxnOutcome.decode(body);
-  const { name: _, state, ...commit } = message;
+  const { state } = message;
   if (state === TxnState.ACTIVE) return undefined;
-  return { name: nameIn(message), commit: state === TxnState.COMMITTED ? commit : undefined };
+  return { name: nameIn(message), commit: state === TxnState.COMMITTED ? message : undefined };
 }
 
 /** The participant for one leader term of the partition. */
@@ -130,9 +143,9 @@ class Participant {
 
   /**
    * Resolves to the index of the committed prepare entry. After that entry, only the transaction's outcome can change
-   * this partition.
+   * this partition. The entry also stages `candidates`, if there are any.
    */
-  async prepare(name: TxnName, waitMs: number): Promise<number> {
+  async prepare(name: TxnName, waitMs: number, candidates: Uint8Array): Promise<number> {
     const { txns } = this.#parts.group.store;
     const id = txnId(name);
     if (txns.prepared !== undefined && txnId(txns.prepared.name) === id) return txns.prepared.index;
@@ -141,12 +154,12 @@ class Participant {
     // E9: a duplicate prepare may arrive after the transaction has ended.
     if (txns.hasSeen(name)) throw errors.txnEnded();
     const ticket = this.#lock.acquire(waitMs);
-    const done = this.#prepare(name, ticket).finally(() => this.#preparing.delete(id));
+    const done = this.#prepare(name, ticket, candidates).finally(() => this.#preparing.delete(id));
     this.#preparing.set(id, { ticket, done });
     return done;
   }
 
-  async #prepare(name: TxnName, ticket: Ticket): Promise<number> {
+  async #prepare(name: TxnName, ticket: Ticket, contents: Uint8Array): Promise<number> {
     await ticket.granted;
     // The lock is held, so the partition's own writes queue and request no revisions (E4). From the moment the prepare
     // entry is appended, the partition must not report a revision as complete without waiting for this transaction
@@ -155,7 +168,9 @@ class Participant {
     const id = txnId(name);
     this.#open.begins(term.number, id);
     try {
-      const { index } = await term.log(CommandKind.txnPrepare, TxnName.encode(name), UNTIL_LEADERSHIP_ENDS);
+      const { index } = await (contents.length > 0
+        ? term.log(CommandKind.txnPrepareStaged, TxnStaged.encode({ name, contents }), UNTIL_LEADERSHIP_ENDS)
+        : term.log(CommandKind.txnPrepare, TxnName.encode(name), UNTIL_LEADERSHIP_ENDS));
       this.#scheduleQuery(name);
       return index;
     } catch (error) {
@@ -164,6 +179,11 @@ class Participant {
       this.#lock.release(0);
       throw error;
     }
+  }
+
+  /** E10: resolves once the encoded TxnStaged is committed. Rejects with txnEnded unless its transaction is prepared. */
+  async stage(staged: Uint8Array): Promise<void> {
+    await this.#term.log(CommandKind.txnStage, staged, UNTIL_LEADERSHIP_ENDS);
   }
 
   /** Commits or aborts the transaction, and resolves once the outcome is applied here. Idempotent. */
@@ -187,12 +207,9 @@ class Participant {
     const { group, runtime } = this.#parts;
     const term = this.#term.number;
     const revision = commit?.revision ?? 0;
-    const state = commit === undefined ? TxnState.ABORTED : TxnState.COMMITTED;
     const kind = commit === undefined ? CommandKind.txnAbort : CommandKind.txnCommit;
-    // I4: the partition is locked, so no other user can claim one of these idempotency keys before the entry is
-    // applied.
-    const copied = group.store.answers.withoutUserConflicts(commit?.copied ?? []);
-    const payload = commit === undefined ? TxnName.encode(name) : TxnOutcome.encode({ name, state, ...commit, copied });
+    const payload = commit === undefined ? TxnName.encode(name) : commitEntryOf(commit, group.store);
+    invariant(payload !== undefined, `partition ${group.id} lacks the staged changes of transaction ${txnId(name)}`);
     // Writes resume once the outcome is appended. Reads, and reports that a revision is complete, wait until it is
     // applied (E7).
     const onAppended = (): void => this.#lock.release(revision);

@@ -1,5 +1,4 @@
-// Keeps the values of placed keys out of the coordinator's decisions, which every member logs (rule L3 of
-// docs/design/rules.md).
+// Keeps the values of placed keys out of other groups' logs (rule L3 of docs/design/rules.md).
 
 import type { DecidedAnswer } from '../../proto/gen/answers.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
@@ -42,6 +41,10 @@ function mayHavePlacedSum({ kind, response }: { kind: number; response: Uint8Arr
   const isRemoving = pending && nextPlaced.length > 0 && nextPlaced.length < placed.length;
   return isRemoving && kind === CommandKind.txn && hasSum(TxnResponse.decode(response));
 }
+
+/** Whether a response contains a stored value, or the result of an add. */
+export const hasValues = (response: TxnResponse): boolean =>
+  hasSum(response) || keyValuesIn(response).some(({ value }) => value.length > 0);
 
 const hasSum = ({ responses }: TxnResponse): boolean =>
   responses.some(({ responseAdd, responseTxn }) => responseAdd !== undefined || (responseTxn && hasSum(responseTxn)));

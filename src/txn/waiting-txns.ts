@@ -30,7 +30,10 @@ export class WaitingTxns {
   /**
    * Queues a transaction and resolves to its response. Rejects with tooManyRequests or with the coordinator's error.
    */
-  add({ request, leases, groups, waitMs, once: id, routingRank, fence }: TxnExecute): Promise<TxnAnswer> {
+  add(
+    { request, leases, groups, waitMs, once: id, routingRank, fence }: TxnExecute,
+    hasCommitted = false,
+  ): Promise<TxnAnswer> {
     const bytes = request.length + leases.length;
     if (this.#items.length >= limits.txnsWaitingMax || this.#bytes + bytes > limits.txnsWaitingBytesMax) {
       return Promise.reject(errors.tooManyRequests());
@@ -40,7 +43,7 @@ export class WaitingTxns {
       this.#put({
         request: decoded,
         leases,
-        once: id && { id, fingerprint: fingerprintOf(CommandKind.txn, request), request },
+        once: id && { id, fingerprint: fingerprintOf(CommandKind.txn, request), request, hasCommitted },
         groups,
         routingRank,
         fence,
@@ -71,18 +74,29 @@ export class WaitingTxns {
     this.#bytes += item.bytes;
   }
 
-  /** Removes and returns the next batch, oldest first. Empty if no waiting transaction can run now. */
-  take(isExcluded: (group: number) => boolean): WaitingTxn[] {
+  /**
+   * Removes and returns the next batch: the oldest transaction that can run, and those that are linked to it by common
+   * partitions. Empty if none can run now. `busy` has the partitions of the batches in progress (E3).
+   */
+  take(isExcluded: (group: number) => boolean, busy: ReadonlySet<number>): WaitingTxn[] {
     const now = this.#clock.monotonicMs();
-    const taken: Item[] = [];
     const waiting = this.#items;
+    const ready: Item[] = [];
+    // A blocked transaction reserves its other partitions, or later ones could keep one of them busy forever.
+    const reserved = new Set(busy);
+    for (const item of waiting) {
+      if (item.deadlineMs <= now || item.groups.some(isExcluded)) continue;
+      if (item.groups.some((group) => reserved.has(group))) for (const group of item.groups) reserved.add(group);
+      else ready.push(item);
+    }
+    const taken = linkedToFirst(ready);
+    const isTaken = new Set(taken);
     this.#items = [];
     this.#bytes = 0;
     for (const item of waiting) {
       // The caller has already timed out.
       if (item.deadlineMs <= now) item.fail(errors.timeout());
-      else if (joins(taken, item) && !item.groups.some(isExcluded)) taken.push(item);
-      else this.#put(item);
+      else if (!isTaken.has(item)) this.#put(item);
     }
     return taken;
   }
@@ -102,15 +116,19 @@ export class WaitingTxns {
   }
 }
 
-/**
- * Whether `item` can join the batch. Lease revocations are batched only with each other, because their commit entry has
- * a different form.
- */
-function joins(taken: readonly Item[], item: Item): boolean {
-  const [first] = taken;
-  if (first === undefined) return true;
-  const isAlike = first.leases.length > 0 === item.leases.length > 0;
-  return isAlike && !first.isAlone && !item.isAlone && taken.length < limits.txnsPerBatchMax;
+/** The first of `ready`, and the transactions that share its batch, in their order. */
+function linkedToFirst(ready: readonly Item[]): Item[] {
+  const [first] = ready;
+  if (first === undefined || first.isAlone) return ready.slice(0, 1);
+  // Lease revocations are batched only with each other, because their decision has a different form.
+  const alike = ready.filter(({ isAlone, leases }) => !isAlone && first.leases.length > 0 === leases.length > 0);
+  const linked = new Set(first.groups);
+  const isLinked = ({ groups }: Item): boolean => groups.some((group) => linked.has(group));
+  for (let known = 0; known < linked.size; ) {
+    known = linked.size;
+    for (const item of alike) if (isLinked(item)) for (const group of item.groups) linked.add(group);
+  }
+  return alike.filter(isLinked).slice(0, limits.txnsPerBatchMax);
 }
 
 interface Running {
@@ -136,10 +154,14 @@ export class Attempts {
    * G2: a retry gets the stored response or joins the attempt in flight. Attempts that committed under earlier leaders
    * are in the applied state.
    */
-  run(message: TxnExecute, execute: () => Promise<TxnAnswer>): Promise<TxnAnswer> {
+  run(message: TxnExecute, execute: (hasCommitted: boolean) => Promise<TxnAnswer>): Promise<TxnAnswer> {
     const { once: id, request } = message;
-    if (id === undefined) return execute();
+    if (id === undefined) return execute(false);
     const known = this.#answers.find(id, CommandKind.txn, request);
+    if (known?.isInPartition === true) {
+      // Rare branch: a retry reads its response from a participant
+      return execute(true);
+    }
     if (known !== undefined) return Promise.resolve({ response: known.response, revision: known.revision });
     const name = `${id.number}${id.name}`;
     const fingerprint = fingerprintOf(CommandKind.txn, request);
@@ -149,7 +171,7 @@ export class Attempts {
     if (same !== undefined) return same.answer;
     if (rivals.length > 0) throw errors.idempotencyKeyReused();
     this.#answers.checkCapacityFor(id);
-    const answer = execute().finally(() => {
+    const answer = execute(false).finally(() => {
       all.delete(running);
       if (all.size === 0) this.#running.delete(name);
     });

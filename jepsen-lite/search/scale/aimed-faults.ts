@@ -15,7 +15,14 @@ const KINDS: readonly FaultKind[] = [
   'moveLeader',
   'moveLeader',
 ];
-const METHODS = [/^txn/, /^txn(?!Execute)/, /^txn(?!Execute|Prepare|Read)/, /^(txnMove|lease|read|follow|submit)/];
+const METHODS = [
+  /^txn/,
+  /^txn(?!Execute)/,
+  /^txn(?!Execute|Prepare|Read)/,
+  /^txn(Prepare|Stage)/,
+  /^txnStage/,
+  /^(txnMove|lease|read|follow|submit)/,
+];
 /** With the network's round trip, this is about one round of consensus. */
 const DELAY_MS_MAX = 4;
 

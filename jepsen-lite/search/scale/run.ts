@@ -9,7 +9,7 @@ import { Dice } from '../model/profile.js';
 import type { SeedResult } from '../types.js';
 import { aimedFaults } from './aimed-faults.js';
 import { automaticGrowth, resizes } from './growth.js';
-import { finalState } from './invariants.js';
+import { checkSystemLog, finalState } from './invariants.js';
 import { loadPreviousRelease, withoutKnownBugs } from './previous-release.js';
 import { drawScaleProfile } from './profile.js';
 import { RollingUpgrade } from './rolling-upgrade.js';
@@ -26,6 +26,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   let upgrade: RollingUpgrade | undefined;
   const prepare = (cluster: SimCluster): void => {
     cluster.network.slowness = scenario.networkSlowness;
+    checkSystemLog(cluster, upgradeAtMs !== undefined);
     if (upgradeAtMs !== undefined) upgrade = new RollingUpgrade(cluster, dice, startPrevious);
   };
   const activities = (scene: Scene): Activity[] => [

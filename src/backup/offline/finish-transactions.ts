@@ -1,7 +1,7 @@
 // Applies decided cross-partition transactions, including pages of key moves, to replicas that have not received them.
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
-import { TxnDecision, TxnName, TxnOutcome, type TxnPart } from '../../../proto/gen/txn.js';
+import { TxnDecision, TxnName, TxnOutcome, type TxnPart, TxnStaged } from '../../../proto/gen/txn.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import { stamp, unrequestedCommand } from '../../mvcc/format/command.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
@@ -11,6 +11,7 @@ import { nameIn, txnId } from '../../mvcc/tables/txn-table.js';
 import { EntryType } from '../../raft/raft-types.js';
 import type { GroupLog } from '../../storage/storage-types.js';
 import { outcomeFor } from '../../txn/decision-delivery.js';
+import { commitEntryOf } from '../../txn/staged-changes.js';
 import { commandsFrom } from './stopped-replica.js';
 
 /**
@@ -57,6 +58,7 @@ function outcomesIn(logs: ReadonlyMap<number, GroupLog>, stores: Stores): Outcom
     for (const { kind, payload, revision } of commandsFrom(log, log.firstIndex)) {
       firstRevision ||= revision;
       if (kind === CommandKind.txnPrepare) prepared = txnId(TxnName.decode(payload));
+      if (kind === CommandKind.txnPrepareStaged) prepared = txnId(nameIn(TxnStaged.decode(payload)));
       if (kind === CommandKind.txnCommit) committed.set(txnId(nameIn(TxnOutcome.decode(payload))), revision);
       if (kind === CommandKind.txnAbort && txnId(TxnName.decode(payload)) === prepared && !committed.has(prepared))
         outcomes.aborted.add(`${group} ${prepared}`);
@@ -88,7 +90,9 @@ async function finishPart(
     if (prepared !== undefined) commands.push(unrequestedCommand(CommandKind.txnAbort, TxnName.encode(prepared.name)));
     commands.push(unrequestedCommand(CommandKind.txnPrepare, TxnName.encode(name)));
   }
-  commands.push(stamp(unrequestedCommand(CommandKind.txnCommit, outcomeFor(decision, part)), decision.revision));
+  const entry = commitEntryOf(outcomeFor(decision, part.group), store);
+  if (entry === undefined) return false;
+  commands.push(stamp(unrequestedCommand(CommandKind.txnCommit, entry), decision.revision));
   const first = store.appliedIndex + 1;
   const term = store.appliedTerm;
   await store.apply(commands.map((data, i) => ({ type: EntryType.normal, index: first + i, term, data })));
@@ -122,7 +126,8 @@ export async function finishTransactions(
     for (const part of decision.parts) {
       const store = stores.get(part.group);
       if (store === undefined || store.revision >= decision.revision) continue;
-      if (!(await finishPart(store, decision, part, table))) incomplete.add(part.group);
+      // A later commit would raise the replica's revision, and so hide that it lacks this one.
+      if (incomplete.has(part.group) || !(await finishPart(store, decision, part, table))) incomplete.add(part.group);
     }
   }
   // A commit does not name the other participants. Without its decision, any partition that ends earlier may be one.

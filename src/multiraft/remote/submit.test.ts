@@ -96,7 +96,16 @@ describe('commands for a partition without a local replica', () => {
     const response = Buffer.alloc(0);
     answers.keep(
       id,
-      { number: 1, fingerprint: 0, kind: CommandKind.put, revision: 2, response, copied: 0, responseDropped: false },
+      {
+        number: 1,
+        fingerprint: 0,
+        kind: CommandKind.put,
+        revision: 2,
+        response,
+        copied: 0,
+        responseDropped: false,
+        isInPartition: false,
+      },
       1,
     );
     const call = leader(() => Promise.resolve(applied(7)), answers);

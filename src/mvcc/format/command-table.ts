@@ -63,6 +63,8 @@ const COMMANDS: Readonly<Record<keyof typeof CommandKind, Row>> = {
   txnCommit:                ['none',       'none',  'applies', 'exempt',  2],
   txnAbort:                 ['none',       'none',  'applies', 'exempt',  2],
   txnForget:                ['none',       'none',  'applies', 'exempt',  2],
+  txnPrepareStaged:         ['none',       'none',  'refuses', 'exempt',  'refuse'],
+  txnStage:                 ['none',       'none',  'applies', 'exempt',  'refuse'],
   standbyBegin:             ['none',       'none',  'applies', 'exempt',  'refuse'],
   standbyChanges:           ['none',       'none',  'applies', 'exempt',  'refuse'],
   standbyLoaded:            ['none',       'none',  'applies', 'exempt',  'refuse'],

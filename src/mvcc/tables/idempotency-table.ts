@@ -118,7 +118,7 @@ export class IdempotencyTable {
 
   /**
    * Returns the record of an earlier attempt, or undefined if there was none. Throws idempotencyKeyReused, writeSettled
-   * and responseNotKept.
+   * and responseNotKept. A record with `isInPartition` has no response.
    */
   find(id: WriteId, kind: CommandKind, request: Uint8Array): Answer | undefined {
     let refusal: (() => RpcError) | undefined;
@@ -133,7 +133,7 @@ export class IdempotencyTable {
       if (stored === undefined) continue;
       const answer = recordForRequest(stored, kind, request);
       if (answer !== undefined && !isForeign) {
-        if (answer.responseDropped) throw errors.responseNotKept();
+        if (answer.responseDropped && !answer.isInPartition) throw errors.responseNotKept();
         return answer;
       }
       // The same request under another user's name may be this user's anonymous attempt: see `keep`.
@@ -196,6 +196,8 @@ export class IdempotencyTable {
       for (const answer of caller.answers.values()) {
         const index = byCaller ? caller.index : answer.index;
         if (index <= after || answer.exemptFrom === version) continue;
+        // G4: the partition's record is copied instead, which has the response.
+        if (answer.isInPartition) continue;
         found.push({ caller, answer, index });
         newest = Math.max(newest, index);
       }

@@ -56,6 +56,7 @@ export function once(
     response: isDropped ? EMPTY : encodeResponse(outcome.response),
     copied: 0,
     responseDropped: false,
+    isInPartition: false,
   };
   table.keep(
     id,

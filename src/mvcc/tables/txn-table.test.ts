@@ -103,8 +103,8 @@ describe('a partition’s state', () => {
       name: name(1),
       revision: 7,
       parts: [
-        { group: 1, changes: [change('one')] },
-        { group: 2, changes: [change('other')] },
+        { group: 1, changes: [change('one')], selection: undefined },
+        { group: 2, changes: [change('other')], selection: undefined },
       ],
       leases: Buffer.alloc(0),
       answers: [],

@@ -1,10 +1,10 @@
 // A group's state for cross-partition transactions (section E of docs/design/rules.md). A partition stores the
-// transaction that it is prepared for, and the newest one that it ever prepared. The system group stores the decisions
-// that some participant may not have received yet.
+// transaction that it is prepared for with its staged changes, and the newest one that it ever prepared. The system
+// group stores the decisions that some participant may not have received yet.
 
-import { TxnDecision, TxnName, TxnPrepared } from '../../../proto/gen/txn.js';
+import { TxnDecision, TxnName, TxnPrepared, TxnStaged } from '../../../proto/gen/txn.js';
 import { invariant } from '../../errors.js';
-import type { StateBatch } from '../../storage/storage-types.js';
+import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { txnKey } from '../format/state-records.js';
 import { type Command, CommandKind } from '../state-machine-types.js';
 
@@ -22,7 +22,10 @@ const isNewer = (a: TxnName, b: TxnName): boolean => a.term > b.term || (a.term 
 
 const PREPARED = txnKey('p');
 const NEWEST = txnKey('l');
+const STAGED = txnKey('s');
 const decisionKey = (id: string): Buffer => txnKey(`d${id}`);
+
+export const hasStagedChanges = (state: Pick<GroupState, 'getSync'>): boolean => state.getSync(STAGED) !== undefined;
 
 export interface Prepared {
   readonly name: TxnName;
@@ -31,7 +34,9 @@ export interface Prepared {
 }
 
 /** The part of the table that code outside the state machine may use. */
-export type TxnTableView = Readonly<Pick<TxnTable, 'prepared' | 'isPrepared' | 'hasSeen' | 'decision' | 'decisions'>>;
+export type TxnTableView = Readonly<
+  Pick<TxnTable, 'prepared' | 'staged' | 'isPrepared' | 'hasSeen' | 'decision' | 'decisions'>
+>;
 
 export class TxnTable {
   /**
@@ -39,6 +44,9 @@ export class TxnTable {
    * is set, the transaction's outcome is the only later log entry of the group that carries a revision.
    */
   prepared: Prepared | undefined;
+  /** Invariant (E10): these changes belong to `prepared`, and stay until its outcome is applied. */
+  staged: TxnStaged | undefined;
+  #isStagedChanged = false;
   /**
    * The newest transaction ever prepared here. Transactions are prepared one at a time, in the order of their names.
    */
@@ -83,11 +91,21 @@ export class TxnTable {
     return true;
   }
 
+  /** Replaces the staged changes. Returns false if their transaction is not the prepared one. */
+  stage(staged: TxnStaged): boolean {
+    if (!this.isPrepared(nameIn(staged))) return false;
+    this.staged = staged;
+    this.#isStagedChanged = true;
+    return true;
+  }
+
   /** Clears the prepared state if it belongs to this transaction. */
   end(batch: StateBatch, name: TxnName): void {
     if (!this.isPrepared(name)) return;
     this.prepared = undefined;
     batch.del(PREPARED);
+    this.#isStagedChanged ||= this.staged !== undefined;
+    this.staged = undefined;
   }
 
   decide(decision: TxnDecision): void {
@@ -102,9 +120,15 @@ export class TxnTable {
   }
 
   /**
-   * Adds the changed decisions to `batch`. Most decisions are dropped before the next flush, and so are never written.
+   * Adds the changed decisions and staged changes to `batch`. Most are dropped before the next flush, and so are never
+   * written.
    */
   write(batch: StateBatch): void {
+    if (this.#isStagedChanged) {
+      if (this.staged === undefined) batch.del(STAGED);
+      else batch.put(STAGED, TxnStaged.encode(this.staged));
+      this.#isStagedChanged = false;
+    }
     for (const id of this.#changed) {
       const decision = this.#decisions.get(id);
       if (decision === undefined) batch.del(decisionKey(id));
@@ -116,6 +140,8 @@ export class TxnTable {
   /** Atomically takes over the contents of `loaded`, which must not be used afterwards. */
   become(loaded: TxnTable): void {
     this.prepared = loaded.prepared;
+    this.staged = loaded.staged;
+    this.#isStagedChanged = false;
     this.#newest = loaded.#newest;
     this.#decisions = loaded.#decisions;
     this.#changed.clear();
@@ -127,6 +153,7 @@ export class TxnTable {
       const prepared = TxnPrepared.decode(value);
       this.prepared = { name: nameIn(prepared), index: prepared.index };
     } else if (kind === 'l') this.#newest = TxnName.decode(value);
+    else if (kind === 's') this.staged = TxnStaged.decode(value);
     else if (kind.startsWith('d')) {
       const decision = TxnDecision.decode(value);
       this.#decisions.set(txnId(nameIn(decision)), decision);

@@ -5,7 +5,7 @@ import { RecoveryPhase } from '../../../proto/gen/hexkeep.js';
 import { type Recovery, RecoveryReport, RecoveryRequest } from '../../../proto/gen/placement.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
 import { CompactionRequest } from '../../../proto/gen/rpc.js';
-import { TxnName, TxnOutcome, TxnState } from '../../../proto/gen/txn.js';
+import { TxnName, TxnOutcome } from '../../../proto/gen/txn.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -16,6 +16,8 @@ import { stamp, unrequestedCommand } from '../../mvcc/format/command.js';
 import { clearingPayloads } from '../../mvcc/format/lease-checkpoints.js';
 import { encodeStep } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { outcomeFor } from '../../txn/decision-delivery.js';
+import { commitEntryOf } from '../../txn/staged-changes.js';
 import type { Placement } from '../placement.js';
 import { discardReplica, NewReplicas } from './new-replicas.js';
 
@@ -120,11 +122,10 @@ export class LocalRecovery {
   #outcome(group: Group, name: TxnName): Uint8Array {
     const decision = this.#options.system.store.txns.decision(name);
     if (decision === undefined) return unrequestedCommand(CommandKind.txnAbort, TxnName.encode(name));
-    const { revision, leases, route } = decision;
-    const changes = decision.parts.find((part) => part.group === group.id)?.changes ?? [];
-    const copied = group.store.answers.withoutUserConflicts(decision.copied);
-    const outcome = TxnOutcome.encode({ name, state: TxnState.COMMITTED, revision, changes, leases, route, copied });
-    return stamp(unrequestedCommand(CommandKind.txnCommit, outcome), revision);
+    const outcome = outcomeFor(decision, group.id);
+    // The staged changes may be among the lost entries. They are then lost like any other write.
+    const entry = commitEntryOf(outcome, group.store) ?? TxnOutcome.encode({ ...outcome, selection: undefined });
+    return stamp(unrequestedCommand(CommandKind.txnCommit, entry), decision.revision);
   }
 
   /** P4: discards a replica from before the recovery. The partition's new leader sends a snapshot if it is still wanted. */

@@ -133,8 +133,21 @@ describe('a transaction that one participant lacks', { timeout: 60_000 }, () => 
     return saveMixed(scene, stale);
   }
 
-  it('is completed from the decision', async () => {
-    expect(await lacking([1])).toMatchObject({ values: all('last'), flagged: [] });
+  it('is reported if the replica has not staged its changes', async () => {
+    const { values, flagged } = await lacking([1]);
+    expect([new Set(values.values()), flagged]).toEqual([new Set(['first', 'last']), [1]]);
+  });
+
+  it('is completed from the decision and the staged changes', async () => {
+    const scene = await new Scene(1, { partitions: 2 }).fill();
+    const { cluster } = scene;
+    const { txns } = cluster.node('n3')!.services.router.groups[0]!.store;
+    const written = scene.write('last');
+    await cluster.world.until('the changes are staged', CALL_MS, () => txns.staged !== undefined, 0.01);
+    await stopN3(scene);
+    await scene.wait(written);
+    await stopAll(scene);
+    expect(await saveMixed(scene, [1])).toMatchObject({ values: all('last'), flagged: [] });
   });
 
   it('is reported if the system group lacks it too', async () => {

@@ -19,7 +19,8 @@ it('pauses between the prepare requests to a partition that keeps refusing them'
   const preparedAtMs: number[] = [];
   const { propose } = Group.prototype;
   const spy = vi.spyOn(Group.prototype, 'propose').mockImplementation(function (this: Group, kind, ...rest) {
-    const isRefused = kind === CommandKind.txnPrepare && this.id === 1 && preparedAtMs.push(world.nowMs) <= REFUSALS;
+    const isRefused =
+      kind === CommandKind.txnPrepareStaged && this.id === 1 && preparedAtMs.push(world.nowMs) <= REFUSALS;
     return isRefused ? Promise.reject(errors.tooManyRequests()) : propose.call(this, kind, ...rest);
   });
   onTestFinished(() => spy.mockRestore());

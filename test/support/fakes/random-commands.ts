@@ -17,7 +17,7 @@ import {
   TxnRequest,
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
-import { TxnDecision, TxnName, TxnOutcome, TxnState } from '../../../proto/gen/txn.js';
+import { TxnDecision, TxnName, TxnOutcome, TxnStaged, TxnState } from '../../../proto/gen/txn.js';
 import { RpcError } from '../../../src/errors.js';
 import { checkDelete, checkPut, checkTxn } from '../../../src/mvcc/eval/request-checks.js';
 import { encodeLeaseIncarnations, encodeRegistration } from '../../../src/mvcc/format/command.js';
@@ -70,6 +70,11 @@ export class RandomCommands {
     const { prepared } = this.#store.txns;
     if (prepared !== undefined && this.#chance(0.5)) return this.#outcome(prepared.name);
     const dice = this.#random.float();
+    if (dice < 0.05) {
+      const staged = { name: prepared?.name ?? this.#nextName(), contents: latin1(`staged ${dice}`) };
+      const kind = dice < 0.035 ? CommandKind.txnPrepareStaged : CommandKind.txnStage;
+      return { kind, payload: TxnStaged.encode({ ...staged, isFinal: kind === CommandKind.txnStage }) };
+    }
     if (dice < 0.1) return { kind: CommandKind.txnPrepare, payload: TxnName.encode(this.#nextName()) };
     if (dice < 0.15) {
       const parts = [{ group: 1, changes: [] }];

@@ -1,5 +1,6 @@
 // The partitions and system group of a small cluster without Raft, with cross-partition transactions on one node.
 
+import type { WriteId } from '../../../proto/gen/answers.js';
 import { PutRequest, TxnRequest, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { decodeCommand } from '../../../src/mvcc/format/command.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
@@ -8,7 +9,7 @@ import { fakeRouter } from './router.js';
 import { Scheduler } from './scheduler.js';
 import { FakeTxnGroup } from './txn-group.js';
 
-const KEYS: Readonly<Record<string, number>> = { a: 1, b: 2, c: 3 };
+const KEYS: Readonly<Record<string, number>> = { a: 1, b: 2, c: 3, d: 4 };
 export const PLENTY_MS = 60_000;
 
 export class TxnCluster {
@@ -23,12 +24,14 @@ export class TxnCluster {
   takes = 0;
   #unanswered: (() => void)[] = [];
 
-  static async start(): Promise<TxnCluster> {
+  static async start(partitions = 3): Promise<TxnCluster> {
     const scheduler = new Scheduler();
     const { timers, clock, logger } = scheduler.host().runtime;
     let cluster!: TxnCluster;
     const take = (count: number): Promise<number> => cluster.take(count);
-    const all = await Promise.all([0, 1, 2, 3].map((id) => FakeTxnGroup.open({ id, take, timers })));
+    const all = await Promise.all(
+      Array.from({ length: partitions + 1 }, (_, id) => FakeTxnGroup.open({ id, take, timers })),
+    );
     cluster = new TxnCluster(scheduler, all, { timers, clock, logger });
     for (const group of all) await group.lead();
     return cluster;
@@ -89,9 +92,9 @@ export class TxnCluster {
     return this.execute(keys, { ...more, success });
   }
 
-  execute(keys: readonly string[], request: TxnRequestInit) {
+  execute(keys: readonly string[], request: TxnRequestInit, once?: WriteId) {
     const groups = keys.map((key) => this.groupOf(key));
-    return track(this.transactions.execute(groups, TxnRequest.encode(request), PLENTY_MS));
+    return track(this.transactions.execute(groups, TxnRequest.encode(request), PLENTY_MS, once));
   }
 
   /** A plain write to a single partition. */
