@@ -992,8 +992,7 @@ export interface FilterChange {
   base: number;
   version: number;
   added: WatchedRange[];
-  removed: bigint[];
-  isPartial: boolean;
+  removedNumbers: number[];
 }
 
 /** FilterChange as input to the encoder: omitted fields have their zero value. */
@@ -1001,26 +1000,24 @@ export interface FilterChangeInit {
   base?: number | undefined;
   version?: number | undefined;
   added?: readonly WatchedRangeInit[] | undefined;
-  removed?: readonly bigint[] | undefined;
-  isPartial?: boolean | undefined;
+  removedNumbers?: readonly number[] | undefined;
 }
 
 export const FilterChange: Codec<FilterChange, FilterChangeInit> = {
   name: 'hexkeep.remote.v1.FilterChange',
-  fields: { base: 'number', version: 'number', added: [() => WatchedRange], removed: ['bigint'], isPartial: 'bool' },
+  fields: { base: 'number', version: 'number', added: [() => WatchedRange], removedNumbers: ['number'] },
   empty(): FilterChange {
-    return { base: 0, version: 0, added: [], removed: [], isPartial: false };
+    return { base: 0, version: 0, added: [], removedNumbers: [] };
   },
   encodeTo(m: FilterChangeInit, w: Writer): Writer {
     if (m.base !== undefined && m.base !== 0) writeNumber(w.uint32(8), m.base);
     if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(16), m.version);
     if (m.added !== undefined) for (const v of m.added) WatchedRange.encodeTo(v, w.uint32(26).fork()).ldelim();
-    if (m.removed !== undefined && m.removed.length > 0) {
+    if (m.removedNumbers !== undefined && m.removedNumbers.length > 0) {
       w.uint32(34).fork();
-      for (const v of m.removed) w.uint64(fromUnsigned(v));
+      for (const v of m.removedNumbers) writeNumber(w, v);
       w.ldelim();
     }
-    if (m.isPartial === true) w.uint32(40).bool(m.isPartial);
     return w;
   },
   encode(m: FilterChangeInit): Uint8Array {
@@ -1045,18 +1042,15 @@ export const FilterChange: Codec<FilterChange, FilterChangeInit> = {
           m.added.push(WatchedRange.decodeFrom(r, r.uint32() + r.pos));
           break;
         case 32:
-          m.removed.push(toUnsigned(r.uint64()));
+          m.removedNumbers.push(readUint64(r));
           break;
         case 34: {
           const stop = r.uint32() + r.pos;
-          while (r.pos < stop) m.removed.push(toUnsigned(r.uint64()));
+          while (r.pos < stop) m.removedNumbers.push(readUint64(r));
           break;
         }
-        case 40:
-          m.isPartial = r.bool();
-          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.FilterChange');
@@ -1067,26 +1061,29 @@ export const FilterChange: Codec<FilterChange, FilterChangeInit> = {
 export interface FollowRanges {
   follow: Follow | undefined;
   change: FilterChange | undefined;
-  staleBelow: number;
+  isAtFollower: boolean;
+  acceptsFollower: boolean;
 }
 
 /** FollowRanges as input to the encoder: omitted fields have their zero value. */
 export interface FollowRangesInit {
   follow?: FollowInit | undefined;
   change?: FilterChangeInit | undefined;
-  staleBelow?: number | undefined;
+  isAtFollower?: boolean | undefined;
+  acceptsFollower?: boolean | undefined;
 }
 
 export const FollowRanges: Codec<FollowRanges, FollowRangesInit> = {
   name: 'hexkeep.remote.v1.FollowRanges',
-  fields: { follow: () => Follow, change: () => FilterChange, staleBelow: 'number' },
+  fields: { follow: () => Follow, change: () => FilterChange, isAtFollower: 'bool', acceptsFollower: 'bool' },
   empty(): FollowRanges {
-    return { follow: undefined, change: undefined, staleBelow: 0 };
+    return { follow: undefined, change: undefined, isAtFollower: false, acceptsFollower: false };
   },
   encodeTo(m: FollowRangesInit, w: Writer): Writer {
     if (m.follow !== undefined) Follow.encodeTo(m.follow, w.uint32(10).fork()).ldelim();
     if (m.change !== undefined) FilterChange.encodeTo(m.change, w.uint32(18).fork()).ldelim();
-    if (m.staleBelow !== undefined && m.staleBelow !== 0) writeNumber(w.uint32(24), m.staleBelow);
+    if (m.isAtFollower === true) w.uint32(24).bool(m.isAtFollower);
+    if (m.acceptsFollower === true) w.uint32(32).bool(m.acceptsFollower);
     return w;
   },
   encode(m: FollowRangesInit): Uint8Array {
@@ -1108,10 +1105,13 @@ export const FollowRanges: Codec<FollowRanges, FollowRangesInit> = {
           m.change = FilterChange.decodeFrom(r, r.uint32() + r.pos);
           break;
         case 24:
-          m.staleBelow = readUint64(r);
+          m.isAtFollower = r.bool();
+          break;
+        case 32:
+          m.acceptsFollower = r.bool();
           break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.FollowRanges');
@@ -1123,9 +1123,7 @@ export interface FollowedRanges {
   followed: Followed | undefined;
   filteredUpTo: number;
   version: number;
-  isFull: boolean;
-  memberId: bigint;
-  leaderMemberId: bigint;
+  toMemberId: bigint;
 }
 
 /** FollowedRanges as input to the encoder: omitted fields have their zero value. */
@@ -1133,24 +1131,20 @@ export interface FollowedRangesInit {
   followed?: FollowedInit | undefined;
   filteredUpTo?: number | undefined;
   version?: number | undefined;
-  isFull?: boolean | undefined;
-  memberId?: bigint | undefined;
-  leaderMemberId?: bigint | undefined;
+  toMemberId?: bigint | undefined;
 }
 
 export const FollowedRanges: Codec<FollowedRanges, FollowedRangesInit> = {
   name: 'hexkeep.remote.v1.FollowedRanges',
-  fields: { followed: () => Followed, filteredUpTo: 'number', version: 'number', isFull: 'bool', memberId: 'bigint', leaderMemberId: 'bigint' },
+  fields: { followed: () => Followed, filteredUpTo: 'number', version: 'number', toMemberId: 'bigint' },
   empty(): FollowedRanges {
-    return { followed: undefined, filteredUpTo: 0, version: 0, isFull: false, memberId: 0n, leaderMemberId: 0n };
+    return { followed: undefined, filteredUpTo: 0, version: 0, toMemberId: 0n };
   },
   encodeTo(m: FollowedRangesInit, w: Writer): Writer {
     if (m.followed !== undefined) Followed.encodeTo(m.followed, w.uint32(10).fork()).ldelim();
     if (m.filteredUpTo !== undefined && m.filteredUpTo !== 0) writeNumber(w.uint32(16), m.filteredUpTo);
     if (m.version !== undefined && m.version !== 0) writeNumber(w.uint32(24), m.version);
-    if (m.isFull === true) w.uint32(32).bool(m.isFull);
-    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(40).uint64(fromUnsigned(m.memberId));
-    if (m.leaderMemberId !== undefined && m.leaderMemberId !== 0n) w.uint32(48).uint64(fromUnsigned(m.leaderMemberId));
+    if (m.toMemberId !== undefined && m.toMemberId !== 0n) w.uint32(32).uint64(fromUnsigned(m.toMemberId));
     return w;
   },
   encode(m: FollowedRangesInit): Uint8Array {
@@ -1175,117 +1169,13 @@ export const FollowedRanges: Codec<FollowedRanges, FollowedRangesInit> = {
           m.version = readUint64(r);
           break;
         case 32:
-          m.isFull = r.bool();
-          break;
-        case 40:
-          m.memberId = toUnsigned(r.uint64());
-          break;
-        case 48:
-          m.leaderMemberId = toUnsigned(r.uint64());
+          m.toMemberId = toUnsigned(r.uint64());
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.FollowedRanges');
-    return m;
-  },
-};
-
-export interface ReadRangesHistory {
-  read: ReadHistory | undefined;
-  ranges: WatchedRange[];
-}
-
-/** ReadRangesHistory as input to the encoder: omitted fields have their zero value. */
-export interface ReadRangesHistoryInit {
-  read?: ReadHistoryInit | undefined;
-  ranges?: readonly WatchedRangeInit[] | undefined;
-}
-
-export const ReadRangesHistory: Codec<ReadRangesHistory, ReadRangesHistoryInit> = {
-  name: 'hexkeep.remote.v1.ReadRangesHistory',
-  fields: { read: () => ReadHistory, ranges: [() => WatchedRange] },
-  empty(): ReadRangesHistory {
-    return { read: undefined, ranges: [] };
-  },
-  encodeTo(m: ReadRangesHistoryInit, w: Writer): Writer {
-    if (m.read !== undefined) ReadHistory.encodeTo(m.read, w.uint32(10).fork()).ldelim();
-    if (m.ranges !== undefined) for (const v of m.ranges) WatchedRange.encodeTo(v, w.uint32(18).fork()).ldelim();
-    return w;
-  },
-  encode(m: ReadRangesHistoryInit): Uint8Array {
-    return encodeMessage(m, ReadRangesHistory.encodeTo);
-  },
-  decode(bytes: Uint8Array): ReadRangesHistory {
-    return ReadRangesHistory.decodeFrom(Reader.create(bytes), bytes.length);
-  },
-  decodeFrom(r: Reader, end: number): ReadRangesHistory {
-    if (end > r.len) throw new RangeError('truncated hexkeep.remote.v1.ReadRangesHistory');
-    const m = ReadRangesHistory.empty();
-    while (r.pos < end) {
-      const tag = r.uint32();
-      switch (tag) {
-        case 10:
-          m.read = ReadHistory.decodeFrom(r, r.uint32() + r.pos);
-          break;
-        case 18:
-          m.ranges.push(WatchedRange.decodeFrom(r, r.uint32() + r.pos));
-          break;
-        default:
-          skipField(r, tag, [1,2]);
-      }
-    }
-    if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.ReadRangesHistory');
-    return m;
-  },
-};
-
-export interface RangesHistory {
-  history: History | undefined;
-  scanned: number;
-}
-
-/** RangesHistory as input to the encoder: omitted fields have their zero value. */
-export interface RangesHistoryInit {
-  history?: HistoryInit | undefined;
-  scanned?: number | undefined;
-}
-
-export const RangesHistory: Codec<RangesHistory, RangesHistoryInit> = {
-  name: 'hexkeep.remote.v1.RangesHistory',
-  fields: { history: () => History, scanned: 'number' },
-  empty(): RangesHistory {
-    return { history: undefined, scanned: 0 };
-  },
-  encodeTo(m: RangesHistoryInit, w: Writer): Writer {
-    if (m.history !== undefined) History.encodeTo(m.history, w.uint32(10).fork()).ldelim();
-    if (m.scanned !== undefined && m.scanned !== 0) w.uint32(16).uint32(m.scanned);
-    return w;
-  },
-  encode(m: RangesHistoryInit): Uint8Array {
-    return encodeMessage(m, RangesHistory.encodeTo);
-  },
-  decode(bytes: Uint8Array): RangesHistory {
-    return RangesHistory.decodeFrom(Reader.create(bytes), bytes.length);
-  },
-  decodeFrom(r: Reader, end: number): RangesHistory {
-    if (end > r.len) throw new RangeError('truncated hexkeep.remote.v1.RangesHistory');
-    const m = RangesHistory.empty();
-    while (r.pos < end) {
-      const tag = r.uint32();
-      switch (tag) {
-        case 10:
-          m.history = History.decodeFrom(r, r.uint32() + r.pos);
-          break;
-        case 16:
-          m.scanned = r.uint32();
-          break;
-        default:
-          skipField(r, tag, [1,2]);
-      }
-    }
-    if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.RangesHistory');
     return m;
   },
 };

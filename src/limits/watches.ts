@@ -43,6 +43,16 @@ export const watchLimits = {
    * waiting for.
    */
   watchClaimRetryMs: local(30, [5, 20]),
+  /** Estimated memory for the ranges by which a replica filters the events of one feed. A feed with more gets all events. */
+  watchFilterBytesMax: local(8 * MiB, [400, 1_500]),
+  /** The same for all feeds that poll one replica. */
+  watchReplicaFiltersBytesMax: local(64 * MiB, [500, 5_000]),
+  /** How long a feed may stay behind revisions in which it has no events, because a replica has filtered them out. */
+  watchFilteredLagMs: local(50, [1, 50]),
+  /** A feed returns to the leader if a follower is this far behind, or does not respond for this long. */
+  watchFollowerLagMsMax: local(200, [10, 200]),
+  /** How long a feed then avoids followers. A replica that had no memory for a filter gets none for the same time. */
+  watchReplicaPauseMs: local(5_000, [10, 300]),
   /** How long a replica keeps compacted history for watches that were up to date, at most. */
   watchKeptHistoryMsMax: local(300_000, [50, 1_000], 'rejects'),
   /** It keeps none for a client that has accepted no response for this long, or for a feed that has not advanced. */

@@ -37,6 +37,8 @@ interface Chunk {
   readonly from: number;
   /** Every event in [from, covered] is in `batches`. */
   readonly covered: number;
+  /** If set, the batches after this revision are live events, which a replica may have filtered. */
+  readonly liveAfter?: number;
   readonly batches: readonly RevisionEvents[];
   readonly prevKv: boolean;
   /** The revision after `covered` is too large for a chunk. */
@@ -196,7 +198,7 @@ export class CatchUp {
       }
       if (covered < to || this.#tail === undefined || this.#tail.some(hasLostPrevious))
         return { from, covered, batches, prevKv };
-      return { from, covered: this.#feed.lastRevision, batches: [...batches, ...this.#tail], prevKv };
+      return { from, covered: this.#feed.lastRevision, liveAfter: to, batches: [...batches, ...this.#tail], prevKv };
     } catch (error) {
       // The store was compacted or replaced meanwhile, so the error may concern a position that no watcher has any
       // more.
@@ -214,7 +216,9 @@ export class CatchUp {
 
   #takesPart(watcher: Watcher, chunk: Chunk): boolean {
     const { nextRevision } = watcher;
-    return nextRevision >= chunk.from && nextRevision <= chunk.covered && (chunk.prevKv || !watcher.prevKv);
+    return (
+      nextRevision >= chunk.from && nextRevision <= coveredFor(watcher, chunk) && (chunk.prevKv || !watcher.prevKv)
+    );
   }
 
   #serve(chunk: Chunk): void {
@@ -226,6 +230,7 @@ export class CatchUp {
         this.#index.match(toName(event.kv.key), matched);
         for (const watcher of matched) {
           if (watcher.state !== 'lagging' || watcher.nextRevision > revision) continue;
+          if (revision > coveredFor(watcher, chunk)) continue;
           if (this.#takesPart(watcher, chunk) && admit(admissions, watcher.receiver, revision)) {
             watcher.deliver(revision, event);
           }
@@ -241,7 +246,10 @@ export class CatchUp {
       }
       if (!this.#takesPart(watcher, chunk)) continue;
       watcher.advance(
-        Math.min(chunk.covered + 1, admissions.get(watcher.receiver)?.stalledAt ?? Number.MAX_SAFE_INTEGER),
+        Math.min(
+          coveredFor(watcher, chunk) + 1,
+          admissions.get(watcher.receiver)?.stalledAt ?? Number.MAX_SAFE_INTEGER,
+        ),
       );
       this.#requeue(watcher);
     }
@@ -333,6 +341,10 @@ export class CatchUp {
     return RETRY_MS;
   }
 }
+
+/** The revision up to which the chunk has all of the watcher's events. */
+const coveredFor = ({ completeAfter }: Watcher, { covered, liveAfter = covered }: Chunk): number =>
+  completeAfter > liveAfter ? liveAfter : covered;
 
 /**
  * Whether the receiver takes `revision`. Buffer space is checked once per revision, so a revision is delivered whole or

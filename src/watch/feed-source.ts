@@ -1,6 +1,7 @@
 // The interface between a feed and the source of its events. See source.ts for the implementations.
 
 import type { MayChange, MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
+import type { WatchedRanges } from './watched-ranges.js';
 
 /** Receives a source's notifications. */
 export interface SourceListener {
@@ -29,6 +30,8 @@ export interface FeedSource {
   /** The newest revision that this node knows of. A watch without a start revision begins after it. */
   readonly present: number;
   readonly compactRevision: number;
+  /** If present, the source may announce only the events in these ranges. History always has all events. */
+  readonly ranges?: WatchedRanges | undefined;
   /** Like MvccStore.history with `omitsLarge`. `to` must be at or below `revision`. */
   history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]>;
   /** Reads an omitted revision in pages. The events of different partitions are not in order. */

@@ -28,6 +28,8 @@ export class GroupFeed implements Feed {
   #size = 0;
   /** Receivers to notify when `lastRevision` advances. */
   #waiting = new Set<Receiver>();
+  /** Synced watchers for which the next live events may be incomplete. See Watcher.completeAfter. */
+  readonly #incomplete = new Set<Watcher>();
   readonly #matched: Watcher[] = [];
   readonly #overflowed = new Set<Receiver>();
 
@@ -68,6 +70,7 @@ export class GroupFeed implements Feed {
    * cancelled.
    */
   add(watcher: Watcher): void {
+    this.source.ranges?.add(watcher);
     if (this.#size++ === 0) this.source.begin();
     if (watcher.nextRevision > this.#lastRevision) this.join(watcher);
     else this.#lag(watcher);
@@ -87,6 +90,8 @@ export class GroupFeed implements Feed {
   }
 
   remove(watcher: Watcher): void {
+    this.source.ranges?.remove(watcher);
+    this.#incomplete.delete(watcher);
     if (watcher.state !== 'closed' && --this.#size === 0) {
       this.source.end();
       this.#waiting.clear();
@@ -117,6 +122,18 @@ export class GroupFeed implements Feed {
     invariant(watcher.nextRevision > this.#lastRevision, 'watch: a watcher became synced with unread history');
     watcher.state = 'synced';
     this.#live.add(watcher);
+    const { completeAfter } = watcher;
+    if (watcher.nextRevision > completeAfter) return;
+    this.#incomplete.add(watcher);
+    // Its events may be among those that were filtered out, so nothing else may advance the feed.
+    this.#timers.defer(() => void (this.#incomplete.has(watcher) && this.source.demand(completeAfter)));
+  }
+
+  /** Call before `lastRevision` advances. */
+  #lagIncomplete(): void {
+    if (this.#incomplete.size === 0) return;
+    // Rare branch: a new watcher needs events that a replica has filtered out
+    for (const watcher of this.#incomplete) this.#leave(watcher, this.#lastRevision + 1, true);
   }
 
   #lag(watcher: Watcher, isKept = false): void {
@@ -136,6 +153,7 @@ export class GroupFeed implements Feed {
   #onEvents(batch: RevisionEvents): void {
     const { revision, events } = batch;
     invariant(revision > this.#lastRevision, `watch: revision ${revision} after ${this.#lastRevision}`);
+    this.#lagIncomplete();
     this.#lastRevision = revision;
     this.#notifyWaiting();
     this.#catchUp.note(batch);
@@ -157,6 +175,7 @@ export class GroupFeed implements Feed {
 
   #onAdvance(revision: number): void {
     if (revision <= this.#lastRevision) return;
+    this.#lagIncomplete();
     this.#lastRevision = revision;
     this.#notifyWaiting();
   }
@@ -185,6 +204,7 @@ export class GroupFeed implements Feed {
 
   #leave(watcher: Watcher, nextRevision: number, isKept: boolean): void {
     this.#live.remove(watcher);
+    this.#incomplete.delete(watcher);
     watcher.advance(nextRevision);
     this.#lag(watcher, isKept);
   }

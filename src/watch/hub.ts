@@ -2,6 +2,7 @@
 
 import { getOrAdd } from '../collections.js';
 import { errors, invariant } from '../errors.js';
+import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { watchSpan } from '../mvcc/format/key-range.js';
@@ -15,6 +16,7 @@ import { type ReroutingHost, WatchRerouting } from './rerouting.js';
 import type { SharedEvents } from './response.js';
 import { GroupSource, PlacedSource } from './source.js';
 import { Stream, type StreamHost, type WatchSink } from './watch-stream.js';
+import { WatchedRanges } from './watched-ranges.js';
 import { type Feed, type Receiver, Watcher } from './watcher.js';
 
 export interface WatchHubOptions {
@@ -266,15 +268,18 @@ export class Hub implements StreamHost, ReroutingHost {
     return getOrAdd(this.#feeds, group.id, () => new GroupFeed(this.#sourceOf(group), this.#runtime));
   }
 
-  #sourceOf(group: GroupHandle): FeedSource {
-    const { timers, random } = this.#runtime;
+  #sourceOf(group: GroupHandle, ranges = new WatchedRanges()): FeedSource {
+    const { clock, timers, random } = this.#runtime;
     // Without a sequencer there is one partition, and every member has a replica of it.
     return this.#known === undefined
       ? new GroupSource(group, timers, () => 0)
       : new PlacedSource({
           group,
+          clock,
           timers,
           random,
+          ranges,
+          hasFilters: () => isEnabled(this.#router.system.store, features.watchFilters),
           known: this.#known,
           rulesRank: () => this.#router.routes.view.rank,
         });
@@ -286,7 +291,10 @@ export class Hub implements StreamHost, ReroutingHost {
     const known = this.#known;
     invariant(known !== undefined, 'watch: several partitions without a sequencer');
     const router = this.#router;
-    const sources = router.groups.filter(({ id }) => !partitions.includes(id)).map((group) => this.#sourceOf(group));
+    const ranges = new WatchedRanges();
+    const sources = router.groups
+      .filter(({ id }) => !partitions.includes(id))
+      .map((group) => this.#sourceOf(group, ranges));
     const heldUntil: HeldUntil = (id) => router.routes.view.heldUntil(id as number);
     const source = new MergedSource(sources, this.#runtime.timers, known, heldUntil);
     const feed = new GroupFeed(source, this.#runtime);

@@ -15,9 +15,10 @@ import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/read/history.js';
 import { byPlace, hasLostPrevious, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
-import type { Timers } from '../runtime/ports.js';
+import type { Timer, Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { mvccEventBytes } from './response.js';
+import type { WatchedRanges } from './watched-ranges.js';
 
 interface Part {
   readonly source: FeedSource;
@@ -42,6 +43,7 @@ export type HeldUntil = (partition: FeedSource['id']) => number;
 
 export class MergedSource implements FeedSource {
   readonly id = 'all';
+  readonly ranges: WatchedRanges | undefined;
   readonly #parts: readonly Part[];
   readonly #timers: Timers;
   readonly #known: () => number;
@@ -64,10 +66,13 @@ export class MergedSource implements FeedSource {
   /** The highest revision up to which all partitions must confirm that their events are complete. */
   #wanted = 0;
   #scheduled = false;
+  /** Runs while revisions that were filtered out are not yet wanted. */
+  #filteredTimer: Timer | undefined;
   #listener: SourceListener | undefined;
 
-  /** `known` returns the newest revision that this node knows to be assigned. */
+  /** `known` returns the newest revision that this node knows to be assigned. The sources share their `ranges`. */
   constructor(sources: readonly FeedSource[], timers: Timers, known: () => number, heldUntil: HeldUntil) {
+    this.ranges = sources[0]?.ranges;
     this.#timers = timers;
     this.#known = known;
     this.#heldUntil = heldUntil;
@@ -178,6 +183,8 @@ export class MergedSource implements FeedSource {
 
   end(): void {
     this.#open = false;
+    this.#filteredTimer?.cancel();
+    this.#filteredTimer = undefined;
     this.#wanted = 0;
     this.#waitingBytes = 0;
     for (const part of this.#parts) {
@@ -262,6 +269,17 @@ export class MergedSource implements FeedSource {
     if (this.#open && closed > this.#revision && this.#gapEnd <= this.#revision) this.#releaseTo(closed);
     this.#excludeFinished();
     for (const { source } of this.#included) if (this.#wanted > source.revision) source.demand(this.#wanted);
+    this.#followFiltered();
+  }
+
+  /** Events that were filtered out advance the merge too, though less often. Otherwise a gap could span a long history. */
+  #followFiltered(): void {
+    const { ranges } = this;
+    if (ranges === undefined || !this.#open || ranges.filteredUpTo <= this.#wanted) return;
+    this.#filteredTimer ??= this.#timers.after(limits.watchFilteredLagMs, () => {
+      this.#filteredTimer = undefined;
+      this.demand(ranges.filteredUpTo);
+    });
   }
 
   #excludeFinished(): void {

@@ -3,10 +3,11 @@ import { Followed, type FollowedInit } from '../../proto/gen/remote.js';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { RemoteSource } from './remote-source.js';
+import { WatchedRanges } from './watched-ranges.js';
 
 it('H4: does not advance while the leader has routing rules that this node does not know', async () => {
   const scheduler = new Scheduler();
-  const { timers, random } = scheduler.host().runtime;
+  const { clock, timers, random } = scheduler.host().runtime;
   let response: FollowedInit = { history: { covered: 10 }, rulesRank: 1 };
   let rulesRank = 1;
   const callLeader = async (): Promise<Uint8Array> => {
@@ -14,7 +15,16 @@ it('H4: does not advance while the leader has routing rules that this node does 
     return Followed.encode(response);
   };
   const group = { id: 1, callLeader } as unknown as GroupHandle;
-  const source = new RemoteSource({ group, timers, random, known: () => 20, rulesRank: () => rulesRank });
+  const source = new RemoteSource({
+    group,
+    clock,
+    timers,
+    random,
+    ranges: new WatchedRanges(),
+    hasFilters: () => false,
+    known: () => 20,
+    rulesRank: () => rulesRank,
+  });
   const seen: string[] = [];
   source.listen({
     events: () => {},

@@ -1,34 +1,32 @@
-// The events of a partition without a local replica, long-polled from its leader (multiraft/remote/follow-server.ts).
+// The events of a partition without a local replica, long-polled from a replica on another node
+// (multiraft/remote/follow-server.ts).
+//
+// That replica sends only the events in the feed's ranges. A new range therefore replaces the poll in flight. If that happens
+// twice in a row, the source asks for all events, so that a stream of new watchers cannot starve the others.
 
-import { Follow, Followed } from '../../proto/gen/remote.js';
 import { errors } from '../errors.js';
-import { limits } from '../limits.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { eventsOf, historyAtLeader, pageAtLeader } from '../multiraft/remote/replica-reader.js';
 import { pagesOf } from '../mvcc/read/revision-page.js';
 import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Random, Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
+import { type Polled, ReplicaPolls, type ReplicaPollsOptions } from './replica-polls.js';
 
-export interface RemoteSourceOptions {
-  readonly group: GroupHandle;
+export interface RemoteSourceOptions extends ReplicaPollsOptions {
   readonly timers: Timers;
   readonly random: Random;
-  /** Returns the newest revision that this node knows to be assigned. */
-  readonly known: () => number;
   /** Returns the position in version order (see `rankOf`) of the newest routing table that this node knows. */
   readonly rulesRank: () => number;
 }
 
 /** The delay before polling again after a failure. */
 const RETRY_MS = 30;
-/** Timeout of a poll: the time that the leader may wait for an event, plus a margin. */
-const POLL_TIMEOUT_MS = limits.remoteFollowMs + 2_000;
 
 export class RemoteSource implements FeedSource {
   readonly #options: RemoteSourceOptions;
-  /** Identifies this source to the leader, so that a new poll ends the previous one. */
+  readonly #replicas: ReplicaPolls;
+  /** Identifies this source to the replicas. It must be unique in the cluster, because they store its filter under it. */
   readonly #feed: number;
   revision = 0;
   compactRevision = -1;
@@ -41,11 +39,19 @@ export class RemoteSource implements FeedSource {
    * for the first poll.
    */
   #requested = 0;
+  /** Whether the request in flight allows a filtered response. */
+  #isFiltered = false;
+  /** Whether a new range has replaced a poll since the last response. */
+  #wasReplaced = false;
+  /** Whether ranges are being added faster than polls return, so that the next poll must ask for all events. */
+  #needsAll = false;
   #listener: SourceListener | undefined;
 
   constructor(options: RemoteSourceOptions) {
     this.#options = options;
-    this.#feed = 1 + options.random.below(2 ** 31);
+    this.#feed = 1 + options.random.below(2 ** 52);
+    this.#replicas = new ReplicaPolls(options);
+    options.ranges.onAdded(() => this.#rangeAdded());
   }
 
   get id(): number {
@@ -81,6 +87,7 @@ export class RemoteSource implements FeedSource {
 
   end(): void {
     this.#poll = 0;
+    this.#isFiltered = false;
     this.#wanted = 0;
   }
 
@@ -91,9 +98,20 @@ export class RemoteSource implements FeedSource {
     if (this.#poll !== 0 && this.#requested === 0 && this.#wanted > this.revision) void this.#follow(false);
   }
 
+  #rangeAdded(): void {
+    if (!this.#isFiltered) return;
+    this.#isFiltered = false;
+    this.#needsAll = this.#wasReplaced;
+    this.#wasReplaced = true;
+    const poll = ++this.#polls;
+    this.#poll = poll;
+    // One poll carries all ranges that are added in this tick.
+    this.#options.timers.defer(() => void (this.#poll === poll && this.#follow(false)));
+  }
+
   /** Polls until the source is closed or a newer poll replaces this one. */
   async #follow(begin: boolean): Promise<void> {
-    const { group, timers } = this.#options;
+    const { timers, ranges, hasFilters } = this.#options;
     const poll = ++this.#polls;
     this.#poll = poll;
     let begins = begin;
@@ -102,17 +120,15 @@ export class RemoteSource implements FeedSource {
       const want = begins ? 0 : this.#requested;
       const needed = this.#listener?.neededAfter() ?? Number.POSITIVE_INFINITY;
       const neededAfter = Number.isFinite(needed) ? Math.max(1, needed) : 0;
-      const body = Follow.encode({
-        feed: this.#feed,
-        from: this.revision,
-        want,
-        begin: begins,
-        omitsLarge: true,
-        neededAfter,
-      });
+      const follow = { feed: this.#feed, from: this.revision, want, begin: begins, omitsLarge: true, neededAfter };
+      const { additions } = ranges;
+      this.#isFiltered = !begins && !this.#needsAll && hasFilters();
       try {
-        const response = Followed.decode(await group.callLeader(PeerMethod.follow, body, POLL_TIMEOUT_MS));
+        const response = await this.#replicas.send(follow, this.#isFiltered);
         if (this.#poll !== poll) return;
+        this.#isFiltered = false;
+        this.#wasReplaced = false;
+        this.#needsAll &&= ranges.additions > additions;
         if (response.rulesRank > this.#options.rulesRank()) {
           // H4: the leader has newer routing rules. Retry once this node has them too, so that watches of moved keys
           // switch feeds before they advance past the move.
@@ -123,6 +139,7 @@ export class RemoteSource implements FeedSource {
         begins = false;
       } catch (error) {
         if (this.#poll !== poll) return;
+        this.#isFiltered = false;
         // The next events were compacted before they could be fetched. Restart at the current revision; watchers read
         // the rest from history.
         if (errors.compacted.is(error)) begins = true;
@@ -131,7 +148,9 @@ export class RemoteSource implements FeedSource {
     }
   }
 
-  #take({ history, compactRevision }: Followed, begins: boolean): void {
+  #take({ history, compactRevision, filteredUpTo }: Polled, begins: boolean): void {
+    const { ranges } = this.#options;
+    ranges.filteredUpTo = Math.max(ranges.filteredUpTo, filteredUpTo);
     for (const batch of (history?.revisions ?? []).map(eventsOf)) {
       this.revision = batch.revision;
       if (batch.isOmitted) this.#listener?.reset(undefined, true);

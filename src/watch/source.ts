@@ -1,4 +1,4 @@
-// Sources of a feed's events: a group's local replica, its leader if there is no replica (remote-source.ts), or all
+// Sources of a feed's events: a group's local replica, one on another node (remote-source.ts), or all
 // partitions merged (merged-source.ts).
 
 import { limits } from '../limits.js';
@@ -11,6 +11,7 @@ import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { RemoteSource, type RemoteSourceOptions } from './remote-source.js';
+import type { WatchedRanges } from './watched-ranges.js';
 
 /** The events of a local replica. Its log is in revision order, so each event is announced when it is applied (D3). */
 export class GroupSource implements FeedSource {
@@ -117,9 +118,10 @@ export class GroupSource implements FeedSource {
 
 /**
  * The events of a partition whose replicas can move. They come from the local replica while there is one, otherwise
- * from the leader.
+ * from a replica on another node.
  */
 export class PlacedSource implements FeedSource {
+  readonly ranges: WatchedRanges;
   readonly #group: GroupHandle;
   readonly #timers: Timers;
   readonly #local: GroupSource;
@@ -132,6 +134,7 @@ export class PlacedSource implements FeedSource {
 
   constructor(options: RemoteSourceOptions) {
     const { group, timers } = options;
+    this.ranges = options.ranges;
     this.#group = group;
     this.#timers = timers;
     this.#local = new GroupSource(group, timers, options.known);

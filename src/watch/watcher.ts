@@ -4,8 +4,8 @@ import type { Event } from '../../proto/gen/kv.js';
 import { InvariantViolation, invariant } from '../errors.js';
 import type { KeySpan } from '../mvcc/format/key-range.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
+import { RangeTree } from '../range-tree.js';
 import type { FeedSource } from './feed-source.js';
-import { RangeTree } from './range-tree.js';
 import type { SharedEvents } from './response.js';
 
 /** Delivers events to watchers. GroupFeed (group-feed.ts) implements it and documents the members. */
@@ -86,8 +86,8 @@ export class Watcher {
   readonly key: string;
   readonly end: string | undefined;
   readonly prevKv: boolean;
-  readonly #noPut: boolean;
-  readonly #noDelete: boolean;
+  readonly noPut: boolean;
+  readonly noDelete: boolean;
   state: WatcherState = 'lagging';
   /**
    * Invariant: events below this revision are delivered or unwanted, and none at or above it had been delivered when
@@ -95,6 +95,11 @@ export class Watcher {
    * greater (a future start).
    */
   nextRevision: number;
+  /**
+   * Up to this revision, the feed's live events may lack some of this watcher's, because a replica filtered them before it
+   * knew the watcher's range. The watcher must read those from history. Maintained by WatchedRanges.
+   */
+  completeAfter = 0;
   /** The queued response that further events may join. Maintained by Outbox, in which a map would cost more. */
   openItem: EventsItem | undefined;
   /** Revision of the newest event delivered. */
@@ -107,8 +112,8 @@ export class Watcher {
     this.key = options.span.key;
     this.end = options.span.end;
     this.prevKv = options.prevKv;
-    this.#noPut = options.noPut;
-    this.#noDelete = options.noDelete;
+    this.noPut = options.noPut;
+    this.noDelete = options.noDelete;
     this.nextRevision = options.startRevision;
   }
 
@@ -130,12 +135,12 @@ export class Watcher {
 
   /** Equal for watchers that get the same events. */
   get selection(): string {
-    return JSON.stringify([this.key, this.end, this.prevKv, this.#noPut, this.#noDelete]);
+    return JSON.stringify([this.key, this.end, this.prevKv, this.noPut, this.noDelete]);
   }
 
   /** Whether the event passes the watcher's filters. */
   wants({ type }: MvccEvent): boolean {
-    return !(type === 'put' ? this.#noPut : this.#noDelete);
+    return !(type === 'put' ? this.noPut : this.noDelete);
   }
 
   /** Passes an event in the watcher's range to the receiver, unless a filter drops it. */

@@ -37,6 +37,7 @@ export const COMMON = [
   'checksum',
   'collections',
   'passing-map',
+  'range-tree',
   'replica-balancer',
   'features',
   'version',

@@ -1,16 +1,14 @@
 // Serves batches of single-key reads, at any replica, for nodes that hold none. The client side is kv/forwarded-gets.ts.
 
 import { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
-import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { hasCorruptAlarm } from '../../mvcc/apply/corrupt-alarm.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { NodeId } from '../../raft/raft-types.js';
-import type { Runtime } from '../../runtime/ports.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { packMany, packNode, packNumbers, unpackMany, unpackNode, unpackNumbers } from '../transport/wire.js';
+import type { ReadSharing } from './read-sharing.js';
 import { fromOneReplica } from './replica-view.js';
 
 export interface GetResults {
@@ -37,31 +35,12 @@ export function unpackGetResults(body: Uint8Array): GetResults {
 
 export interface GetServerOptions {
   readonly group: GroupHandle;
-  readonly self: NodeId;
-  readonly runtime: Partial<Pick<Runtime, 'workload'>>;
-  /** All groups of this node. */
-  readonly groups: () => Iterable<GroupHandle>;
+  readonly sharing: ReadSharing;
   /** Runs a ReadIndex round that closes at least revision `known`. */
   readonly closedRevision: (known: number) => Promise<number>;
 }
 
-export function serveGets({ group, self, runtime, groups, closedRevision }: GetServerOptions): void {
-  let system: MvccStore | undefined;
-  const systemStore = (): MvccStore => {
-    system ??= ([...groups()].find(({ id }) => id === SYSTEM_GROUP) ?? group).store;
-    return system;
-  };
-
-  /** A follower needs one more round trip to the leader, which pays only if that is short and the leader is busy. */
-  const followers = (): readonly NodeId[] => {
-    if (!group.leadership.isLeader || 100 * (runtime.workload?.busy ?? 0) < limits.readsBusyPercent) return [];
-    const { memberTable, alarms } = systemStore();
-    const { regions, leaving } = memberTable;
-    return group.store.confState.voters.filter(
-      (id) => id !== self && regions.get(id) === regions.get(self) && !leaving.has(id) && !hasCorruptAlarm(alarms, id),
-    );
-  };
-
+export function serveGets({ group, sharing, closedRevision }: GetServerOptions): void {
   const serve = fromOneReplica(group, async (body) => {
     const [head, ...requests] = unpackMany(body);
     if (head === undefined) throw errors.truncatedPeerBody();
@@ -70,12 +49,12 @@ export function serveGets({ group, self, runtime, groups, closedRevision }: GetS
     const closed = await closedRevision(known);
     const { store } = group;
     const numbers = packNumbers(Math.max(closed, store.revision), rankOf(store.routing.table));
-    return packMany([numbers, packMany(followers().map(packNode)), ...responsesTo(requests, store)]);
+    return packMany([numbers, packMany(sharing.followers().map(packNode)), ...responsesTo(requests, store)]);
   });
 
   // Only the leader serves the first method, so that requesters learn from refusals who leads.
   group.setLeaderHandler(PeerMethod.getMany, serve);
-  group.setLeaderHandler(PeerMethod.getManyAtFollower, serve, () => !hasCorruptAlarm(systemStore().alarms, self));
+  group.setLeaderHandler(PeerMethod.getManyAtFollower, serve, sharing.mayServe);
 }
 
 function responsesTo(requests: readonly Uint8Array[], store: MvccStore): Uint8Array[] {

@@ -9,14 +9,30 @@ import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { previousOf } from '../../mvcc/state-machine-types.js';
 import type { GroupHandle } from '../group-handle.js';
 
-/** Reads the events of [from, to], in as many whole revisions as fit in one message. Throws compacted. */
-export async function historyOf(
+/** Whole revisions in order, which are complete up to revision `covered`. */
+export interface Stretch {
+  readonly batches: readonly RevisionEvents[];
+  readonly covered: number;
+}
+
+/** Reads the first `eventsMax` events of [from, to], in whole revisions. Throws compacted. */
+export async function stretchOf(
   { store }: GroupHandle,
   { from, to, eventsMax, prevKv, omitsLarge }: Omit<ReadHistory, 'isPage' | 'fromSub'>,
   pin: HistoryPin | undefined,
+): Promise<Stretch> {
+  const batches = await store.history(from, to, eventsMax, prevKv, omitsLarge, pin);
+  return { batches, covered: weightOfAll(batches) >= eventsMax ? (batches.at(-1)?.revision ?? to) : to };
+}
+
+/** Like `stretchOf`, for as many revisions as fit in one message. */
+export async function historyOf(
+  group: GroupHandle,
+  read: ReadHistory,
+  pin: HistoryPin | undefined,
 ): Promise<HistoryInit> {
-  const all = await store.history(from, to, eventsMax, prevKv, omitsLarge, pin);
-  return wireHistory(all, weightOfAll(all) >= eventsMax ? (all.at(-1)?.revision ?? to) : to);
+  const { batches, covered } = await stretchOf(group, read, pin);
+  return wireHistory(batches, covered);
 }
 
 /** Reads one page of a large revision. Throws compacted. */

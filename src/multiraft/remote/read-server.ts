@@ -28,6 +28,7 @@ import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { FollowServer } from './follow-server.js';
 import { serveGets } from './get-server.js';
 import { historyOf, pageOf, sizeOf } from './history-response.js';
+import { readSharing } from './read-sharing.js';
 import { attachmentsIn, leaseIdsIn, readNow } from './replica-reader.js';
 import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
 import { serveSubmitted } from './submit.js';
@@ -60,13 +61,11 @@ export class ReadServer {
     this.#seen = seen;
     this.#self = self;
     this.#remainders = new Cursors(runtime, abandon);
-    serveGets({ group, self, runtime, groups, closedRevision: (known) => this.#closedRevision(known) });
+    const sharing = readSharing({ group, self, runtime, groups });
+    const closedRevision = (known: number): Promise<number> => this.#closedRevision(known);
+    serveGets({ group, sharing, closedRevision });
     serveSubmitted(group, groups, disks);
-    const { kept } = new FollowServer({
-      group,
-      timers: runtime.timers,
-      closedRevision: (revision) => this.#closedRevision(revision),
-    });
+    const { kept } = new FollowServer({ group, timers: runtime.timers, sharing, closedRevision });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
     const serve = (method: PeerMethod, handler: LeaderHandler): void =>
       group.setLeaderHandler(method, fromOneReplica(group, handler));

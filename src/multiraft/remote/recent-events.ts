@@ -1,4 +1,4 @@
-// The events that a leader keeps in memory until the nodes without a replica have fetched them. Reading them from the
+// The events that a replica keeps in memory until the nodes without a replica have fetched them. Reading them from the
 // history instead takes several disk reads for each event.
 
 import { limits } from '../../limits.js';
@@ -22,6 +22,11 @@ export class RecentEvents {
     this.#positions.set(feed, revision);
     const needed = Math.min(...this.#positions.values());
     this.#dropWhile((batch) => batch.revision <= needed);
+  }
+
+  /** Stops keeping events for `feed`. They are dropped with the next event or poll. */
+  forget(feed: number): void {
+    this.#positions.delete(feed);
   }
 
   add(batch: RevisionEvents): void {

@@ -36,6 +36,8 @@ export class FakePartition {
   /** While set, ReadIndex requests and requests to remote replicas fail with this error. */
   failure: Error | undefined;
   claims = 0;
+  /** Sends later requests to a server that knows nothing of the earlier ones. */
+  readonly changeLeader: () => void;
 
   constructor(cluster: FakePartitions, id: number) {
     this.#cluster = cluster;
@@ -67,7 +69,9 @@ export class FakePartition {
     fake.reader = new ReplicaReader(fake);
     this.group = fake;
     const { runtime } = cluster.host;
-    new ReadServer({ group: leader, self: 1n, seen: new SeenRevision(), runtime, groups: () => [leader] });
+    this.changeLeader = () =>
+      void new ReadServer({ group: leader, self: 1n, seen: new SeenRevision(), runtime, groups: () => [leader] });
+    this.changeLeader();
   }
 
   /** Toggles whether the node has a replica; a new replica is fully caught up. The leader's replica is unaffected. */

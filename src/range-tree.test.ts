@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { seeded } from '../../test/support/fakes/scheduler.js';
-import { NO_END, watchSpan } from '../mvcc/format/key-range.js';
+import { seeded } from '../test/support/fakes/scheduler.js';
+import { NO_END, watchSpan } from './mvcc/format/key-range.js';
 import { RangeTree } from './range-tree.js';
 
 describe('RangeTree', () => {
