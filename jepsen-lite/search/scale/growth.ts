@@ -23,10 +23,15 @@ export function resizes({ cluster, dice, trace }: Scene, timesMs: readonly numbe
 
 /** Ends the splits and merges with the faults. It then raises the quota, so that the last checks can write. */
 export function automaticGrowth(scene: Scene): Activity {
-  const { cluster, scenario } = scene;
+  const { cluster, dice, scenario } = scene;
   return {
     async run() {
-      await scene.sleep(scenario.plan.safetyMs);
+      // The simulator has no CPUs, so the members are declared busy.
+      const loads = dice.pick([[0], [0.9], [0, 0.9, 0.9]]);
+      const changeLoads = (): void => {
+        for (const name of cluster.names) cluster.machine(name).workload.busy = dice.pick(loads);
+      };
+      await Promise.all([scene.repeat(500, changeLoads), scene.sleep(scenario.plan.safetyMs)]);
       setLimits({ growthSamplesToSplit: Infinity, growthSamplesToMerge: Infinity });
     },
     async settle() {

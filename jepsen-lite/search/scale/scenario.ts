@@ -75,7 +75,7 @@ const drawGrowth = (dice: Dice): TightLimits => ({
   growthSamplesToMerge: dice.pick([3, limits.growthSamplesToMerge]),
   growthIndivisibleMs: 500,
   partitionSplitWrites: 10,
-  partitionSplitBytes: dice.scale(2_000, 50_000),
+  partitionSplitReplicasPerMemberMax: dice.pick([1, 1, 2]),
 });
 
 export function drawScenario(seed: number, dice: Dice): ScaleScenario {
@@ -123,7 +123,7 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
       authToken: { ttlSeconds: TOKEN_TTL_SECONDS },
       watchProgressIntervalMs: dice.scale(300, 5_000),
       ...(upgrades && { firstClusterVersion: PREVIOUS_VERSION }),
-      ...(splitsByItself && dice.chance(0.6) && { quotaBytes: dice.scale(10_000, 100_000) }),
+      ...(splitsByItself && dice.chance(0.7) && { quotaBytes: dice.scale(4_000, 60_000) }),
     },
     aimedMs: times(dice.below(6)),
     resizesMs: times(dice.chance(splitsByItself ? 0.4 : 0.15) ? dice.pick([1, 2]) : 0).map((atMs) => atMs / 2),
