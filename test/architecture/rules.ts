@@ -66,7 +66,7 @@ const PURE_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
 };
 const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
   proto: new Set(['long', 'protobufjs/minimal.js']),
-  client: new Set(['@grpc/grpc-js', 'node:events', 'node:net', 'node:tls']),
+  client: new Set(['@grpc/grpc-js', 'node:events', 'node:module', 'node:net', 'node:tls']),
   [X509]: new Set(['node:crypto', 'node:fs', 'node:net', 'node:path', 'node:tls']),
   server: new Set(['protobufjs', 'protobufjs/ext/descriptor.js']),
   observability: new Set(['prom-client']),
