@@ -98,9 +98,8 @@ export const PeerMethod = {
   recoverReplicas: 88,
   /** To a partition: get the grants and ends of its leases since a log index; see proto/changes.proto. */
   leaseChanges: 75,
-  /** To any replica: like `follow` and `readHistory`, for some key ranges. Requires `features.watchFilters`. */
+  /** To the leader, or a follower that it names: like `follow`, for some ranges. Requires `features.watchFilters`. */
   followRanges: 78,
-  readRangesHistory: 79,
   /** To a partition: find a key's last deletion (proto/time.proto). */
   lastDeletion: 85,
   /** To the leader of a standby: report its status, or promote it (proto/standby.proto). */
