@@ -1,13 +1,15 @@
 import {
   type Client,
   type OwnedResource,
-  type OwnerDirectory,
   type OwnershipWorker,
   op,
   type Session,
   when,
 } from '../../src/client/index.js';
 import { STEADY_MS } from '../../src/client/recipes/ownership/crash-loops.js';
+import type { UpcomingResource } from '../../src/client/recipes/ownership/owned.js';
+import type { OwnerRouter } from '../../src/client/recipes/ownership/router.js';
+import type { Owner } from '../../src/client/recipes/ownership/status.js';
 import { checkOwnership, type GroupState, problemsOf } from '../checkers/ownership.js';
 import { NoEffect, observed, operate, settled, workload } from './operate.js';
 import { learnsOfLossesInTime } from './turns.js';
@@ -18,6 +20,13 @@ const GROUP = 'owned';
 const RESOURCES = ['r0', 'r1', 'r2', 'r3', 'r4', 'r5', 'r6'];
 const TTL_SECONDS = 2;
 const HANDOVER_MS_MAX = 300;
+/** In this fraction of sessions a worker prepares. Some preparations time out. */
+const PREPARES = 0.6;
+const PREPARE_MS_MAX = 600;
+const PREPARE_TIMEOUT_MS = 590;
+/** This fraction of writes goes through the router, whose transport loses the second fraction of its requests. */
+const [ROUTES, LOSSES] = [0.3, 0.03];
+const ROUTE_TIMEOUT_MS = 1_000;
 /** A worker writes with the guards of this many of its latest acquisitions, including those that have ended. */
 const GUARDS_KEPT = 4;
 /** The fractions of steps that leave the group, change the set of resources, act as an operator, and change a load. */
@@ -26,7 +35,7 @@ const [LEAVES, CHANGES, OPERATES, LOADS] = [0.02, 0.06, 0.03, 0.1];
 const RESOURCES_MAX = 3;
 const LOAD_EVERY_MS = 300;
 const DELAY_MS_MAX = 1_500;
-/** In this fraction of runs, the handlers of one worker fail for a while. */
+/** In this fraction of runs, the handlers or preparations of one worker or of all fail for a while. */
 const BREAKS = 0.3;
 const BROKEN_MS = 2_000;
 /** How long the group may take to come to rest after the faults have ended. */
@@ -74,7 +83,9 @@ class Participant {
     const delay = (): number => random.below(2) * random.below(DELAY_MS_MAX);
     const timing = { restartDelayMs: delay(), joinDelayMs: delay(), loadEveryMs: LOAD_EVERY_MS };
     const [name, resourcesMax] = [this.name, this.#resourcesMax];
-    const options = { name, address: `${name}:80`, resourcesMax, ...timing, session, onError: () => {} };
+    const prepare = (resource: UpcomingResource) => this.#prepare(resource);
+    const preparing = random.float() < PREPARES && { prepare, prepareTimeoutMs: PREPARE_TIMEOUT_MS };
+    const options = { name, address: `${name}:80`, resourcesMax, ...timing, ...preparing, session, onError: () => {} };
     this.joined ??= await this.#client.ownership.group(GROUP).join(options, (resource) => this.#handle(resource));
   }
 
@@ -82,6 +93,12 @@ class Participant {
     // If the revocation fails, the lease expires.
     await this.joined?.leave().catch(() => {});
     this.joined = undefined;
+  }
+
+  async #prepare({ id }: UpcomingResource): Promise<void> {
+    const world = this.#world;
+    if (world.nowMs() < this.brokenUntilMs && world.random.below(2) === 0) throw new Error(`${id} cannot be loaded`);
+    await world.machineSleep(this.name, world.random.below(PREPARE_MS_MAX));
   }
 
   async #handle(resource: OwnedResource): Promise<void> {
@@ -109,7 +126,7 @@ class Participant {
 
 export const ownership = workload(
   'ownership',
-  'workers join, leave, fail and drain while resources and loads change: each has one fenced owner, and the shares become equal',
+  'workers join, prepare, leave, fail and drain while resources and loads change: each has one fenced owner, and the shares become equal',
   WORKERS,
   (world, clients) => {
     const { random } = world;
@@ -120,7 +137,7 @@ export const ownership = workload(
     const anyParticipant = (): Participant => all[random.below(WORKERS)] as Participant;
     let mayBreak = random.float() < BREAKS;
     const restMs = mayBreak ? REST_AFTER_FAILURES_MS : REST_MS;
-    let directory: OwnerDirectory;
+    let router: OwnerRouter;
 
     const write = (worker: Worker, client: Client, resource: OwnedResource) => {
       const { id, token } = resource;
@@ -144,8 +161,9 @@ export const ownership = workload(
       if (kind === 0) return kv.txn().if(when.missing(key)).do(op.put(key, 'nobody')).commit();
       if (!mayBreak) return ownership.group(GROUP)[kind === 1 ? 'drain' : 'undrain'](participant.name);
       mayBreak = false;
-      participant.brokenUntilMs = world.nowMs() + BROKEN_MS;
-      await participant.leave();
+      const broken = kind === 1 ? all : [participant];
+      for (const one of broken) one.brokenUntilMs = world.nowMs() + BROKEN_MS;
+      await Promise.all(broken.map((one) => one.leave()));
       return undefined;
     };
 
@@ -155,8 +173,20 @@ export const ownership = workload(
     };
 
     const lookUp = (resource: string): void => {
-      const owner = directory.lookup(resource);
+      const owner = router.directory.lookup(resource);
       if (owner !== undefined) observed(world, OBSERVING, 'lookup', { resource, ...owner });
+    };
+
+    /** Resolves to the acquisition at which a routed request arrives. */
+    const ownerFor = (resource: string, losses: number): Promise<OwnedResource> => {
+      const deliver = async (owner: Owner): Promise<OwnedResource> => {
+        observed(world, OBSERVING, 'lookup', { resource, ...owner });
+        await (random.float() < losses ? new Promise(() => {}) : world.sleep(1));
+        const owned = all.find(({ name }) => owner.address === `${name}:80`)?.joined?.get(resource);
+        if (owned === undefined) throw new Error(`${owner.name} does not own ${resource}`);
+        return owned;
+      };
+      return router.send(resource, deliver, { timeoutMs: ROUTE_TIMEOUT_MS });
     };
 
     const read = async (): Promise<GroupState> => {
@@ -166,7 +196,11 @@ export const ownership = workload(
       const keys = await Promise.all(resources.map(({ id }) => group.ownerOf(id)));
       const tokens = resources.map(({ id, owner }, i) => [
         id,
-        { key: keys[i]?.token ?? null, status: owner?.token ?? null, directory: directory.lookup(id)?.token ?? null },
+        {
+          key: keys[i]?.token ?? null,
+          status: owner?.token ?? null,
+          directory: router.directory.lookup(id)?.token ?? null,
+        },
       ]);
       return {
         owners: Object.fromEntries(resources.map(({ id }, i) => [id, keys[i]?.name ?? null])),
@@ -179,7 +213,7 @@ export const ownership = workload(
     return {
       async prepare() {
         await settled(world, () => group.add(RESOURCES));
-        directory = await settled(world, () => group.directory({ onError: () => {} }));
+        router = await settled(world, () => group.router({ onError: () => {} }));
       },
       async step(worker, client) {
         const participant = all[worker.number] as Participant;
@@ -190,7 +224,8 @@ export const ownership = workload(
         if (draw < LEAVES + CHANGES + OPERATES) return interfere(client).catch(() => {});
         if (draw < LEAVES + CHANGES + OPERATES + LOADS) return setLoad(anyResource(), random.below(4) ** 3);
         lookUp(anyResource());
-        const resource = participant.acquired[random.below(GUARDS_KEPT)];
+        const routed = random.float() < ROUTES ? ownerFor(anyResource(), LOSSES).catch(() => undefined) : undefined;
+        const resource = (await routed) ?? participant.acquired[random.below(GUARDS_KEPT)];
         return resource && write(worker, client, resource);
       },
       async finish() {
@@ -204,7 +239,8 @@ export const ownership = workload(
           state = await settled(world, read);
         }
         observed(world, OBSERVING, 'final', state);
-        directory.close();
+        for (const id of Object.keys(state.owners)) if (problemsOf(state).length === 0) await ownerFor(id, 0);
+        router.close();
         await Promise.all(all.map((participant) => participant.leave()));
       },
       check: (history) => [checkOwnership({ exclusion: learnsOfLossesInTime(world) })(history)],

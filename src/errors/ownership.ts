@@ -17,6 +17,23 @@ export const ownershipErrors = {
     new RpcError(Code.deadlineExceeded, `the worker still has resources after draining for ${timeoutMs} ms`),
   noOwner: (resource: string, timeoutMs: number): RpcError =>
     new RpcError(Code.deadlineExceeded, `${JSON.stringify(resource)} got no owner within ${timeoutMs} ms`),
+  notDelivered: (resource: string, owner: string, timeoutMs: number, cause: unknown): RpcError =>
+    new RpcError(
+      Code.deadlineExceeded,
+      `the request for ${JSON.stringify(resource)} did not succeed within ${timeoutMs} ms; it was last sent to ${JSON.stringify(owner)}`,
+      false,
+      { cause },
+    ),
+  ownerReplaced: (resource: string, owner: string): RpcError =>
+    new RpcError(Code.aborted, `${JSON.stringify(resource)} got a new owner before ${JSON.stringify(owner)} responded`),
+  tooManyRequests: (resource: string, requestsMax: number): RpcError =>
+    new RpcError(
+      Code.resourceExhausted,
+      `the request for ${JSON.stringify(resource)} was not sent, because ${requestsMax} others are in progress`,
+    ),
+  prepareTimedOut: (resource: string, timeoutMs: number): RpcError =>
+    new RpcError(Code.deadlineExceeded, `preparing for ${JSON.stringify(resource)} took longer than ${timeoutMs} ms`),
+  notAcquired: (): RpcError => new RpcError(Code.aborted, 'the resource could not be acquired'),
   workerKeyDeleted: (): RpcError => new RpcError(Code.aborted, 'the key of the worker was deleted'),
   handoverTimedOut: (resource: string, timeoutMs: number): RpcError =>
     new RpcError(

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { Code, type OwnedResource, type RpcError } from '../../../src/client/index.js';
+import type { UpcomingResource } from '../../../src/client/recipes/ownership/owned.js';
 import type { Activity, Application } from './application.js';
 import type { Scene } from './scene.js';
 
@@ -49,7 +50,13 @@ export function registry(scene: Scene): Activity {
 export function ownership(scene: Scene): Activity {
   const ids = ['a', 'b', 'c', 'd'];
   const owners = new Map<string, OwnedResource>();
-  const own = async (resource: OwnedResource): Promise<void> => {
+  const prepare = async ({ signal }: UpcomingResource): Promise<AbortSignal> => {
+    await scene.delay();
+    if (scene.chance(0.1)) throw new Error('the preparation has failed');
+    return signal;
+  };
+  const own = async (resource: OwnedResource, prepared?: AbortSignal): Promise<void> => {
+    scene.expect((prepared ?? resource.signal) === resource.signal, `${resource.id} has another's preparation`);
     if (!resource.held) return;
     const before = owners.get(resource.id);
     scene.expect(
@@ -58,6 +65,7 @@ export function ownership(scene: Scene): Activity {
     );
     owners.set(resource.id, resource);
     scene.operations++;
+    if (scene.chance(0.1)) throw new Error('the handler has failed');
     await new Promise((resolve) => resource.signal.addEventListener('abort', resolve));
     await scene.delay();
   };
@@ -67,7 +75,8 @@ export function ownership(scene: Scene): Activity {
     return app.call(`${method} resource`, (options) => groupOf(app)[method]([scene.pick(ids)], options));
   };
   const work = async (app: Application): Promise<void> => {
-    const settings = { name: app.name, session: () => app.client.lease.session(2), onError: () => {} };
+    const session = () => app.client.lease.session(2);
+    const settings = { name: app.name, session, onError: () => {}, ...(scene.chance(0.6) && { prepare }) };
     const traits = { takes: 'nothing', allows: () => scene.hasFaults } as const;
     const worker = (await app.call('join', () => groupOf(app).join(settings, own), traits))?.value;
     if (worker === undefined) return;
@@ -81,12 +90,13 @@ export function ownership(scene: Scene): Activity {
     steps: [(app) => (scene.chance(0.3) ? work(app) : change(app))],
     finish: async (keys, session) => {
       const group = keys.ownership.group('group');
-      const [directory, worker] = await Promise.all([
-        group.directory(),
+      const [router, worker] = await Promise.all([
+        group.router(),
         group.join({ name: 'last', session: async () => session }, own),
         group.add(ids),
       ]);
-      await scene.until(() => ids.every((id) => (worker.get(id)?.token ?? 0) === directory.lookup(id)?.token));
+      await scene.until(() => ids.every((id) => (worker.get(id)?.token ?? 0) === router.directory.lookup(id)?.token));
+      for (const id of ids) await router.send(id, ({ token }) => assert.equal(token, worker.get(id)?.token));
       await worker.leave();
     },
   };

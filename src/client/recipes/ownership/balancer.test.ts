@@ -175,7 +175,7 @@ it('takes the excess from a worker above its cap, even if no other has room', ()
   expect([group.ownedBy('w0').length, group.ownedBy('w1').length]).toEqual([1, 5]);
 });
 
-it('looks at a bounded number of unassigned resources for each batch, and still finds a surplus assignment', () => {
+it('asks for the homes of unassigned resources once for each batch, and still finds a surplus assignment', () => {
   const balancer = new Balancer();
   balancer.setWorker('w', { weight: 1, zone: '' });
   for (let i = 0; i < 10_000; i++) balancer.setResource(`r${i}`, { weight: 1, zone: '' });
@@ -186,7 +186,7 @@ it('looks at a bounded number of unassigned resources for each batch, and still 
     return [];
   };
   const moves = balancer.plan(120, { ...NO_POLICY, homesOf });
-  expect([moves.length, moves[0], looks]).toEqual([120, { resource: 'removed', from: 'w' }, 2_000]);
+  expect([moves.length, moves[0], looks]).toEqual([120, { resource: 'removed', from: 'w' }, 1]);
 });
 
 describe('with measured loads', () => {

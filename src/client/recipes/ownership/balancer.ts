@@ -55,9 +55,9 @@ export interface Policy {
   readonly gap: number;
   /** The resources that must leave their workers, each with the workers that must not get it. */
   readonly failed: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Whether any resource prefers a worker. */
-  readonly hasHomes: boolean;
-  /** For a resource without a worker: the workers that it prefers, or `wait` to leave it unassigned. */
+  /** Nothing may move just to even out the load. */
+  readonly isBusy: boolean;
+  /** For a resource without a worker: the workers that it prefers, or `wait` to leave it unassigned. The result holds for all resources with the same home. */
   homesOf(resource: string): readonly string[] | 'wait';
   /** Whether a resource is exempt from moves that even out the load. */
   isPinned(resource: string): boolean;
@@ -67,7 +67,7 @@ export const NO_POLICY: Policy = {
   isMeasured: false,
   gap: 0,
   failed: new Map(),
-  hasHomes: false,
+  isBusy: false,
   homesOf: () => [],
   isPinned: () => false,
 };
@@ -84,13 +84,15 @@ interface Worker extends Traits {
   readonly intake: Intake;
   /** Invariant: the sum of the weights in `classes`. */
   load: number;
+  /** The resources that the worker still serves although they count for their next workers. They use up its cap. */
+  outgoing: number;
   /** The IDs that are assigned to the worker, including those that are no longer resources. */
   readonly assigned: Set<string>;
   /** The assigned resources by class. No set is empty. */
   readonly classes: Map<string, Set<Resource>>;
 }
 
-const hasRoom = ({ assigned, resourcesMax }: Worker): boolean => assigned.size < resourcesMax;
+const hasRoom = ({ assigned, outgoing, resourcesMax }: Worker): boolean => assigned.size + outgoing < resourcesMax;
 const isHealthy = ({ intake }: Worker): boolean => intake === 'all' || intake === 'displaced';
 const evensOut = ({ intake, assigned }: Worker): boolean =>
   intake === 'all' || (intake === 'trial' && assigned.size === 0);
@@ -108,8 +110,10 @@ export class Balancer {
   readonly #resources = new Map<string, Resource>();
   /** The workers that each ID is assigned to. No list is empty. */
   readonly #assignees = new Map<string, readonly Worker[]>();
-  /** Invariant: the resources without an assignee. */
-  readonly #unassigned = new Set<string>();
+  /** The name of each resource's home, if it has one. */
+  readonly #homes = new Map<string, string>();
+  /** Invariant: the resources without an assignee, by their homes. No set is empty. */
+  readonly #unassigned = new Map<string | undefined, Set<string>>();
   /** Invariant: the resources with several assignees, and the assigned IDs that are not resources. */
   readonly #surplus = new Set<string>();
   #workerWeight = 0;
@@ -124,7 +128,8 @@ export class Balancer {
     this.#workerWeight += (traits?.weight ?? 0) - (old?.weight ?? 0);
     if (traits === undefined) return;
     const { weight, zone, resourcesMax = Number.POSITIVE_INFINITY, intake = 'all' } = traits;
-    this.#workers.set(id, { id, weight, zone, resourcesMax, intake, load: 0, assigned: new Set(), classes: new Map() });
+    const counts = { load: 0, outgoing: old?.outgoing ?? 0, assigned: new Set<string>(), classes: new Map() };
+    this.#workers.set(id, { id, weight, zone, resourcesMax, intake, ...counts });
     for (const resource of assigned) this.setAssigned(id, resource, true);
   }
 
@@ -159,6 +164,18 @@ export class Balancer {
     this.#count(worker, id, isAssigned);
   }
 
+  setHome(id: string, name: string | undefined): void {
+    this.#setUnassigned(id, false);
+    if (name === undefined) this.#homes.delete(id);
+    else this.#homes.set(id, name);
+    this.#review(id);
+  }
+
+  countOutgoing(workerId: string | undefined, change: number): void {
+    const worker = this.#workers.get(workerId ?? '');
+    if (worker !== undefined) worker.outgoing += change;
+  }
+
   /** The worker that a resource is assigned to. */
   workerOf(id: string): string | undefined {
     return this.#assignees.get(id)?.[0]?.id;
@@ -177,11 +194,17 @@ export class Balancer {
     else if (members.delete(resource) && members.size === 0) worker.classes.delete(resource.class);
   }
 
+  #setUnassigned(id: string, isUnassigned: boolean): void {
+    const home = this.#homes.get(id);
+    const ids = this.#unassigned.get(home);
+    if (isUnassigned) this.#unassigned.set(home, (ids ?? new Set<string>()).add(id));
+    else if (ids?.delete(id) && ids.size === 0) this.#unassigned.delete(home);
+  }
+
   #review(id: string): void {
     const wanted = this.#resources.has(id) ? 1 : 0;
     const count = this.#assignees.get(id)?.length ?? 0;
-    if (count < wanted) this.#unassigned.add(id);
-    else this.#unassigned.delete(id);
+    this.#setUnassigned(id, count < wanted);
     if (count > wanted) this.#surplus.add(id);
     else this.#surplus.delete(id);
   }
@@ -214,7 +237,7 @@ export class Balancer {
       if (from !== undefined && to !== undefined && to.id !== from) yield { resource: id, from, to: to.id };
     }
     for (const worker of this.#workers.values()) yield* this.#evict(worker);
-    for (;;) {
+    while (!policy.isBusy) {
       const move = this.#bestMove(policy) ?? (policy.isMeasured ? this.#makeRoom(policy) : undefined);
       if (move === undefined) return;
       yield move;
@@ -223,21 +246,27 @@ export class Balancer {
 
   #apply({ resource, from, to }: Move, isForward: boolean): void {
     if (from !== undefined) this.setAssigned(from, resource, !isForward);
-    if (to !== undefined) this.setAssigned(to, resource, isForward);
+    if (to === undefined) return;
+    this.setAssigned(to, resource, isForward);
+    // The move may be a prepared one, so the same batch must not fill the space that it frees.
+    this.countOutgoing(from, isForward ? 1 : -1);
   }
 
   /** Removes surplus assignments, and places the unassigned: the heaviest first, so that the light ones even out the loads. */
   *#settle(policy: Policy): Generator<Move> {
     const unassigned: Resource[] = [];
-    for (const id of this.#unassigned) {
-      if (unassigned.length === SORTED_MAX && !policy.hasHomes) break;
-      const homes = policy.homesOf(id);
-      const resource = this.#resources.get(id) as Resource;
+    for (const ids of this.#unassigned.values()) {
+      const [first] = ids;
+      const homes = policy.homesOf(first as string);
       if (homes === 'wait') continue;
-      // A restarted worker gets its own resources before it looks empty enough to attract others.
-      const home = homes.length > 0 && this.#cheapest(resource, (one) => isHealthy(one) && homes.includes(one.id));
-      if (home) yield { resource: id, to: home.id };
-      else if (unassigned.length < SORTED_MAX) unassigned.push(resource);
+      for (const id of ids) {
+        const resource = this.#resources.get(id) as Resource;
+        // A restarted worker gets its own resources before it looks empty enough to attract others.
+        const home = homes.length > 0 && this.#cheapest(resource, (one) => isHealthy(one) && homes.includes(one.id));
+        if (home) yield { resource: id, to: home.id };
+        else if (unassigned.length < SORTED_MAX) unassigned.push(resource);
+        else break;
+      }
     }
     for (const id of this.#surplus) {
       const from = this.#assignees.get(id)?.at(-1) as Worker;

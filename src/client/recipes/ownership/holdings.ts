@@ -6,7 +6,8 @@ import { LeaseService } from '../../../../proto/gen/rpc.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
 import { nameOf, toBytes } from '../../bytes.js';
-import { pause, whenAborted } from '../../connection/timing.js';
+import type { ClientTimer } from '../../connection/environment.js';
+import { pause, unlessAborted, whenAborted } from '../../connection/timing.js';
 import { anchorKey } from '../../guard.js';
 import { op, when } from '../../txn.js';
 import { firstEvent } from '../../watch/watcher.js';
@@ -14,7 +15,7 @@ import { Batches } from './batches.js';
 import { backOff, type Context } from './context.js';
 import type { Health } from './health.js';
 import { Meter } from './meter.js';
-import { OwnedResource } from './owned.js';
+import { OwnedResource, type UpcomingResource } from './owned.js';
 import type { Progress } from './records.js';
 import { Retries } from './retries.js';
 
@@ -25,7 +26,9 @@ const STABLE_MS = 10_000;
 
 export interface Handling {
   readonly name: string;
-  readonly run: (resource: OwnedResource) => unknown;
+  readonly prepare: ((resource: UpcomingResource) => unknown) | undefined;
+  readonly prepareTimeoutMs: number;
+  readonly run: (resource: OwnedResource, prepared: unknown) => unknown;
   readonly handoverTimeoutMs: number;
 }
 
@@ -42,8 +45,10 @@ interface Slot {
   isAssigned: boolean;
   /** A claim had an unknown outcome, so it may create the key at any later time in this session. */
   isUncertain: boolean;
-  /** The handler has failed in the current step. */
+  /** The handler or its preparation has failed in the current step. */
   hasFailed: boolean;
+  /** The worker has prepared, and another worker has the key. */
+  isPrepared: boolean;
   /** Interrupts the current step of the loop. While a handler runs, this is its signal. */
   step: AbortController;
   /** Set while the handler runs. */
@@ -99,7 +104,9 @@ export class Holdings {
   }
 
   progressOf(id: string): Progress {
-    return { token: this.get(id)?.token, error: this.#health.errorOf(id) };
+    const slot = this.#slots.get(id);
+    const isPrepared = slot?.isPrepared === true && !slot.step.signal.aborted;
+    return { token: this.get(id)?.token, error: this.#health.errorOf(id), isPrepared };
   }
 
   setAssigned(id: string, isAssigned: boolean): void {
@@ -131,6 +138,7 @@ export class Holdings {
       isAssigned: true,
       isUncertain: false,
       hasFailed: false,
+      isPrepared: false,
       step: new AbortController(),
       running: undefined,
     };
@@ -157,9 +165,54 @@ export class Holdings {
     this.#slots.delete(id);
   }
 
-  /** Claims the key, runs the handler and releases the key. If another worker has the key, it waits for a change instead. */
+  /** Prepares, claims the key, runs the handler and releases the key. */
   async #acquire(slot: Slot, isAlone: boolean): Promise<void> {
-    const { key, step } = slot;
+    const { id, step } = slot;
+    const { session } = this.#context;
+    try {
+      const prepared = this.#handling.prepare && (await this.#prepare(slot, this.#handling.prepare));
+      let token: number | undefined;
+      while (token === undefined && !step.signal.aborted && !session.signal.aborted)
+        token = await this.#claim(slot, isAlone);
+      if (token === undefined) return;
+      try {
+        if (!step.signal.aborted && session.alive) await this.#run(slot, token, prepared);
+      } finally {
+        await this.#release(slot, token);
+      }
+    } finally {
+      // Whatever the preparation has opened must end, also if the handler never ran.
+      if (!step.signal.aborted) step.abort(ownershipErrors.notAcquired());
+      if (slot.isPrepared) this.#onProgress(id);
+      slot.isPrepared = false;
+    }
+  }
+
+  /** Resolves to the result of `prepare`, or to undefined as soon as the step is interrupted. */
+  async #prepare(slot: Slot, prepare: (resource: UpcomingResource) => unknown): Promise<unknown> {
+    const { id, step } = slot;
+    const { prepareTimeoutMs } = this.#handling;
+    let timer: ClientTimer | undefined;
+    const prepared = new Promise((resolve, reject) => {
+      timer = this.#context.connection.environment.after(prepareTimeoutMs, () =>
+        reject(ownershipErrors.prepareTimedOut(id, prepareTimeoutMs)),
+      );
+      Promise.resolve({ id, signal: step.signal }).then(prepare).then(resolve, reject);
+    });
+    try {
+      return await unlessAborted(prepared, step.signal);
+    } catch (error) {
+      if (step.signal.aborted) return undefined;
+      this.#fail(slot, error, 0);
+      throw error;
+    } finally {
+      timer?.cancel();
+    }
+  }
+
+  /** Resolves to the token. If another worker has the key, it waits for a change and resolves to undefined. */
+  async #claim(slot: Slot, isAlone: boolean): Promise<number | undefined> {
+    const { id, key } = slot;
     const { lease } = this.#context.session;
     const success = [op.put(key, this.#handling.name, { lease })];
     const request = { compare: [when.missing(key)], success, failure: [op.get(key)] };
@@ -167,16 +220,17 @@ export class Holdings {
       slot.isUncertain = true;
     };
     const { response, revision } = await this.#batches.send({ request, isAlone, onUncertain });
-    const existing = response.succeeded ? undefined : (response.responses[0]?.responseRange?.kvs[0] as KeyValue);
-    if (existing?.lease === 0n) return this.#removeUnleased(slot, existing);
+    if (response.succeeded) return revision;
+    const existing = response.responses[0]?.responseRange?.kvs[0] as KeyValue;
     // An existing key with this session's lease comes from an earlier attempt, whose response was lost.
-    if (existing !== undefined && existing.lease !== lease) return this.#nextChange(slot, revision);
-    const token = existing?.createRevision ?? revision;
-    try {
-      if (!step.signal.aborted && this.#context.session.alive) await this.#run(slot, token);
-    } finally {
-      await this.#release(slot, token);
+    if (existing.lease === lease) return existing.createRevision;
+    if (existing.lease === 0n) await this.#removeUnleased(slot, existing);
+    else {
+      slot.isPrepared = this.#handling.prepare !== undefined;
+      if (slot.isPrepared) this.#onProgress(id);
+      await this.#nextChange(slot, revision);
     }
+    return undefined;
   }
 
   /** No worker writes an owner key without a lease, and such a key would block its resource forever. */
@@ -187,7 +241,7 @@ export class Holdings {
   }
 
   /** Resolves when the step has been interrupted and the handler has returned. Rejects if the handler fails before. */
-  async #run(slot: Slot, token: number): Promise<void> {
+  async #run(slot: Slot, token: number, prepared: unknown): Promise<void> {
     const { id, key, step } = slot;
     const { connection, session, report } = this.#context;
     const { run, handoverTimeoutMs } = this.#handling;
@@ -196,8 +250,8 @@ export class Holdings {
     const meter = new Meter(startedMs);
     const resource = new OwnedResource(id, key, token, step.signal, session, meter);
     // The handler starts after `running` is set, because it may call `leave` at once.
-    const returned = Promise.resolve(resource)
-      .then(run)
+    const returned = Promise.resolve()
+      .then(() => run(resource, prepared))
       .catch((error: unknown) => {
         if (!step.signal.aborted) {
           failure = { error };
@@ -222,6 +276,7 @@ export class Holdings {
       });
     });
     slot.running = { resource, meter, finished };
+    slot.isPrepared = false;
     this.#health.started(id, step.signal);
     if (this.#health.errorOf(id) !== undefined) this.#retries.started(step.signal);
     this.#onProgress(id);
@@ -236,6 +291,7 @@ export class Holdings {
     this.#health.failed(slot.id, error, ranMs);
     if (ranMs <= STABLE_MS) this.#retries.failed(ranMs);
     slot.step.abort(ownershipErrors.handlerFailed(error));
+    this.#onProgress(slot.id);
   }
 
   /**

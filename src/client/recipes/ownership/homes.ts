@@ -16,24 +16,20 @@ interface Wait {
 
 export class Homes {
   readonly #clock: Clock;
-  readonly #exists: (resource: string) => boolean;
+  readonly #wantedOf: (resource: string) => Home | undefined;
   readonly #stored = new Map<string, Home>();
   /** The number of stored homes with each name. No count is 0. */
   readonly #counts = new Map<string, number>();
-  /** The resources whose home keys may differ from their assignments. */
-  readonly #unchecked = new Set<string>();
+  /** The resources whose home keys differ from their assignments, each with the right home. */
+  readonly #wrong = new Map<string, Home | undefined>();
   /** The names that are absent although resources have them as their home. */
   readonly #waits = new Map<string, Wait>();
   /** The deadlines in the plan key. */
   #published: ReadonlyMap<string, number> = new Map();
 
-  constructor(clock: Clock, exists: (resource: string) => boolean) {
+  constructor(clock: Clock, wantedOf: (resource: string) => Home | undefined) {
     this.#clock = clock;
-    this.#exists = exists;
-  }
-
-  get isEmpty(): boolean {
-    return this.#stored.size === 0;
+    this.#wantedOf = wantedOf;
   }
 
   get(resource: string): Home | undefined {
@@ -57,10 +53,12 @@ export class Homes {
     }
   }
 
-  /** Called when a resource or its assignment has changed. A standby checks nothing, so it must not keep removed resources. */
+  /** Called when a resource or its assignment has changed. It compares at once, so that a standby has no backlog. */
   recheck(resource: string): void {
-    if (this.#exists(resource) || this.#stored.has(resource)) this.#unchecked.add(resource);
-    else this.#unchecked.delete(resource);
+    const [wanted, stored] = [this.#wantedOf(resource), this.get(resource)];
+    if (wanted?.name === stored?.name && wanted?.restartDelayMs === stored?.restartDelayMs)
+      this.#wrong.delete(resource);
+    else this.#wrong.set(resource, wanted);
   }
 
   setPublished(deadlines: ReadonlyMap<string, number>): void {
@@ -101,13 +99,11 @@ export class Homes {
   }
 
   /** Returns up to `count` home keys to write or (without a value) to delete. They are returned until they are stored. */
-  corrections(count: number, wantedOf: (resource: string) => Home | undefined): [string, string | undefined][] {
+  corrections(count: number): [string, string | undefined][] {
     const found: [string, string | undefined][] = [];
-    for (const resource of this.#unchecked) {
+    for (const [resource, wanted] of this.#wrong) {
       if (found.length >= count) break;
-      const [wanted, stored] = [wantedOf(resource), this.get(resource)].map((home) => home && encodeHome(home));
-      if (wanted === stored) this.#unchecked.delete(resource);
-      else found.push([resource, wanted]);
+      found.push([resource, wanted && encodeHome(wanted)]);
     }
     return found;
   }

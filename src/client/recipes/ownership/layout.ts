@@ -2,7 +2,8 @@
 //   NAME/.group/workers/LEASE             a worker's settings and state, under its lease
 //   NAME/.group/resources/RESOURCE        a resource's weight and preferred zone
 //   NAME/.group/assigned/LEASE/RESOURCE   tells a worker to acquire a resource, under the worker's lease; the worker
-//                                         writes its token and its handler's failure into the value
+//                                         writes its token, its handler's failure and whether it has prepared into the
+//                                         value; during a prepared move, the old and the next owner each have one
 //   NAME/.group/loads/LEASE               the measured load of a worker's resources, under its lease
 //   NAME/.group/homes/RESOURCE            the worker that gets the resource back after a restart
 //   NAME/.group/drained/WORKER            drains the workers with this name, which is percent-encoded

@@ -22,6 +22,8 @@ export interface MemberSettings extends Handling, Offer {
 
 /** The oldest worker coordinates, and the next one is its standby. */
 const COORDINATORS = 2;
+/** How often a draining worker looks at its own state. */
+export const DRAINED_POLL_MS = 50;
 
 /** States: new; started; ending (`signal` has aborted, and handlers are finishing); ended (the session is closed). */
 export class Membership {
@@ -178,6 +180,27 @@ export class Membership {
 
   #endInBackground(reason: unknown): void {
     this.end(reason).catch(this.#context.report);
+  }
+
+  /** Like `end`, but the resources are served until their next owners have prepared. */
+  async leave(reason: unknown): Promise<void> {
+    const { environment } = this.#context.connection;
+    const untilMs = environment.nowMs() + this.#settings.handoverTimeoutMs;
+    while (this.#awaitsSuccessors && environment.nowMs() < untilMs) {
+      this.drain();
+      await pause(environment, DRAINED_POLL_MS, this.signal).catch(() => {});
+    }
+    return this.end(reason);
+  }
+
+  /** With a restart delay, the resources wait for this worker instead. */
+  get #awaitsSuccessors(): boolean {
+    const { restartDelayMs } = this.#settings;
+    if (this.signal.aborted || (restartDelayMs > 0 && !this.#isDraining) || !this.#assignments?.size) return false;
+    return [...(this.#workers?.values() ?? [])].some(({ lease, value }) => {
+      const { prepares, phase } = decodeWorker(value);
+      return lease !== this.#context.session.lease && prepares && (phase === 'active' || phase === 'joining');
+    });
   }
 
   /** Hands over all resources and closes the session. Rejects with RpcError if the revocation of its lease is not confirmed. */

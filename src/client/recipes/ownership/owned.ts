@@ -10,6 +10,13 @@ import { isLoad, LOAD_MAX } from './records.js';
 
 const loadKind: Kind = { takes: `a number from 0 to ${LOAD_MAX}`, accepts: isLoad };
 
+/** A resource that this worker is about to own. Another worker may still be serving it. */
+export interface UpcomingResource {
+  readonly id: string;
+  /** Aborts if the move is called off. Otherwise it becomes the signal of the handler. */
+  readonly signal: AbortSignal;
+}
+
 /** A resource that this worker owns. States: owned; being handed over (`signal` has aborted, but the guard holds); ended. */
 export class OwnedResource {
   readonly id: string;

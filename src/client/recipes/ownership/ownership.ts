@@ -24,9 +24,11 @@ import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../status/connection-reader.js';
 import { type GroupAccess, NESTED_PER_TXN_MAX, WRITES_PER_TXN_MAX } from './context.js';
 import { OwnerDirectory } from './directory.js';
+import type { Handling } from './holdings.js';
 import { GROUP_SEGMENT, Layout } from './layout.js';
-import type { OwnedResource } from './owned.js';
+import type { OwnedResource, UpcomingResource } from './owned.js';
 import { DELAY_MS_MAX, decodeTraits, decodeWorker, isDelay, isWeight, WEIGHT_MAX } from './records.js';
+import { OwnerRouter, type RouterOptions, routerOptions } from './router.js';
 import { type GroupStatus, readStatus } from './status.js';
 import { OwnershipWorker } from './worker.js';
 
@@ -39,7 +41,7 @@ export interface ResourceSpec {
   readonly zone?: string;
 }
 
-export interface JoinOptions {
+export interface JoinOptions<Prepared = unknown> {
   /** Identifies the worker to readers, to `drain` and after a restart. It need not be unique. */
   readonly name: string;
   /** Opens a new session. It is called again whenever one is lost, and the worker closes the sessions. */
@@ -62,11 +64,20 @@ export interface JoinOptions {
   readonly loadEveryMs?: number;
   /** How long a handler may run after its signal has aborted, before its resource is released anyway. Default: 10,000. */
   readonly handoverTimeoutMs?: number;
+  /**
+   * Runs before each acquisition, for example to load the resource's state, and its result is passed to the handler. On a
+   * planned move the previous owner serves until it has returned, so it must not act for the resource. An error counts as
+   * a failure of the handler.
+   */
+  readonly prepare?: (resource: UpcomingResource) => Prepared | Promise<Prepared>;
+  /** How long `prepare` may take before it counts as failed. Default: 60,000. */
+  readonly prepareTimeoutMs?: number;
   /** Receives the errors of handlers, lost sessions and failed requests. The worker retries. Default: a process warning. */
   readonly onError?: (error: unknown) => void;
 }
 
 const HANDOVER_TIMEOUT_MS_DEFAULT = 10_000;
+const PREPARE_TIMEOUT_MS_DEFAULT = 60_000;
 const LOAD_EVERY_MS_MIN = 100;
 
 const resourceId: Kind = {
@@ -102,6 +113,8 @@ const joinOptions: Fields<JoinOptions> = {
   joinDelayMs: delay,
   loadEveryMs: period,
   handoverTimeoutMs: duration,
+  prepare: callback,
+  prepareTimeoutMs: period,
   onError: callback,
 };
 
@@ -180,13 +193,18 @@ export class OwnershipGroup {
    * Resolves once the worker is registered, and rejects if that fails. From then on the worker recovers from every error
    * until `leave` is called or the client is closed.
    */
-  async join(options: JoinOptions, run: (resource: OwnedResource) => unknown): Promise<OwnershipWorker> {
+  async join<Prepared = undefined>(
+    options: JoinOptions<Prepared>,
+    run: (resource: OwnedResource, prepared: Prepared) => unknown,
+  ): Promise<OwnershipWorker> {
     checkOptions(options, joinOptions);
     const { name, session, weight = 1, zone = '', handoverTimeoutMs = HANDOVER_TIMEOUT_MS_DEFAULT, onError } = options;
     check('options.name', name, nonEmptyText);
     check('options.session', session, sessionOpener);
     check('run', run, callback);
-    const settings = { ...options, name, session, weight, zone, handoverTimeoutMs, onError, run };
+    const { prepare, prepareTimeoutMs = PREPARE_TIMEOUT_MS_DEFAULT } = options;
+    const handling = { prepare, prepareTimeoutMs, run: run as Handling['run'], handoverTimeoutMs };
+    const settings = { ...options, ...handling, name, session, weight, zone, onError };
     return OwnershipWorker.start(this.#access, settings, this.#closed);
   }
 
@@ -223,6 +241,12 @@ export class OwnershipGroup {
   async directory(options: CacheOptions = {}): Promise<OwnerDirectory> {
     checkOptions(options, cacheOptions);
     return OwnerDirectory.open(this.#access, options, this.#closed);
+  }
+
+  /** Opens a directory, and returns a router that sends requests to the owners in it. The options are those of `directory`. */
+  async router(options: RouterOptions = {}): Promise<OwnerRouter> {
+    checkOptions(options, routerOptions);
+    return OwnerRouter.open(this.#access, options, this.#closed);
   }
 
   /** Reads the name and fencing token of a resource's owner. Resolves to undefined while it has none. */

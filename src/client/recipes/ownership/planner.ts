@@ -8,6 +8,7 @@ import { Balancer, type Intake, type Move } from './balancer.js';
 import { WRITES_PER_TXN_MAX } from './context.js';
 import { CrashLoops, STEADY_MS } from './crash-loops.js';
 import { Failures } from './failures.js';
+import { Handovers } from './handovers.js';
 import { type Clock, Homes } from './homes.js';
 import type { AnyGroupKey, Layout } from './layout.js';
 import {
@@ -67,6 +68,7 @@ export class Planner {
   readonly #clock: Clock;
   readonly #balancer = new Balancer();
   readonly #weights = new Weights(this.#balancer);
+  readonly #handovers = new Handovers(this.#balancer);
   readonly #failures = new Failures();
   readonly #crashLoops = new CrashLoops();
   readonly #homes: Homes;
@@ -80,7 +82,7 @@ export class Planner {
   constructor(layout: Layout, clock: Clock) {
     this.#layout = layout;
     this.#clock = clock;
-    this.#homes = new Homes(clock, (resource) => this.#weights.has(resource));
+    this.#homes = new Homes(clock, (resource) => this.#homeFor(resource));
   }
 
   /** Whether no worker's key is older than the one created at `token`. */
@@ -112,19 +114,15 @@ export class Planner {
         if (kv === undefined) this.#failures.forget(key.resource);
         this.#homes.recheck(key.resource);
         break;
-      case 'assignment': {
-        const isCurrent = kv !== undefined && this.#workers.has(key.worker);
-        const isFailing = isCurrent && decodeProgress(kv.value).error !== undefined;
-        // After a quick deploy all workers are joining, but a crash must not wait for their delays.
-        if (isCurrent) this.#isColdStart = false;
-        this.#balancer.setAssigned(key.worker, key.resource, kv !== undefined);
-        this.#failures.set(key.worker, key.resource, isFailing, this.#clock.nowMs());
-        this.#homes.recheck(key.resource);
+      case 'assignment':
+        this.#setAssignment(key.worker, key.resource, kv);
+        break;
+      case 'home': {
+        const home = kv && decodeHome(kv.value);
+        this.#homes.set(key.resource, home);
+        this.#balancer.setHome(key.resource, home?.name);
         break;
       }
-      case 'home':
-        this.#homes.set(key.resource, kv && decodeHome(kv.value));
-        break;
       case 'plan':
         this.#homes.setPublished(kv === undefined ? new Map() : decodePlan(kv.value));
         break;
@@ -134,10 +132,22 @@ export class Planner {
     }
   }
 
+  /** Assignments of unknown workers are ignored: they end with their lease. */
+  #setAssignment(worker: string, resource: string, kv: KeyValue | undefined): void {
+    const prepares = this.#workers.get(worker)?.prepares;
+    if (prepares === undefined) return;
+    const assignment = kv && { ...decodeProgress(kv.value), worker, createRevision: kv.createRevision, prepares };
+    // After a quick deploy all workers are joining, but a crash must not wait for their delays.
+    if (assignment !== undefined) this.#isColdStart = false;
+    this.#handovers.set(worker, resource, assignment);
+    this.#failures.set(worker, resource, assignment?.error !== undefined, this.#clock.nowMs());
+    this.#homes.recheck(resource);
+  }
+
   #setWorker(id: string, kv: KeyValue | undefined): void {
     const [old, nowMs] = [this.#workers.get(id), this.#clock.nowMs()];
     if (kv === undefined) {
-      for (const resource of this.#balancer.assignedTo(id)) this.#failures.set(id, resource, false, nowMs);
+      for (const resource of this.#handovers.resourcesOf(id)) this.#setAssignment(id, resource, undefined);
       this.#workers.delete(id);
       this.#balancer.setWorker(id, undefined);
       if (old === undefined || old.restartDelayMs === 0) return;
@@ -190,7 +200,7 @@ export class Planner {
       againAtMs = Math.min(againAtMs, atMs);
     });
     const writes = moves.flatMap((move) => this.#writesOf(move));
-    const homes = this.#homes.corrections(WRITES_PER_TXN_MAX - writes.length, (resource) => this.#homeFor(resource));
+    const homes = this.#homes.corrections(WRITES_PER_TXN_MAX - writes.length);
     for (const [resource, value] of homes) {
       const key = this.#layout.home(resource);
       writes.push(value === undefined ? op.delete(key) : op.put(key, value));
@@ -204,6 +214,11 @@ export class Planner {
       if (untilMs <= nowMs) this.#pinnedUntilMs.delete(resource);
       else wakeAt(untilMs);
     }
+    const finished: Move[] = [];
+    for (const [resource, from] of this.#handovers.due)
+      if (finished.push({ resource, from }) === WRITES_PER_TXN_MAX) break;
+    // These get a batch of their own, because the balancer might call off a move whose source is being removed.
+    if (finished.length > 0) return finished;
     this.#endCrashLoops(nowMs, wakeAt);
     const named = new Map<string, string[]>();
     const healthy: string[] = [];
@@ -224,7 +239,7 @@ export class Planner {
       isMeasured: this.#weights.isMeasured,
       gap: this.#weights.gap,
       failed: this.#failures.due(nowMs, healthy, wakeAt),
-      hasHomes: !this.#homes.isEmpty,
+      isBusy: this.#handovers.isBusy,
       homesOf,
       isPinned: (resource) => this.#pinnedUntilMs.has(resource) || this.#failures.isPinned(resource, nowMs),
     });
@@ -240,10 +255,13 @@ export class Planner {
     return worker.restartDelayMs > 0 ? worker : undefined;
   }
 
+  /** A worker that prepares gets a second assignment, and the first one stays until it is ready. */
   #writesOf({ resource, from, to }: Move): RequestOpInit[] {
-    const writes = from === undefined ? [] : [op.delete(this.#layout.assignment(from, resource))];
-    if (to === undefined) return writes;
-    const { lease } = this.#workers.get(to) as Member;
-    return [...writes, op.put(this.#layout.assignment(to, resource), '', { lease })];
+    const [source, target] = [this.#handovers.sourceOf(resource), this.#workers.get(to ?? '')];
+    const isPrepared = source === undefined && target?.prepares === true && this.#handovers.isServed(resource);
+    const writes = from === undefined || isPrepared ? [] : [op.delete(this.#layout.assignment(from, resource))];
+    // A move back to the source only calls off the preparation.
+    if (to === undefined || to === source) return writes;
+    return [...writes, op.put(this.#layout.assignment(to, resource), '', { lease: (target as Member).lease })];
   }
 }

@@ -51,6 +51,8 @@ export interface Offer extends Traits {
   readonly address: string;
   readonly resourcesMax: number | undefined;
   readonly restartDelayMs: number;
+  /** The worker prepares for a resource before it claims it. Workers of release 0.2.0 neither set nor read this. */
+  readonly prepares?: boolean;
 }
 
 const PHASES = ['active', 'joining', 'draining', 'failing', 'recovering'] as const;
@@ -59,24 +61,27 @@ export type Phase = (typeof PHASES)[number];
 
 export interface WorkerRecord extends Offer {
   readonly phase: Phase;
+  readonly prepares: boolean;
   /** The worker uses protocol 1. */
   readonly isLegacy: boolean;
 }
 
 export const encodeWorker = (
-  { name, weight, zone, address, resourcesMax, restartDelayMs }: Offer,
+  { name, weight, zone, address, resourcesMax, restartDelayMs, prepares }: Offer,
   phase: Phase,
-): string => JSON.stringify({ name, weight, zone, protocol: PROTOCOL, phase, address, resourcesMax, restartDelayMs });
+): string =>
+  JSON.stringify({ name, weight, zone, protocol: PROTOCOL, phase, address, resourcesMax, restartDelayMs, prepares });
 
 export function decodeWorker(value: Uint8Array): WorkerRecord {
   const fields = fieldsOf(value);
-  const { name, address, resourcesMax, restartDelayMs, phase, protocol } = fields;
+  const { name, address, resourcesMax, restartDelayMs, prepares, phase, protocol } = fields;
   return {
     ...traitsOf(fields),
     name: asText(name),
     address: asText(address),
     resourcesMax: isCount(resourcesMax) ? resourcesMax : undefined,
     restartDelayMs: isDelay(restartDelayMs) ? restartDelayMs : 0,
+    prepares: prepares === true,
     phase: PHASES.find((known) => known === phase) ?? 'active',
     isLegacy: !isCount(protocol) || protocol < PROTOCOL,
   };
@@ -88,14 +93,22 @@ export interface Progress {
   readonly token: number | undefined;
   /** Set while the handler fails repeatedly, which asks the coordinator to move the resource. */
   readonly error: string | undefined;
+  /** The worker has prepared, and waits for the previous owner to release the resource. */
+  readonly isPrepared?: boolean;
 }
 
-export const encodeProgress = ({ token, error }: Progress): string =>
-  token === undefined && error === undefined ? '' : JSON.stringify({ token, error });
+export const encodeProgress = ({ token, error, isPrepared }: Progress): string =>
+  token === undefined && error === undefined && !isPrepared
+    ? ''
+    : JSON.stringify({ token, error, prepared: isPrepared || undefined });
 
 export function decodeProgress(value: Uint8Array): Progress {
-  const { token, error } = fieldsOf(value);
-  return { token: isCount(token) ? token : undefined, error: typeof error === 'string' ? error : undefined };
+  const { token, error, prepared } = fieldsOf(value);
+  return {
+    token: isCount(token) ? token : undefined,
+    error: typeof error === 'string' ? error : undefined,
+    isPrepared: prepared === true,
+  };
 }
 
 export interface LoadReport {

@@ -113,11 +113,12 @@ class Snapshot {
   }
 
   assignmentOf(resource: string): (Progress & { readonly worker: Member }) | undefined {
-    for (const [id, progress] of this.assignments.get(resource) ?? []) {
+    const all = [...(this.assignments.get(resource) ?? [])].flatMap(([id, progress]) => {
       const worker = this.workers.get(id);
-      if (worker !== undefined) return { ...progress, worker };
-    }
-    return undefined;
+      return worker === undefined ? [] : [{ ...progress, worker }];
+    });
+    // During a prepared move there are two.
+    return all.find(({ token }) => token !== undefined) ?? all[0];
   }
 
   /** Returns the status, and the ID of the owner. `key` is the owner key, if no worker has published a token. */

@@ -9,7 +9,7 @@ import { pause, whenAborted, withCancellation } from '../../connection/timing.js
 import type { Session } from '../../lease/session.js';
 import { backOff, type GroupAccess } from './context.js';
 import type { Handling } from './holdings.js';
-import { type MemberSettings, Membership } from './membership.js';
+import { DRAINED_POLL_MS, type MemberSettings, Membership } from './membership.js';
 import type { OwnedResource } from './owned.js';
 import type { Traits } from './records.js';
 
@@ -22,8 +22,6 @@ export interface WorkerSettings extends Handling, Traits, Partial<Omit<MemberSet
 const usedSessions = new WeakSet<Session>();
 
 const LOAD_EVERY_MS_DEFAULT = 5_000;
-/** How often `drain` looks at the worker's own state. */
-const DRAINED_POLL_MS = 50;
 
 /** A member of a group. States: joined; rejoining (its session was lost); left. */
 export class OwnershipWorker {
@@ -43,7 +41,8 @@ export class OwnershipWorker {
       joinDelayMs = 0,
       loadEveryMs = LOAD_EVERY_MS_DEFAULT,
     } = settings;
-    this.#settings = { ...settings, address, resourcesMax, restartDelayMs, joinDelayMs, loadEveryMs };
+    const prepares = settings.prepare !== undefined;
+    this.#settings = { ...settings, prepares, address, resourcesMax, restartDelayMs, joinDelayMs, loadEveryMs };
     this.#report = reporterOf(`the ownership worker ${JSON.stringify(settings.name)}`, settings.onError);
   }
 
@@ -138,12 +137,13 @@ export class OwnershipWorker {
   }
 
   /**
-   * Hands over all resources, and closes the session. It waits for the handlers, for `handoverTimeoutMs` at most. Rejects
-   * with RpcError if the cluster does not confirm the end of the session; the resources then move when it expires.
+   * Hands over all resources, and closes the session. If other workers prepare, it first keeps serving until they have done
+   * so. It waits for that, and then for the handlers, for `handoverTimeoutMs` each at most.
+   * Rejects with RpcError if the cluster does not confirm the end of the session; the resources then move when it expires.
    */
   async leave(): Promise<void> {
     this.#leaving.abort(ownershipErrors.left());
-    await this.#membership?.end(this.#leaving.signal.reason);
+    await this.#membership?.leave(this.#leaving.signal.reason);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
