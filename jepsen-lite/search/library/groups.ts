@@ -92,7 +92,7 @@ export function ownership(scene: Scene): Activity {
       const group = keys.ownership.group('group');
       const [router, worker] = await Promise.all([
         group.router(),
-        group.join({ name: 'last', session: async () => session }, own),
+        group.join({ name: 'last', session: async () => session, onError: () => {} }, own),
         group.add(ids),
       ]);
       await scene.until(() => ids.every((id) => (worker.get(id)?.token ?? 0) === router.directory.lookup(id)?.token));

@@ -87,6 +87,17 @@ it('aborts, fences and joins again after a lost session', async () => {
   expect(await wait(Promise.all(acquired.map(write)))).toEqual([false, true]);
 });
 
+it('says that it is stale from the loss of its session until it has joined again', async () => {
+  const { admin, group, wait, world, join } = await start(1);
+  const a = await join('a');
+  const states: unknown[] = [a.sync.state];
+  a.sync.onChange(({ state, error }) => states.push(error?.message ?? state));
+  await wait(admin.lease.revoke((await wait(group.workers()))[0]?.lease as bigint));
+  await world.advance(2_000);
+  await wait(a.leave());
+  expect(states).toEqual(['current', expect.stringContaining('the ownership worker "a"'), 'current', 'closed']);
+});
+
 it('restarts a handler that fails, with a new token and a growing delay', async () => {
   const { world, join, acquired, errors } = await start(1);
   await join('a', () => Promise.reject(new Error('broken')));

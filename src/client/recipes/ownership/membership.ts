@@ -4,6 +4,7 @@
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
 import { pause, whenAborted } from '../../connection/timing.js';
+import type { Sync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
 import { type Context, commit, wallMsOf } from './context.js';
@@ -56,6 +57,11 @@ export class Membership {
   /** Aborts when the membership begins to end. */
   get signal(): AbortSignal {
     return this.#ending.signal;
+  }
+
+  /** The states of the caches through which a started membership follows its group. */
+  get parts(): Sync[] {
+    return [this.#assignments, this.#workers].flatMap((cache) => cache?.sync ?? []);
   }
 
   /** Registers the worker. If this rejects, the caller must call `end`. */

@@ -7,6 +7,7 @@ import { atLeast, callback, check, checkOptions, type Fields, text } from '../..
 import type { ClientEnvironment } from '../../connection/environment.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { backoffMs, unlessAborted, untilWoken, whenAborted, withCancellation } from '../../connection/timing.js';
+import type { Sync } from '../../sync.js';
 import { type CacheOptions, cacheOptions } from '../../watch/near-cache.js';
 import type { GroupAccess } from './context.js';
 import { OwnerDirectory } from './directory.js';
@@ -47,7 +48,7 @@ interface Pending {
 
 /** States: open; closed. */
 export class OwnerRouter implements Disposable {
-  /** The directory in which the router looks up owners. It closes with the router. */
+  /** The directory in which the router looks up owners. Closing either closes both. */
   readonly directory: OwnerDirectory;
   readonly #environment: ClientEnvironment;
   readonly #requestsMax: number;
@@ -59,6 +60,8 @@ export class OwnerRouter implements Disposable {
     this.#environment = environment;
     this.directory = directory;
     this.#requestsMax = requestsMax;
+    if (directory.sync.state === 'closed') this.close();
+    directory.sync.onChange(({ state }) => state === 'closed' && this.close());
     directory.onChange((ids) => {
       for (const id of ids) for (const listener of [...(this.#pending.get(id)?.listeners ?? [])]) listener();
     });
@@ -68,16 +71,12 @@ export class OwnerRouter implements Disposable {
   static async open(access: GroupAccess, options: RouterOptions, closed: AbortSignal): Promise<OwnerRouter> {
     const { requestsMax = REQUESTS_MAX_DEFAULT, ...others } = options;
     const directory = await OwnerDirectory.open(access, others, closed);
-    const router = new OwnerRouter(access.connection.environment, directory, requestsMax);
-    for (const other of [closed, options.signal]) {
-      if (other?.aborted === true) router.close();
-      else
-        whenAborted(
-          router.#closing.signal,
-          whenAborted(other, () => router.close()),
-        );
-    }
-    return router;
+    return new OwnerRouter(access.connection.environment, directory, requestsMax);
+  }
+
+  /** Whether the router's directory is following the store. While it is stale, requests go to the last known owners. */
+  get sync(): Sync {
+    return this.directory.sync;
   }
 
   /**

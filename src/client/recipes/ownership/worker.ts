@@ -7,6 +7,7 @@ import { reporterOf } from '../../callbacks.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { pause, whenAborted, withCancellation } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
+import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { backOff, type GroupAccess } from './context.js';
 import type { Handling } from './holdings.js';
 import { DRAINED_POLL_MS, type MemberSettings, Membership } from './membership.js';
@@ -29,6 +30,7 @@ export class OwnershipWorker {
   readonly #settings: WorkerSettings & MemberSettings;
   readonly #leaving = new AbortController();
   readonly #report: (error: unknown) => void;
+  readonly #sync = new SyncTracker(() => `the ownership worker ${quoted(this.#settings.name)}`);
   #membership: Membership | undefined;
   #isDraining = false;
 
@@ -43,7 +45,7 @@ export class OwnershipWorker {
     } = settings;
     const prepares = settings.prepare !== undefined;
     this.#settings = { ...settings, prepares, address, resourcesMax, restartDelayMs, joinDelayMs, loadEveryMs };
-    this.#report = reporterOf(`the ownership worker ${JSON.stringify(settings.name)}`, settings.onError);
+    this.#report = reporterOf(this.#sync.resource, settings.onError);
   }
 
   /** Resolves when the worker is registered. It stops without a handover when `closed` aborts. */
@@ -52,6 +54,7 @@ export class OwnershipWorker {
     const worker = new OwnershipWorker(access, settings);
     const stopListening = whenAborted(closed, () => {
       worker.#leaving.abort(clientErrors.closed());
+      worker.#sync.set('closed');
       worker.#membership?.abandon();
     });
     try {
@@ -61,6 +64,11 @@ export class OwnershipWorker {
       stopListening();
       throw error;
     }
+  }
+
+  /** Whether the worker follows its assignments. It is stale while it cannot watch them, and until it has joined again. */
+  get sync(): Sync {
+    return this.#sync;
   }
 
   /** The IDs of the resources that the worker owns and is not handing over. */
@@ -123,16 +131,26 @@ export class OwnershipWorker {
         await this.#untilEnded(await this.#join());
         failures = 0;
       } catch (error) {
-        if (!signal.aborted) this.#report(error);
+        this.#interrupted(error);
         await backOff(this.#access.connection, failures++, signal);
       }
     }
   }
 
+  #interrupted(reason: unknown): void {
+    if (this.#leaving.signal.aborted) this.#sync.set('closed');
+    else {
+      this.#sync.set('stale', reason);
+      this.#report(reason);
+    }
+  }
+
   async #untilEnded(membership: Membership): Promise<void> {
     const { signal } = membership;
+    const stopFollowing = this.#sync.follow(membership.parts);
     if (!signal.aborted) await new Promise<void>((resolve) => whenAborted(signal, resolve));
-    if (!this.#leaving.signal.aborted) this.#report(signal.reason);
+    stopFollowing();
+    this.#interrupted(signal.reason);
     await membership.end(signal.reason).catch(() => {});
   }
 
@@ -143,7 +161,7 @@ export class OwnershipWorker {
    */
   async leave(): Promise<void> {
     this.#leaving.abort(ownershipErrors.left());
-    await this.#membership?.leave(this.#leaving.signal.reason);
+    await this.#membership?.leave(this.#leaving.signal.reason).finally(() => this.#sync.set('closed'));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
