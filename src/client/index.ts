@@ -58,8 +58,9 @@ export { RateLimiter, type RateLimiterOptions } from './recipes/counters/rate-li
 export { Outbox, Outboxes, type OutboxMessage } from './recipes/outbox/outbox.js';
 export type { OutboxStatus } from './recipes/outbox/status.js';
 export { OwnerDirectory, type OwnerWaitOptions } from './recipes/ownership/directory.js';
-export { OwnedResource } from './recipes/ownership/owned.js';
+export { OwnedResource, type UpcomingResource } from './recipes/ownership/owned.js';
 export { type JoinOptions, Ownership, OwnershipGroup, type ResourceSpec } from './recipes/ownership/ownership.js';
+export { type Deliver, OwnerRouter, type RouterOptions, type SendOptions } from './recipes/ownership/router.js';
 export type {
   GroupStatus,
   Owner,
