@@ -1,9 +1,9 @@
 // Splits a partition under load, in under a minute. Reports the rate at which keys move and the latency of writes.
-// `npm run bench:split -- [--keys N] [--rate PUTS] [--baseline S] [--seconds S] [--first]`
+// `npm run bench:split -- [--keys N] [--rate PUTS] [--baseline S] [--seconds S] [--value-bytes N] [--leases] [--first]`
 
 import { Command } from 'commander';
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
-import { KVService } from '../../proto/gen/rpc.js';
+import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { SlotMap } from '../../proto/slots.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Caller } from '../../test/support/harness/rpc.js';
@@ -15,13 +15,13 @@ import { Host, slowWrites } from '../measure/machine.js';
 const PARTITIONS = 3;
 const VALUE = Buffer.alloc(256, 'v');
 const PUTS_PER_TXN = 128;
+const TXN_BYTES = 512 * 1024;
 const LOADERS = 8;
+const LEASE_TTL_SECONDS = 3_600;
 /** Writers per partition, for the partition being split and for one other. */
 const WRITERS = 8;
 /** Number of keys written in the partition that is not split. */
 const OTHER_KEYS = 10_000;
-/** Pause after loading, until the disk has caught up. */
-const SETTLE_MS = 8_000;
 const LONG_MS = 100;
 /** Puts that get no response within this time after the run ends count as failed. */
 const DRAIN_TIMEOUT_MS = 10_000;
@@ -62,12 +62,23 @@ class Keys {
   }
 }
 
-async function fill(callers: readonly Caller[], keys: Keys, count: number): Promise<void> {
+interface Data {
+  readonly count: number;
+  readonly value: Buffer;
+  /** Each key gets its own lease. */
+  readonly hasLeases: boolean;
+}
+
+async function fill(callers: readonly Caller[], keys: Keys, { count, value, hasLeases }: Data): Promise<void> {
+  const putsMax = Math.min(PUTS_PER_TXN, Math.ceil(TXN_BYTES / value.length));
+  const leaseAt = async (caller: Caller): Promise<bigint> =>
+    hasLeases ? (await caller.unary(LeaseService.leaseGrant, { TTL: LEASE_TTL_SECONDS }, 60_000)).ID : 0n;
   const worker = async (caller: Caller): Promise<void> => {
     while (keys.count < count) {
-      const success = keys
-        .take(Math.min(PUTS_PER_TXN, count - keys.count))
-        .map((key) => ({ requestPut: { key, value: VALUE } }));
+      const puts = keys
+        .take(Math.min(putsMax, count - keys.count))
+        .map(async (key) => ({ requestPut: { key, value, lease: await leaseAt(caller) } }));
+      const success = await Promise.all(puts);
       await caller.unary(KVService.txn, { success }, 60_000);
     }
   };
@@ -174,15 +185,21 @@ async function main(): Promise<void> {
   const command = new Command()
     .option('--keys <number>', 'number of keys in the partition', '200000')
     .option('--rate <number>', 'puts a second to each of the two partitions', '200')
+    .option('--settle <number>', 'seconds after loading in which the disk catches up and V8 compiles', '8')
     .option('--baseline <number>', 'seconds to measure before the split; LevelDB compacts about once a minute', '10')
     .option('--seconds <number>', 'seconds of the split to measure at most', '20')
+    .option('--value-bytes <number>', 'size of the stored values; the writers put 256 bytes', '256')
+    .option('--leases', 'attach each stored key to its own lease', false)
     .option(
       '--first',
       'measure the first split of a cluster with default settings, which has no other partition',
       false,
     )
     .parse();
-  const options = command.opts<{ keys: string; rate: string; baseline: string; seconds: string; first: boolean }>();
+  const options = command.opts<
+    Record<'keys' | 'rate' | 'settle' | 'baseline' | 'seconds' | 'valueBytes', string> &
+      Record<'first' | 'leases', boolean>
+  >();
   const { first } = options;
   const count = Number(options.keys);
   const rate = Number(options.rate);
@@ -198,7 +215,11 @@ async function main(): Promise<void> {
   const cpuUs = (): number => cluster.members.reduce((sum, { pid }) => sum + processCpuUs(pid ?? 0), 0);
   const writers: Writers[] = [];
   try {
-    await fill(callers, split, count);
+    await fill(callers, split, {
+      count,
+      value: Buffer.alloc(Number(options.valueBytes), 'v'),
+      hasLeases: options.leases,
+    });
     if (!first) {
       // Empty partition 3, which is the destination of the split.
       await caller.unary(PartitionsService.merge, { from: 3, into: 2 }, 60_000);
@@ -207,7 +228,7 @@ async function main(): Promise<void> {
     for (const keys of first ? [split] : [split, other]) writers.push(new Writers(cluster.endpoints, keys, rate));
     const take = (): Puts[] => writers.map((one) => one.take());
     const slowAtFirst = await slowWrites(cluster.endpoints);
-    await sleep(SETTLE_MS);
+    await sleep(1_000 * Number(options.settle));
     take();
     const host = new Host();
     const firstUs = cpuUs();

@@ -16,9 +16,12 @@ export const leavesInSplit = (key: string): boolean => new SlotMap(2).partitionO
 
 export class SplittingCluster {
   readonly cluster: SimCluster;
+  /** The messages that the members have logged. */
+  readonly logged: string[] = [];
 
   private constructor(size: number) {
-    this.cluster = new SimCluster(1, size, { partitions: 0, grows: true, replicationFactor: 3 });
+    const config = { partitions: 0, grows: true, replicationFactor: 3 };
+    this.cluster = new SimCluster(1, size, config, { log: (_node, _level, message) => void this.logged.push(message) });
   }
 
   static async start(size: number): Promise<SplittingCluster> {

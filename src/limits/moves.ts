@@ -1,19 +1,26 @@
 // Limits and timeouts of key moves between partitions. Use them through src/limits.ts.
 
-import { fixed, local, NO_BRANCH } from './declare.js';
+import { fixed, local, NO_BRANCH, shared } from './declare.js';
 import { KiB, MiB } from './units.js';
 
 export const moveLimits = {
-  /** Keys in one page (batch) of a key migration between partitions. Writes wait while a page moves. */
-  movePageKeys: local(100, [1, 4]),
-  /**
-   * The minimum number of keys in a page (batch) of a key migration. Pages are smaller when the latency between members
-   * is low, because processing the keys then dominates the delay for writes.
-   */
+  /** Keys in one page (batch) of a key migration between partitions. The first page has the minimum. */
+  movePageKeys: local(2_000, [1, 4]),
   movePageKeysMin: local(32, [1, 4]),
   /** Bytes moved, and keys scanned, for one page (batch) of a key migration. */
-  movePageBytes: local(256 * 1024, [1, 500]),
-  movePageScanKeys: local(1_000, [1, 10]),
+  movePageBytes: local(MiB, [1, 500]),
+  movePageScanKeys: local(4_000, [1, 10]),
+  /**
+   * Writes wait while a page moves. Pages grow until they take longer than the fastest one by this many times the
+   * latency of a write, but by at most `movePageExtraMsMax`, or by that page's duration if it is longer. A migration
+   * that is behind uses that maximum.
+   */
+  movePageExtraWrites: fixed(4, NO_BRANCH),
+  movePageExtraMsMax: local(250, [0, 5]),
+  /** A page's limit in bytes is this multiple of its limit in keys, so that larger values do not make it much slower. */
+  movePageBytesPerKey: local(256, [1, 50]),
+  /** The largest factor between the limits of two consecutive pages. */
+  movePageStepMax: fixed(2, NO_BRANCH),
   /**
    * Before a batch of keys migrates, their leases are registered in the target partitions. Keys whose leases take
    * longer than this are left for the next batch.
@@ -22,13 +29,11 @@ export const moveLimits = {
   /** Approximate bytes of idempotency records that are copied with one batch of a key migration. */
   movePageIdempotencyBytes: local(1024 * 1024, [1, 500]),
   /**
-   * The pause between two pages (batches) of a key migration is `movePauseFactor` times the duration of the page,
-   * capped at `movePauseMsMax`, which is enough for the delayed writes to finish. While pages are slower than usual,
-   * the pause is multiplied by up to `movePauseStretchMax`.
+   * While clients write, partitions stay unlocked between two pages of a key migration for `movePauseFactor` times as
+   * long as the page locked them, but at most for `movePauseMsMax`.
    */
-  movePauseFactor: fixed(6, NO_BRANCH),
-  movePauseMsMax: local(80, [1, 20]),
-  movePauseStretchMax: fixed(8, NO_BRANCH),
+  movePauseFactor: fixed(2, NO_BRANCH),
+  movePauseMsMax: local(500, [1, 20]),
   /** The delay before retrying a failed batch of a key migration. */
   moveRetryMs: local(100, [10, 90]),
   /**
@@ -36,6 +41,11 @@ export const moveLimits = {
    * move.
    */
   moveDebtBytesMax: local(4 * MiB, [1, 20_000]),
+  /**
+   * In that debt, each key counts as this many bytes more than its size. The sources count what writers add, and the
+   * coordinator counts what moves.
+   */
+  moveDebtBytesPerKey: shared(8 * KiB, [1, 500]),
   /**
    * A key migration also throttles writes after this many batches without progress, and again after every
    * `moveStallsRepeat` batches.
@@ -52,13 +62,6 @@ export const moveLimits = {
    * since the previous batch.
    */
   movePageScanExtraKeysMax: local(64_000, [1, 20], 'slows'),
-  /**
-   * Size limit of the first batch (page) of keys moved in a term, and the increment for each later one. Batches start
-   * small because members are slow until the JIT has warmed up.
-   */
-  moveRampUpBytes: local(512, [1, 50]),
-  /** If even the fastest of this many small pages was slow, latency is the cause, and small pages only prolong the move. */
-  moveRampUpTrialPages: local(8, [1, 3]),
   /** In the scan for a key migration, a key counts once more for each multiple of this size. */
-  moveScanBytesPerKey: local(16 * KiB, [16, 200]),
+  moveScanBytesPerKey: local(4 * KiB, [16, 200]),
 } as const;

@@ -41,21 +41,30 @@ async function start(count: number): Promise<string[]> {
 const ownerOf = (key: string): number =>
   new SlotMap(PARTITIONS, [], cluster.system.store.routing.table.slots).partitionOf(bytes(key));
 
+/** Collects the number of keys in each page but the last. */
+function pagesMoved(): readonly number[] {
+  const { routing } = cluster.system.store;
+  const pages: number[] = [];
+  let before = 0;
+  routing.onChange(() => {
+    if (routing.table.step > 0) pages.push(routing.table.keysMoved - before);
+    before = routing.table.keysMoved;
+  });
+  return pages;
+}
+
 describe('a split', () => {
   it.each([
-    ['starts with small pages', 0, 40, 60],
-    ['soon uses full pages if small ones are slow too', 30, 9, 15],
-  ])('%s', async (_, latencyMs, pagesMin, pagesMax) => {
-    for (const key of await start(600)) await cluster.put(1, key, 'v'.repeat(2_000));
-    const { timers } = cluster.scheduler.host().runtime;
-    const take = cluster.take.bind(cluster);
-    cluster.take = (count) => sleep(timers, latencyMs).then(() => take(count));
-    const pages = vi.spyOn(cluster.transactions, 'movePage');
-    cluster.edit({ slots: { from: 1, to: 3 } });
+    ['small', 10, [32, 64, 128], 4],
+    ['large', 5_000, [1, 3, 6], 10],
+  ])('doubles its pages while they are fast, with %s values', async (_, valueBytes, firstPages, pagesMax) => {
+    for (const key of await start(600)) await cluster.put(1, key, 'v'.repeat(valueBytes));
+    const moved = pagesMoved();
+    cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.advance(LONG_MS);
-    expect(cluster.system.store.routing.table).toMatchObject({ version: 1, pending: false });
-    expect(pages.mock.calls.length).toBeGreaterThanOrEqual(pagesMin);
-    expect(pages.mock.calls.length).toBeLessThanOrEqual(pagesMax);
+    expect(cluster.partition(3).store.keyCount).toBe(600);
+    expect(moved.slice(0, 3)).toEqual(firstPages);
+    expect(moved.length).toBeLessThanOrEqual(pagesMax);
   });
 
   it('moves half of the slots to another partition, with their keys unchanged', async () => {
@@ -79,14 +88,34 @@ describe('a split', () => {
     expect(cluster.partition(3).store.current(moved[0] as string)?.kv).toMatchObject({ version: 2 });
   });
 
-  it('moves keys in small batches when the latency between members is low', async () => {
-    await start(1_200);
-    const moved: number[] = [];
-    const { routing } = cluster.system.store;
-    routing.onChange(() => void moved.push(routing.table.keysMoved));
+  it.each([1, 3])('keeps its pages small if partition %i is slow to apply them', async (id) => {
+    await start(600);
+    const { timers } = cluster.scheduler.host().runtime;
+    const group = cluster.partition(id);
+    const propose = group.propose.bind(group);
+    group.propose = async (kind, payload, ...rest) => {
+      if (kind === CommandKind.txnCommit) await sleep(timers, payload.length / 100);
+      return propose(kind, payload, ...rest);
+    };
+    const moved = pagesMoved();
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.advance(LONG_MS);
-    expect(Math.max(...moved.map((keys, i) => keys - (moved[i - 1] ?? 0)))).toBe(limits.movePageKeysMin);
+    expect(cluster.partition(3).store.keyCount).toBe(600);
+    expect(Math.max(...moved)).toBe(2 * limits.movePageKeysMin);
+  });
+
+  it('reports whether anything else was written between two pages', async () => {
+    const keys = await start(10);
+    const { transactions } = cluster;
+    const movePage = transactions.movePage.bind(transactions);
+    const alone: boolean[] = [];
+    transactions.movePage = async (plan) => {
+      if (alone.length === 2) await cluster.put(1, keys.at(-1) as string);
+      return movePage({ ...plan, keysMax: 2, onApplied: ({ isAlone }) => void alone.push(isAlone) });
+    };
+    cluster.edit({ slots: { from: 1, to: 3, all: true } });
+    await cluster.scheduler.advance(LONG_MS);
+    expect(alone).toEqual([false, true, false, true]);
   });
 
   it('I2: writes a key to its old partition until it has moved, and to its new one afterwards', async () => {

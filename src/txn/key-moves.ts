@@ -29,6 +29,7 @@ import {
   tableAfterPage,
 } from '../placement/migration/key-move.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
+import type { Runtime } from '../runtime/ports.js';
 import type { Decided, Work } from './batch-types.js';
 import { MoveBacklog, weightOf } from './move-backlog.js';
 import { withoutPlacedValues } from './placed-values.js';
@@ -42,6 +43,7 @@ export interface DestinationLeases {
 interface KeyMovesParts {
   readonly groups: readonly GroupHandle[];
   readonly system: Pick<GroupHandle, 'store'>;
+  readonly runtime: Pick<Runtime, 'clock'>;
   groupOf(id: number): GroupHandle;
 }
 
@@ -80,6 +82,7 @@ interface Planned {
   readonly decided: Decided | undefined;
   readonly positions: ReadonlyMap<number, Position>;
   readonly outcome: PageOutcome;
+  readonly keys: readonly Leaving[];
 }
 
 interface Leaving extends TxnLeaving {
@@ -93,7 +96,8 @@ export class KeyMoves {
   readonly #term: number;
   readonly #carryOut: (groups: readonly number[], work: Work) => Promise<void>;
   #progress: Progress | undefined;
-  #pages = 0;
+  /** The revision of the previous page. */
+  #revision = 0;
 
   /** `carryOut` runs `work` in a batch of its own, once `groups` are prepared. */
   constructor(parts: KeyMovesParts, term: number, carryOut: (groups: readonly number[], work: Work) => Promise<void>) {
@@ -116,18 +120,18 @@ export class KeyMoves {
     return this.#progress;
   }
 
-  #keysMaxOf(plan: PagePlan): number {
-    return this.#progressOf(plan).backlog.isBehind ? limits.movePageKeys : plan.keysMax;
-  }
-
   /** Moves the next batch of keys between partitions, in one transaction. See KeyMover.movePage. */
   async page(plan: PagePlan): Promise<PageOutcome> {
     const { table, slots, next } = this.#viewOf(plan);
     const progress = this.#progressOf(plan);
     const groups = partitionsOfMove(table, slots, next);
     let planned: Planned | undefined;
+    const { clock } = this.#parts.runtime;
+    const beganMs = clock.monotonicMs();
+    let prepareMs = 0;
     try {
       await this.#carryOut(groups, async (name, revision) => {
+        prepareMs = clock.monotonicMs() - beganMs;
         planned = await this.#move(groups, plan, name, revision);
         return planned.decided;
       });
@@ -139,15 +143,36 @@ export class KeyMoves {
     }
     invariant(planned !== undefined, 'a page was executed without a plan');
     progress.positions = planned.positions;
-    this.#pages++;
-    return planned.outcome;
+    const { decided, keys, outcome } = planned;
+    if (plan.onApplied === undefined || decided?.route?.moving !== true) return outcome;
+    await this.#whenApplied(groups, plan);
+    plan.onApplied({
+      keys: keys.length,
+      bytes: keys.reduce((sum, { kv }) => sum + kv.key.length + kv.value.length, 0),
+      prepareMs,
+      lockedMs: clock.monotonicMs() - beganMs,
+      isAlone: decided.revision === this.#revision + 1,
+      isBehind: progress.backlog.isBehind,
+    });
+    this.#revision = decided.revision;
+    return outcome;
+  }
+
+  /**
+   * Waits briefly until the leaders have applied the page of `plan`, because writes wait for that too. A leader responds
+   * to a read-ahead only at its step, so this sends the smallest one. After a failure, the next page reports the cause.
+   */
+  async #whenApplied(groups: readonly number[], { stamp }: PagePlan): Promise<void> {
+    const look = { plannedOn: { ...stamp, step: stamp.step + 1 }, keysMax: 1 };
+    await Promise.allSettled(groups.map((id) => this.#request(id, look)));
   }
 
   async leases(plan: PagePlan): Promise<readonly DestinationLeases[]> {
     const { table, slots, next } = this.#viewOf(plan);
     const found = new Map<number, Set<bigint>>();
-    const look = { plannedOn: plan.stamp, keysMax: this.#keysMaxOf(plan) };
-    const answers = await Promise.all(sourcePartitions(table, slots, next).map((id) => this.#request(id, look)));
+    const sources = sourcePartitions(table, slots, next);
+    const look = { plannedOn: plan.stamp, ...shareOf(plan, sources.length) };
+    const answers = await Promise.all(sources.map((id) => this.#request(id, look)));
     for (const { kv, to } of answers.flatMap(({ keys }) => keys)) {
       if (kv !== undefined) found.set(to, (found.get(to) ?? new Set()).add(kv.lease));
     }
@@ -198,8 +223,9 @@ export class KeyMoves {
       withoutPlacedValues(record, view),
     );
     const noProgress = page.end !== undefined && Buffer.compare(page.end, table.moved) <= 0 && page.keys.length === 0;
+    const { keys } = page;
     if (noProgress && copied.length === 0 && throttled === table.throttled) {
-      return { decided: undefined, positions, outcome: 'stuck' };
+      return { decided: undefined, positions, keys, outcome: 'stuck' };
     }
     const plannedOn = stampForLog(plan.stamp, store);
     const decided = { plannedOn, parts: changesOf(page.keys), revision, route, copied };
@@ -207,35 +233,29 @@ export class KeyMoves {
     // immediately.
     if (throttled && !table.throttled) {
       // Rare branch: a key migration starts to throttle writers
-      return { decided, positions, outcome: 'behind' };
+      return { decided, positions, keys, outcome: 'behind' };
     }
     return {
       decided,
       positions,
+      keys,
       outcome: noProgress && waitsForLease ? 'stuck' : backlog.isBehind ? 'behind' : 'moved',
     };
   }
 
   /** The responses of the prepared partitions, in the order of `groups`. */
   async #collect(groups: readonly number[], view: RoutingView, plan: PagePlan, name: TxnName): Promise<TxnMoving[]> {
-    const { backlog, positions } = this.#progressOf(plan);
+    const { positions } = this.#progressOf(plan);
     const { stamp } = plan;
-    const keysMax = this.#keysMaxOf(plan);
-    const isLatencyBound = this.#pages >= limits.moveRampUpTrialPages && plan.keysMax >= limits.movePageKeys;
-    const rampBytes =
-      backlog.isBehind || isLatencyBound ? limits.movePageBytes : limits.moveRampUpBytes * (this.#pages + 1);
-    // The source partitions share the page's size limit equally.
-    const share =
-      Math.min(limits.movePageBytes, rampBytes) / sourcePartitions(view.table, view.slots, view.next).length;
-    const ask = (id: number, bytesMax: number): Promise<TxnMoving> => {
+    const share = shareOf(plan, sourcePartitions(view.table, view.slots, view.next).length);
+    const ask = (id: number, size: PageSize): Promise<TxnMoving> => {
       const { term: answersTerm = 0, answersIndex: answersAfter = 0 } = positions.get(id) ?? {};
-      return this.#request(id, { name, plannedOn: stamp, answersAfter, answersTerm, bytesMax, keysMax });
+      return this.#request(id, { name, plannedOn: stamp, answersAfter, answersTerm, ...size });
     };
-    const answers = await Promise.all(groups.map((id) => ask(id, Math.ceil(share))));
+    const answers = await Promise.all(groups.map((id) => ask(id, share)));
     const larger = largerAtEnd(answers);
-    // The next key to move exceeds its partition's share. Request it again without a share limit, along with whatever
-    // else fits in the page.
-    if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, 0);
+    // The next key to move exceeds its partition's share, so request that key alone.
+    if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, { keysMax: 1, bytesMax: 0 });
     // All partitions must have chosen their keys by the routing table that this step was planned on (H9). Leaders of
     // earlier releases do not report their table.
     if (answers.some((response) => !isSameTable(response.stamp ?? stamp, stamp))) throw errors.stalePlan();
@@ -266,6 +286,14 @@ export class KeyMoves {
     return { keys: page.keys.slice(0, refused), end: page.keys[refused]?.kv.key, endsAtLease: true };
   }
 }
+
+type PageSize = Pick<TxnMove, 'keysMax' | 'bytesMax'>;
+
+/** The source partitions share the page's limits equally. */
+const shareOf = ({ keysMax, bytesMax = limits.movePageBytes }: PagePlan, sources: number): PageSize => ({
+  keysMax: Math.ceil(keysMax / sources),
+  bytesMax: Math.ceil(bytesMax / sources),
+});
 
 const NO_CHANGE = TxnChange.empty();
 

@@ -220,10 +220,11 @@ export class LeavingKeys {
     const { id, store } = this.#group;
     const kvs: KeyValue[] = [];
     const costMax = limits.movePageScanKeys + extra;
+    // About half of the keys stay in a split.
+    const batchKeys = Math.min(2 * keysMaxOf(query), limits.rangeBatchKeys);
     let [cost, bytes] = [0, 0];
     for (const range of ranges) {
-      // Read twice the page's key limit at a time, because about half of the keys stay in a split.
-      for await (const batch of store.keys(range.key, range.end, 2 * keysMaxOf(query))) {
+      for await (const batch of store.keys(range.key, range.end, batchKeys)) {
         for (const kv of batch) {
           if (isFull(query, kvs.length, bytes)) return { kvs, end: kv.key };
           if (cost >= costMax) return { kvs, end: kv.key, isScanLimit: true };
@@ -300,4 +301,4 @@ function touchedBy(kind: CommandKind, request: Uint8Array): readonly Touched[] {
 const keysMaxOf = ({ keysMax }: TxnMove): number => Math.min(keysMax || limits.movePageKeys, limits.movePageKeys);
 
 const isFull = (query: TxnMove, keys: number, bytes: number): boolean =>
-  keys >= keysMaxOf(query) || bytes >= limits.movePageBytes;
+  keys >= keysMaxOf(query) || bytes >= Math.min(query.bytesMax || limits.movePageBytes, limits.movePageBytes);

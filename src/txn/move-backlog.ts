@@ -8,12 +8,9 @@ import { limits } from '../limits.js';
 /** Bytes that must move for each byte that writers add, so that the remaining work shrinks. */
 const REPAID_TIMES = 2;
 
-/**
- * The cost of moving a key, in bytes. It includes a per-key overhead, so that a full page weighs at least
- * `movePageBytes` however small its keys are.
- */
+/** The cost of moving a key, in bytes. */
 export const weightOf = ({ key, value }: KeyValue, valueBytes = value.length): number =>
-  key.length + valueBytes + limits.movePageBytes / limits.movePageKeysMin;
+  key.length + valueBytes + limits.moveDebtBytesPerKey;
 
 export interface PageReport {
   /** Bytes (by `weightOf`) that writers have added to the keys still to move, since the previous batch. */
@@ -54,7 +51,7 @@ export class MoveBacklog {
     this.#recordsLeftBytes = recordsLeftBytes;
   }
 
-  /** Whether the move has a backlog. If so, the next batch of keys should start immediately and be of maximum size. */
+  /** Whether the move has a backlog. If so, the next batch of keys should start immediately and may be larger. */
   get isBehind(): boolean {
     return this.#debtBytes > 0 || this.#recordsLeftBytes > 0;
   }

@@ -98,7 +98,7 @@ it('the new partition rejects a late duplicate of a write that a later write to 
   };
   await numbered(1, 1, staying);
   await numbered(1, 2, staying);
-  await cluster.scheduler.advance(10);
+  await cluster.scheduler.advance(1);
   expect([(await numbered(1, 3, leaving)).error, (await numbered(1, 4, staying)).error]).toEqual([
     undefined,
     undefined,

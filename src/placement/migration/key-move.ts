@@ -23,6 +23,24 @@ export interface PagePlan {
   readonly stamp: RoutingStamp;
   /** Maximum keys that one partition moves in this batch. 0: the default limit. */
   readonly keysMax: number;
+  /** Maximum bytes of keys and values from all partitions, unless one key is larger. Default: `movePageBytes`. */
+  readonly bytesMax?: number;
+  /** Called once the partitions have applied the page, unless it was the last one. */
+  readonly onApplied?: (cost: PageCost) => void;
+}
+
+/** What one page carried, and how long it delayed writers. */
+export interface PageCost {
+  readonly keys: number;
+  readonly bytes: number;
+  /** The time to lock the partitions. That takes one log entry in each, so it is about the latency of a write. */
+  readonly prepareMs: number;
+  /** The time from the request for the lock until the partitions' leaders had applied the page. */
+  readonly lockedMs: number;
+  /** Nothing else in the cluster has taken a revision since the previous page. */
+  readonly isAlone: boolean;
+  /** Writers add work faster than the move does it. */
+  readonly isBehind: boolean;
 }
 
 /**

@@ -274,7 +274,7 @@ export class RuleChanges {
       const beganMs = clock.monotonicMs();
       let pauseMs: number = limits.moveRetryMs;
       try {
-        const outcome = await mover?.movePage({ stamp: stampOf(table, term.number), keysMax: pace.keysMax });
+        const outcome = await mover?.movePage({ stamp: stampOf(table, term.number), ...pace.next });
         if (outcome === 'moved') pauseMs = pace.pauseMs(clock.monotonicMs() - beganMs);
         else if (outcome === 'behind') pauseMs = 0;
       } catch (error) {
