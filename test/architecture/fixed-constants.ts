@@ -123,7 +123,6 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'mvcc/history/records/record-removal.ts CHANGE_BYTES',
     'mvcc/state/cache.ts SLOT_BYTES',
     'mvcc/state/key-index.ts CHANGE_BYTES',
-    'placement/migration/move-pace.ts KEYS_PER_MS',
     'server/memory/message-size.ts VIEW_BYTES ELEMENT_BYTES',
     'storage/cleaning-pace.ts STEP_BYTES',
     'txn/txn-changes.ts CHANGE_BYTES',
