@@ -10,7 +10,7 @@ import type { Runtime } from '../../../src/runtime/ports.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import type { Dice } from '../model/profile.js';
 import type { Metadata, Request, Response, Target, WatchConnection, WatchListener } from '../model/target.js';
-import { isSerializable } from '../model/validation.js';
+import { isSerializable, operationOf, violations } from '../model/validation.js';
 import type { Logins } from './logins.js';
 import { callOnce, channelTo } from './plain-calls.js';
 import type { Scenario } from './scenario.js';
@@ -49,7 +49,8 @@ export class ClusterTarget implements Target {
   }
 
   call(one: Request, metadata: Metadata): Promise<Response> {
-    if (this.#library && one.method === 'range' && this.#dice.chance(0.7))
+    // The library rejects an invalid request itself, with an error that the model does not know.
+    if (this.#library && one.method === 'range' && violations(operationOf(one)).length === 0 && this.#dice.chance(0.7))
       return this.#library.call(KVService.range, one.request, 'read');
     const permitted = (): Promise<Response> => this.#send(one, { ...metadata, ...this.#logins.for(one) });
     const restricted = this.#logins.restrictedFor(one);

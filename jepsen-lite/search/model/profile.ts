@@ -105,6 +105,8 @@ export interface Profile {
   readonly leases: number;
   readonly watchStreams: number;
   readonly watchesPerStream: number;
+  /** Watch streams send no progress requests. */
+  readonly omitsProgressRequests?: boolean;
   /** The probability that a request is followed by an action on a watch stream. */
   readonly watchActionChance: number;
   readonly weights: Readonly<Record<RequestKind, number>>;

@@ -22,6 +22,7 @@ export const PREVIOUS_COMMANDS: ReadonlySet<number> = new Set(
 /** Omits the requests that 0.2.0 gets wrong by itself; the changelog of 0.3.0 lists the fixes. */
 export const withoutKnownBugs = (profile: Profile): Profile => ({
   ...profile,
+  omitsProgressRequests: true,
   chances: { ...profile.chances, filter: 0, past: 0 },
 });
 
