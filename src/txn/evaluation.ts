@@ -26,7 +26,7 @@ import { groupsOf } from '../placement/routing/router.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import type { WaitingTxn } from './batch-types.js';
 import { checkPlacedWrites } from './placed-values.js';
-import { bytesOfChanges, CHANGE_BYTES, changesOf, RangeBlocks, type TxnChanges } from './txn-changes.js';
+import { BatchChanges, bytesOfChanges, CHANGE_BYTES, changesOf, RangeBlocks, type TxnChanges } from './txn-changes.js';
 
 export interface PartitionState {
   readonly id: number;
@@ -54,9 +54,10 @@ export const NEWEST = Number.MAX_SAFE_INTEGER;
 
 export class Evaluation {
   readonly #partitions: Partitions;
-  /** The transactions added so far, oldest first. `#latest` has the resulting state of each key that they changed. */
-  readonly #txns: WriteTxn[] = [];
+  /** The resulting state of each key that the added transactions have changed. */
   readonly #latest = new Map<string, Current | null>();
+  /** Those of these keys that did not exist before the first transaction. */
+  readonly #absentBefore = new Set<string>();
   readonly #base: BaseState;
   readonly #sendsRanges: boolean;
   #revision: number;
@@ -128,9 +129,21 @@ export class Evaluation {
 
   /** Makes the transaction's changes visible to the transactions evaluated after it. None may follow one with ranges. */
   add({ txn }: Evaluated): void {
-    this.#txns.push(txn);
     this.#revision = txn.revision;
-    for (const { type, name, kv, sub } of txn.changes) this.#latest.set(name, type === 'put' ? { kv, sub } : null);
+    for (const { type, name, kv, sub, old } of txn.changes) {
+      if (old === null && !this.#latest.has(name)) this.#absentBefore.add(name);
+      this.#latest.set(name, type === 'put' ? { kv, sub } : null);
+    }
+  }
+
+  /** How many keys the added transactions have created in a range, less those that they have deleted. */
+  #addedTo({ key, rangeEnd }: RangeRequest): number {
+    let added = 0;
+    for (const [name, current] of this.#latest) {
+      if (rangeContains(key, rangeEnd, fromName(name)))
+        added += Number(current !== null) - Number(!this.#absentBefore.has(name));
+    }
+    return added;
   }
 
   async #scan(scan: Scan, listedKeysMax: number): Promise<void> {
@@ -140,7 +153,7 @@ export class Evaluation {
     if (scan.kind === 'visit') return this.#visit(states, request, revision, scan.wanted, scan.visit);
     if (scan.kind === 'count') {
       const counts = states.map(({ store }) => store.rangeAt({ ...request, countOnly: true }, revision || NEWEST));
-      const added = revision > 0 ? 0 : this.#txns.reduce((sum, txn) => sum + txn.addedTo(request), 0);
+      const added = revision > 0 ? 0 : this.#addedTo(request);
       return scan.counted((await Promise.all(counts)).reduce((sum, { count }) => sum + count, added));
     }
     // Refuse a deletion that cannot fit in the log entry before its keys are read into memory.
@@ -229,12 +242,12 @@ export async function evaluateBatch(
   fence = 0,
 ): Promise<BatchResult> {
   const outcomes: { txn: WaitingTxn; outcome: TxnAnswer | RpcError }[] = [];
-  const effects: Evaluated[] = [];
+  const changes = new BatchChanges();
   const bytes = { changes: 0, answers: 0, replaced: 0 };
   const endAt = (at: number): BatchResult => ({
     outcomes,
     rest: txns.slice(at),
-    changes: merged(effects),
+    changes: changes.finish(),
     revision: evaluation.revision,
   });
   for (const [at, txn] of txns.entries()) {
@@ -253,22 +266,22 @@ export async function evaluateBatch(
         outcomes.push({ txn, outcome: known });
         continue;
       }
-      const evaluated = await evaluation.run(txn.request, first + effects.length);
+      const evaluated = await evaluation.run(txn.request, first + changes.revisions);
       checkPlacedWrites(evaluated.changes, routes.view, groups.length);
       const response = encodeTxn(evaluated.response);
       if (response.length > limits.txnResponseBytesMax) throw errors.txnTooLarge();
       // A partition evaluates a range on its own state, which must not change earlier in the same log entry.
       const hasRanges = evaluated.txn.deferred.length > 0;
-      if (hasRanges && effects.length > 0) return endAt(at);
+      if (hasRanges && changes.revisions > 0) return endAt(at);
       bytes.changes += bytesOfChanges(evaluated.changes);
       bytes.answers += response.length;
       if (bytes.changes > limits.txnChangesBytesMax || bytes.answers > limits.txnResponseBytesMax) return endAt(at);
       if (evaluated.changes.size > 0) {
         evaluation.add(evaluated);
-        effects.push(evaluated);
+        changes.add(evaluated.changes);
       }
       outcomes.push({ txn, outcome: { response, revision: evaluation.revision } });
-      // The transactions hold the versions that they replace until the batch ends.
+      // The changes may share memory with the versions that they replace.
       bytes.replaced += evaluated.txn.replacedBytes;
       if (hasRanges || bytes.replaced > limits.massDeletionBytes) return endAt(at + 1);
     } catch (error) {
@@ -281,19 +294,6 @@ export async function evaluateBatch(
     }
   }
   return endAt(txns.length);
-}
-
-function merged(effects: readonly Evaluated[]): Map<number, TxnChange[]> {
-  const all = new Map<number, TxnChange[]>();
-  for (const [at, { changes }] of effects.entries()) {
-    const earlier = effects.length - 1 - at;
-    for (const [group, list] of changes) {
-      const combined = all.get(group) ?? [];
-      for (const change of list) combined.push({ ...change, earlier });
-      all.set(group, combined);
-    }
-  }
-  return all;
 }
 
 /** The highest revision that a range inside `request` names; 0: none does. */

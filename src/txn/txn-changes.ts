@@ -1,7 +1,8 @@
 // Turns an evaluated transaction into the changes that each of its partitions applies. A large deletion is sent as a
 // range, and each partition deletes the keys that it has.
 
-import { TxnChange } from '../../proto/gen/txn.js';
+import type { TxnChange } from '../../proto/gen/txn.js';
+import { EMPTY } from '../../proto/wire.js';
 import { getOrAdd } from '../collections.js';
 import type { WriteTxn } from '../mvcc/eval/write-txn.js';
 import { rangeOf } from '../mvcc/format/key-range.js';
@@ -36,27 +37,60 @@ export class RangeBlocks {
   };
 }
 
+function changeOf(
+  { key, value, lease }: Pick<TxnChange, 'key' | 'value' | 'lease'>,
+  deleted: boolean,
+  sub: number,
+): TxnChange {
+  return { key, value, lease, deleted, sub, earlier: 0, went: false, came: undefined, rangeEnd: EMPTY };
+}
+
 /** `blocks` must have one reservation for each of the transaction's deferred deletions. */
 export function changesOf(txn: WriteTxn, blocks: RangeBlocks, owners: Owners): TxnChanges {
   const changes = new Map<number, TxnChange[]>();
-  const add = ({ id }: { readonly id: number }, change: Partial<TxnChange>): void =>
-    void getOrAdd(changes, id, () => []).push({ ...TxnChange.empty(), ...change });
+  const add = ({ id }: { readonly id: number }, change: TxnChange): void =>
+    void getOrAdd(changes, id, () => []).push(change);
   let [ranges, nextSub] = [0, 0];
   const addRangesBefore = (sub: number): void => {
     for (let gone = txn.deferred[ranges]; gone !== undefined && gone.sub < sub; gone = txn.deferred[ranges]) {
       const { first, next } = blocks.assigned[ranges++] as RangeBlocks['assigned'][number];
       const { key, rangeEnd } = rangeOf({ key: gone.start, end: gone.end });
-      for (const owner of owners.forRange(key, rangeEnd)) add(owner, { key, rangeEnd, deleted: true, sub: first });
+      for (const owner of owners.forRange(key, rangeEnd))
+        add(owner, { ...changeOf({ key, value: EMPTY, lease: 0n }, true, first), rangeEnd });
       nextSub = next;
     }
   };
   for (const { type, kv, sub } of txn.changes) {
     addRangesBefore(sub);
-    const { key, value, lease } = kv;
-    add(owners.forKey(key), { key, value, lease, deleted: type === 'delete', sub: nextSub++ });
+    add(owners.forKey(kv.key), changeOf(kv, type === 'delete', nextSub++));
   }
   addRangesBefore(Number.POSITIVE_INFINITY);
   return changes;
+}
+
+/** Collects the changes of a batch, whose transactions have consecutive revisions. */
+export class BatchChanges {
+  readonly #all = new Map<number, TxnChange[]>();
+  revisions = 0;
+
+  /** Takes ownership of the changes. Until `finish`, their `earlier` is the position of their transaction. */
+  add(changes: TxnChanges): void {
+    for (const [group, list] of changes) {
+      const combined = getOrAdd(this.#all, group, () => []);
+      for (const change of list) {
+        change.earlier = this.revisions;
+        combined.push(change);
+      }
+    }
+    this.revisions++;
+  }
+
+  /** Call once. */
+  finish(): TxnChanges {
+    for (const list of this.#all.values())
+      for (const change of list) change.earlier = this.revisions - 1 - change.earlier;
+    return this.#all;
+  }
 }
 
 export function bytesOfChanges(changes: TxnChanges): number {
