@@ -24,6 +24,7 @@ struct Rules {
   bool looksAtParticipants = true;    // I4
   bool sendsBackWhatIsInOne = true;   // I4
   bool sendsBackBeforePages = true;   // I4
+  bool copiesResponses = true;        // G4
   bool waitsForPartitions = true;     // I5
   bool dropsOnlyBeforePages = true;   // I5
   bool routesReadsAgain = true;       // H5
@@ -38,6 +39,8 @@ struct Scenario {
   int failures = 2;
   bool hasReads = false;
   Repeated repeated = NO_REPEATED;
+  // G4: if the response to the retried write has values, the holder of this key stores its record.
+  Key recordKey = NO_KEY;
   // If set, key a is attached to a lease, and key b carries the same lease ID from an earlier grant.
   bool hasLease = false;
   Group home = SOURCE;

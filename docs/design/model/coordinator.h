@@ -91,7 +91,7 @@ inline void readPage(const Cluster& now, const Steps& steps) {
   const Key end = firstKeyFrom(source, page.key + 1);
   page.table = end == NO_KEY ? Table{IN_FORCE, 0, A} : Table{PENDING, Byte(now.table.step + 1), end};
   const bool ofPartitions = (source.answer == OWN && rules.copiesSourceAnswers) || now.partitions[TARGET].answer == OWN;
-  const bool ofSystem = now.hasAnswer && rules.copiesSystemAnswers;
+  const bool ofSystem = now.hasAnswer && rules.copiesSystemAnswers && scenario.recordKey == NO_KEY;
   page.copiesAnswer = (ofPartitions || ofSystem) && !now.coordinator.hasCopiedAnswer;
   next.coordinator.stage = page.hold == ATTACHED && rules.needsLeaseAccepted ? HAS_READ : HAS_CHECKED;
   steps.add(next, "the page is read: it holds %s", KEY_NAMES[page.key]);
@@ -217,6 +217,10 @@ inline void outcomeSteps(const Cluster& now, const Steps& steps) {
     for (Key key : KEYS) {
       if (decided.work != REPEATED_WRITE || decided.table.ownerOf(key) != group) continue;
       next.store(group, key, decided.revision, repeatedValue(decided.revision), NO_LEASE);
+    }
+    const Key recordKey = decided.work == REPEATED_WRITE ? scenario.recordKey : NO_KEY;
+    if (recordKey != NO_KEY && decided.table.ownerOf(recordKey) == group) {
+      next.partitions[group].answer = rules.copiesResponses ? OWN : COPIED;
     }
     next.partitions[group].prepared = FREE;
     next.partitions[group].decided = {};

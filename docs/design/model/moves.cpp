@@ -1,4 +1,4 @@
-// Checks rules I1 to I5 of docs/design/rules.md: runs with all rules, and runs with one part of a rule disabled.
+// Checks rules G4 and I1 to I5 of docs/design/rules.md: runs with all rules, and runs with one part of a rule disabled.
 #include "coordinator.h"
 
 static void allSteps(const Cluster& now, const Steps& steps) {
@@ -52,5 +52,11 @@ int main(int count, char** arguments) {
   // This holds because both partitions take part in every page and learn the table from it. See README.md.
   run("I5 off: the first page does not wait for the partitions", HOLDS, reads, &Rules::waitsForPartitions);
   run("H5 off: a read is not routed again", VIOLATED, reads, &Rules::routesReadsAgain);
+  const auto keptAt = [](Key key, Repeated write) { return Scenario{.writes = 2, .repeated = write, .recordKey = key}; };
+  for (Key key : KEYS) {
+    run(F("G4 on: a transaction whose record is with %s", KEY_NAMES[key]), HOLDS, keptAt(key, PUT_BOTH));
+    run(F("G4 on: a range deletion whose record is with %s", KEY_NAMES[key]), HOLDS, keptAt(key, DELETE_RANGE));
+  }
+  run("G4 off: the participant's record stays", VIOLATED, keptAt(B, PUT_BOTH), &Rules::copiesResponses);
   return runs.surprises > 0;
 }

@@ -1,48 +1,59 @@
-// Transactions over two partitions, with locks in memory and staged changes (rules E5, E8 and E10 to E12).
-// Every message can be lost, late or repeated. The model does not rely on E3: batches compete for the partitions.
+// Transactions over two partitions with staged changes (rules E4, E5 and E8 to E11). Every message can be lost, late or
+// repeated. The model does not rely on E3: two batches compete for the partitions, as those of two coordinators would.
 #include "runs.h"
 
 struct Rules {
-  bool waitsForLog = true, checksLock = true, closingWaits = true, revisionAfterLocks = true;
-  bool decidesAfterStages = true, comparesRevision = true, keepsStaged = true;
-  // Whether the second evaluation repeats the first batch instead of running another one.
-  bool repeats = false;
+  bool readsWhenPrepared = true, revisionAfterPrepares = true, decidesAfterStages = true, replicatesStaged = true;
+  bool checksPrepared = true, ignoresDuplicates = true, comparesCandidates = true;
 } rules;
 
-// Batches and evaluations are numbered from 1, and 0 means none.
+// Batches are numbered from 1, and 0 means none.
+struct Contents {
+  Byte batch, isFinal;
+  bool operator==(const Contents&) const = default;
+};
+
 struct Partition {
-  Byte lockedFor, lockNumber;          // in the leader's memory
-  Byte loggedWrite, loggedStage;       // in the log, but not applied: a revision, and an evaluation
-  Byte staged, newestBatch, revision;  // the applied state
-  Byte closed;
+  Byte loggedWrite;  // in the log, but not committed: the revision of a write,
+  Contents logged;   // and after it a prepare entry with candidates, or final contents
+  Byte prepared, newest, revision, closed;
+  Contents staged;
 };
 
-struct Evaluation {
-  Byte lock[2], read[2], isStaged[2], isApplied[2], revision;
+// What the evaluation has found for a partition.
+enum Changes : Byte { UNKNOWN, AMONG_CANDIDATES, COMPUTED };
+
+struct Part {
+  Byte isPrepared, read, sendsFinal, isStaged, isApplied;
+  Changes changes;
 };
 
-enum : Byte { ACTIVE = 0, ABORTED = 3 };
+enum Outcome : Byte { ACTIVE, COMMITTED, ABORTED };
+
+struct Batch {
+  Part parts[2];
+  Byte revision;
+  Outcome outcome;
+};
 
 struct State {
   Partition partitions[2];
-  Evaluation evaluations[2];
-  Byte outcomes[2];  // for each batch: ACTIVE, ABORTED, or the evaluation that has committed
+  Batch batches[2];
   Byte counter, writes, failures;
 };
 
-Byte batchOf(int evaluation) { return rules.repeats ? 1 : evaluation; }
-
 const char* violationIn(const State& s) {
-  for (const Byte outcome : s.outcomes) {
-    if (outcome == ACTIVE || outcome == ABORTED) continue;
-    const Evaluation& e = s.evaluations[outcome - 1];
-    for (int i = 0; i < 2; i++) {
+  for (Byte number = 1; number <= 2; number++) {
+    const Batch& b = s.batches[number - 1];
+    for (int i = 0; i < 2 && b.outcome == COMMITTED; i++) {
       const Partition& p = s.partitions[i];
-      if (e.isApplied[i]) continue;
-      if (p.staged != outcome && p.loggedStage != outcome) return "a partition lacks the changes of a committed batch";
-      if (p.revision != e.read[i]) return "a batch overwrites a write that it has not read";
-      if (e.revision <= p.revision) return "revisions are out of order";
-      if (e.revision <= p.closed) return "a batch commits at a closed revision";
+      const Part& part = b.parts[i];
+      if (part.isApplied) continue;
+      const Contents needed{number, part.changes == COMPUTED};
+      if (p.staged != needed && p.logged != needed) return "a partition lacks the changes of a committed batch";
+      if (p.revision != part.read) return "a batch overwrites a write that it has not read";
+      if (b.revision <= p.revision) return "revisions are out of order";
+      if (b.revision <= p.closed) return "a batch commits at a closed revision";
     }
   }
   return nullptr;
@@ -57,73 +68,80 @@ const char* violationIn(const State& s) {
   }
 
 void applyLog(Partition& p) {
+  const auto [batch, isFinal] = p.logged;
   if (p.loggedWrite) p.revision = p.loggedWrite;
-  if (p.loggedStage) p.staged = p.loggedStage, p.newestBatch = batchOf(p.staged);
-  p.loggedWrite = p.loggedStage = 0;
+  const bool prepares = batch && !isFinal && !p.prepared && batch > p.newest;
+  if (prepares) p.prepared = p.newest = batch;
+  const bool isOwn = batch == p.prepared;
+  if (isFinal ? isOwn || !rules.checksPrepared : prepares || (batch && isOwn && !rules.ignoresDuplicates))
+    p.staged = p.logged;
+  p.loggedWrite = 0;
+  p.logged = {};
 }
 
 void changeLeader(Partition& p) {
-  p.loggedWrite = p.loggedStage = 0;
-  p.lockedFor = p.staged ? batchOf(p.staged) : 0;
+  p.loggedWrite = 0;
+  p.logged = {};
+  if (!rules.replicatesStaged) p.staged = {};
 }
 
-void end(State& n, int i, Byte outcome) {
+void end(State& n, int i) {
   Partition& p = n.partitions[i];
-  if (outcome != ABORTED && p.staged) {
-    p.revision = n.evaluations[outcome - 1].revision;
-    n.evaluations[outcome - 1].isApplied[i] = true;
-  }
-  p.lockedFor = p.staged = 0;
+  Batch& b = n.batches[p.prepared - 1];
+  if (b.outcome == COMMITTED) p.revision = b.revision, b.parts[i].isApplied = true;
+  p.prepared = 0;
+  p.staged = {};
 }
 
 void partitionSteps(const State& s, const StepsOf<State>& steps, int i) {
   const Partition& p = s.partitions[i];
-  const bool isOpen = p.staged || p.loggedStage || (rules.closingWaits && p.lockedFor);
-  const Byte outcome = p.lockedFor ? s.outcomes[p.lockedFor - 1] : ACTIVE;
-  STEP(s.writes && !p.lockedFor && !p.loggedWrite, (n.writes--, n.partitions[i].loggedWrite = ++n.counter),
-       "partition %d appends a write", i)
-  STEP(p.loggedWrite || p.loggedStage, applyLog(n.partitions[i]), "partition %d applies its log", i)
-  STEP(!isOpen && !p.loggedWrite, n.partitions[i].closed = s.counter, "partition %d closes %d", i, s.counter)
+  const bool isIdle = !p.prepared && !p.logged.batch && !p.loggedWrite;
+  STEP(s.writes && isIdle, (n.writes--, n.partitions[i].loggedWrite = ++n.counter), "partition %d appends a write", i)
+  STEP(isIdle, n.partitions[i].closed = s.counter, "partition %d closes %d", i, s.counter)
+  STEP(p.loggedWrite || p.logged.batch, applyLog(n.partitions[i]), "partition %d commits its log", i)
   STEP(s.failures, (n.failures--, changeLeader(n.partitions[i])), "partition %d gets a new leader", i)
-  STEP(s.failures && p.lockedFor && !p.loggedStage && !(p.staged && rules.keepsStaged),
-       (n.failures--, end(n, i, ABORTED)), "partition %d gives up its lock", i)
-  STEP(outcome != ACTIVE && !p.loggedStage, end(n, i, outcome), "partition %d applies an outcome", i)
-  for (Byte batch = p.newestBatch + 1; batch <= batchOf(2); batch++) {
-    STEP(!p.lockedFor && p.lockNumber < 3, (n.partitions[i].lockedFor = batch, n.partitions[i].lockNumber++),
-         "partition %d is locked for batch %d", i, batch)
+  STEP(p.prepared && s.batches[p.prepared - 1].outcome != ACTIVE && !p.logged.batch, end(n, i),
+       "partition %d applies an outcome", i)
+  for (Byte batch = 1; batch <= 2 && !p.logged.batch; batch++) {
+    STEP(true, (n.partitions[i].logged = {batch, false}), "partition %d appends the prepare of batch %d", i, batch)
+    STEP(s.batches[batch - 1].parts[i].sendsFinal, (n.partitions[i].logged = {batch, true}),
+         "partition %d appends the final changes of batch %d", i, batch)
   }
 }
 
-void evaluationSteps(const State& s, const StepsOf<State>& steps, int number) {
+void batchSteps(const State& s, const StepsOf<State>& steps, Byte number) {
   const int at = number - 1;
-  const Evaluation& e = s.evaluations[at];
-  const Byte batch = batchOf(number);
-  const bool hasLocks = e.lock[0] && e.lock[1];
+  const Batch& b = s.batches[at];
+  if (b.outcome != ACTIVE) return;
+  const bool isPrepared = b.parts[0].isPrepared && b.parts[1].isPrepared;
   bool mayDecide = true;
   for (int i = 0; i < 2; i++) {
     const Partition& p = s.partitions[i];
-    const bool isLocked = p.lockedFor == batch && !p.staged && !p.loggedStage;
-    STEP(isLocked && !e.lock[i] && !(rules.waitsForLog && p.loggedWrite),
-         (n.evaluations[at].lock[i] = p.lockNumber, n.evaluations[at].read[i] = p.revision),
-         "evaluation %d gets the lock of partition %d, and reads", number, i)
-    if (!hasLocks || !e.revision) continue;
-    STEP(isLocked && (!rules.checksLock || e.lock[i] == p.lockNumber), n.partitions[i].loggedStage = number,
-         "partition %d appends the changes of evaluation %d", i, number)
-    STEP(p.staged && (rules.comparesRevision ? p.staged == number : batchOf(p.staged) == batch),
-         n.evaluations[at].isStaged[i] = true, "partition %d acknowledges them to evaluation %d", i, number)
-    mayDecide &= e.isStaged[i] || (!rules.decidesAfterStages && p.loggedStage == number);
+    const Part& part = b.parts[i];
+    const bool isAppended = p.logged == Contents{number, false} && !p.prepared && number > p.newest;
+    STEP(!part.isPrepared && (p.prepared == number || (isAppended && !rules.readsWhenPrepared)),
+         (n.batches[at].parts[i].isPrepared = true, n.batches[at].parts[i].read = p.revision),
+         "partition %d acknowledges the prepare of batch %d, with its keys", i, number)
+    const bool mayEvaluate = isPrepared && b.revision && part.changes == UNKNOWN;
+    STEP(mayEvaluate, n.batches[at].parts[i].changes = AMONG_CANDIDATES, "batch %d selects candidates in %d", number, i)
+    STEP(mayEvaluate,
+         (n.batches[at].parts[i].changes = COMPUTED, n.batches[at].parts[i].sendsFinal = rules.comparesCandidates),
+         "batch %d computes a value for partition %d", number, i)
+    const Contents own{number, true};
+    STEP(part.sendsFinal && (p.staged == own || (p.logged == own && !rules.decidesAfterStages)),
+         n.batches[at].parts[i].isStaged = true, "partition %d acknowledges the final changes of batch %d", i, number)
+    mayDecide &= part.changes != UNKNOWN && part.isStaged == part.sendsFinal;
   }
-  STEP(!e.revision && (hasLocks || !rules.revisionAfterLocks), n.evaluations[at].revision = ++n.counter,
-       "evaluation %d gets a revision", number)
-  if (s.outcomes[batch - 1] != ACTIVE) return;
-  STEP(hasLocks && e.revision && mayDecide, n.outcomes[batch - 1] = number, "evaluation %d is decided", number)
-  STEP(true, n.outcomes[batch - 1] = ABORTED, "batch %d is aborted, or its coordinator is replaced", batch)
+  STEP(!b.revision && (isPrepared || !rules.revisionAfterPrepares), n.batches[at].revision = ++n.counter,
+       "batch %d gets a revision", number)
+  STEP(mayDecide, n.batches[at].outcome = COMMITTED, "batch %d is decided", number)
+  STEP(true, n.batches[at].outcome = ABORTED, "batch %d is aborted, or its coordinator is replaced", number)
 }
 
 void allSteps(const State& s, const StepsOf<State>& steps) {
   for (int i = 0; i < 2; i++) {
     partitionSteps(s, steps, i);
-    evaluationSteps(s, steps, i + 1);
+    batchSteps(s, steps, i + 1);
   }
 }
 
@@ -133,14 +151,13 @@ int main(int count, char** arguments) {
     rules = chosen;
     runs.check(name, expected, State{.writes = 1, .failures = 2}, allSteps);
   };
-  check("two batches", HOLDS, {});
-  check("one batch that is evaluated twice", HOLDS, {.repeats = true});
-  check("E5: the revision is requested before the locks", VIOLATED, {.revisionAfterLocks = false});
-  check("E10: a lock is granted before the log is applied", VIOLATED, {.waitsForLog = false});
-  check("E10: revisions are closed during a lock", VIOLATED, {.closingWaits = false});
-  check("E10: a partition gives up staged changes", VIOLATED, {.keepsStaged = false});
-  check("E11: changes are staged under a later lock", VIOLATED, {.checksLock = false});
-  check("E11: the decision does not wait for the staged changes", VIOLATED, {.decidesAfterStages = false});
-  check("E12: any staged changes of the batch count", VIOLATED, {.comparesRevision = false, .repeats = true});
-  return runs.surprises;
+  check("all rules: two batches", HOLDS, {});
+  check("E4 off: keys are read before the prepare is committed", VIOLATED, {.readsWhenPrepared = false});
+  check("E5 off: the revision is requested before the prepares", VIOLATED, {.revisionAfterPrepares = false});
+  check("E9 off: a duplicate prepare stages its candidates", VIOLATED, {.ignoresDuplicates = false});
+  check("E10 off: final changes are acknowledged when appended", VIOLATED, {.decidesAfterStages = false});
+  check("E10 off: only the leader has the staged changes", VIOLATED, {.replicatesStaged = false});
+  check("E10 off: final changes of another batch are accepted", VIOLATED, {.checksPrepared = false});
+  check("E11 off: a candidate is selected for a computed value", VIOLATED, {.comparesCandidates = false});
+  return runs.surprises > 0;
 }
