@@ -327,4 +327,37 @@ export const partitionsMutants: readonly Mutant[] = [
     ],
     hint: { workloads: ['bank', 'append'], faults: ['delay'], partitions: 3 },
   },
+  {
+    name: 'candidate-with-another-value',
+    layer: 'txn',
+    what: 'A decision selects a candidate by its key alone (E11): a partition stores the value of a branch that did not run.',
+    patches: [
+      {
+        file: 'src/txn/staged-changes.ts',
+        find: ' && isSame(change.value, value);',
+        replace: ' && value !== undefined;',
+      },
+    ],
+    hint: { search: 'scale' },
+  },
+  {
+    name: 'staged-changes-not-stored',
+    layer: 'txn',
+    what: 'A replica keeps staged changes only in memory (E10): after a restart, it cannot commit them.',
+    patches: [{ file: 'src/mvcc/tables/txn-table.ts', find: '    this.#isStagedChanged = true;\n', replace: '' }],
+    hint: { search: 'scale' },
+  },
+  {
+    name: 'response-in-a-decision',
+    layer: 'txn',
+    what: 'The decision contains responses with values (G4): every member logs them.',
+    patches: [
+      {
+        file: 'src/txn/batch-records.ts',
+        find: 'if (canStage && record.answer',
+        replace: 'if (!canStage && record.answer',
+      },
+    ],
+    hint: { search: 'scale' },
+  },
 ];
