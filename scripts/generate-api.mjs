@@ -10,6 +10,7 @@ import { Extractor, ExtractorConfig } from '@microsoft/api-extractor';
 const SECTIONS = {
   'The client': [
     'Client Keys ConnectionOptions TlsOptions Credentials',
+    'Sync SyncStatus SyncState SyncOptions',
     'CallOptions ReadOptions WriteOptions CallKind Attempt ClientTracer ClientSpan',
   ],
   'Keys and values': [
@@ -28,6 +29,7 @@ const SECTIONS = {
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
   'Ownership of resources': [
     'Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource',
+    'UpcomingResource OwnerRouter RouterOptions SendOptions Deliver',
     'OwnerDirectory Owner OwnerWaitOptions GroupStatus WorkerStatus WorkerState ResourceStatus ResourceState',
   ],
   'Work queues': ['Queues Queue EnqueueOptions WorkOptions Job FailOptions DeadLetter QueueCounts QueueStatus'],

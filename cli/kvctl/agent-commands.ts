@@ -38,6 +38,18 @@ export const AGENT_COMMANDS: readonly CommandSpec[] = [
     load: async () => (await import('./agent/own.js')).own,
   },
   {
+    path: 'agent directory',
+    usage: 'agent directory <group> [flags]',
+    summary: 'Tells a program who owns the resources of an ownership group',
+    description: [
+      'The program starts the agent as a child process, and exchanges one JSON object per line with it. It sends "lookup"',
+      'to find the owner of a resource, and gets "owner" for each change. The guide "Other languages" lists all messages.',
+    ].join('\n'),
+    examples: ['kvctl agent directory cells'],
+    flags: [],
+    load: async () => (await import('./agent/directory.js')).directory,
+  },
+  {
     path: 'agent work',
     usage: 'agent work <queue> [flags]',
     summary: 'Claims and enqueues the jobs of a queue on behalf of a program',

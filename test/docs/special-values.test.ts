@@ -13,6 +13,8 @@ const KVD = 'cli/kvd/config.test.ts';
 const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] = [
   ['--max-recv-bytes', KVCTL],
   ['--max-request-bytes', KVCTL],
+  // The flag belongs to all agents. This one opens no session.
+  ['agent directory --grace', KVCTL],
   ['agent own --grace', KVCTL],
   ['agent own --resources-max', KVCTL],
   ['agent work --concurrency', 'test/go/languages.suite.ts'],
