@@ -14,10 +14,7 @@ import type { Sample } from './results.js';
 
 export const SIZE_DIVISOR = 256;
 const QUOTA_BYTES = limits.quotaBytesDefault / SIZE_DIVISOR;
-const SCALED_LIMITS = {
-  partitionSplitBytes: limits.partitionSplitBytes / SIZE_DIVISOR,
-  growthSampleMs: 200,
-} satisfies Partial<Record<LimitName, number>>;
+const SCALED_LIMITS = { growthSampleMs: 200 } satisfies Partial<Record<LimitName, number>>;
 
 const KEYS = new Keys('data/', '/value');
 const VALUE_BYTES = 4_096;

@@ -245,7 +245,7 @@ export const FLAGS: readonly Flag[] = [
       'auto-split',
       'bool',
       'true',
-      'Split large and busy partitions, and merge idle ones. Needs --partitions auto and more members than the replication factor. A split for load needs that many members for each partition: 10 by default for the first split. After the first split, revision numbers permanently have gaps.',
+      'Split large and busy partitions, even them out, and merge those that are no longer needed. Needs --partitions auto and more members than the replication factor. A split for load needs that many members for each partition: 10 by default for the first split. After the first split, revision numbers permanently have gaps.',
     ],
     [
       'gather-leaders',

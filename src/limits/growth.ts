@@ -7,22 +7,23 @@ export const growthLimits = {
   partitionsGrownMax: fixed(24, 'It is stored when the cluster is created, so a plan sets it.'),
   /**
    * A partition is split automatically if its leader is busy for this fraction of the time and it writes `partitionSplitWrites`
-   * log entries per second, or if its size reaches `partitionSplitBytes`.
+   * log entries per second. The size for a split follows the space quota.
    */
   partitionSplitBusy: fixed(0.6, POLICY),
   partitionSplitWrites: fixed(100, POLICY),
-  partitionSplitBytes: fixed(1024 ** 3, POLICY),
   /**
-   * A split for load must leave the members with at most this many replicas each, on average. Partitions that share
-   * members serve fewer writes than one partition (docs/benchmarks.md#splits).
+   * A split for load must leave the members with at most this many replicas each. Partitions that share members
+   * serve fewer writes than one partition.
    */
   partitionSplitReplicasPerMemberMax: fixed(1, POLICY),
-  /** Two partitions may be merged automatically if together they write at most this many log entries per second. */
+  /** Two partitions with their own members may be merged if together they write at most this many log entries per second. */
   partitionMergeWrites: fixed(5, POLICY),
   /** The interval at which partition load is sampled, and the consecutive samples that must call for the same split or merge. */
   growthSampleMs: fixed(5_000, POLICY),
   growthSamplesToSplit: fixed(3, POLICY),
   growthSamplesToMerge: fixed(120, POLICY),
+  /** The wait for a merge doubles whenever a split undoes one, up to this factor. At the defaults that is 21 hours. */
+  growthMergeDelayFactorMax: fixed(128, POLICY),
   /** A partition whose keys a split would not divide is not considered for splitting again for this long. */
   growthIndivisibleMs: fixed(10 * 60_000, POLICY),
   /** The stored keys, and the latest writes, that are sampled to decide how to divide a partition. */

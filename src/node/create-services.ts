@@ -117,10 +117,10 @@ export function createServices(options: ServicesOptions): {
     }),
   );
   host.spareVoters = placement.systemVoters;
-  const { creator } = placement;
+  const { creator, driver } = placement;
   register(new RuleChanges({ groups, system, runtime, jobs, mover, creator, disks: host.disks }));
-  if (grows && config.autoSplit !== false && creator !== undefined)
-    new Growth({ router, creator, self, runtime, jobs, isConnected });
+  if (grows && config.autoSplit !== false && creator !== undefined && driver !== undefined)
+    new Growth({ router, creator, driver, self, runtime, jobs, isConnected });
   const membership = new Membership({
     system,
     self,

@@ -25,8 +25,9 @@ import type { ConfState, NodeId } from '../raft/raft-types.js';
 import type { PartitionGroups } from './replicas/partition-groups.js';
 import type { PartitionStatusCache } from './replicas/partition-status.js';
 import type { PlacementDriver } from './replicas/placement-driver.js';
-import { isSettled, type Place, Ring, targetsOf } from './replicas/planner.js';
+import { isSettled, type Place, targetsOf } from './replicas/planner.js';
 import { followingMembers, setByOperator, shownFactor } from './replicas/replication-factor.js';
+import { Ring } from './replicas/ring.js';
 
 export interface OperationsOptions {
   /** The partitions' groups. */

@@ -110,6 +110,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   [POLICY]: [
     'multiraft/leadership/leader-balancer.ts',
     'placement/splits/division.ts',
+    'placement/splits/growth-planner.ts',
     'placement/splits/key-sample.ts HISTORY_READS_MAX VALUE_BYTES_MAX',
   ],
   [NO_BRANCH]: [
@@ -155,7 +156,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   'It only decides whether a buffer or a computed value is reused.': [
     'disk/encryption/sealer.ts DERIVED_MAX',
     'disk/wal/segment-log.ts FIRST_BUFFER_BYTES KEPT_BUFFER_BYTES',
-    'placement/replicas/planner.ts RECENT_MAX',
+    'placement/replicas/ring.ts RECENT_MAX',
     'storage/scratch.ts',
   ],
   'The Raft core reads no global limits.': ['raft/log.ts SCAN_BYTES'],

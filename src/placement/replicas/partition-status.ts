@@ -29,8 +29,7 @@ export function servePartitionStatus(group: GroupHandle, self: NodeId, system: G
       term: leadership.term,
       appliedIndex: store.appliedIndex,
       revision: store.revision,
-      keys: store.keyCount,
-      sizeBytes: store.sizeBytes,
+      ...storedIn(store),
       busy: Math.round(1_000 * workload.busy),
     });
   });
@@ -48,11 +47,41 @@ export async function queryStanding(
   return Standing.decode(await group.callLeader(PeerMethod.standing, StandingQuery.encode(query), timeoutMs));
 }
 
+export interface PartitionSize {
+  /** Current keys and history, without the copies that moved keys have left behind. */
+  readonly countedBytes: number;
+  /** The part of `countedBytes` that would move with the keys. */
+  readonly liveBytes: number;
+  readonly copiesBytes: number;
+}
+
+export const NO_SIZE: PartitionSize = { countedBytes: 0, liveBytes: 0, copiesBytes: 0 };
+
+/** What the history stores for a moved version besides its key and its value. */
+const VERSION_OVERHEAD_BYTES = 38;
+
+type Stored = Pick<Standing, 'keys' | 'sizeBytes' | 'liveBytes' | 'copiesBytes'>;
+
+const storedIn = (store: GroupHandle['store']): Stored => ({
+  keys: store.keyCount,
+  sizeBytes: store.sizeBytes,
+  liveBytes: store.sizeInUseBytes,
+  copiesBytes: store.movedBytes,
+});
+
+export function sizeOf({ keys, sizeBytes, liveBytes, copiesBytes }: Stored): PartitionSize {
+  const countedBytes = sizeBytes - copiesBytes;
+  // Release 0.2.0 reports no live bytes.
+  const live = keys > 0 && liveBytes === 0 ? countedBytes : liveBytes + keys * VERSION_OVERHEAD_BYTES;
+  return { countedBytes, liveBytes: Math.min(countedBytes, live), copiesBytes };
+}
+
 export const confOf = ({ configuration }: Standing): ConfState => configuration ?? NO_CONF;
 
 interface CachedStatus {
   conf: ConfState;
   leader: NodeId;
+  size: PartitionSize;
   atMs: number;
   isQuerying: boolean;
 }
@@ -74,12 +103,17 @@ export class PartitionStatusCache {
     return group.isHere ? group.leadership.leader : (this.#cache.get(group.id)?.leader ?? 0n);
   }
 
+  size(group: GroupHandle): PartitionSize {
+    return group.isHere ? sizeOf(storedIn(group.store)) : (this.#cache.get(group.id)?.size ?? NO_SIZE);
+  }
+
   /** Call periodically to refresh the cache. `moving`: the configuration may be changing, so refresh more often. */
   poll(group: GroupHandle, moving: boolean): void {
     if (group.isHere) return void this.#cache.delete(group.id);
     const cached = getOrAdd(this.#cache, group.id, () => ({
       conf: NO_CONF,
       leader: 0n,
+      size: NO_SIZE,
       atMs: Number.NEGATIVE_INFINITY,
       isQuerying: false,
     }));
@@ -96,6 +130,7 @@ export class PartitionStatusCache {
         // Keep the same object while nothing has changed, because callers detect changes by identity.
         if (!sameConf(conf, cached.conf)) cached.conf = conf;
         cached.leader = status.leaderMemberId;
+        cached.size = sizeOf(status);
         cached.atMs = this.#clock.monotonicMs();
       })
       // Keep the cached status: the configuration cannot change while there is no leader.

@@ -6,6 +6,7 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { CommandKind } from '../../mvcc/state-machine-types.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import type { NodeId } from '../../raft/raft-types.js';
+import { NO_SIZE } from './partition-status.js';
 import { PlacementDriver } from './placement-driver.js';
 
 const REPLACE_AFTER_MS = 300_000;
@@ -45,7 +46,7 @@ function start() {
     replicationFactor: 3,
     replaceAfterMs: REPLACE_AFTER_MS,
     isConnected: (id) => !down.has(id),
-    standings: { conf: () => ({ ...NO_CONF, voters: [1n, 2n, 3n] }) },
+    standings: { conf: () => ({ ...NO_CONF, voters: [1n, 2n, 3n] }), size: () => NO_SIZE },
   });
   /** Advances the clock by `ms`, runs the driver once and returns what it wrote. */
   const pollAfter = async (ms: number): Promise<string[]> => {

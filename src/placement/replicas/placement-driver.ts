@@ -14,7 +14,7 @@ import { isJoint, NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { PartitionGroups } from './partition-groups.js';
-import type { PartitionStatusCache } from './partition-status.js';
+import type { PartitionSize, PartitionStatusCache } from './partition-status.js';
 import { isSettled, nextPlacement, type PlannerView, targetsOf } from './planner.js';
 import { nextFactor } from './replication-factor.js';
 
@@ -34,7 +34,7 @@ export interface DriverOptions {
   /** A member that has been down for this long is replaced. */
   readonly replaceAfterMs: number;
   readonly isConnected: (id: NodeId) => boolean;
-  readonly standings: Pick<PartitionStatusCache, 'conf'>;
+  readonly standings: Pick<PartitionStatusCache, 'conf' | 'size'>;
 }
 
 /**
@@ -85,8 +85,21 @@ export class PlacementDriver {
       // During a key move all partitions are weighted equally; replicas are rebalanced for the moved keys afterwards.
       owners: system.store.routing.table.pending ? undefined : owners?.(),
       replicationFactor,
+      fills: this.#fills(),
       ...(this.#quarantine.size + this.#downSince.size === 0 ? {} : { avoid: this.#avoid(now) }),
     };
+  }
+
+  /** The last known size of a partition. */
+  sizeOf(group: GroupHandle): PartitionSize {
+    return this.#options.standings.size(group);
+  }
+
+  /** Rounded, so that a write rarely changes the planner's inputs. */
+  #fills(): Map<number, number> {
+    const { quotaBytes } = this.#options.system.store;
+    const fillOf = (group: GroupHandle): number => Math.round((100 * this.sizeOf(group).countedBytes) / quotaBytes);
+    return new Map(quotaBytes > 0 ? this.#groups.map((group) => [group.id, fillOf(group)]) : []);
   }
 
   get #groups(): readonly GroupHandle[] {
@@ -255,7 +268,8 @@ function plannerInputs(view: PlannerView, placement: number, members: number): u
   const avoided =
     avoid === undefined ? [] : view.partitions.flatMap(({ number }) => view.places.map((p) => avoid(number, p.id)));
   const confs = view.partitions.map((p) => p.conf);
-  return [placement, members, view.owners?.join(), ...down, ...view.present, ...avoided, ...confs];
+  const fills = [...(view.fills?.values() ?? [])].join();
+  return [placement, members, view.owners?.join(), fills, ...down, ...view.present, ...avoided, ...confs];
 }
 
 const sameItems = (a: readonly unknown[], b: readonly unknown[]): boolean =>

@@ -2,14 +2,14 @@
 // decided so far, and the groups' configurations are where replicas are now. Pure, so a new driver continues where the
 // last one stopped.
 
-import { createHash } from 'node:crypto';
 import type { PartitionReplicasInit, PlacementInit } from '../../../proto/gen/placement.js';
-import { firstIndex, getOrAdd } from '../../collections.js';
+import { getOrAdd } from '../../collections.js';
 import { limits } from '../../limits.js';
 import { mayHold } from '../../mvcc/tables/region-checks.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
 import { isJoint, sortedIds } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
+import { Ring } from './ring.js';
 
 /** A member that may hold replicas. */
 export interface PlaceState extends Place {
@@ -34,6 +34,7 @@ export interface PlannerView {
   /** Used if the table has no replication factor yet. */
   readonly replicationFactor: number;
   readonly avoid?: (partition: number, member: NodeId) => boolean;
+  readonly fills?: TargetOptions['fills'];
 }
 
 /** Whether a group's configuration matches its voters in the placement table. */
@@ -77,12 +78,13 @@ function withOneOf(leaders: readonly Place[], voters: NodeId[]): NodeId[] {
 }
 
 function targetsAmong(view: PlannerView, replicationFactor: number): Map<number, NodeId[]> {
-  const { places, partitions, table, avoid, owners } = view;
+  const { places, partitions, table, avoid, owners, fills } = view;
   const all: TargetOptions = {
     places: eligible(places, replicationFactor),
     partitions: partitions.map((p) => p.number),
     replicationFactor,
     pinned: table.pinned,
+    fills,
     current: new Map(partitions.map(({ number, conf }) => [number, table.voters.get(number) ?? conf.voters])),
     ...(avoid === undefined ? {} : { avoid }),
   };
@@ -178,13 +180,15 @@ export interface TargetOptions {
   readonly pinned?: ReadonlySet<number>;
   /** Placements to avoid for now: a recent move there failed, or the member is disconnected. */
   readonly avoid?: (partition: number, member: NodeId) => boolean;
+  /** The size of each partition in `current`, in per cent of a member's quota. */
+  readonly fills?: ReadonlyMap<number, number> | undefined;
 }
 
 /**
  * Computes the target voters of all partitions. The goals, by priority:
  * 1. Every partition has as many voters as the replication factor, or all members if there are fewer.
  * 2. A partition's voter counts per region, and then per zone, differ by at most one, as far as they have members.
- * 3. Replica counts per member differ by at most one, as far as the zones allow.
+ * 3. Replica counts per member differ by at most one, as far as the zones and the members' space allow.
  * 4. As few replicas move as possible.
  * 5. Partitions share the same small sets of members (copysets, Cidon et al. 2013). Each member then exchanges frames
  * with few peers, and fewer combinations of failures cost some partition its quorum.
@@ -192,6 +196,13 @@ export interface TargetOptions {
  */
 export function targetOf(options: TargetOptions): Map<number, NodeId[]> {
   return new Assignment(options).run();
+}
+
+/** The most replicas that one member would hold in a new cluster with `count` partitions. */
+export function replicasPerMember(places: readonly Place[], replicationFactor: number, count: number): number {
+  const partitions = Array.from({ length: count }, (_, i) => i + 1);
+  const voters = [...targetOf({ places, partitions, replicationFactor, current: new Map() }).values()].flat();
+  return Math.max(...places.map(({ id }) => voters.filter((voter) => voter === id).length));
 }
 
 class Assignment {
@@ -241,6 +252,16 @@ class Assignment {
     return this.#loads.get(id) ?? 0;
   }
 
+  /** How full the member is, in per cent of its quota, if it also holds `added`. */
+  #fillOf(id: NodeId, added?: number): number {
+    let sum = 0;
+    for (const [partition, fill] of this.#options.fills ?? []) {
+      const holds = this.#held.get(partition)?.has(id) ?? this.#options.current.get(partition)?.includes(id);
+      if (holds === true || partition === added) sum += fill;
+    }
+    return sum;
+  }
+
   #holders(partition: number): ReadonlySet<NodeId> {
     return this.#held.get(partition) ?? new Set();
   }
@@ -273,7 +294,10 @@ class Assignment {
   #fill(partition: number): void {
     while (this.#holders(partition).size < this.#factor) {
       const rank = (id: NodeId): number =>
-        this.#inZoneOf(partition, id) * ZONE + this.#load(id) * REPLICA - this.#affinity(partition, id);
+        this.#inZoneOf(partition, id) * ZONE +
+        Math.max(0, this.#fillOf(id, partition) - 100) * OVERFULL +
+        this.#load(id) * REPLICA -
+        this.#affinity(partition, id);
       const best = lowest(this.#candidates(partition), rank);
       if (best === undefined) return;
       this.#assign(partition, best);
@@ -351,6 +375,7 @@ class Assignment {
         !this.#holders(partition).has(to) &&
         this.#options.pinned?.has(partition) !== true &&
         !this.#avoids(partition, to) &&
+        this.#fillOf(to, partition) <= Math.max(FILL_PERCENT_FREE, this.#fillOf(from)) &&
         this.#inZoneOf(partition, to, from) <= this.#inZoneOf(partition, from),
     );
     return lowest(may, (partition) => {
@@ -360,8 +385,12 @@ class Assignment {
   }
 }
 
+/** Beyond this, balancing makes no member fuller than the one that gives the replica up. */
+const FILL_PERCENT_FREE = 50;
+
 /** Weights in a rank. Each outweighs all criteria of lower priority. */
 const REPLICA = 1e6;
+const OVERFULL = 1e8;
 const ZONE = 1e12;
 /** In units of ZONE. */
 const REGION = 16;
@@ -402,65 +431,4 @@ function lowest<T>(items: readonly T[], rank: (item: T) => number): T | undefine
     bestRank = itemRank;
   }
   return best;
-}
-
-/** Ring points per member: enough that the members' shares differ by only a few per cent. */
-export const POINTS_PER_MEMBER = 128;
-
-export interface RingPoint {
-  /** In [0, 2^32). */
-  readonly at: number;
-  readonly member: NodeId;
-}
-
-const hash = (text: string): number => createHash('sha1').update(text).digest().readUInt32BE(0);
-
-/** Cache of ring points by member. Every placement decision builds a ring, usually from the same members. */
-const recent = new Map<NodeId, readonly RingPoint[]>();
-const RECENT_MAX = 64;
-
-function pointsOf(member: NodeId): readonly RingPoint[] {
-  const known = recent.get(member);
-  if (known !== undefined) return known;
-  const points = Array.from({ length: POINTS_PER_MEMBER }, (_, i) => ({
-    at: hash(`${member.toString(16)}/${i}`),
-    member,
-  }));
-  if (recent.size >= RECENT_MAX) recent.clear();
-  recent.set(member, points);
-  return points;
-}
-
-/**
- * A consistent-hash ring of members (Karger et al. 1997). Each member has many points on the ring and each partition
- * has one. A partition prefers members in the order of their points after its own. Adding or removing a member does not
- * reorder the others.
- */
-export class Ring {
-  readonly points: readonly RingPoint[];
-  readonly #members: number;
-
-  constructor(members: readonly NodeId[]) {
-    this.#members = members.length;
-    this.points = members.flatMap(pointsOf).sort((a, b) => a.at - b.at || (a.member < b.member ? -1 : 1));
-  }
-
-  /** A partition's position on the ring. */
-  static positionOf(partition: number): number {
-    return hash(`partition ${partition}`);
-  }
-
-  /** All members, in this partition's order of preference. */
-  order(partition: number): NodeId[] {
-    const start = this.#firstAt(Ring.positionOf(partition));
-    const found = new Set<NodeId>();
-    for (let i = 0; i < this.points.length && found.size < this.#members; i++) {
-      found.add((this.points[(start + i) % this.points.length] as RingPoint).member);
-    }
-    return [...found];
-  }
-
-  #firstAt(position: number): number {
-    return firstIndex(0, this.points.length, (i) => (this.points[i] as RingPoint).at >= position);
-  }
 }

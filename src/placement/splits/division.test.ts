@@ -1,13 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import type { RangeRequest } from '../../../proto/gen/rpc.js';
-import { SlotMap } from '../../../proto/slots.js';
+import { SLOTS, SlotMap } from '../../../proto/slots.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { rangeContains } from '../../mvcc/format/key-range.js';
 import { formatRule, parseRules } from '../routing/routing-rules.js';
 import { type Division, divide } from './division.js';
 import { type KeySource, sampleStored, sampleWrites } from './key-sample.js';
+import type { Portion } from './slot-cuts.js';
+
+const HALF: Portion = { least: 0.1, best: 0.5, most: 0.9 };
 
 const many = (prefix: string, count = 50, suffix = ''): string[] =>
   Array.from({ length: count }, (_, i) => `${prefix}${i}${suffix}`);
@@ -25,9 +28,9 @@ interface Case {
   /** By default, the written keys. */
   readonly stored?: readonly string[];
   readonly rules?: string;
-  readonly isLarge?: boolean;
+  readonly portion?: Portion;
   readonly compacted?: number;
-  /** The size of a stored key's value. By default, all keys together make the partition large. */
+  /** The size of a stored key's value. */
   readonly valueBytes?: (key: string) => number;
 }
 
@@ -38,7 +41,7 @@ function sourceOf({ writes = [], stored = writes, compacted = 0, valueBytes }: C
     const one = rangeEnd.length === 0 && byName.get(`${key}`);
     if (one) {
       // Only the length of a stored value is read.
-      const value = { length: valueBytes?.(`${key}`) ?? limits.partitionSplitBytes / all.length } as Uint8Array;
+      const value = { length: valueBytes?.(`${key}`) ?? 1_000 } as Uint8Array;
       return { header: undefined, kvs: [{ ...one, value }], more: false, count: 1 };
     }
     const found = all.filter((kv) => rangeContains(key, rangeEnd, kv.key));
@@ -72,9 +75,9 @@ const divisionOf = (c: Case, slots = mapOf(c.rules)): Promise<Division> =>
     partition: 1,
     slots,
     rules: parseRules(c.rules ?? ''),
-    isBusy: c.writes !== undefined,
-    isLarge: c.isLarge ?? c.writes === undefined,
-    isNearQuota: c.valueBytes !== undefined,
+    goal: c.writes === undefined ? 'space' : 'load',
+    portion: c.portion ?? HALF,
+    needsSizes: c.writes === undefined || c.valueBytes !== undefined,
   });
 
 async function outcome(c: Case): Promise<string> {
@@ -87,6 +90,8 @@ const PODS = many('/registry/pods/default/p', 60);
 const LEASES = many('/registry/leases/kube-node-lease/n', 20);
 const EVENTS = many('/registry/events/default/e', 20, '*');
 const KUBERNETES = [...PODS, ...LEASES, ...EVENTS, '/registry/masterleases/10.0.0.1*', 'compact_rev_key'];
+const RIDES = many('cells/').map((cell) => `${cell}/requests/r ${cell}/assigned/r`);
+const GROUP_KEYS = [...many('cells/', 50, '/owner*'), 'cells/.group/plan', 'cells/.group/workers/1f*'];
 const HOT = Array<string>(50).fill('app/hot');
 
 describe('a derived rule', () => {
@@ -94,11 +99,10 @@ describe('a derived rule', () => {
     ['separates the resource types of Kubernetes', { writes: KUBERNETES }, '/registry/ +1'],
     ['follows the stored keys of a large partition', { stored: KUBERNETES }, '/registry/ +1'],
     ['follows the writes of a busy partition', { writes: many('a/'), stored: [...many('a/'), ...many('b/')] }, 'a/ +1'],
-    [
-      'follows the stored keys if the writes go to one key',
-      { writes: HOT, stored: many('b/'), isLarge: true },
-      'b/ +1',
-    ],
+    ['separates the resources of an ownership group', { writes: RIDES, stored: GROUP_KEYS }, 'cells/ +1'],
+    ['is preferred to a very uneven split', { writes: [...many('a/', 85), ...many('b/', 15)] }, 'a/ +1'],
+    ['is not needed for a nearly even split', { writes: [...many('a/', 60), ...many('b/', 40)] }, 'split'],
+    ['tolerates a rare transaction', { writes: [...many('bank/', 200), 'bank/1 bank/2'] }, 'bank/ +1'],
     ['is as long as needed', { writes: [...many('app/v1/users/'), 'app/config'] }, 'app/v1/users/ +1'],
     ['separates whole locks', { writes: many('locks/l', 50, '/694d7a1b2c3d4e5f*') }, 'locks/ +1'],
     ['separates whole queues', { writes: many('q/').map((q) => `${q}/data/1 ${q}/ready/1`) }, 'q/ +1'],
@@ -113,23 +117,27 @@ describe('a derived rule', () => {
 
   const GROUP = 'one lock or recipe';
   it.each<[string, Case, string]>([
-    ['one key', { writes: HOT }, 'on one key'],
-    ['keys with one hash tag', { writes: many('{a}/') }, 'hash tag'],
-    ['keys that have a rule', { writes: PODS, rules: '/registry/ +1' }, 'a rule'],
+    ['one key', { writes: HOT }, 'the key "app/hot" has 100% of its writes'],
+    ['keys with one hash tag', { writes: many('{a}/') }, 'hash tag "a"'],
+    [
+      'keys that have a rule',
+      { writes: PODS, rules: '/registry/ +1' },
+      '"/registry/pods/" have 100% of its writes, and a routing rule',
+    ],
     ['the candidates of a lock', { writes: many('app/lock/', 50, '*'), stored: [] }, GROUP],
     ['the name of a held lock', { writes: many('a/'), stored: [...many('a/', 9_000), 'a/f1*'] }, GROUP],
     ['a part of a held lock', { writes: many('a/b/'), stored: ['a/f1*'] }, GROUP],
     ["etcd's read-write lock", { writes: [...many('rw/read/', 50, '*'), ...many('rw/write/', 50, '*')] }, GROUP],
     ["etcd's queue", { writes: many('jobs/17000000000000000', 100).slice(10) }, GROUP],
     ["etcd's priority queue", { writes: many('jobs/0000', 5).flatMap((p) => many(`${p}/000000000000000`, 9)) }, GROUP],
-    ['a prefix of too many segments', { writes: many('a/'.repeat(17)) }, 'on one key'],
-    ['a partition that is large only by its history', { stored: many('a/'), valueBytes: () => 100 }, 'history'],
+    ['a prefix of too many segments', { writes: many('a/'.repeat(17)) }, 'the keys under "a/"'],
     ['the backlog of a queue', { stored: [...many('jobs/data/'), ...many('jobs/dead/')] }, GROUP],
     ['the messages of an outbox', { writes: many('app/out/messages/') }, GROUP],
-    ['an ownership group', { writes: many('cells/', 50, '/owner*'), stored: ['cells/.group/plan'] }, GROUP],
+    ['one resource of an ownership group', { writes: many('cells/north/assigned/'), stored: GROUP_KEYS }, GROUP],
+    ['two prefixes that are written together', { writes: Array<string>(50).fill('a/x b/x') }, 'span two partitions'],
     ['keys that are written together', { writes: [...many('bank/'), 'bank/1 bank/2'] }, 'transactions'],
     ['a prefix with control characters', { writes: many('a\u001b/') }, 'not printable'],
-    ['a prefix that is too long', { writes: many(`${'a'.repeat(limits.routingPrefixBytesMax)}/`) }, 'on one key'],
+    ['a prefix that is too long', { writes: many(`${'a'.repeat(limits.routingPrefixBytesMax)}/`) }, 'the keys under'],
     ['the reserved rules', { writes: many('a/'), rules: many('r', 128, '/ +1').join() }, 'reserved'],
   ])('is not made for %s', async (_, c, reason) => expect(await outcome(c)).toContain(reason));
 
@@ -137,8 +145,10 @@ describe('a derived rule', () => {
     const home = mapOf().slotOf(Buffer.from('a/'));
     const runs = [0, home, home + 1].map((first) => ({ first, partition: first === home ? 1 : 2 }));
     const c = { writes: many('a/'), valueBytes: (key: string) => 100 - key.length };
-    expect(await divisionOf(c, new SlotMap(4, [], runs))).toMatchObject({ movedBytes: 5_000 });
-    expect(await divisionOf(c)).toMatchObject({ movedBytes: 0 });
+    expect(await divisionOf(c, new SlotMap(4, [], runs))).toMatchObject({
+      dataShares: new Map([[2, expect.closeTo(1)]]),
+    });
+    expect(await divisionOf(c)).toMatchObject({ dataShares: new Map() });
   });
 
   it('is not made for a prefix that is not UTF-8', async () => {
@@ -148,7 +158,14 @@ describe('a derived rule', () => {
       for (const { events } of revisions) for (const { kv } of events) kv.key[0] = 0xff;
       return revisions;
     };
-    const subject = { partition: 1, slots: mapOf(), rules: [], isBusy: true, isLarge: false, isNearQuota: false };
+    const subject = {
+      partition: 1,
+      slots: mapOf(),
+      rules: [],
+      goal: 'load',
+      portion: HALF,
+      needsSizes: false,
+    } as const;
     expect(await divide({ ...source, history }, subject)).toMatchObject({ reason: expect.stringMatching(/printable/) });
   });
 
@@ -178,6 +195,16 @@ describe('a split', () => {
     expect(await divisionOf({ writes, rules: '/registry/ +1' })).toMatchObject({ kind: 'slots', second });
   });
 
+  it('moves the requested portion', async () => {
+    const portion = { least: 0.1, best: 1 / 3, most: 0.5 };
+    expect(await moved({ writes: many('cell', 99, '/state'), portion })).toHaveLength(33);
+  });
+
+  it('leaves a partition some slots if all its keys must move', async () => {
+    const division = await divisionOf({ stored: ['a'], portion: { least: 0.2, best: 1, most: 1 } });
+    expect(division).toMatchObject({ first: { firstSlot: 0, endSlot: SLOTS - 1, dataShare: 1 } });
+  });
+
   it('halves an even load', async () => {
     expect(await moved({ writes: many('cell', 100, '/state') })).toHaveLength(50);
   });
@@ -194,7 +221,7 @@ describe('a split', () => {
 it('moves the side with fewer bytes, not fewer keys, if space is short', async () => {
   const valueBytes = (key: string): number => (key.includes('leases') ? 1_000_000 : 100) - key.length;
   const division = await divisionOf({ writes: [...PODS, ...LEASES], rules: '/registry/ +1', valueBytes });
-  expect(division).toMatchObject({ first: { movedBytes: 100 * PODS.length } });
+  expect(division).toMatchObject({ first: { dataShare: expect.closeTo(0, 2) } });
 });
 
 describe('the samples', () => {

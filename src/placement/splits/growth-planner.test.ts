@@ -1,160 +1,88 @@
-import { describe, expect, it } from 'vitest';
-import { limits } from '../../limits.js';
-import { type ClusterLoad, nextGrowth, type PartitionLoad } from './growth-planner.js';
+import { expect, it } from 'vitest';
+import type { ClusterLoad, PartitionLoad } from './cluster-load.js';
+import { nextGrowth } from './growth-planner.js';
 
-const asleep = (number: number, ...voters: bigint[]): PartitionLoad => ({
+const empty = (number: number, ...voters: bigint[]): PartitionLoad => ({
   ...{ number, slots: 0, leader: voters[0] ?? 0n, voters },
-  ...{ writes: 0, sizeBytes: 0 },
+  ...{ writes: 0, countedBytes: 0, liveBytes: 0, copiesBytes: 0 },
 });
-const partition = (number: number, voters: bigint[], more: Partial<PartitionLoad> = {}): PartitionLoad => ({
-  ...asleep(number, ...voters),
+const owner = (number: number, voters: bigint[], more: Partial<PartitionLoad> = {}): PartitionLoad => ({
+  ...empty(number, ...voters),
   slots: 8_192,
   writes: 1_000,
+  liveBytes: more.countedBytes ?? 0,
   ...more,
 });
-const cluster = (
-  members: number,
-  busy: Record<number, number>,
-  partitions: PartitionLoad[],
-  quotaBytes = 0,
-): ClusterLoad => ({
+
+/** Three replicas, a quota of 100 bytes, and a busy first member. */
+const cluster = (members: number, partitions: PartitionLoad[], more: Partial<ClusterLoad> = {}): ClusterLoad => ({
   members: Array.from({ length: members }, (_, i) => BigInt(i + 1)),
-  busy: new Map(Object.entries(busy).map(([id, share]) => [BigInt(id), share])),
+  isAnyMemberDown: false,
+  busy: new Map([[1n, 0.9]]),
   replicationFactor: 3,
   partitions,
-  quotaBytes,
+  partitionsMax: 24,
+  replicasPerMember: (count) => Math.ceil((count * Math.min(3, members)) / members),
+  quotaBytes: 100,
+  exemptsCopies: true,
+  hasSpaceAlarm: false,
+  ...more,
 });
-const first = partition(1, [1n, 2n, 3n]);
 
-describe('automatic splits and merges', () => {
-  it.each<[string, ClusterLoad, string]>([
-    ['does not split on three members', cluster(3, { 1: 1 }, [first, asleep(2, 1n, 2n, 3n)]), 'nothing'],
-    [
-      'does not split for a member that is about to get a replica',
-      { ...cluster(4, { 1: 0.9 }, [first, asleep(2, 2n, 3n, 4n)]), replicationFactor: 5 },
-      'nothing',
-    ],
-    ['does not split under low load', cluster(6, { 1: 0.3 }, [first, asleep(2, 2n, 3n, 4n)]), 'nothing'],
-    [
-      'splits when the leader is busy and another member is idle',
-      cluster(6, { 1: 0.9 }, [first, asleep(2, 2n, 3n, 4n)]),
-      'split 1 2',
-    ],
-    [
-      'does not split when the leader is busy with other work',
-      cluster(6, { 1: 0.9 }, [partition(1, [1n, 2n, 3n], { writes: 20 }), asleep(2, 2n, 3n, 4n)]),
-      'nothing',
-    ],
-    [
-      'does not split when all members are busy',
-      cluster(6, { 1: 0.9, 4: 0.8, 5: 0.8, 6: 0.8 }, [first, asleep(2, 2n, 3n, 4n)]),
-      'nothing',
-    ],
-    ['does not split without an empty partition', cluster(6, { 1: 0.9 }, [first]), 'nothing'],
-    [
-      'splits into the partition with the least busy voters',
-      cluster(6, { 1: 0.9, 2: 0.2 }, [first, asleep(2, 1n, 2n, 3n), asleep(3, 4n, 5n, 6n)]),
-      'split 1 3',
-    ],
-    [
-      'does not move keys to members that are down',
-      cluster(6, { 1: 0.9 }, [first, asleep(2, 4n, 5n, 7n), asleep(3, 1n, 2n, 4n)]),
-      'split 1 3',
-    ],
-    [
-      'splits the partition with the most writes on a busy leader',
-      cluster(9, { 1: 0.9 }, [
-        partition(1, [1n, 2n, 3n], { writes: 10 }),
-        partition(2, [1n, 2n, 3n]),
-        asleep(3, 4n, 5n, 6n),
-      ]),
-      'split 2 3',
-    ],
-    [
-      'splits a large partition',
-      cluster(4, { 1: 0.1 }, [
-        partition(1, [1n, 2n, 3n], { sizeBytes: limits.partitionSplitBytes }),
-        asleep(2, 2n, 3n, 4n),
-      ]),
-      'split 1 2',
-    ],
-    [
-      'skips targets whose members lack space because they also hold the source',
-      cluster(
-        6,
-        { 1: 0.9 },
-        [{ ...first, sizeBytes: 70 }, asleep(2, 2n, 3n, 4n), asleep(3, 3n, 4n, 5n), asleep(4, 4n, 5n, 6n)],
-        100,
-      ),
-      'split 1 4',
-    ],
-    [
-      'does not split if no target has space',
-      cluster(6, { 1: 0.9 }, [{ ...first, sizeBytes: 70 }, asleep(2, 2n, 3n, 4n)], 100),
-      'nothing',
-    ],
-    [
-      'does not merge idle partitions if a member lacks space for both copies',
-      cluster(
-        6,
-        {},
-        [partition(1, [1n], { writes: 1, sizeBytes: 50 }), partition(2, [1n], { writes: 1, sizeBytes: 30 })],
-        100,
-      ),
-      'nothing',
-    ],
-    [
-      'does not split a single slot',
-      cluster(6, { 1: 0.9 }, [{ ...first, slots: 1 }, asleep(2, 2n, 3n, 4n)]),
-      'nothing',
-    ],
-    [
-      'does not split a partition whose keys cannot be divided',
-      cluster(6, { 1: 0.9 }, [{ ...first, isWhole: true }, asleep(2, 2n, 3n, 4n)]),
-      'nothing',
-    ],
-    [
-      'merges two nearly idle partitions',
-      cluster(6, {}, [partition(1, [1n], { writes: 1 }), partition(2, [2n], { writes: 1 }), partition(3, [3n])]),
-      'merge 2 1',
-    ],
-    [
-      'does not merge idle partitions so large that they would soon be split again',
-      cluster(6, {}, [
-        partition(1, [1n], { writes: 1, sizeBytes: limits.partitionSplitBytes / 8 }),
-        partition(2, [2n], { writes: 1, sizeBytes: 1 }),
-      ]),
-      'nothing',
-    ],
-    [
-      'does not merge idle partitions if the target lacks space',
-      cluster(
-        6,
-        {},
-        [
-          partition(1, [1n], { writes: 1, sizeBytes: 10 }),
-          partition(2, [2n], { writes: 0, sizeBytes: 20 }),
-          partition(3, [1n], { sizeBytes: 65 }),
-        ],
-        100,
-      ),
-      'nothing',
-    ],
-    ['does not merge active partitions', cluster(6, {}, [first, partition(2, [4n, 5n, 6n])]), 'nothing'],
-  ])('%s', (_, load, expected) => {
-    const step = nextGrowth(load);
-    expect(step === undefined ? 'nothing' : `${step.kind} ${step.from} ${step.to}`).toBe(expected);
-  });
+const [LOW, HIGH] = [
+  [1n, 2n, 3n],
+  [4n, 5n, 6n],
+];
+const [FIRST, SPARE] = [owner(1, LOW), empty(2, ...HIGH)];
+const CALM = { busy: new Map() };
+const ALARM = { ...CALM, hasSpaceAlarm: true };
+const sized = (first: number, second: number, more: Partial<PartitionLoad> = {}): PartitionLoad[] => [
+  owner(1, LOW, { countedBytes: first, ...more }),
+  owner(2, HIGH, { countedBytes: second, ...more }),
+];
+const large = (more: Partial<PartitionLoad>): PartitionLoad[] => [owner(1, LOW, { countedBytes: 70, ...more }), SPARE];
 
-  it.each([
-    [5, 1, 10],
-    [5, 2, 15],
-    [3, 1, 6],
-    [3, 2, 9],
-  ])('with %i replicas and %i partitions, splits for load from %i members', (replicationFactor, inUse, members) => {
-    const used = Array.from({ length: inUse }, (_, i) => partition(i + 1, [1n, 2n, 3n]));
-    const stepWith = (count: number): string | undefined =>
-      nextGrowth({ ...cluster(count, { 1: 0.9 }, [...used, asleep(9, 3n, 4n, 5n)]), replicationFactor })?.kind;
-    expect([stepWith(members - 1), stepWith(members)]).toEqual([undefined, 'split']);
-  });
+it.each<[string, ClusterLoad, string]>([
+  ['a busy leader', cluster(6, [FIRST, SPARE]), 'split 1 2 load'],
+  ['too few members for a second partition', cluster(5, [FIRST, empty(2, 3n, 4n, 5n)]), 'nothing'],
+  ['a calm leader', cluster(6, [FIRST, SPARE], CALM), 'nothing'],
+  ['a leader that is busy with other work', cluster(6, [{ ...FIRST, writes: 20 }, SPARE]), 'nothing'],
+  ['no empty partition', cluster(6, [FIRST]), 'nothing'],
+  ['a target on other members', cluster(6, [FIRST, empty(2, 3n, 4n, 5n), empty(3, ...HIGH)]), 'split 1 3 load'],
+  ['a target with a member that is down', cluster(6, [FIRST, empty(2, 4n, 5n, 7n)]), 'nothing'],
+  ['a single slot', cluster(6, [{ ...FIRST, slots: 1 }, SPARE]), 'nothing'],
+  ['keys that cannot be divided', cluster(6, [{ ...FIRST, pausedFor: ['load'] }, SPARE]), 'nothing'],
+  ['uneven load', cluster(6, [FIRST, owner(2, HIGH, { writes: 500 })]), 'rebalance 1 2 load'],
+  ['nearly even load', cluster(6, [FIRST, owner(2, HIGH, { writes: 800 })]), 'nothing'],
+
+  ['a large partition', cluster(6, large({}), CALM), 'split 1 2 space'],
+  ['a larger quota', cluster(6, large({}), { ...CALM, quotaBytes: 200 }), 'nothing'],
+  ['no quota', cluster(6, large({ countedBytes: 2 ** 31 }), { ...CALM, quotaBytes: 0 }), 'split 1 2 space'],
+  ['much history', cluster(6, large({ liveBytes: 20 }), CALM), 'nothing'],
+  ['much history near the quota', cluster(6, large({ countedBytes: 95, liveBytes: 20 }), CALM), 'split 1 2 space'],
+  ['copies that would count', cluster(6, large({ copiesBytes: 200 }), CALM), 'nothing'],
+  ['an unfinished upgrade', cluster(6, large({}), { ...CALM, exemptsCopies: false }), 'nothing'],
+  ['uneven data', cluster(6, sized(70, 30), CALM), 'rebalance 1 2 space'],
+  ['uneven data with much space', cluster(6, sized(50, 20), CALM), 'nothing'],
+
+  ['NOSPACE and new members', cluster(6, large({ countedBytes: 100 }), ALARM), 'split 1 2 space'],
+  ['NOSPACE after the data was spread', cluster(6, sized(50, 50), ALARM), 'disarm'],
+  ['NOSPACE on full members', cluster(6, sized(99, 99), ALARM), 'nothing'],
+  ['NOSPACE that an operator has raised', cluster(6, sized(5, 5), ALARM), 'nothing'],
+  ['NOSPACE with one partition', cluster(6, large({ countedBytes: 10 }), { hasSpaceAlarm: true }), 'nothing'],
+
+  ['idle partitions', cluster(6, sized(5, 5, { writes: 1 })), 'merge 2 1'],
+  ['idle partitions with much data', cluster(6, sized(20, 20, { writes: 1 })), 'nothing'],
+  [
+    'idle partitions while a member is down',
+    cluster(6, sized(5, 5, { writes: 1 }), { isAnyMemberDown: true }),
+    'nothing',
+  ],
+  ['active partitions on their own members', cluster(6, sized(5, 5)), 'nothing'],
+  ['active partitions that share members', cluster(5, sized(5, 5, { voters: LOW })), 'merge 2 1'],
+  ['full partitions on all members', cluster(3, sized(50, 45, { voters: LOW })), 'merge 2 1'],
+  ['a merge whose copies would count', cluster(3, sized(50, 45, { voters: LOW, copiesBytes: 90 })), 'nothing'],
+])('with %s, plans the right step', (_, load, expected) => {
+  const { kind = 'nothing', from, to, goal } = (nextGrowth(load) ?? {}) as Record<string, unknown>;
+  expect([kind, from, to, goal].join(' ').trim()).toBe(expected);
 });

@@ -1,120 +1,279 @@
-// Decides when a cluster with `--partitions auto` splits a partition or merges two. Pure, so it can be tested with a
-// table of cases.
+// Decides when a cluster with `--partitions auto` moves keys between its partitions (docs/design/partitions.md). Pure, so
+// it can be tested against a model.
 //
-// A follower writes everything that its leader writes, so two partitions on the same members cost more than one. A
-// split for load therefore needs enough members to give each partition its own. Any split needs some member outside the
-// partition with at most half of the leader's load.
+// The planner chooses a number of partitions and makes them equal. Replica placement gives each member equally many, so
+// the members become equal too. A follower writes everything that its leader writes, so partitions share members only
+// when the data needs it.
+//
+// A steady cluster comes to rest: each move reduces the differences between the partitions, no move for load creates
+// the need for one for space, and a merge leaves room for twice the data.
 
 import { limits } from '../../limits.js';
-import type { NodeId } from '../../raft/raft-types.js';
+import {
+  afterMove,
+  type ClusterLoad,
+  exemptBytesLeft,
+  fullestOf,
+  type Goal,
+  heldBy,
+  nominalQuota,
+  ownersOf,
+  type PartitionLoad,
+  sumOf,
+} from './cluster-load.js';
+import type { Portion } from './slot-cuts.js';
 
-export interface PartitionLoad {
-  readonly number: number;
-  /** Number of hash slots that the partition owns. 0: it owns no keys and is idle, unless it is regional. */
-  readonly slots: number;
-  /** It is dedicated to the prefixes of placement rules, and never gets slots. */
-  readonly isRegional?: boolean;
-  readonly leader: NodeId;
-  readonly voters: readonly NodeId[];
-  /** Neither a split nor a derived routing rule would divide its load. */
-  readonly isWhole?: boolean;
-  /** Log entries per second. */
-  readonly writes: number;
-  readonly sizeBytes: number;
+// Fractions of a member's quota.
+/** Data is spread over more partitions once it would fill a member this far. */
+const SPREAD_SHARE = 0.6;
+/** A merge fills no member further than this, unless every member holds all data anyway. */
+const MERGE_SHARE = 0.7;
+/** Other moves fill no member further than this, unless space is urgent. */
+const FILL_SHARE = 0.8;
+/** From here on, space is urgent: history counts in full, and a small gain is worth a move. */
+const URGENT_SHARE = 0.9;
+/** NOSPACE is disarmed if all members are below this, and urgent moves fill no member further. */
+const DISARM_SHARE = 0.97;
+
+/** Until space is urgent, history counts only up to this fraction of the current keys, because compaction removes it. */
+const HISTORY_SHARE_MAX = 0.5;
+/** Fewer partitions are preferred if their members store at most this much more than with the best number. */
+const EXCESS_SHARE_MAX = 0.12;
+/** Moves for space must take this fraction off the fullest member. */
+const GAIN_SHARE_MIN = 0.03;
+/** Partitions count as equal if they differ by at most this fraction of their mean. */
+const UNEVEN_SHARE: Readonly<Record<Goal, number>> = { space: 0.12, load: 0.3 };
+
+/** Moves a portion of the bytes or writes of `from`: to a partition without slots (`split`), or to one with slots. */
+export interface Transfer {
+  readonly kind: 'split' | 'rebalance';
+  readonly goal: Goal;
+  readonly from: number;
+  readonly to: number;
+  readonly portion: Portion;
 }
 
-export interface ClusterLoad {
-  /** The members that are running. */
-  readonly members: readonly NodeId[];
-  readonly replicationFactor: number;
-  /** Event-loop utilization by member. A member without an entry leads no partition and counts as idle. */
-  readonly busy: ReadonlyMap<NodeId, number>;
-  readonly partitions: readonly PartitionLoad[];
-  /** Storage quota per member, across all its replicas. 0 or less: no quota. */
-  readonly quotaBytes: number;
-}
-
-export interface GrowthStep {
-  readonly kind: 'split' | 'merge';
+export interface Merge {
+  readonly kind: 'merge';
   readonly from: number;
   readonly to: number;
 }
 
-/** Returns the next split or merge, or undefined if none is needed. */
+/** `disarm` disarms the NOSPACE alarm. */
+export type GrowthStep = Transfer | Merge | { readonly kind: 'disarm' };
+
+/** Returns the next step, or undefined if none is needed. */
 export function nextGrowth(load: ClusterLoad): GrowthStep | undefined {
-  return split(load) ?? merge(load);
+  if (load.hasSpaceAlarm) return forSpace(load) ?? disarm(load);
+  return forSpace(load) ?? forLoad(load) ?? merge(load);
 }
 
-/** Fraction of the quota that a member keeps free for writes during a key move. */
-const FREE_SHARE = 0.1;
+// ---- how many partitions ----
+
+const countsUpTo = (first: number, last: number): number[] =>
+  Array.from({ length: Math.max(1, last - first + 1) }, (_, i) => first + i);
+
+/** The fraction of all data that the fullest member stores if it is divided into `count` equal partitions. */
+const memberShare = (load: ClusterLoad, count: number): number => load.replicasPerMember(count) / count;
+
+/** The most partitions that each have their own members. */
+export function separateCount(load: ClusterLoad): number {
+  let count = 1;
+  while (count < load.partitionsMax && load.replicasPerMember(count + 1) <= limits.partitionSplitReplicasPerMemberMax)
+    count++;
+  return count;
+}
+
+/** The fewest partitions, from `least` on, whose members store at most `excess` more than with the best number. */
+function denseCount(load: ClusterLoad, least: number, excess: number): number {
+  const counts = countsUpTo(least, load.partitionsMax);
+  const best = Math.min(...counts.map((count) => memberShare(load, count)));
+  return counts.find((count) => memberShare(load, count) <= (1 + excess) * best) as number;
+}
+
+/** The number of partitions for data of this size. */
+function countForBytes(load: ClusterLoad, bytes: number): number {
+  const suffices = (count: number): boolean => bytes * memberShare(load, count) < SPREAD_SHARE * nominalQuota(load);
+  return [1, separateCount(load)].find(suffices) ?? denseCount(load, separateCount(load), EXCESS_SHARE_MAX);
+}
+
+// ---- making partitions equal ----
+
+/** A partition's bytes or writes now, the part that can move, and what it should have. */
+interface Weighed {
+  readonly partition: PartitionLoad | undefined;
+  readonly weight: number;
+  readonly movable: number;
+  readonly target: number;
+}
 
 /**
- * Moved keys occupy both partitions until compaction. A member without space for that would raise the NOSPACE alarm.
+ * Divides the total evenly over `count` partitions, except that each keeps what cannot move. An entry without a
+ * partition stands for one that has no slots yet.
  */
-function hasSpace({ partitions, quotaBytes }: ClusterLoad, to: PartitionLoad, bytes: number): boolean {
-  const heldBy = (id: NodeId): number =>
-    partitions.reduce((sum, { voters, sizeBytes }) => sum + (voters.includes(id) ? sizeBytes : 0), 0);
-  return quotaBytes <= 0 || to.voters.every((id) => heldBy(id) + bytes <= (1 - FREE_SHARE) * quotaBytes);
+function evenShares(load: ClusterLoad, goal: Goal, count: number): { shares: Weighed[]; level: number } {
+  const owners = ownersOf(load);
+  const parts = countsUpTo(1, Math.max(count, owners.length)).map((_, i) => {
+    const partition = owners[i];
+    if (partition === undefined) return { partition, weight: 0, movable: 0 };
+    const { countedBytes, liveBytes, writes, slots, pausedFor } = partition;
+    const [weight, movable] = goal === 'space' ? [countedBytes, liveBytes] : [writes, writes];
+    return { partition, weight, movable: slots === 1 || pausedFor?.includes(goal) ? 0 : movable };
+  });
+  let [total, left] = [sumOf(parts, ({ weight }) => weight), parts.length];
+  for (const fixed of parts.map(({ weight, movable }) => weight - movable).sort((a, b) => b - a))
+    if (left > 1 && fixed > total / left) [total, left] = [total - fixed, left - 1];
+  const level = total / left;
+  return { level, shares: parts.map((part) => ({ ...part, target: Math.max(level, part.weight - part.movable) })) };
 }
 
-/** Whether each other partition with slots has space for `bytes` of `from`, all of which a new rule may move to it. */
-export const canSpread = (load: ClusterLoad, from: PartitionLoad, bytes: number): boolean =>
-  load.partitions.every((p) => p === from || p.slots === 0 || hasSpace(load, p, bytes));
+/**
+ * The largest move towards `count` equal partitions. `limit` is the most that may move between two partitions, in the
+ * unit of the goal.
+ */
+function largestTransfer(
+  load: ClusterLoad,
+  goal: Goal,
+  count: number,
+  limit: (from: PartitionLoad, to: PartitionLoad) => number,
+): Transfer | undefined {
+  const { shares, level } = evenShares(load, goal, count);
+  const tolerance = UNEVEN_SHARE[goal] * level;
+  const targets = shares.slice(0, ownersOf(load).length + 1).flatMap((share) => {
+    const partitions = share.partition === undefined ? splitTargets(load) : [share.partition];
+    return partitions.filter((to) => isRunning(load, to)).map((to) => ({ ...share, to }));
+  });
+  let [best, most]: [Transfer | undefined, number] = [undefined, tolerance / 4];
+  for (const { partition: from, weight, movable, target } of shares) {
+    if (from === undefined || weight <= target) continue;
+    for (const { to, ...other } of targets) {
+      const gap = weight - other.weight;
+      const amount = gap > tolerance ? Math.min(weight - target, other.target - other.weight, limit(from, to)) : 0;
+      // A partition that is large by its history has little to give, but its future writes move too.
+      if (amount <= most && !(best === undefined && amount > 0 && amount > 0.99 * movable)) continue;
+      const kind = to.slots === 0 ? 'split' : 'rebalance';
+      // A move of the whole gap would only exchange the roles. An uneven split is still better than none.
+      const margin = (kind === 'split' ? 0.2 : 0.5) * amount;
+      const upper = Math.min(gap - margin, limit(from, to));
+      const portion = { least: margin / movable, best: amount / movable, most: Math.max(amount, upper) / movable };
+      [best, most] = [{ kind, goal, from: from.number, to: to.number, portion }, amount];
+    }
+  }
+  return best;
+}
 
-/** Whether some member lacks the space for two moves of all of `from`, which is the most that one decision causes. */
-export const isNearQuota = (load: ClusterLoad, from: PartitionLoad): boolean =>
-  !hasSpace(load, { ...from, voters: load.members }, 2 * from.sizeBytes);
+const isRunning = ({ members }: ClusterLoad, { voters }: PartitionLoad): boolean =>
+  voters.every((id) => members.includes(id));
 
-export const isLarge = ({ sizeBytes }: PartitionLoad): boolean => sizeBytes >= limits.partitionSplitBytes;
+/** The partitions without slots. Those whose members have the fewest partitions with slots come first. */
+export function splitTargets(load: ClusterLoad): PartitionLoad[] {
+  const shared = ({ voters }: PartitionLoad): number =>
+    sumOf(ownersOf(load), (owner) => owner.voters.filter((id) => voters.includes(id)).length);
+  return load.partitions
+    .filter((p) => p.slots === 0 && p.isRegional !== true && isRunning(load, p))
+    .sort((a, b) => shared(a) - shared(b) || a.number - b.number);
+}
 
-const busyOf = ({ busy }: ClusterLoad, id: NodeId): number => busy.get(id) ?? 0;
+// ---- space ----
 
-function split(load: ClusterLoad): GrowthStep | undefined {
-  const { partitions, members, replicationFactor } = load;
+const isUrgent = (load: ClusterLoad): boolean =>
+  load.quotaBytes > 0 && fullestOf(load) >= (load.hasSpaceAlarm ? SPREAD_SHARE : URGENT_SHARE) * load.quotaBytes;
+
+/** The size to which a move may fill a member. During NOSPACE nothing is lost if one exceeds its quota for a while. */
+function fillBytesMax(load: ClusterLoad): number {
+  if (load.quotaBytes <= 0 || load.hasSpaceAlarm) return Number.POSITIVE_INFINITY;
+  return (isUrgent(load) ? DISARM_SHARE : FILL_SHARE) * load.quotaBytes;
+}
+
+/** Whether every member that the change from `before` to `after` fills still has space. */
+export function fits(before: ClusterLoad, after: ClusterLoad, bytesMax = fillBytesMax(before)): boolean {
+  // The sums differ by rounding even if a member has both partitions.
+  return before.members.every((id) => heldBy(after, id) <= Math.max(bytesMax, heldBy(before, id) + 1));
+}
+
+function forSpace(load: ClusterLoad): Transfer | undefined {
   // With so few members, each holds every partition, or soon will if it has just joined.
-  if (members.length <= replicationFactor) return undefined;
-  const full = partitions
-    .filter((p) => p.slots > 1 && p.isWhole !== true && (splitsForLoad(load, p) || isLarge(p)))
-    .filter((p) => members.some((id) => !p.voters.includes(id) && busyOf(load, id) <= busyOf(load, p.leader) / 2))
-    .sort((a, b) => busyOf(load, b.leader) - busyOf(load, a.leader) || b.writes - a.writes);
-  const [from] = full;
-  return from && splitOf(load, from, from.sizeBytes / 2);
+  if (load.members.length <= load.replicationFactor) return undefined;
+  const [owners, fullest, quota] = [ownersOf(load), fullestOf(load), nominalQuota(load)];
+  const counted = sumOf(owners, ({ countedBytes }) => countedBytes);
+  const isDue = isUrgent(load) || load.continues === 'space';
+  const bytes = isDue ? counted : Math.min(counted, (1 + HISTORY_SHARE_MAX) * sumOf(owners, (p) => p.liveBytes));
+  if (bytes < SPREAD_SHARE * quota) return undefined;
+  let count = Math.max(owners.length, countForBytes(load, bytes));
+  if (!isDue && count === owners.length && (fullest * bytes) / counted < SPREAD_SHARE * quota) return undefined;
+  const fullestWith = (partitions: number): number => {
+    const targets = evenShares(load, 'space', partitions).shares.map(({ target }) => target);
+    return sumOf(targets.sort((a, b) => b - a).slice(0, load.replicasPerMember(partitions)), (target) => target);
+  };
+  if (isUrgent(load) && fullestWith(count) >= FILL_SHARE * quota) count = denseCount(load, count, GAIN_SHARE_MIN);
+  if (fullestWith(count) > (1 - GAIN_SHARE_MIN) * fullest) return undefined;
+  const bytesMax = fillBytesMax(load);
+  return largestTransfer(load, 'space', count, (from, to) =>
+    Math.min(
+      ...from.voters.map((id) => exemptBytesLeft(load, id)),
+      ...to.voters.filter((id) => !from.voters.includes(id)).map((id) => bytesMax - heldBy(load, id)),
+    ),
+  );
 }
 
-/** A split of `from` into the empty partition on the least loaded members; undefined if none has space for `bytes`. */
-export function splitOf(load: ClusterLoad, from: PartitionLoad, bytes: number): GrowthStep | undefined {
-  const { partitions, members } = load;
-  const to = partitions
-    .filter((p) => p.slots === 0 && p.isRegional !== true && p.voters.every((id) => members.includes(id)))
-    .filter((p) => hasSpace(load, p, bytes))
-    .map((p) => ({ number: p.number, busy: p.voters.reduce((sum, id) => sum + busyOf(load, id), 0) }))
-    .sort((a, b) => a.busy - b.busy || a.number - b.number)[0];
-  return to && { kind: 'split', from: from.number, to: to.number };
+/**
+ * As in etcd, the alarm stays if an operator frees the space of a small cluster or raises the alarm. It is disarmed only
+ * if the data would fill one member, and fits because it is spread.
+ */
+function disarm(load: ClusterLoad): GrowthStep | undefined {
+  const { quotaBytes, members, replicationFactor, exemptsCopies } = load;
+  const owners = ownersOf(load);
+  if (!exemptsCopies || quotaBytes <= 0 || members.length <= replicationFactor || owners.length < 2) return undefined;
+  const [total, fullest] = [sumOf(owners, ({ countedBytes }) => countedBytes), fullestOf(load)];
+  const isSpread = total >= SPREAD_SHARE * quotaBytes && fullest <= (1 - GAIN_SHARE_MIN) * total;
+  return isSpread && fullest <= DISARM_SHARE * quotaBytes ? { kind: 'disarm' } : undefined;
 }
 
-/** Whether the cluster has enough members for one more partition to raise its throughput. */
-export function hasMembersToSplit({ partitions, members, replicationFactor }: ClusterLoad): boolean {
-  const replicas = (partitions.filter(({ slots }) => slots > 0).length + 1) * replicationFactor;
-  return replicas <= limits.partitionSplitReplicasPerMemberMax * members.length;
-}
+// ---- load ----
 
-/** Whether a split would pay, the leader is busy, and this partition has the highest write rate among those it leads. */
-export function splitsForLoad(load: ClusterLoad, { leader, writes }: PartitionLoad): boolean {
-  if (!hasMembersToSplit(load)) return false;
-  if (busyOf(load, leader) < limits.partitionSplitBusy || writes < limits.partitionSplitWrites) return false;
+/** Whether the leader is busy, and this partition has the highest write rate among those that it leads. */
+export function isBusy(load: ClusterLoad, { leader, writes }: PartitionLoad): boolean {
+  if ((load.busy.get(leader) ?? 0) < limits.partitionSplitBusy || writes < limits.partitionSplitWrites) return false;
   return load.partitions.every((other) => other.leader !== leader || other.writes <= writes);
 }
 
-/** Merges the two partitions with the lowest write rates if together they are small and nearly idle. */
-function merge(load: ClusterLoad): GrowthStep | undefined {
-  const [least, next] = load.partitions
-    .filter((p) => p.slots > 0)
-    .sort((a, b) => a.writes - b.writes || b.number - a.number);
-  if (least === undefined || next === undefined) return undefined;
-  const isSmall =
-    least.writes + next.writes <= limits.partitionMergeWrites &&
-    least.sizeBytes + next.sizeBytes <= limits.partitionSplitBytes / 8;
-  return isSmall && hasSpace(load, next, least.sizeBytes)
-    ? { kind: 'merge', from: least.number, to: next.number }
-    : undefined;
+/** Whether a move for load may change the sizes from `before` to `after`. A move for space must not undo it. */
+export const maySpreadLoad = (before: ClusterLoad, after: ClusterLoad): boolean =>
+  fits(before, after) && forSpace({ ...after, continues: undefined })?.kind !== 'rebalance';
+
+function forLoad(load: ClusterLoad): Transfer | undefined {
+  if (load.members.length <= load.replicationFactor) return undefined;
+  const owners = ownersOf(load);
+  const needsRelief = owners.some((p) => isBusy(load, p) && p.slots > 1 && !p.pausedFor?.includes('load'));
+  if (!needsRelief && load.continues !== 'load') return undefined;
+  // Aiming at the next power of two moves fewer keys than adding one partition at a time.
+  const doubled = Math.min(separateCount(load), 2 ** (Math.floor(Math.log2(owners.length)) + 1));
+  return largestTransfer(load, 'load', needsRelief ? doubled : owners.length, (from, to) =>
+    from.writes >= limits.partitionSplitWrites && (to.slots > 0 || isBusy(load, from)) ? Number.POSITIVE_INFINITY : 0,
+  );
+}
+
+// ---- merges ----
+
+/** Merges two partitions that the data does not need, if partitions share members or if the two are nearly idle. */
+function merge(load: ClusterLoad): Merge | undefined {
+  const owners = ownersOf(load);
+  // A member that is down may return, and the partitions would pay again.
+  if (owners.length < 2 || load.isAnyMemberDown) return undefined;
+  const quota = nominalQuota(load);
+  const bytes = sumOf(owners, ({ countedBytes }) => countedBytes);
+  const needed = countForBytes(load, 2 * bytes);
+  const isEverywhere = load.members.length <= load.replicationFactor;
+  if (!isEverywhere && (owners.length <= needed || bytes * memberShare(load, needed) > MERGE_SHARE * quota))
+    return undefined;
+  const sharesMembers = isEverywhere || owners.length > separateCount(load);
+  const cost = (from: PartitionLoad, to: PartitionLoad): number =>
+    (from.writes + to.writes) / (1 + sumOf(owners, (p) => p.writes)) + (from.liveBytes + to.liveBytes) / (1 + bytes);
+  const [first] = owners
+    .flatMap((from) => owners.map((to) => ({ from, to })))
+    .filter(({ from, to }) => (from.liveBytes - to.liveBytes || to.number - from.number) < 0)
+    .filter(({ from, to }) => sharesMembers || from.writes + to.writes <= limits.partitionMergeWrites)
+    .sort((a, b) => cost(a.from, a.to) - cost(b.from, b.to))
+    .filter(({ from, to }) => fits(load, afterMove(load, from.number, to.number, from.liveBytes), MERGE_SHARE * quota));
+  return first && { kind: 'merge', from: first.from.number, to: first.to.number };
 }

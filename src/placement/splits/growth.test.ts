@@ -1,22 +1,33 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Standing } from '../../../proto/gen/remote.js';
 import { RoutingEdit } from '../../../proto/gen/routing.js';
-import type { RangeRequest } from '../../../proto/gen/rpc.js';
+import { AlarmType, type RangeRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
 import { testJobs } from '../../../test/support/fakes/jobs.js';
 import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { errors } from '../../errors.js';
+import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import { limits } from '../../limits.js';
 import { movedSlots } from '../migration/key-move.js';
+import { NO_SIZE } from '../replicas/partition-status.js';
+import type { PlannerView } from '../replicas/planner.js';
 import type { Router } from '../routing/router-types.js';
 import { parseRules } from '../routing/routing-rules.js';
 import { Growth } from './growth.js';
+
+const writtenKeys = vi.hoisted(() => [] as unknown[]);
+vi.mock('../../multiraft/remote/replica-reader.js', () => ({
+  historyAtLeader: async () =>
+    writtenKeys.flatMap((kv) => Array(10).fill({ revision: 1, events: [{ type: 'put', kv }] })),
+}));
 
 interface Setup {
   readonly members?: number;
   readonly regional?: readonly number[];
   readonly keys?: readonly string[];
-  readonly valueBytes?: number;
+  /** Whether the history has writes of the keys. */
+  readonly written?: boolean;
+  readonly liveBytes?: number;
   readonly sizeBytes?: number;
   readonly quotaBytes?: number;
   /** What becomes of a requested split. By default it is accepted, but never takes effect. */
@@ -28,10 +39,11 @@ function start({
   members = 9,
   regional = [],
   keys = ['a', 'b'],
-  valueBytes = 0,
   sizeBytes = 0,
+  liveBytes = sizeBytes,
   quotaBytes = 0,
   outcome,
+  written = false,
 }: Setup = {}) {
   const scheduler = new Scheduler();
   const { runtime } = scheduler.host();
@@ -43,9 +55,10 @@ function start({
     onLeadership: () => {},
     store: {
       alarms,
+      clusterVersion: NEWEST_CLUSTER_VERSION,
       quotaBytes,
       standby: { isReadOnly: false },
-      memberTable: { members: new Map(ids.map((ID) => [ID, { ID }])), leaving: new Set() },
+      memberTable: { members: new Map(ids.map((ID) => [ID, { ID }])), version: 1 },
       placement: {
         replicationFactor: 3,
         regions: new Map(regional.map((partition) => [partition, {}])),
@@ -61,13 +74,13 @@ function start({
     },
   };
   const callLeader = async () =>
-    Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs, sizeBytes });
+    Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs, sizeBytes, liveBytes });
   const kvs = keys.map((key) => ({ key: Buffer.from(key), lease: 0n, value: Buffer.of() }));
-  const value = Buffer.alloc(valueBytes);
+  writtenKeys.splice(0, Number.POSITIVE_INFINITY, ...kvs);
   const reader = {
-    closedRevision: async () => 0,
+    closedRevision: async () => (written ? 1 : 0),
     rangeAt: async () => ({ kvs, more: false }),
-    range: async ({ key }: RangeRequest) => ({ response: { kvs: [{ key, value }] } }),
+    range: async ({ key }: RangeRequest) => ({ response: { kvs: [{ key, value: Buffer.of() }] } }),
   };
   const view = { table: { rules: parseRules('') }, slots: new SlotMap(3, [], [{ first: 0, partition: 1 }]) };
   const router = {
@@ -81,20 +94,21 @@ function start({
     check: () => {},
   };
   const jobs = testJobs(router.system, runtime);
-  new Growth({ router, creator, self: 1n, runtime, jobs, isConnected: () => true });
+  const places = ids.map((id) => ({ id, zone: '', down: false }));
+  const driver = { isIdle: true, view: () => ({ places }) as unknown as PlannerView, sizeOf: () => NO_SIZE };
+  const growth = new Growth({ router, creator, driver, self: 1n, runtime, jobs, isConnected: () => true });
   const polls = (count: number) => scheduler.advance(count * limits.growthSampleMs);
-  return { jobs, alarms, requested, polls, view };
+  return { jobs, alarms, requested, polls, view, driver, growth, memberTable: system.store.memberTable };
 }
 
 it('requests a split after enough consecutive samples, and counts again from zero afterwards', async () => {
   const { jobs, alarms, requested, polls } = start();
   // The first sample gives no write rate yet.
   const first = 1 + limits.growthSamplesToSplit;
-  await polls(first + limits.growthSamplesToSplit);
-  const steps = [first, first + limits.growthSamplesToSplit];
-  expect(requested).toEqual(steps.map((poll) => `1 to 2 after ${poll} polls`));
-  await polls(limits.growthSamplesToSplit - 1);
-  alarms.push('no space');
+  await polls(2 * first);
+  expect(requested).toEqual([first, 2 * first].map((poll) => `1 to 2 after ${poll} polls`));
+  await polls(first - 1);
+  alarms.push({ alarm: AlarmType.CORRUPT });
   await polls(1);
   alarms.pop();
   await polls(limits.growthSamplesToSplit - 1);
@@ -113,14 +127,23 @@ it('never splits into the partition of a placement rule', async () => {
 
 const FIRST_DECISION = 1 + limits.growthSamplesToSplit;
 
-it.each([
-  [300, 1],
-  [400, 0],
-])('checks the quota against the estimated size of the moved keys (%i bytes)', async (valueBytes, splits) => {
-  // The planner assumes that half of the reported size moves, which fits.
-  const { jobs, requested, polls } = start({ valueBytes, sizeBytes: 550, quotaBytes: 1_000 });
+it('waits while replicas move', async () => {
+  const { jobs, requested, polls, driver } = start();
+  driver.isIdle = false;
+  await polls(2 * FIRST_DECISION);
+  expect(requested).toEqual([]);
+  driver.isIdle = true;
   await polls(FIRST_DECISION);
-  expect(requested).toHaveLength(splits);
+  expect(requested).toHaveLength(1);
+  jobs.close();
+});
+
+it('reconsiders an indivisible partition when the members change', async () => {
+  const { jobs, polls, growth, memberTable } = start({ keys: ['a'] });
+  await polls(FIRST_DECISION);
+  expect(growth.indivisible).toHaveLength(1);
+  memberTable.version++;
+  expect(growth.indivisible).toEqual([]);
   jobs.close();
 });
 
@@ -132,11 +155,12 @@ it('waits longer after each failed attempt', async () => {
 });
 
 it('reconsiders an indivisible partition as soon as an operator adds a rule', async () => {
-  const { jobs, requested, polls, view } = start({ keys: ['a/x/1', 'a/x/2'] });
+  const { jobs, requested, polls, view, growth } = start({ keys: ['a/x/1', 'a/x/2'] });
   view.table.rules = parseRules('a/ +1');
   view.slots = new SlotMap(3, view.table.rules, view.slots.runs);
   await polls(FIRST_DECISION);
   expect(requested).toEqual([]);
+  expect(growth.indivisible).toEqual([{ partition: 1, goal: 'load', reason: expect.stringContaining('"a/x/"') }]);
   view.table.rules = parseRules('a/ +2');
   view.slots = new SlotMap(3, view.table.rules, view.slots.runs);
   await polls(limits.growthSamplesToSplit);
@@ -148,9 +172,9 @@ it.each<[string, number, (cluster: ReturnType<typeof start>) => void]>([
   ['nothing else happens', 2, () => {}],
   ['an operator changes the rules', 1, ({ view }) => view.table.rules.push(...parseRules('x/ +1'))],
   ['an operator undoes the first', 1, ({ view }) => (view.slots = new SlotMap(3, [], [{ first: 0, partition: 1 }]))],
-  ['an alarm is raised', 1, ({ alarms }) => alarms.push('no space')],
+  ['an alarm is raised', 1, ({ alarms }) => alarms.push({ alarm: AlarmType.NOSPACE })],
 ])('plans two splits for three busy slots; if %s, it requests %i', async (_, splits, interfere) => {
-  const cluster = start({ keys: ['a', 'b', 'c'], outcome: 'applied' });
+  const cluster = start({ keys: ['a', 'b', 'c'], outcome: 'applied', written: true });
   await cluster.polls(FIRST_DECISION);
   interfere(cluster);
   await cluster.polls(1);
@@ -166,19 +190,20 @@ it.each([
   [8, 1],
   [9, 2],
 ])('splits three busy slots only as far as %i members can hold the partitions apart', async (members, splits) => {
-  const { jobs, requested, polls } = start({ members, keys: ['a', 'b', 'c'], outcome: 'applied' });
-  await polls(3 * FIRST_DECISION);
+  const { jobs, requested, polls } = start({ members, keys: ['a', 'b', 'c'], outcome: 'applied', written: true });
+  await polls(FIRST_DECISION + 2);
   expect(requested).toHaveLength(splits);
   jobs.close();
 });
 
 it.each([
-  ['its current keys', limits.partitionSplitBytes / 512, 1],
-  ['history', 0, 0],
-])('on four members, splits a busy partition whose size is %s only for its size', async (_, valueBytes, splits) => {
+  [700, 700, 1],
+  [700, 100, 0],
+  [500, 500, 0],
+])('on five members, with %i bytes of which %i are current, splits %i times', async (sizeBytes, liveBytes, splits) => {
   const keys = Array.from({ length: 512 }, (_, i) => `key${i}`);
-  const { jobs, requested, polls } = start({ members: 4, keys, valueBytes, sizeBytes: limits.partitionSplitBytes });
-  await polls(FIRST_DECISION);
+  const { jobs, requested, polls } = start({ members: 5, keys, sizeBytes, liveBytes, quotaBytes: 1_000 });
+  await polls(limits.growthSamplesToSplit);
   expect(requested).toHaveLength(splits);
   jobs.close();
 });

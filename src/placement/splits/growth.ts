@@ -1,97 +1,147 @@
 // Automatic splits and merges for `--partitions auto`. The system group's leader samples the load periodically and acts
-// once several consecutive samples call for the same step. It takes one step at a time.
+// once several consecutive samples call for the same step. It takes one step at a time, and keeps nothing that its
+// successor needs.
 
 import { RoutingEdit, type RoutingEditInit, type RoutingTable } from '../../../proto/gen/routing.js';
+import { AlarmAction, AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
 import { FIRST_PARTITION, type SlotMap } from '../../../proto/slots.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { Jobs } from '../../multiraft/jobs.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { historyAtLeader } from '../../multiraft/remote/replica-reader.js';
-import type { NodeId } from '../../raft/raft-types.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { movedSlots } from '../migration/key-move.js';
+import { alarmBlocksMoves } from '../migration/move-obstacles.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
-import { queryStanding } from '../replicas/partition-status.js';
-import type { Router } from '../routing/router-types.js';
+import type { PlacementDriver } from '../replicas/placement-driver.js';
 import { formatRule, formatRules } from '../routing/routing-rules.js';
-import { type Cut, divide } from './division.js';
+import { afterMove, type ClusterLoad, type Goal, ownersOf, type PartitionLoad } from './cluster-load.js';
+import { type Cut, type Division, divide } from './division.js';
 import {
-  type ClusterLoad,
-  canSpread,
+  fits,
   type GrowthStep,
-  hasMembersToSplit,
-  isLarge,
-  isNearQuota,
+  type Merge,
+  maySpreadLoad,
   nextGrowth,
-  type PartitionLoad,
-  splitOf,
-  splitsForLoad,
+  separateCount,
+  splitTargets,
+  type Transfer,
 } from './growth-planner.js';
 import type { KeySource } from './key-sample.js';
+import { LoadSampler, type LoadSamplerOptions } from './load-sampler.js';
 
-export interface GrowthOptions {
-  readonly router: Router;
+export interface GrowthOptions extends LoadSamplerOptions {
   readonly creator: Pick<GroupCreator, 'has' | 'foundersFor' | 'check'>;
-  readonly self: NodeId;
+  readonly driver: Pick<PlacementDriver, 'view' | 'sizeOf' | 'isIdle'>;
   readonly runtime: Pick<Runtime, 'clock' | 'logger'>;
   readonly jobs: Jobs;
-  readonly isConnected: (id: NodeId) => boolean;
 }
 
-/** A partition's applied index at the previous sample. */
-interface Mark {
-  readonly index: number;
-  readonly atMs: number;
-}
-
-/** A partition is not considered for a split until `untilMs`, or until the routing differs from `routing`. */
+/** A partition gives no keys away for a goal until `untilMs`, or until the routing or the members change. */
 interface Pause {
+  readonly partition: number;
+  readonly goal: Goal;
   readonly untilMs: number;
-  readonly routing: string;
+  readonly conditions: string;
   /** Number of consecutive attempts that failed. */
   readonly failures: number;
+  /** Why it cannot be divided. Undefined if the attempt failed. */
+  readonly reason: string | undefined;
+}
+
+export interface Indivisible {
+  readonly partition: number;
+  readonly goal: Goal;
+  readonly reason: string;
 }
 
 /** Equal for tables that route every key alike. The version also changes for other reasons, such as lease ranges. */
 const routingOf = ({ rules }: Pick<RoutingTable, 'rules'>, { runs }: Pick<SlotMap, 'runs'>): string =>
   `${formatRules(rules)} ${runs.map(({ first, partition }) => `${first}:${partition}`)}`;
 
+const ADJECTIVES: Readonly<Record<Goal, string>> = { space: 'large', load: 'busy' };
+
 export class Growth {
   readonly #options: GrowthOptions;
-  readonly #marks = new Map<number, Mark>();
-  /** Each attempt reads all keys of a busy partition, so one that achieved nothing is not repeated at once. */
-  readonly #pauses = new Map<number, Pause>();
-  #wanted: GrowthStep | undefined;
-  /** Number of consecutive load samples that called for the same split or merge. */
+  readonly #sampler: LoadSampler;
+  /** Each attempt reads all keys of a partition, so one that achieved nothing is not repeated at once. */
+  readonly #pauses = new Map<string, Pause>();
+  /** Identifies the step that the last `#samples` samples called for. */
+  #wanted = '';
   #samples = 0;
-  /**
-   * The second cut of the latest split, and the routing that the first cut leads to. Another leader does not learn of it,
-   * and splits only by load.
-   */
-  #second: { readonly cut: Cut; readonly routing: string; readonly isForSize: boolean } | undefined;
+  /** The goal of the last step, until a sample calls for nothing. */
+  #continues: Goal | 'merge' | undefined;
+  /** Doubles whenever a split undoes a merge, so that a load that comes and goes moves keys ever more rarely. */
+  #mergeDelayFactor = 1;
+  #hasMerged = false;
+  /** The second cut of the latest split, and the routing that the first cut leads to. */
+  #second: { readonly cut: Cut; readonly routing: string } | undefined;
   /** The term of the last sample. */
   #term: LeaderTerm | undefined;
 
   constructor(options: GrowthOptions) {
     this.#options = options;
+    this.#sampler = new LoadSampler(options);
     const run = (term: LeaderTerm): Promise<void> => this.#sample(term);
     options.jobs.periodic({ name: 'auto-split', intervalMs: limits.growthSampleMs, due: () => true, run });
   }
 
+  /** The partitions that this member, as the system group's leader, recently could not divide. */
+  get indivisible(): Indivisible[] {
+    if (this.#term?.isOver !== false) return [];
+    return this.#activePauses.flatMap(({ partition, goal, reason }) => (reason ? { partition, goal, reason } : []));
+  }
+
   async #sample(term: LeaderTerm): Promise<void> {
-    const { routing, alarms } = this.#options.router.system.store;
+    const { router, driver } = this.#options;
+    const { routing, alarms } = router.system.store;
+    const isBlocked = alarmBlocksMoves(alarms);
+    if (term !== this.#term || isBlocked) [this.#second, this.#continues] = [undefined, undefined];
+    if (term !== this.#term || routing.table.pending) this.#sampler.reset();
     if (term !== this.#term) this.#want(undefined);
-    if (term !== this.#term || alarms.length > 0) this.#second = undefined;
     this.#term = term;
-    if (routing.table.pending || alarms.length > 0) return this.#want(undefined);
-    const load = await this.#load();
-    if (load !== undefined && this.#second !== undefined) return this.#cutAgain(load);
-    this.#want(load && nextGrowth(load));
-    const step = this.#wanted;
-    if (load === undefined || step === undefined || this.#samples < samplesNeeded(step)) return;
+    // While replicas move, it is unknown which members will store the keys.
+    if (routing.table.pending || isBlocked || !driver.isIdle) return this.#want(undefined);
+    const [{ hasPrevious }, sampledOn] = [this.#sampler, this.#routing];
+    const load = this.#withMemory(await this.#sampler.sample());
+    // An operator may have moved keys while the partitions responded.
+    if (load === undefined || sampledOn !== this.#routing) return this.#want(undefined);
+    if (this.#second !== undefined) return this.#cutAgain(load);
+    const step = nextGrowth(load);
+    if (!hasPrevious && goalOf(step) !== 'space') return this.#want(undefined);
+    this.#want(step);
+    if (goalOf(step) !== this.#continues) this.#continues = undefined;
+    if (step === undefined || this.#samples < this.#samplesNeeded(step)) return;
     this.#want(undefined);
-    await (step.kind === 'merge' ? this.#merge(step) : this.#pauseIfFails(step, this.#divide(step, load)));
+    if (step.kind === 'disarm') await this.#disarm(term);
+    else if (step.kind === 'merge') await this.#merge(step);
+    else await this.#pauseIfFails(step, this.#divide(step, load));
+  }
+
+  #withMemory(load: ClusterLoad | undefined): ClusterLoad | undefined {
+    if (load === undefined) return undefined;
+    const pauses = this.#activePauses;
+    const partitions = load.partitions.map((p) => ({
+      ...p,
+      pausedFor: pauses.filter(({ partition }) => partition === p.number).map(({ goal }) => goal),
+    }));
+    return { ...load, partitions, continues: this.#continues === 'merge' ? undefined : this.#continues };
+  }
+
+  /** Sizes do not fluctuate like write rates, so a further move for space needs fewer samples. */
+  #samplesNeeded(step: GrowthStep): number {
+    const { growthSamplesToSplit, growthSamplesToMerge } = limits;
+    if (step.kind !== 'merge') return this.#continues === 'space' ? growthSamplesToSplit / 3 : growthSamplesToSplit;
+    return this.#continues === 'merge' ? growthSamplesToSplit : growthSamplesToMerge * this.#mergeDelayFactor;
+  }
+
+  #want(step: GrowthStep | undefined): void {
+    // Similar partitions take turns as the best source, so only the kind of step must stay the same.
+    const wanted = step === undefined ? '' : (goalOf(step) ?? step.kind);
+    this.#samples = wanted === this.#wanted ? this.#samples + 1 : 1;
+    this.#wanted = wanted;
   }
 
   get #routing(): string {
@@ -99,142 +149,126 @@ export class Growth {
     return routingOf(table, slots);
   }
 
-  #pauseOf(partition: number): Pause | undefined {
-    const pause = this.#pauses.get(partition);
-    return pause?.routing === this.#routing ? pause : undefined;
+  get #conditions(): string {
+    return `${this.#options.router.system.store.memberTable.version} ${this.#routing}`;
   }
 
-  #pause(partition: number, durationMs: number, failures = 0): void {
+  get #activePauses(): Pause[] {
+    const [nowMs, current] = [this.#options.runtime.clock.monotonicMs(), this.#conditions];
+    return [...this.#pauses.values()].filter(({ untilMs, conditions }) => nowMs < untilMs && conditions === current);
+  }
+
+  #pause({ from: partition, goal }: Source, durationMs: number, failures: number, reason?: string): void {
     const untilMs = this.#options.runtime.clock.monotonicMs() + Math.min(durationMs, limits.growthIndivisibleMs);
-    this.#pauses.set(partition, { untilMs, routing: this.#routing, failures });
+    const conditions = this.#conditions;
+    this.#pauses.set(`${partition} ${goal}`, { partition, goal, untilMs, conditions, failures, reason });
   }
 
-  #want(step: GrowthStep | undefined): void {
-    const isSame = step !== undefined && step.kind === this.#wanted?.kind && step.from === this.#wanted.from;
-    this.#samples = isSame ? this.#samples + 1 : 1;
-    this.#wanted = step;
+  /** After a failed move, the current or next leader decides again from later samples. */
+  #pauseIfFails(source: Source, move: Promise<void>): Promise<void> {
+    return move.catch((error: unknown) => {
+      const last = this.#pauses.get(`${source.from} ${source.goal}`);
+      const failures = last?.conditions === this.#conditions ? last.failures : 0;
+      this.#pause(source, (2 ** failures - 1) * limits.growthSamplesToSplit * limits.growthSampleMs, failures + 1);
+      throw error;
+    });
   }
 
-  /** Samples the load. Undefined if a partition did not respond or has no previous sample. */
-  async #load(): Promise<ClusterLoad | undefined> {
-    const { router, creator, self, isConnected } = this.#options;
-    const { memberTable, placement, quotaBytes } = router.system.store;
-    const busy = new Map<NodeId, number>();
-    // Partitions without a group are interchangeable, so one is enough as a split target.
-    const unused = router.groups.find(({ id }) => !creator.has(id) && !placement.regions.has(id));
-    const groups = router.groups.filter((group) => creator.has(group.id) || group === unused);
-    const partitions = await Promise.all(groups.map((group) => this.#loadOf(group, busy)));
-    if (partitions.includes(undefined)) return undefined;
-    const members = [...memberTable.members.values()]
-      .filter(({ ID, isLearner }) => !isLearner && !memberTable.leaving.has(ID) && (ID === self || isConnected(ID)))
-      .map(({ ID }) => ID);
-    const { replicationFactor } = placement;
-    return { members, replicationFactor, busy, partitions: partitions as PartitionLoad[], quotaBytes };
-  }
-
-  async #loadOf(group: GroupHandle, busy: Map<NodeId, number>): Promise<PartitionLoad | undefined> {
+  /** Starts a key move, or adds a rule that prepares one. */
+  async #divide(step: Transfer, load: ClusterLoad): Promise<void> {
     const { router, creator, runtime } = this.#options;
-    const slots = router.routes.view.slots.slotsOf(group.id);
-    const placed = router.system.store.placement.voters.get(group.id) ?? [];
-    const voters = creator.has(group.id) ? placed : creator.foundersFor(group.id);
-    const isRegional = router.system.store.placement.regions.has(group.id);
-    const about = { number: group.id, slots, voters, isRegional };
-    // Do not query empty partitions: that would wake their quiescent groups.
-    if (slots === 0 && !(isRegional && creator.has(group.id))) return { ...about, leader: 0n, writes: 0, sizeBytes: 0 };
-    const status = await queryStanding(group, limits.partitionStatusTimeoutMs, { unconfirmed: true }).catch(
-      () => undefined,
-    );
-    if (status === undefined) return undefined;
-    const { leaderMemberId: leader, appliedIndex: index, sizeBytes } = status;
-    busy.set(leader, status.busy / 1_000);
-    const before = this.#marks.get(group.id);
-    const atMs = runtime.clock.monotonicMs();
-    this.#marks.set(group.id, { index, atMs });
-    if (before === undefined || atMs <= before.atMs) return undefined;
-    const isWhole = atMs < (this.#pauseOf(group.id)?.untilMs ?? 0);
-    return { ...about, isWhole, leader, sizeBytes, writes: (1_000 * (index - before.index)) / (atMs - before.atMs) };
-  }
-
-  /** Starts a split, or adds a rule that prepares one. */
-  async #divide({ from, to }: GrowthStep, load: ClusterLoad): Promise<void> {
-    const { router, creator, runtime } = this.#options;
+    const { from, to, goal, portion } = step;
     // A rule is useless if no split can follow, as during an upgrade.
     creator.check(to);
     const group = router.groups[from - FIRST_PARTITION] as GroupHandle;
     const { slots, table } = router.routes.view;
-    const partition = load.partitions.find(({ number }) => number === from) as PartitionLoad;
     const source: KeySource = {
       reader: group.reader,
       history: (first, last, eventsMax) => historyAtLeader(group, first, last, eventsMax, false),
     };
-    const division = await divide(source, {
-      partition: from,
-      slots,
-      rules: table.rules,
-      isBusy: splitsForLoad(load, partition),
-      isLarge: isLarge(partition),
-      isNearQuota: isNearQuota(load, partition),
-    });
+    const needsSizes = goal === 'space' || !mayMove(load, step, new Map([[to, 1]]));
+    const division = await divide(source, { partition: from, slots, rules: table.rules, goal, portion, needsSizes });
     // Reading the keys takes time, in which an operator or another leader may have changed the routing.
     if (!router.system.leadership.ready || router.routes.view.table.version !== table.version) return;
-    const split = division.kind === 'slots' && splitOf(load, partition, division.first.movedBytes);
-    if (split) {
-      const { first, second } = division;
-      await this.#split(from, split.to, first);
-      const runs = movedSlots(slots, { ...split, ...first, all: false });
-      this.#second = second && { cut: second, routing: routingOf(table, { runs }), isForSize: isLarge(partition) };
-      return;
+    if (division.kind === 'none' || !mayMove(load, step, dataSharesOf(division, to))) {
+      const reason = division.kind === 'none' ? division.reason : 'the moved keys would fill some members too far';
+      this.#pause(step, limits.growthIndivisibleMs, 0, reason);
+      const [fields, adjective] = [{ partition: from, reason }, ADJECTIVES[goal]];
+      if (step.kind === 'rebalance') return runtime.logger.info(fields, `cannot rebalance a ${adjective} partition`);
+      return runtime.logger.warn(fields, `cannot split a ${adjective} partition; a routing rule may spread its keys`);
     }
-    if (division.kind === 'rule' && canSpread(load, partition, division.movedBytes)) {
+    if (division.kind === 'rule') {
       const fields = { partition: from, rule: formatRule(division.rule) };
-      runtime.logger.warn(fields, 'adding a routing rule for a busy prefix; --auto-split=false prevents this');
-      return this.#request({ add: division.rule });
+      const message = `adding a routing rule for a ${ADJECTIVES[goal]} prefix; --auto-split=false prevents this`;
+      runtime.logger.warn(fields, message);
+      return this.#request({ add: division.rule }, goal);
     }
-    this.#pause(from, limits.growthIndivisibleMs);
-    const reason = division.kind === 'none' ? division.reason : 'the moved keys would exceed a space quota';
-    runtime.logger.warn(
-      { partition: from, reason },
-      'cannot split a busy partition; a routing rule may spread its keys',
-    );
+    const { first, second } = division;
+    await this.#move(step, first);
+    const runs = movedSlots(slots, { from, to, ...first, all: false });
+    if (step.kind === 'split') this.#second = second && { cut: second, routing: routingOf(table, { runs }) };
   }
 
   async #cutAgain(load: ClusterLoad): Promise<void> {
     const second = this.#second;
     this.#second = undefined;
     // The cut is meaningless if the first split was dropped, or if an operator has changed the routing since.
-    if (second?.routing !== this.#routing) return;
-    const { cut, isForSize } = second;
-    if (!isForSize && !hasMembersToSplit(load)) return;
-    const owner = this.#options.router.routes.view.slots.partitionOfSlot(cut.slot);
-    const from = load.partitions.find(({ number }) => number === owner);
-    const step = from && splitOf(load, from, cut.movedBytes);
-    if (step !== undefined) await this.#pauseIfFails(step, this.#split(step.from, step.to, cut));
+    if (second?.routing !== this.#routing || load.hasSpaceAlarm) return;
+    const [target] = splitTargets(load);
+    if (target === undefined || ownersOf(load).length >= separateCount(load)) return;
+    const from = this.#options.router.routes.view.slots.partitionOfSlot(second.cut.slot);
+    const step = { kind: 'split', goal: 'load', from, to: target.number } as const;
+    if (mayMove(load, step, new Map([[step.to, second.cut.dataShare]])))
+      await this.#pauseIfFails(step, this.#move(step, second.cut));
   }
 
-  #split(from: number, to: number, { firstSlot, endSlot }: Cut): Promise<void> {
+  #move({ kind, goal, from, to }: Omit<Transfer, 'portion'>, { firstSlot, endSlot }: Cut): Promise<void> {
     const { logger } = this.#options.runtime;
-    logger.warn({ from, to }, 'splitting a busy partition automatically; --auto-split=false prevents this');
-    return this.#request({ slots: { from, to, firstSlot, endSlot } });
+    const subject = `a ${ADJECTIVES[goal]} partition`;
+    if (kind === 'rebalance') logger.info({ from, to }, `moving slots out of ${subject}`);
+    else logger.warn({ from, to }, `splitting ${subject} automatically; --auto-split=false prevents this`);
+    if (kind === 'split' && this.#hasMerged) {
+      this.#mergeDelayFactor = Math.min(2 * this.#mergeDelayFactor, limits.growthMergeDelayFactorMax);
+      this.#hasMerged = false;
+    }
+    return this.#request({ slots: { from, to, firstSlot, endSlot } }, goal);
   }
 
-  #merge({ from, to }: GrowthStep): Promise<void> {
-    this.#options.runtime.logger.info({ from, to }, 'merging two idle partitions');
-    return this.#request({ slots: { from, to, all: true } });
+  #merge({ from, to }: Merge): Promise<void> {
+    this.#options.runtime.logger.info({ from, to }, 'merging two partitions');
+    this.#hasMerged = true;
+    return this.#request({ slots: { from, to, all: true } }, 'merge');
   }
 
-  async #request(edit: RoutingEditInit): Promise<void> {
+  async #request(edit: RoutingEditInit, goal: Goal | 'merge'): Promise<void> {
+    this.#continues = undefined;
     await this.#options.router.system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(edit), undefined, true);
+    this.#continues = goal;
+    this.#sampler.reset();
   }
 
-  /** After a failed split, the current or next leader decides again from later samples. */
-  #pauseIfFails({ from }: GrowthStep, split: Promise<void>): Promise<void> {
-    return split.catch((error: unknown) => {
-      const failures = this.#pauseOf(from)?.failures ?? 0;
-      this.#pause(from, (2 ** failures - 1) * limits.growthSamplesToSplit * limits.growthSampleMs, failures + 1);
-      throw error;
-    });
+  async #disarm(term: LeaderTerm): Promise<void> {
+    const { router, runtime } = this.#options;
+    for (const { memberID, alarm } of router.system.store.alarms) {
+      if (alarm !== AlarmType.NOSPACE) continue;
+      const request = AlarmRequest.encode({ action: AlarmAction.DEACTIVATE, memberID, alarm });
+      await term.log(CommandKind.alarm, request, limits.requestTimeoutMs);
+    }
+    runtime.logger.warn({}, 'every member is below its space quota again: disarmed the NOSPACE alarm');
   }
 }
 
-const samplesNeeded = ({ kind }: GrowthStep): number =>
-  kind === 'split' ? limits.growthSamplesToSplit : limits.growthSamplesToMerge;
+type Source = Pick<Transfer, 'from' | 'goal'>;
+
+const goalOf = (step: GrowthStep | undefined): Goal | 'merge' | undefined =>
+  step === undefined || step.kind === 'disarm' ? undefined : step.kind === 'merge' ? step.kind : step.goal;
+
+const dataSharesOf = (division: Exclude<Division, { kind: 'none' }>, to: number): ReadonlyMap<number, number> =>
+  division.kind === 'rule' ? division.dataShares : new Map([[to, division.first.dataShare]]);
+
+/** Whether the members have space if these fractions of the source's current data move to other partitions. */
+function mayMove(load: ClusterLoad, { from, goal }: Source, dataShares: ReadonlyMap<number, number>): boolean {
+  const { liveBytes } = load.partitions.find(({ number }) => number === from) as PartitionLoad;
+  const after = [...dataShares].reduce((now, [to, share]) => afterMove(now, from, to, share * liveBytes), load);
+  return goal === 'load' ? maySpreadLoad(load, after) : fits(load, after);
+}

@@ -10,11 +10,17 @@ const SLASH = 0x2f;
 const RECIPE_SEGMENTS: ReadonlySet<string> = new Set([
   // Queues, outboxes and sagas.
   ...['data', 'ready', 'scheduled', 'active', 'claim', 'dead', 'waiting', 'messages', 'consumer', 'progress'],
-  // Ownership groups and mergeable counters.
-  ...['.group', 'base'],
+  // Mergeable counters.
+  'base',
   // The read-write locks and double barriers of etcd's Go client.
   ...['read', 'write', 'waiters'],
 ]);
+
+/**
+ * The segment that holds an ownership group's own keys. Each other segment after the group's name is one resource, so
+ * the rule `NAME/ +1` suits the group, and only a longer one would separate a resource's keys from its owner key.
+ */
+const OWNERSHIP_SEGMENT = '.group';
 
 /** The value that each process of a mergeable counter stores directly under the counter's name. */
 const TALLY = /^\d+ \d+$/;
@@ -34,7 +40,8 @@ export function namesGroup({ key, lease, value }: SampledKey, prefix: Uint8Array
     const end = key.indexOf(SLASH, start);
     // Candidates of locks and elections, and registered services, are leased keys directly under the name.
     if (end < 0 && (lease !== 0n || TALLY.test(toName(value)))) return true;
-    if (RECIPE_SEGMENTS.has(toName(key.subarray(start, end < 0 ? key.length : end)))) return true;
+    const segment = toName(key.subarray(start, end < 0 ? key.length : end));
+    if (RECIPE_SEGMENTS.has(segment) || (segment === OWNERSHIP_SEGMENT && start < prefix.length)) return true;
     if (QUEUE_ENTRY.test(toName(key.subarray(start)))) return true;
   }
   return false;

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { type ClusterEvents, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
-import type { Client, Session } from '../../../src/client/index.js';
+import { type Client, type OwnedResource, op, type Session } from '../../../src/client/index.js';
 import { Numbering } from '../../../src/mvcc/tables/routing-record.js';
 import { formatRule } from '../../../src/placement/routing/routing-rules.js';
 import { sleep } from '../../../src/runtime/sleep.js';
@@ -126,6 +126,36 @@ it('separates pods, events and leases, although the leader crashes between the r
   });
 });
 
+it('spreads an ownership group, and keeps the keys of each resource together', { timeout: 60_000 }, async () => {
+  await withLimits(LIMITS, async () => {
+    const ids = Array.from({ length: 12 }, (_, i) => `cell${i}`);
+    const owned = new Map<string, OwnedResource>();
+    const load = await startLoad(async (client) => {
+      const cells = client.ownership.group('cells');
+      await cells.add(ids);
+      await cells.join({ name: 'worker', session: () => client.lease.session(60) }, (cell) => {
+        expect(owned.has(cell.id)).toBe(false);
+        owned.set(cell.id, cell);
+      });
+      return async (i) => {
+        const cell = owned.get(ids[i % ids.length] as string);
+        if (cell === undefined) return;
+        const [request, assigned] = [`cells/${cell.id}/requests/${i}`, `cells/${cell.id}/assigned/${i}`];
+        await client.kv.put(request, '');
+        const txn = client.kv.txn().if(cell.guard()).do(op.delete(request), op.put(assigned, ''));
+        expect((await txn.commit()).succeeded).toBe(true);
+      };
+    });
+    const homes = (suffix: string): number[] => ids.map((id) => load.partitionOf(`cells/${id}/${suffix}`));
+    await load.busyUntil('a split', 'cells/', () => new Set(homes('owner')).size > 1);
+    await load.cluster.world.advance(1_000);
+    await load.stop();
+    expect([load.rules(), homes('assigned/1'), owned.size]).toEqual([['cells/ +1'], homes('owner'), ids.length]);
+    load.cluster.closeClients();
+    expect(load.cluster.failures).toEqual([]);
+  });
+});
+
 it.each<[string, Parameters<typeof startLoad>[0]]>([
   [
     'one lock',
@@ -161,7 +191,7 @@ it.each<[string, Parameters<typeof startLoad>[0]]>([
     const { cluster } = load;
     await load.busyUntil('a decision', 'app/', () => load.refusals.length + load.rules().length > 0);
     await load.stop();
-    expect(load.refusals).toEqual([expect.stringMatching(/one lock or recipe|transactions write/)]);
+    expect(load.refusals).toEqual([expect.stringMatching(/one lock or recipe|transactions/)]);
     expect(load.view().table).toMatchObject({ rules: [], numbering: Numbering.first });
     cluster.closeClients();
     expect(cluster.failures).toEqual([]);

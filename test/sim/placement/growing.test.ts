@@ -85,6 +85,43 @@ it('splits under load and merges again, without affecting clients', { timeout: 1
   });
 });
 
+it.each([4, 6])('accepts writes again after a full cluster has grown to %i members', { timeout: 120_000 }, (size) =>
+  withLimits({ partitionsGrownMax: 4, growthSampleMs: 500 }, async () => {
+    const config = {
+      partitions: 0,
+      grows: true,
+      replicationFactor: 3,
+      quotaBytes: 200_000,
+      strictReconfigCheck: false,
+    };
+    const cluster = new SimCluster(1, 3, config);
+    await cluster.startAll();
+    const { world } = cluster;
+    const client = cluster.client('c', { callTimeoutMs: CALL_MS });
+    let count = 0;
+    const put = async (): Promise<void> => {
+      await world.wait(client.kv.put(`data/${count}/value`, Buffer.alloc(2_000)), CALL_MS);
+      count++;
+    };
+    await expect(
+      (async () => {
+        for (;;) await put();
+      })(),
+    ).rejects.toThrow(errors.noSpace().message);
+    for (let n = 4; n <= size; n++) {
+      await world.wait(client.cluster.add([`http://n${n}:2380`]), CALL_MS);
+      cluster.addNode(`n${n}`);
+      await world.wait(cluster.start(`n${n}`), CALL_MS);
+    }
+    const { store } = (cluster.node('n1') ?? expect.fail('n1 is down')).services.router.system;
+    await world.until('the alarm is disarmed', 60_000, () => store.alarms.length === 0);
+    for (const full = count; count < (0.9 * full * size) / 3; await world.advance(50)) await put();
+    expect((await world.wait(client.kv.prefix('data/', { countOnly: true }), CALL_MS)).count).toBe(count);
+    cluster.closeClients();
+    expect(cluster.failures).toEqual([]);
+  }),
+);
+
 it('does not split if that would not divide the load, and its revisions stay gapless', async () => {
   await withLimits({ partitionsGrownMax: 2, partitionSplitWrites: 1 }, async () => {
     const cluster = new SimCluster(1, 6, { partitions: 0, grows: true, replicationFactor: 3 });
