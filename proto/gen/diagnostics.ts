@@ -406,6 +406,7 @@ export interface MemberReport {
   conversionProblem: string;
   repair: RepairReport | undefined;
   typicalSyncMs: number;
+  growth: GrowthReport | undefined;
 }
 
 /** MemberReport as input to the encoder: omitted fields have their zero value. */
@@ -437,13 +438,14 @@ export interface MemberReportInit {
   conversionProblem?: string | undefined;
   repair?: RepairReportInit | undefined;
   typicalSyncMs?: number | undefined;
+  growth?: GrowthReportInit | undefined;
 }
 
 export const MemberReport: Codec<MemberReport, MemberReportInit> = {
   name: 'hexkeep.diagnostics.v1.MemberReport',
-  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string', repair: () => RepairReport, typicalSyncMs: 'number' },
+  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string', repair: () => RepairReport, typicalSyncMs: 'number', growth: () => GrowthReport },
   empty(): MemberReport {
-    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '', repair: undefined, typicalSyncMs: 0 };
+    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '', repair: undefined, typicalSyncMs: 0, growth: undefined };
   },
   encodeTo(m: MemberReportInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -473,6 +475,7 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
     if (m.conversionProblem !== undefined && m.conversionProblem.length > 0) w.uint32(322).string(m.conversionProblem);
     if (m.repair !== undefined) RepairReport.encodeTo(m.repair, w.uint32(330).fork()).ldelim();
     if (m.typicalSyncMs !== undefined && m.typicalSyncMs !== 0) w.uint32(400).uint32(m.typicalSyncMs);
+    if (m.growth !== undefined) GrowthReport.encodeTo(m.growth, w.uint32(482).fork()).ldelim();
     return w;
   },
   encode(m: MemberReportInit): Uint8Array {
@@ -568,11 +571,130 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
         case 400:
           m.typicalSyncMs = r.uint32();
           break;
+        case 482:
+          m.growth = GrowthReport.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40,41,50]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40,41,50,60]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.MemberReport');
+    return m;
+  },
+};
+
+export interface GrowthReport {
+  replicationFactor: number;
+  splitsAutomatically: boolean;
+  indivisible: IndivisiblePartition[];
+  crossPartitionWritesPerSecond: number;
+}
+
+/** GrowthReport as input to the encoder: omitted fields have their zero value. */
+export interface GrowthReportInit {
+  replicationFactor?: number | undefined;
+  splitsAutomatically?: boolean | undefined;
+  indivisible?: readonly IndivisiblePartitionInit[] | undefined;
+  crossPartitionWritesPerSecond?: number | undefined;
+}
+
+export const GrowthReport: Codec<GrowthReport, GrowthReportInit> = {
+  name: 'hexkeep.diagnostics.v1.GrowthReport',
+  fields: { replicationFactor: 'number', splitsAutomatically: 'bool', indivisible: [() => IndivisiblePartition], crossPartitionWritesPerSecond: 'number' },
+  empty(): GrowthReport {
+    return { replicationFactor: 0, splitsAutomatically: false, indivisible: [], crossPartitionWritesPerSecond: 0 };
+  },
+  encodeTo(m: GrowthReportInit, w: Writer): Writer {
+    if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(8).uint32(m.replicationFactor);
+    if (m.splitsAutomatically === true) w.uint32(16).bool(m.splitsAutomatically);
+    if (m.indivisible !== undefined) for (const v of m.indivisible) IndivisiblePartition.encodeTo(v, w.uint32(26).fork()).ldelim();
+    if (m.crossPartitionWritesPerSecond !== undefined && m.crossPartitionWritesPerSecond !== 0) writeNumber(w.uint32(32), m.crossPartitionWritesPerSecond);
+    return w;
+  },
+  encode(m: GrowthReportInit): Uint8Array {
+    return encodeMessage(m, GrowthReport.encodeTo);
+  },
+  decode(bytes: Uint8Array): GrowthReport {
+    return GrowthReport.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): GrowthReport {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.GrowthReport');
+    const m = GrowthReport.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.replicationFactor = r.uint32();
+          break;
+        case 16:
+          m.splitsAutomatically = r.bool();
+          break;
+        case 26:
+          m.indivisible.push(IndivisiblePartition.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 32:
+          m.crossPartitionWritesPerSecond = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.GrowthReport');
+    return m;
+  },
+};
+
+export interface IndivisiblePartition {
+  partition: number;
+  isLarge: boolean;
+  reason: string;
+}
+
+/** IndivisiblePartition as input to the encoder: omitted fields have their zero value. */
+export interface IndivisiblePartitionInit {
+  partition?: number | undefined;
+  isLarge?: boolean | undefined;
+  reason?: string | undefined;
+}
+
+export const IndivisiblePartition: Codec<IndivisiblePartition, IndivisiblePartitionInit> = {
+  name: 'hexkeep.diagnostics.v1.IndivisiblePartition',
+  fields: { partition: 'number', isLarge: 'bool', reason: 'string' },
+  empty(): IndivisiblePartition {
+    return { partition: 0, isLarge: false, reason: '' };
+  },
+  encodeTo(m: IndivisiblePartitionInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.isLarge === true) w.uint32(16).bool(m.isLarge);
+    if (m.reason !== undefined && m.reason.length > 0) w.uint32(26).string(m.reason);
+    return w;
+  },
+  encode(m: IndivisiblePartitionInit): Uint8Array {
+    return encodeMessage(m, IndivisiblePartition.encodeTo);
+  },
+  decode(bytes: Uint8Array): IndivisiblePartition {
+    return IndivisiblePartition.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): IndivisiblePartition {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.IndivisiblePartition');
+    const m = IndivisiblePartition.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 16:
+          m.isLarge = r.bool();
+          break;
+        case 26:
+          m.reason = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.IndivisiblePartition');
     return m;
   },
 };

@@ -14,6 +14,7 @@ import type { PlacementOperations } from '../placement/operator-requests.js';
 import type { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import type { Rerouting } from '../placement/routing/router.js';
 import type { Router } from '../placement/routing/router-types.js';
+import type { Growth } from '../placement/splits/growth.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';
@@ -43,6 +44,10 @@ export interface NodeServices {
   readonly revisions: CurrentRevision | undefined;
   /** Cross-partition transactions. Undefined with a single partition. */
   readonly transactions: Pick<Transactions, 'execute'> | undefined;
+  /** How many cross-partition writes this member has received. */
+  crossPartitionWrites?(): number;
+  /** Undefined unless partitions are split automatically. */
+  readonly growth?: Pick<Growth, 'indivisible'> | undefined;
   readonly watch: WatchHub;
   readonly lessor: Lessor;
   readonly auth: Auth;

@@ -119,8 +119,9 @@ export function createServices(options: ServicesOptions): {
   host.spareVoters = placement.systemVoters;
   const { creator, driver } = placement;
   register(new RuleChanges({ groups, system, runtime, jobs, mover, creator, disks: host.disks }));
-  if (grows && config.autoSplit !== false && creator !== undefined && driver !== undefined)
-    new Growth({ router, creator, driver, self, runtime, jobs, isConnected });
+  const splits = grows && config.autoSplit !== false && creator !== undefined && driver !== undefined;
+  const growth = splits ? new Growth({ router, creator, driver, self, runtime, jobs, isConnected }) : undefined;
+  let crossPartitionWrites = 0;
   const membership = new Membership({
     system,
     self,
@@ -172,7 +173,14 @@ export function createServices(options: ServicesOptions): {
     jobs,
     rerouting: new Rerouting(router, runtime),
     revisions,
-    transactions,
+    transactions: transactions && {
+      execute: (...request) => {
+        crossPartitionWrites++;
+        return transactions.execute(...request);
+      },
+    },
+    crossPartitionWrites: () => crossPartitionWrites,
+    growth,
     watch,
     lessor,
     auth,

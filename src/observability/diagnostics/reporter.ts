@@ -3,6 +3,7 @@
 import type {
   BackupReport,
   GroupReport,
+  GrowthReport,
   MemberReport,
   RepairReport,
   SlowRequest,
@@ -26,6 +27,7 @@ import { SlowWatchers } from './slow-watchers.js';
 import { alarmName, Timeline } from './timeline.js';
 
 const SLOW_REQUESTS_WINDOW_MS = 60_000;
+const CROSS_PARTITION_WINDOW_SECONDS = 15;
 /** A stalled disk must not hold up the report that names it. */
 const FILE_SYSTEM_TIMEOUT_MS = 500;
 
@@ -47,6 +49,8 @@ export class Reporter {
   readonly #services: NodeServices;
   readonly #sources: ReporterSources;
   readonly #startedMs: number;
+  /** The member's count of cross-partition writes at each of the last polls, oldest first. */
+  readonly #crossPartitionWrites: number[] = [];
 
   constructor(services: NodeServices, sources: ReporterSources) {
     const { clock } = services.runtime;
@@ -62,6 +66,8 @@ export class Reporter {
 
   /** Call it once a second. */
   poll(): void {
+    const counts = this.#crossPartitionWrites;
+    if (counts.push(this.#services.crossPartitionWrites?.() ?? 0) > CROSS_PARTITION_WINDOW_SECONDS) counts.shift();
     this.peers.poll();
     this.#watchers.poll();
     this.timeline.poll();
@@ -117,6 +123,20 @@ export class Reporter {
       isDiskFull: this.#services.disks?.isFull === true,
       conversionProblem: this.#conversionProblem(),
       repair: this.#repairReport(),
+      growth: this.#growthReport(),
+    };
+  }
+
+  #growthReport(): GrowthReport {
+    const { router, growth } = this.#services;
+    const counts = this.#crossPartitionWrites;
+    const crossing = ((counts.at(-1) ?? 0) - (counts[0] ?? 0)) / Math.max(1, counts.length - 1);
+    const indivisible = growth?.indivisible ?? [];
+    return {
+      replicationFactor: router.groups.length > 1 ? router.system.store.placement.replicationFactor : 0,
+      splitsAutomatically: growth !== undefined,
+      indivisible: indivisible.map(({ partition, goal, reason }) => ({ partition, isLarge: goal === 'space', reason })),
+      crossPartitionWritesPerSecond: Math.round(crossing),
     };
   }
 

@@ -16,6 +16,7 @@ import {
   settingsSkew,
   versionSkew,
 } from './member-checks.js';
+import { scaleLimit } from './scale-checks.js';
 import {
   alarms,
   backup,
@@ -49,6 +50,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   'slow-link': slowLink,
   'large-ranges': largeRanges,
   'busy-member': busyMember,
+  'scale-limit': scaleLimit,
   'slow-watcher': slowWatchers,
   'lagging-member': laggingMember,
   'frequent-elections': frequentElections,
