@@ -136,12 +136,7 @@ const disk = (freeMiB: number, sizeMiB: number, more: MemberReportInit = {}): Sc
 /** The scene; all its findings as `severity check members`; text that they must contain. */
 const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
   ['a healthy cluster', {}, []],
-  [
-    'a partition that cannot be divided',
-    { report: { 2: { growth: { indivisible: [{ partition: 1, reason: 'the key "a" has 99% of its writes' }] } } } },
-    ['note scale-limit'],
-    'the key "a"',
-  ],
+  ['a hot key', { report: { 2: { growth: { indivisible: [{ reason: 'key a' }] } } } }, ['note scale-limit'], 'key a'],
   ['a single member', { size: 1 }, ['note failure-tolerance']],
   ['two members', { size: 2 }, ['warning failure-tolerance'], 'It has 2 voters'],
   [
