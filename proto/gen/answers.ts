@@ -137,7 +137,7 @@ export interface Answer {
   response: Uint8Array;
   copied: number;
   responseDropped: boolean;
-  isInPartition: boolean;
+  bytesInPartition: number | undefined;
 }
 
 /** Answer as input to the encoder: omitted fields have their zero value. */
@@ -149,14 +149,14 @@ export interface AnswerInit {
   response?: Uint8Array | undefined;
   copied?: number | undefined;
   responseDropped?: boolean | undefined;
-  isInPartition?: boolean | undefined;
+  bytesInPartition?: number | undefined;
 }
 
 export const Answer: Codec<Answer, AnswerInit> = {
   name: 'hexkeep.answers.v1.Answer',
-  fields: { number: 'number', fingerprint: 'number', kind: 'number', revision: 'number', response: 'bytes', copied: 'number', responseDropped: 'bool', isInPartition: 'bool' },
+  fields: { number: 'number', fingerprint: 'number', kind: 'number', revision: 'number', response: 'bytes', copied: 'number', responseDropped: 'bool', bytesInPartition: 'number' },
   empty(): Answer {
-    return { number: 0, fingerprint: 0, kind: 0, revision: 0, response: EMPTY, copied: 0, responseDropped: false, isInPartition: false };
+    return { number: 0, fingerprint: 0, kind: 0, revision: 0, response: EMPTY, copied: 0, responseDropped: false, bytesInPartition: undefined };
   },
   encodeTo(m: AnswerInit, w: Writer): Writer {
     if (m.number !== undefined && m.number !== 0) writeNumber(w.uint32(8), m.number);
@@ -166,7 +166,7 @@ export const Answer: Codec<Answer, AnswerInit> = {
     if (m.response !== undefined && m.response.length > 0) w.uint32(42).bytes(m.response);
     if (m.copied !== undefined && m.copied !== 0) writeNumber(w.uint32(48), m.copied);
     if (m.responseDropped === true) w.uint32(56).bool(m.responseDropped);
-    if (m.isInPartition === true) w.uint32(64).bool(m.isInPartition);
+    if (m.bytesInPartition !== undefined) w.uint32(64).uint32(m.bytesInPartition);
     return w;
   },
   encode(m: AnswerInit): Uint8Array {
@@ -203,7 +203,7 @@ export const Answer: Codec<Answer, AnswerInit> = {
           m.responseDropped = r.bool();
           break;
         case 64:
-          m.isInPartition = r.bool();
+          m.bytesInPartition = r.uint32();
           break;
         default:
           skipField(r, tag, [1,2,3,4,5,6,7,8]);

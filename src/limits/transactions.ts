@@ -53,6 +53,8 @@ export const transactionLimits = {
   txnPrepareTimeoutMsMin: local(500, [20, 200], 'rejects'),
   /** The maximum prepare timeout. The timeout doubles each time an excluded partition turns out to be merely slow. */
   txnPrepareTimeoutMs: fixed(3_000, TIMEOUT),
+  /** Staging final changes has a timeout like that of a prepare, and this much longer for each MiB. */
+  txnStageMsPerMiB: fixed(250, TIMEOUT),
   /**
    * How long the coordinator waits for its local replica to apply the prepare entry before it reads from the partition's leader
    * instead.

@@ -38,7 +38,6 @@ it('only the user who started an attempt in flight can join it', () => {
     response,
     copied: 0,
     responseDropped: false,
-    isInPartition: false,
   };
   answers.keep({ name: 'b', number: 1, settled: 0, user: 'anna', isolated: false }, answer, 1);
   expect(() => run('bob', 'b', 2)).toThrow(OTHERS);

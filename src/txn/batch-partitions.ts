@@ -11,6 +11,7 @@ import {
   TxnStaged,
   TxnState,
 } from '../../proto/gen/txn.js';
+import { MiB } from '../limits/units.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
@@ -21,7 +22,7 @@ import type { FrozenGroup, KeyReads } from './frozen-states.js';
 import type { TxnGroup, TxnRuntime } from './participant.js';
 import type { BatchStaging } from './staged-changes.js';
 
-/** The prepare timeout is this multiple of the time that the previous batch took to prepare. */
+/** The timeout of a round of requests is this multiple of the time that the previous one took. */
 const PREPARE_TIMEOUT_FACTOR = 4;
 
 /** Transactions that share one two-phase commit. */
@@ -33,6 +34,34 @@ export interface Batch {
   mayBeDecided: boolean;
 }
 
+/**
+ * Adapts a timeout for each partition, so that a slow one succeeds eventually. If all partitions are slow, aborting would
+ * only add load.
+ */
+class RoundTimeouts {
+  readonly #timeoutsMs = new Map<number, number>();
+  readonly #clock: TxnRuntime['clock'];
+
+  constructor(clock: TxnRuntime['clock']) {
+    this.#clock = clock;
+  }
+
+  /** Sends `request` to all `groups` with the longest of their timeouts. Resolves to undefined if any result is. */
+  async run<T>(
+    groups: readonly TxnGroup[],
+    request: (group: TxnGroup, waitMs: number) => Promise<T | undefined>,
+  ): Promise<T[] | undefined> {
+    const timeoutsMs = groups.map(({ id }) => this.#timeoutsMs.get(id) ?? 0);
+    const waitMs = Math.ceil(Math.max(limits.txnPrepareTimeoutMsMin, ...timeoutsMs));
+    const beganMs = this.#clock.monotonicMs();
+    const results: (T | undefined)[] = await Promise.all(groups.map((group) => request(group, waitMs)));
+    const succeeded = results.every((result) => result !== undefined);
+    const nextMs = succeeded ? PREPARE_TIMEOUT_FACTOR * (this.#clock.monotonicMs() - beganMs) : 2 * waitMs;
+    for (const { id } of groups) this.#timeoutsMs.set(id, Math.min(nextMs, limits.txnPrepareTimeoutMs));
+    return succeeded ? (results as T[]) : undefined;
+  }
+}
+
 /** Lasts for one term of the coordinator. */
 export class BatchPartitions {
   readonly #runtime: TxnRuntime;
@@ -41,11 +70,13 @@ export class BatchPartitions {
   readonly #excluded = new Set<number>();
   /** Partitions that are readmitted only after a pause. They have failed a request, and have not prepared since. */
   readonly #suspected = new Set<number>();
-  /** By partition. A batch waits for the longest timeout of its partitions. */
-  readonly #prepareTimeoutsMs = new Map<number, number>();
+  readonly #prepares: RoundTimeouts;
+  readonly #stages: RoundTimeouts;
 
   constructor(runtime: TxnRuntime, delivery: Pick<Delivery, 'sendOutcome'>, onReadmitted: () => void) {
     this.#runtime = runtime;
+    this.#prepares = new RoundTimeouts(runtime.clock);
+    this.#stages = new RoundTimeouts(runtime.clock);
     this.#delivery = delivery;
     this.#onReadmitted = onReadmitted;
   }
@@ -58,42 +89,31 @@ export class BatchPartitions {
    * Prepares the partitions, stages their candidate changes and prefetches `reads`. Resolves to the indexes of the
    * prepare entries, or to undefined if a partition fails.
    */
-  async prepare({ name, groups, staging }: Batch, reads: ReadonlyMap<number, KeyReads>): Promise<number[] | undefined> {
-    const { clock } = this.#runtime;
-    const timeoutsMs = groups.map(({ id }) => this.#prepareTimeoutsMs.get(id) ?? 0);
-    const waitMs = Math.ceil(Math.max(limits.txnPrepareTimeoutMsMin, ...timeoutsMs));
-    const prepareOne = async (group: TxnGroup): Promise<number[]> => {
+  prepare({ name, groups, staging }: Batch, reads: ReadonlyMap<number, KeyReads>): Promise<number[] | undefined> {
+    return this.#prepares.run(groups, async (group, waitMs) => {
       const plan = reads.get(group.id);
       const read = plan && TxnRead.encode(plan.first(name));
       const body = TxnPrepare.encode({ name, waitMs, candidates: staging.candidatesOf(group.id), read });
       const response = await this.#call(group, PeerMethod.txnPrepare, body, waitMs);
-      if (response === undefined) return [];
+      if (response === undefined) return undefined;
       this.#suspected.delete(group.id);
       const { index, frozen } = TxnPrepared.decode(response);
       if (plan !== undefined) plan.prefetched = TxnFrozen.decode(frozen);
-      return [index];
-    };
-    const beganMs = clock.monotonicMs();
-    const indexes = (await Promise.all(groups.map(prepareOne))).flat();
-    const allPrepared = indexes.length === groups.length;
-    // Adapt the timeout, so that a slow partition succeeds eventually. If all partitions are slow, aborting would only
-    // add load.
-    const nextMs = allPrepared ? PREPARE_TIMEOUT_FACTOR * (clock.monotonicMs() - beganMs) : 2 * waitMs;
-    for (const { id } of groups) this.#prepareTimeoutsMs.set(id, Math.min(nextMs, limits.txnPrepareTimeoutMs));
-    return allPrepared ? indexes : undefined;
+      return index;
+    });
   }
 
   /** Replaces the candidates of some partitions with encoded TxnContents. Resolves to whether all have committed that. */
   async stage({ name, groups }: Batch, finalContents: ReadonlyMap<number, Uint8Array>): Promise<boolean> {
-    const stageOne = async (group: TxnGroup): Promise<boolean> => {
-      const contents = finalContents.get(group.id);
-      if (contents === undefined) return true;
-      const body = TxnStaged.encode({ name, contents, isFinal: true });
-      const response = await this.#call(group, PeerMethod.txnStage, body, limits.txnPrepareTimeoutMs);
+    const concerned = groups.filter(({ id }) => finalContents.has(id));
+    const responses = await this.#stages.run(concerned, async (group, waitMs) => {
+      const body = TxnStaged.encode({ name, contents: finalContents.get(group.id), isFinal: true });
+      const transferMs = Math.floor((limits.txnStageMsPerMiB * body.length) / MiB);
+      const response = await this.#call(group, PeerMethod.txnStage, body, waitMs + transferMs);
       if (response === undefined) this.#suspected.add(group.id);
-      return response !== undefined;
-    };
-    return (await Promise.all(groups.map(stageOne))).every(Boolean);
+      return response;
+    });
+    return responses !== undefined;
   }
 
   /** Resolves to undefined after a failure. The batch must then be aborted, which readmits the partition. */

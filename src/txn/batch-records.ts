@@ -60,12 +60,13 @@ export function idempotencyRecordsOf(
       response,
       copied,
       responseDropped: false,
-      isInPartition: false,
     };
     const record = withoutPlacedValues({ id, answer }, view);
     if (canStage && record.answer === answer && mayHaveValues(response)) {
       getOrAdd(records, recordHolderOf(txn, routes), () => []).push({ id, answer: { ...answer, copied: 0 } });
-      answers.push({ id, answer: { ...withoutResponse(answer), isInPartition: true } });
+      // The partition drops a larger response if it has no space for it.
+      const bytesInPartition = Math.min(response.length, limits.idempotencySmallResponseBytesMax);
+      answers.push({ id, answer: { ...withoutResponse(answer), bytesInPartition } });
     } else answers.push(record);
   }
   return { answers, records };

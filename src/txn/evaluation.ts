@@ -212,7 +212,9 @@ function storedResponse({ once }: WaitingTxn, states: readonly PartitionState[])
   if (once === undefined) return undefined;
   for (const { store } of states) {
     const known = store.answers.find(once.id, CommandKind.txn, once.request);
-    if (known !== undefined) return { response: known.response, revision: known.revision };
+    if (known === undefined) continue;
+    // Rare branch: a retry reads its response from a participant
+    return { response: known.response, revision: known.revision };
   }
   // The partition's record has expired before that of the system group, or a recovery has lost it.
   if (once.hasCommitted === true) throw errors.responseNotKept();

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import type { RequestOpInit } from '../../proto/gen/rpc.js';
 import { ClusterVersionChange } from '../../proto/gen/upgrade.js';
 import { TxnCluster } from '../../test/support/fakes/txn-cluster.js';
@@ -119,6 +120,27 @@ describe('G4: a response with a value', () => {
     const { cluster } = await committed();
     const groups = [cluster.system, cluster.groupOf('a')];
     expect(groups.map(({ store }) => store.answers.since(0, 1, 1_000).answers.length)).toEqual([0, 1]);
+  });
+
+  it('is read once for concurrent retries', async () => {
+    const { cluster, first } = await committed();
+    const before = cluster.revision;
+    const retries = [1, 2, 3].map(() => cluster.execute(['a', 'b'], request, ID));
+    await settle(cluster);
+    expect([retries, cluster.revision - before]).toEqual([[first, first, first], 1]);
+  });
+
+  it('counts against the capacity of the system group, which admits it', async () => {
+    const cluster = await start();
+    cluster.write('a', 'v'.repeat(900));
+    await settle(cluster);
+    cluster.execute(['a', 'b'], request, ID);
+    await settle(cluster);
+    await withLimits({ idempotencyBytesMax: 1_000, idempotencyPerUserBytesMin: 500 }, async () => {
+      const next = cluster.execute(['a', 'b'], request, { ...ID, name: '=next' });
+      await settle(cluster);
+      expect(next.error).toBe(errors.tooManyIdempotencyRecords().message);
+    });
   });
 
   it('may expire first, and a retry still changes nothing', async () => {

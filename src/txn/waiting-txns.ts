@@ -158,11 +158,8 @@ export class Attempts {
     const { once: id, request } = message;
     if (id === undefined) return execute(false);
     const known = this.#answers.find(id, CommandKind.txn, request);
-    if (known?.isInPartition === true) {
-      // Rare branch: a retry reads its response from a participant
-      return execute(true);
-    }
-    if (known !== undefined) return Promise.resolve({ response: known.response, revision: known.revision });
+    if (known !== undefined && known.bytesInPartition === undefined)
+      return Promise.resolve({ response: known.response, revision: known.revision });
     const name = `${id.number}${id.name}`;
     const fingerprint = fingerprintOf(CommandKind.txn, request);
     const all = this.#running.get(name) ?? new Set();
@@ -171,7 +168,7 @@ export class Attempts {
     if (same !== undefined) return same.answer;
     if (rivals.length > 0) throw errors.idempotencyKeyReused();
     this.#answers.checkCapacityFor(id);
-    const answer = execute(false).finally(() => {
+    const answer = execute(known !== undefined).finally(() => {
       all.delete(running);
       if (all.size === 0) this.#running.delete(name);
     });

@@ -104,7 +104,6 @@ describe('commands for a partition without a local replica', () => {
         response,
         copied: 0,
         responseDropped: false,
-        isInPartition: false,
       },
       1,
     );

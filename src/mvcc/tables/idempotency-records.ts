@@ -82,12 +82,22 @@ export const settledRecord = (number: number): Answer => ({
   response: EMPTY,
   copied: 0,
   responseDropped: false,
-  isInPartition: false,
 });
 
 export const toStoredRecord = (answer: Answer, index: number, exemptFrom: number): Kept => {
-  const { number, fingerprint, kind, revision, response, copied, responseDropped, isInPartition } = answer;
-  return { number, fingerprint, kind, revision, response, copied, responseDropped, isInPartition, index, exemptFrom };
+  const { number, fingerprint, kind, revision, response, copied, responseDropped, bytesInPartition } = answer;
+  return {
+    number,
+    fingerprint,
+    kind,
+    revision,
+    response,
+    copied,
+    responseDropped,
+    bytesInPartition,
+    index,
+    exemptFrom,
+  };
 };
 
 const inverted = (fingerprint: number): number => ~fingerprint >>> 0;

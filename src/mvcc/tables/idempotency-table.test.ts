@@ -110,7 +110,6 @@ describe('idempotency records', () => {
       response: KEY,
       copied: 0,
       responseDropped: false,
-      isInPartition: false,
     };
     const records = new Map<string, Uint8Array>();
     const batch = {
@@ -139,7 +138,6 @@ describe('idempotency records', () => {
         response: Buffer.alloc(0),
         copied: 0,
         responseDropped: false,
-        isInPartition: false,
       };
       answers.keep(id(number, settled), answer, 1);
       kept.add(number);
@@ -223,7 +221,6 @@ describe('idempotency records', () => {
       response,
       copied: 0,
       responseDropped: false,
-      isInPartition: false,
     };
     answers.keep(id(1, 0, 'a', 'anna'), answer, 1);
     expect(() => answers.checkCapacityFor(id(2, 0, 'a', 'anna'))).toThrow('too many idempotency records');
@@ -262,7 +259,6 @@ describe('idempotency records', () => {
         response,
         copied: 0,
         responseDropped: false,
-        isInPartition: false,
       };
       answers.keep(id(1, 0, name), answer, 1 + Math.floor(i / 3));
     }

@@ -73,6 +73,8 @@ interface Uncopied {
   readonly index: number;
 }
 
+const chargedBytes = ({ response, bytesInPartition = 0 }: Answer): number => response.length + bytesInPartition;
+
 const bytesOf = ({ answer }: Uncopied): number => RECORD_OVERHEAD_BYTES + answer.response.length;
 
 export class IdempotencyTable {
@@ -118,7 +120,7 @@ export class IdempotencyTable {
 
   /**
    * Returns the record of an earlier attempt, or undefined if there was none. Throws idempotencyKeyReused, writeSettled
-   * and responseNotKept. A record with `isInPartition` has no response.
+   * and responseNotKept. A record with `bytesInPartition` has no response.
    */
   find(id: WriteId, kind: CommandKind, request: Uint8Array): Answer | undefined {
     let refusal: (() => RpcError) | undefined;
@@ -133,7 +135,7 @@ export class IdempotencyTable {
       if (stored === undefined) continue;
       const answer = recordForRequest(stored, kind, request);
       if (answer !== undefined && !isForeign) {
-        if (answer.responseDropped && !answer.isInPartition) throw errors.responseNotKept();
+        if (answer.responseDropped && answer.bytesInPartition === undefined) throw errors.responseNotKept();
         return answer;
       }
       // The same request under another user's name may be this user's anonymous attempt: see `keep`.
@@ -197,7 +199,7 @@ export class IdempotencyTable {
         const index = byCaller ? caller.index : answer.index;
         if (index <= after || answer.exemptFrom === version) continue;
         // G4: the partition's record is copied instead, which has the response.
-        if (answer.isInPartition) continue;
+        if (answer.bytesInPartition !== undefined) continue;
         found.push({ caller, answer, index });
         newest = Math.max(newest, index);
       }
@@ -310,7 +312,7 @@ export class IdempotencyTable {
     const kept = toStoredRecord(this.#fitsResponse(id, answer) ? answer : withoutResponse(answer), index, exemptFrom);
     caller.answers.set(number, kept);
     caller.first = Math.min(caller.first, number);
-    this.#count(caller, kept.response.length, 1);
+    this.#count(caller, chargedBytes(kept), 1);
     this.#changed.set(recordNameOf(caller), caller);
   }
 
@@ -330,7 +332,7 @@ export class IdempotencyTable {
     const answer = caller.answers.get(number);
     if (answer === undefined) return;
     caller.answers.delete(number);
-    this.#count(caller, -answer.response.length, -1);
+    this.#count(caller, -chargedBytes(answer), -1);
   }
 
   storeDecided(answers: readonly DecidedAnswer[], index: number): void {
@@ -401,7 +403,7 @@ export class IdempotencyTable {
     caller.settled = settled;
     for (const answer of answers) {
       caller.answers.set(answer.number, toStoredRecord(answer, index, answer.copied));
-      this.#count(caller, answer.response.length, 1);
+      this.#count(caller, chargedBytes(answer), 1);
     }
   }
 }

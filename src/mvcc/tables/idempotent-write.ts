@@ -56,7 +56,6 @@ export function once(
     response: isDropped ? EMPTY : encodeResponse(outcome.response),
     copied: 0,
     responseDropped: false,
-    isInPartition: false,
   };
   table.keep(
     id,
