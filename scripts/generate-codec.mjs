@@ -189,6 +189,9 @@ function fieldOf(d) {
   return d.repeated ? `[${one}]` : one;
 }
 
+/** Fields that were added to a type that the package exports. They are optional, so that older programs still compile. */
+const ADDED_FIELDS = new Set(['Answer.bytesInPartition', 'TxnPart.selection']);
+
 function emitMessage(pkg, type) {
   const ds = type.fieldsArray.map((f) => describe(pkg, f));
   const out = [];
@@ -196,7 +199,7 @@ function emitMessage(pkg, type) {
   out.push(`${doc}export interface ${type.name} {`);
   for (const d of ds) {
     const t = d.repeated ? `${d.ts}[]` : d.oneof || d.kind === 'message' ? `${d.ts} | undefined` : d.ts;
-    out.push(`  ${d.prop}: ${t};`);
+    out.push(`  ${d.prop}${ADDED_FIELDS.has(`${type.name}.${d.prop}`) ? '?' : ''}: ${t};`);
   }
   out.push('}\n');
   out.push(`/** ${type.name} as input to the encoder: omitted fields have their zero value. */`);

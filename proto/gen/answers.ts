@@ -137,7 +137,7 @@ export interface Answer {
   response: Uint8Array;
   copied: number;
   responseDropped: boolean;
-  bytesInPartition: number | undefined;
+  bytesInPartition?: number | undefined;
 }
 
 /** Answer as input to the encoder: omitted fields have their zero value. */

@@ -216,7 +216,7 @@ export const TxnCame: Codec<TxnCame, TxnCameInit> = {
 export interface TxnPart {
   group: number;
   changes: TxnChange[];
-  selection: TxnSelection | undefined;
+  selection?: TxnSelection | undefined;
 }
 
 /** TxnPart as input to the encoder: omitted fields have their zero value. */
