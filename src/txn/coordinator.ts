@@ -22,6 +22,7 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import { decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { decodeTxn } from '../mvcc/format/long-responses.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
+import { outcomeFor } from '../mvcc/tables/txn-outcome.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
 import type { Router } from '../placement/routing/router-types.js';
@@ -30,7 +31,7 @@ import type { Revisions } from '../sequencer/sequencer.js';
 import { type Batch, BatchPartitions } from './batch-partitions.js';
 import { idempotencyRecordsOf } from './batch-records.js';
 import type { Decided, WaitingTxn, Work } from './batch-types.js';
-import { Delivery, outcomeFor } from './decision-delivery.js';
+import { Delivery } from './decision-delivery.js';
 import { Evaluation, evaluateBatch } from './evaluation.js';
 import { freezeStates, planReads } from './frozen-states.js';
 import { type DestinationLeases, KeyMoves } from './key-moves.js';

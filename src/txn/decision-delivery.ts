@@ -2,11 +2,12 @@
 // applied it (rules E5 and E9 of docs/design/rules.md). Decisions are part of the system group's replicated state, so a
 // new leader resumes the delivery.
 
-import { type TxnDecision, TxnName, TxnOutcome, type TxnPart, TxnState } from '../../proto/gen/txn.js';
+import { type TxnDecision, TxnName, TxnOutcome, type TxnPart } from '../../proto/gen/txn.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
+import { outcomeFor } from '../mvcc/tables/txn-outcome.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import { retry } from '../runtime/retry.js';
 import { type TxnGroup, type TxnRuntime, UNTIL_LEADERSHIP_ENDS } from './participant.js';
@@ -15,12 +16,6 @@ interface DeliveryParts {
   readonly system: GroupHandle;
   readonly runtime: Pick<TxnRuntime, 'clock' | 'timers'>;
   groupOf(id: number): TxnGroup;
-}
-
-/** The commit message for one participant. */
-export function outcomeFor({ name, revision, leases, route, copied, parts }: TxnDecision, group: number): TxnOutcome {
-  const { changes = [], selection } = parts.find((part) => part.group === group) ?? {};
-  return { name, state: TxnState.COMMITTED, revision, changes, leases, route, copied, selection };
 }
 
 /** Delivers decisions during one term of the coordinator. */

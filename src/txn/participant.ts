@@ -19,11 +19,11 @@ import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-te
 import { atLeader } from '../multiraft/remote/replica-view.js';
 import type { RevisionAssigner } from '../multiraft/replica/revision-assigner.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
+import { commitEntryOf } from '../mvcc/tables/txn-outcome.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import type { Runtime, Timer, Timers } from '../runtime/ports.js';
 import { readFrozen } from './frozen-states.js';
 import { LeavingKeys } from './leaving-keys.js';
-import { commitEntryOf } from './staged-changes.js';
 
 /** A partition's group. */
 export interface TxnGroup extends GroupHandle {

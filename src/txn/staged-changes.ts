@@ -5,20 +5,11 @@
 // a page of a key move, the partition stages its *final* contents in another round of consensus.
 
 import type { RequestOp } from '../../proto/gen/rpc.js';
-import {
-  type TxnChange,
-  TxnContents,
-  type TxnDecisionInit,
-  TxnOutcome,
-  type TxnPartInit,
-  type TxnSelection,
-} from '../../proto/gen/txn.js';
+import { type TxnChange, TxnContents, type TxnDecisionInit, type TxnPartInit } from '../../proto/gen/txn.js';
 import { EMPTY } from '../../proto/wire.js';
 import { getOrAdd } from '../collections.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
-import type { MvccStore } from '../mvcc/state-machine.js';
-import { nameIn } from '../mvcc/tables/txn-table.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import type { Decided, WaitingTxn } from './batch-types.js';
 import { CHANGE_BYTES } from './txn-changes.js';
@@ -123,37 +114,4 @@ function select(changes: readonly TxnChange[], candidates: readonly Candidate[])
     numbers.push(next++ - first, change.sub, change.earlier);
   }
   return numbers;
-}
-
-function selected({ candidates: numbers }: TxnSelection, candidates: readonly TxnChange[]): TxnChange[] {
-  const changes: TxnChange[] = [];
-  for (let [at, next] = [0, 0]; at < numbers.length; at += 3) {
-    next += numbers[at] as number;
-    const change = candidates[next++];
-    invariant(change !== undefined, 'a decision selects a change that was not staged');
-    change.sub = numbers[at + 1] as number;
-    change.earlier = numbers[at + 2] as number;
-    changes.push(change);
-  }
-  return changes;
-}
-
-/**
- * Returns the payload of a partition's commit entry. It repeats the changes, so that followers and offline tools need no
- * earlier entry. Undefined if the replica lacks the staged changes, which is possible only if it has lost entries (E10).
- */
-export function commitEntryOf(
-  { selection, ...outcome }: TxnOutcome,
-  { txns, answers }: Pick<MvccStore, 'txns' | 'answers'>,
-): Uint8Array | undefined {
-  let { changes, copied } = outcome;
-  if (selection !== undefined) {
-    const { staged } = txns;
-    if (!txns.isPrepared(nameIn(outcome)) || staged?.isFinal !== selection.isFinal) return undefined;
-    const contents = TxnContents.decode(staged.contents);
-    changes = selection.isFinal ? contents.changes : selected(selection, contents.changes);
-    copied = contents.records;
-  }
-  // I4: the partition is locked, so no other user can claim one of these idempotency keys before the entry is applied.
-  return TxnOutcome.encode({ ...outcome, changes, copied: answers.withoutUserConflicts(copied) });
 }

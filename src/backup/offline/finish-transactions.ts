@@ -7,11 +7,10 @@ import { stamp, unrequestedCommand } from '../../mvcc/format/command.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { isLaterStepOf, rankOf } from '../../mvcc/tables/routing-record.js';
+import { commitEntryOf, outcomeFor } from '../../mvcc/tables/txn-outcome.js';
 import { nameIn, txnId } from '../../mvcc/tables/txn-table.js';
 import { EntryType } from '../../raft/raft-types.js';
 import type { GroupLog } from '../../storage/storage-types.js';
-import { outcomeFor } from '../../txn/decision-delivery.js';
-import { commitEntryOf } from '../../txn/staged-changes.js';
 import { commandsFrom } from './stopped-replica.js';
 
 /**

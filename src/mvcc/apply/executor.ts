@@ -10,7 +10,7 @@ import {
   PutRequest,
   TxnRequest,
 } from '../../../proto/gen/rpc.js';
-import { type TxnChange, TxnDecision, TxnName, TxnOutcome, TxnStaged } from '../../../proto/gen/txn.js';
+import { type TxnChange, TxnDecision, TxnName, TxnOutcome } from '../../../proto/gen/txn.js';
 import { toName } from '../../bytes.js';
 import { errors, InvariantViolation, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -180,7 +180,8 @@ export class Executor {
         return NONE;
       case CommandKind.txnPrepareStaged:
       case CommandKind.txnStage:
-        return this.#stage(command);
+        if (!txns.applyStage(batch, command, this.#index)) throw errors.txnEnded();
+        return NONE;
       case CommandKind.txnDecide:
         return this.#decide(TxnDecision.decode(payload));
       case CommandKind.txnCommit:
@@ -393,15 +394,6 @@ export class Executor {
   }
 
   // ---- cross-partition transactions ----
-
-  #stage({ kind, payload }: Command): Response {
-    const { txns, batch } = this.#memory;
-    const staged = TxnStaged.decode(payload);
-    const prepares = kind === CommandKind.txnPrepareStaged;
-    if (prepares && !txns.prepare(batch, nameIn(staged), this.#index)) throw errors.txnEnded();
-    if (!txns.stage(staged)) throw errors.txnEnded();
-    return NONE;
-  }
 
   #decide(decision: TxnDecision): Response {
     const { answers, txns, registry, batch } = this.#memory;

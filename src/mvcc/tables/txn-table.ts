@@ -91,6 +91,13 @@ export class TxnTable {
     return true;
   }
 
+  /** Applies `txnStage` or `txnPrepareStaged`. Returns false if the transaction has ended, or another one is prepared. */
+  applyStage(batch: StateBatch, { kind, payload }: Command, index: number): boolean {
+    const staged = TxnStaged.decode(payload);
+    if (kind === CommandKind.txnPrepareStaged && !this.prepare(batch, nameIn(staged), index)) return false;
+    return this.stage(staged);
+  }
+
   /** Replaces the staged changes. Returns false if their transaction is not the prepared one. */
   stage(staged: TxnStaged): boolean {
     if (!this.isPrepared(nameIn(staged))) return false;

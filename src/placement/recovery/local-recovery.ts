@@ -16,8 +16,7 @@ import { stamp, unrequestedCommand } from '../../mvcc/format/command.js';
 import { clearingPayloads } from '../../mvcc/format/lease-checkpoints.js';
 import { encodeStep } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
-import { outcomeFor } from '../../txn/decision-delivery.js';
-import { commitEntryOf } from '../../txn/staged-changes.js';
+import { commitEntryOf, outcomeFor } from '../../mvcc/tables/txn-outcome.js';
 import type { Placement } from '../placement.js';
 import { discardReplica, NewReplicas } from './new-replicas.js';
 

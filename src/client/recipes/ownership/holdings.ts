@@ -19,6 +19,8 @@ import { OwnedResource, type UpcomingResource } from './owned.js';
 import type { Progress } from './records.js';
 import { Retries } from './retries.js';
 
+const PREPARE_TIMEOUT_MS_DEFAULT = 60_000;
+
 /** How often a worker checks that nobody has deleted its owner keys. */
 const AUDIT_EVERY_MS = 5_000;
 /** A failure after this long without one starts the backoff again. */
@@ -26,8 +28,8 @@ const STABLE_MS = 10_000;
 
 export interface Handling {
   readonly name: string;
-  readonly prepare: ((resource: UpcomingResource) => unknown) | undefined;
-  readonly prepareTimeoutMs: number;
+  readonly prepare?: ((resource: UpcomingResource) => unknown) | undefined;
+  readonly prepareTimeoutMs?: number | undefined;
   readonly run: (resource: OwnedResource, prepared: unknown) => unknown;
   readonly handoverTimeoutMs: number;
 }
@@ -191,7 +193,7 @@ export class Holdings {
   /** Resolves to the result of `prepare`, or to undefined as soon as the step is interrupted. */
   async #prepare(slot: Slot, prepare: (resource: UpcomingResource) => unknown): Promise<unknown> {
     const { id, step } = slot;
-    const { prepareTimeoutMs } = this.#handling;
+    const { prepareTimeoutMs = PREPARE_TIMEOUT_MS_DEFAULT } = this.#handling;
     let timer: ClientTimer | undefined;
     const prepared = new Promise((resolve, reject) => {
       timer = this.#context.connection.environment.after(prepareTimeoutMs, () =>

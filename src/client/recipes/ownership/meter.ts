@@ -110,9 +110,9 @@ export class Meter {
     return difference > CHANGE_ERRORS * Math.sqrt(variance) ? difference : 0;
   }
 
-  /** Returns false until the meter has run for `leastMs`. `kept` is the weight of the earlier samples. */
-  sample(nowMs: number, leastMs: number, kept: number): boolean {
-    if (this.samples === 0 && nowMs - this.#sampledMs < leastMs) return false;
+  /** Returns undefined until the meter has run for `leastMs`. `kept` is the weight of the earlier samples. */
+  sample(nowMs: number, leastMs: number, kept: number): { load: number; variance: number } | undefined {
+    if (this.samples === 0 && nowMs - this.#sampledMs < leastMs) return undefined;
     const seconds = Math.max(1, nowMs - this.#sampledMs) / 1_000;
     this.#long.add(this.counted, this.squares, seconds, kept);
     this.#short.add(this.counted, this.squares, seconds, Math.min(kept, KEPT_SHORT));
@@ -122,7 +122,7 @@ export class Meter {
     this.counted = 0;
     this.squares = 0;
     this.samples++;
-    return true;
+    return { load: this.load, variance: this.variance };
   }
 
   /** Drops all but the recent past. */
@@ -150,7 +150,7 @@ export class LoadSampler {
     const seen = sum(all.map(({ squares }) => squares));
     const wanted = (NOISE_WANTED * sum(all.map(({ counted }) => counted))) ** 2;
     const kept = seen === 0 ? KEPT_MAX : Math.max(0, Math.min(KEPT_MAX, (seen - wanted) / (seen + wanted)));
-    const sampled = [...meters].filter(([, meter]) => meter.sample(nowMs, this.#everyMs / 2, kept));
+    const sampled = [...meters].filter(([, meter]) => meter.sample(nowMs, this.#everyMs / 2, kept) !== undefined);
     const total = sum(sampled.map(([, { load }]) => load));
     // A large change rarely affects only the resources that are busy enough to show it.
     const hasShifted = sum(sampled.map(([, { change }]) => change)) > SHIFT_MIN * total;

@@ -77,7 +77,6 @@ export interface JoinOptions<Prepared = unknown> {
 }
 
 const HANDOVER_TIMEOUT_MS_DEFAULT = 10_000;
-const PREPARE_TIMEOUT_MS_DEFAULT = 60_000;
 const LOAD_EVERY_MS_MIN = 100;
 
 const resourceId: Kind = {
@@ -202,7 +201,7 @@ export class OwnershipGroup {
     check('options.name', name, nonEmptyText);
     check('options.session', session, sessionOpener);
     check('run', run, callback);
-    const { prepare, prepareTimeoutMs = PREPARE_TIMEOUT_MS_DEFAULT } = options;
+    const { prepare, prepareTimeoutMs } = options;
     const handling = { prepare, prepareTimeoutMs, run: run as Handling['run'], handoverTimeoutMs };
     const settings = { ...options, ...handling, name, session, weight, zone, onError };
     return OwnershipWorker.start(this.#access, settings, this.#closed);
