@@ -117,7 +117,10 @@ export class FakeNode {
         return node.leadership;
       },
       onLeadership: (fn) => void this.leadershipListeners.push(fn),
-      transferLeadership: async (to) => void this.transfers.push(to),
+      transferLeadership: async (to) => {
+        if (!store.confState.voters.includes(to)) throw errors.badLeaderTransferee();
+        this.transfers.push(to);
+      },
       status: () => ({ term: this.leadership.term, leader: this.leadership.leader, commit: this.#index }) as RaftStatus,
     });
     setClusterVersion(store, features.keyMoves.since);
