@@ -1,5 +1,6 @@
-import { expect, it, vi } from 'vitest';
-import { Standing } from '../../../proto/gen/remote.js';
+import { expect, it } from 'vitest';
+import { KeyValue } from '../../../proto/gen/kv.js';
+import { History, Standing } from '../../../proto/gen/remote.js';
 import { RoutingEdit } from '../../../proto/gen/routing.js';
 import { AlarmType, type RangeRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
@@ -8,18 +9,14 @@ import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { errors } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import { limits } from '../../limits.js';
+import { PeerMethod } from '../../multiraft/group-handle.js';
+import { wireHistory } from '../../multiraft/remote/history-response.js';
 import { movedSlots } from '../migration/key-move.js';
 import { NO_SIZE } from '../replicas/partition-status.js';
 import type { PlannerView } from '../replicas/planner.js';
 import type { Router } from '../routing/router-types.js';
 import { parseRules } from '../routing/routing-rules.js';
 import { Growth } from './growth.js';
-
-const writtenKeys = vi.hoisted(() => [] as unknown[]);
-vi.mock('../../multiraft/remote/replica-reader.js', () => ({
-  historyAtLeader: async () =>
-    writtenKeys.flatMap((kv) => Array(10).fill({ revision: 1, events: [{ type: 'put', kv }] })),
-}));
 
 interface Setup {
   readonly members?: number;
@@ -73,10 +70,12 @@ function start({
       if (outcome === 'applied' && slots) view.slots = new SlotMap(3, [], movedSlots(view.slots, slots));
     },
   };
-  const callLeader = async () =>
-    Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs, sizeBytes, liveBytes });
-  const kvs = keys.map((key) => ({ key: Buffer.from(key), lease: 0n, value: Buffer.of() }));
-  writtenKeys.splice(0, Number.POSITIVE_INFINITY, ...kvs);
+  const kvs = keys.map((key) => ({ ...KeyValue.empty(), key: Buffer.from(key), value: Buffer.of() }));
+  const writes = kvs.flatMap((kv) => Array(10).fill({ revision: 1, events: [{ type: 'put', sub: 0, kv }] }));
+  const callLeader = async (method: PeerMethod) =>
+    method === PeerMethod.readHistory
+      ? History.encode(wireHistory(writes, 1))
+      : Standing.encode({ leaderMemberId: 1n, busy: 900, appliedIndex: scheduler.nowMs, sizeBytes, liveBytes });
   const reader = {
     closedRevision: async () => (written ? 1 : 0),
     rangeAt: async () => ({ kvs, more: false }),
