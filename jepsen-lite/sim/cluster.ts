@@ -75,6 +75,8 @@ export class SimCluster {
   pipelining = false;
   /** Whether clients send requests directly to partition leaders. */
   routing = false;
+  /** Whether clients detect restores, as users' clients do. Saved schedules from before that replay without it. */
+  detectsRestores = false;
   /** Whether the endpoint of a removed member leads to a current one, so that every founder can be replaced. */
   followsReplacements = false;
   /**
@@ -316,7 +318,7 @@ export class SimCluster {
       // Their requests would change what the saved schedules replay.
       nearest: false,
       watchProgressIntervalMs: 0,
-      detectRestores: false,
+      detectRestores: this.detectsRestores,
       ...(this.credentials !== undefined && { credentials: this.credentials }),
       ...options,
     };
