@@ -27,7 +27,7 @@ const ACCESS_ERRORS: readonly ErrorKind[] = [
 export const isAccessError = (error: unknown): boolean => ACCESS_ERRORS.some((kind) => kind.is(error));
 
 /** The part of an open stream that authorization needs. `InterceptedStream` implements it. */
-interface AuthorizedStream {
+interface AuthorizedStream extends Pick<Caller, 'metadata'> {
   readonly isPublic: boolean;
   readonly caller: Principal | undefined;
   readonly leases: Set<bigint>;
