@@ -7,7 +7,8 @@ export type Interval = readonly [fromMs: number, toMs: number];
 
 const POLL_MS = 10;
 const STALL_MS = 60_000;
-const SHED = "the limit of this member's capacity is reached";
+/** How Hexkeep and etcd refuse a request under overload. */
+const SHED = /the limit of this member's capacity is reached|etcdserver: too many requests/;
 const SHED_PAUSE_MS = 200;
 
 /**
@@ -54,7 +55,7 @@ export class Callers {
       try {
         return await request();
       } catch (error) {
-        if (this.#error !== undefined || !(error as Error).message.includes(SHED)) throw error;
+        if (this.#error !== undefined || !SHED.test((error as Error).message)) throw error;
       }
     }
   }
