@@ -2,7 +2,7 @@
 
 import { AlarmType } from '../../proto/gen/rpc.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
-import { Client, type ConnectionOptions } from '../../src/client/index.js';
+import { Client, type ConnectionOptions, type Credentials } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
@@ -70,7 +70,7 @@ export class SimCluster {
   onAdded: ((name: string) => void) | undefined;
   onLog: ((message: string, fields: LogFields) => void) | undefined;
   /** The user as whom clients log in, unless their options name another. */
-  credentials: ConnectionOptions['credentials'];
+  credentials: Credentials | undefined;
   /** Whether clients batch their requests on a pipeline. */
   pipelining = false;
   /** Whether clients send requests directly to partition leaders. */

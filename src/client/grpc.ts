@@ -1,7 +1,6 @@
 // Plain @grpc/grpc-js clients for all services, etcd's and Hexkeep's own. They do not retry or select endpoints: each
 // call sends one request.
 
-import * as grpc from '@grpc/grpc-js';
 import { AuthService } from '../../proto/gen/auth.js';
 import { ChangesService } from '../../proto/gen/changes.js';
 import { DiagnosticsService } from '../../proto/gen/diagnostics.js';
@@ -33,6 +32,7 @@ import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { checkMessage } from './arguments.js';
 import type { TlsOptions } from './connection/environment.js';
+import { grpc } from './connection/grpc-js.js';
 import { createCredentials } from './connection/tls.js';
 import { resolveGuards } from './guard.js';
 import { messageWithToJson } from './json.js';

@@ -33,6 +33,8 @@ export class Keys {
   readonly ownership: Ownership;
   readonly #connection: Connection;
   readonly #children = new Set<{ close(): void }>();
+  /** Set in a namespace. */
+  #parent: Keys | undefined;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -58,6 +60,7 @@ export class Keys {
    */
   namespace(prefix: Bytes): Keys {
     const keys = new Keys(new NamespacedConnection(this.#connection, prefix));
+    keys.#parent = this;
     this.#children.add(keys);
     return keys;
   }
@@ -97,6 +100,7 @@ export class Keys {
   close(): void {
     for (const child of this.#children) child.close();
     this.watch.close();
+    if (this.#parent !== undefined) this.#parent.#children.delete(this);
   }
 }
 

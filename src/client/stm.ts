@@ -21,7 +21,7 @@ import { type Bytes, nameOf, toBytes } from './bytes.js';
 import { withCallerStack } from './caller-stack.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
-import { pause } from './connection/timing.js';
+import { pause, withEither } from './connection/timing.js';
 import { resolveGuard } from './guard.js';
 import type { Kv } from './kv.js';
 import { op, when } from './txn.js';
@@ -113,14 +113,14 @@ export class StmAttempt {
 
   async #read(key: Uint8Array, name: string, own: CallOptions): Promise<void> {
     const { timeoutMs = this.#options.timeoutMs } = own;
-    const signals = [this.#options.signal, own.signal].filter((one): one is AbortSignal => one !== undefined);
-    const signal = signals.length > 1 ? AbortSignal.any(signals) : signals[0];
     const revision = this.#revision;
-    const { kvs, header } = await this.#kv.range(key, Buffer.concat([key, Buffer.of(0)]), {
-      ...(timeoutMs !== undefined && { timeoutMs }),
-      ...(signal !== undefined && { signal }),
-      revision,
-    });
+    const { kvs, header } = await withEither(this.#options.signal, own.signal, (signal) =>
+      this.#kv.range(key, Buffer.concat([key, Buffer.of(0)]), {
+        ...(timeoutMs !== undefined && { timeoutMs }),
+        ...(signal !== undefined && { signal }),
+        revision,
+      }),
+    );
     const [kv] = kvs;
     const readAt = revision > 0 ? revision : (header?.revision ?? 0);
     if (this.#revision === 0) this.#revision = readAt;

@@ -40,7 +40,8 @@ function linkedPath(socket: TLSSocket): Buffer[] {
   const seen = new Set<Partial<DetailedPeerCertificate>>();
   let at: Partial<DetailedPeerCertificate> | null | undefined = socket.getPeerCertificate(true);
   for (; at && !seen.has(at); at = at.issuerCertificate) seen.add(at);
-  return [...seen].flatMap(({ raw }) => raw ?? []);
+  // Deno returns plain Uint8Arrays.
+  return [...seen].flatMap(({ raw }) => (raw === undefined ? [] : Buffer.from(raw)));
 }
 
 /**

@@ -5,7 +5,8 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Client, Code, type Credentials } from '../../src/client/index.js';
+import { AuthService } from '../../proto/gen/auth.js';
+import { Client, Code, type ConnectionOptions } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { run } from '../kvctl/run.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
@@ -102,6 +103,23 @@ describe('TLS', () => {
     expect([error.code, error.message]).toEqual([Code.unavailable, expect.stringMatching(message)]);
   });
 
+  it('loads certificates for each connection, and keeps the last good ones', async () => {
+    let files = { ca: 'missing.crt', cert: 'client.crt', key: 'client.key' };
+    const load = async () => ({ ca: pem(files.ca), cert: pem(files.cert), key: pem(files.key) });
+    using client = new Client({ endpoints: [endpoint], tls: { load } });
+    expect((await rejection(client.kv.get('a', { timeoutMs: 500 }))).message).toMatch(/tls\.load failed: ENOENT/);
+    files = { ...files, ca: 'foreign.crt' };
+    const failure = async (): Promise<string> => (await rejection(client.kv.get('a', { timeoutMs: 300 }))).message;
+    await expect.poll(failure, { timeout: 10_000 }).toMatch(/not trusted/);
+    files = { ...files, ca: 'ca.crt' };
+    await client.kv.put('a', 'renewed');
+    // The key has been replaced, but its certificate not yet.
+    files = { ...files, key: 'server.key' };
+    await cluster.members[0]?.kill();
+    await cluster.startAll();
+    expect(await client.kv.getText('a')).toBe('renewed');
+  }, 40_000);
+
   it('rejects an invalid certificate immediately', () => {
     const tls = { cert: 'not a certificate', key: 'nor a key' };
     expect(() => new Client({ endpoints: [endpoint], tls })).toThrow('tls.cert: it holds no certificate in PEM');
@@ -130,7 +148,8 @@ const SERVERS: readonly (readonly [name: string, kind: Kind, flags: (folder: str
 describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
   let folder: string;
   let cluster: Cluster;
-  const as = (credentials: Credentials): Client => new Client({ endpoints: cluster.endpoints, credentials });
+  const as = (credentials: NonNullable<ConnectionOptions['credentials']>): Client =>
+    new Client({ endpoints: cluster.endpoints, credentials });
   const alice = { username: 'alice', password: 'secret' };
 
   beforeAll(async () => {
@@ -211,6 +230,32 @@ describe.each(SERVERS)('users of %s', (_name, kind, flags) => {
     await reading;
     await root.roles.delete('more');
   });
+
+  it.each(['password', 'token'])(
+    'get a renewed %s from a function, also if it arrives late',
+    async (what) => {
+      using root = as({ username: 'root', password: 'top' });
+      const secretFor = async (password: string) => {
+        if (what === 'password') return { ...alice, password };
+        return { token: (await root.call(AuthService.authenticate, { name: 'alice', password }, 'read')).token };
+      };
+      let secret = await secretFor(alice.password);
+      let calls = 0;
+      using client = as(() => {
+        calls++;
+        return secret;
+      });
+      using cache = await client.cache('a/');
+      await root.users.changePassword('alice', 'renewed');
+      const put = client.kv.put('a/renewed', what);
+      await expect.poll(() => calls, { timeout: 10_000 }).toBeGreaterThan(2);
+      secret = await secretFor('renewed');
+      await cache.caughtUp((await put).revision);
+      expect([text(cache.get('a/renewed')?.value), cache.sync.state]).toEqual([what, 'current']);
+      await root.users.changePassword('alice', alice.password);
+    },
+    30_000,
+  );
 
   it('are refused with a wrong password', async () => {
     using client = as({ ...alice, password: 'guess' });

@@ -2,6 +2,7 @@
 // `call`, which checks what holds for all of them: it fails only for a reason, and it ends soon after it is interrupted.
 
 import { type CallOptions, type Client, Code, type Keys, RpcError, type Session } from '../../../src/client/index.js';
+import { errors } from '../../../src/errors.js';
 import { simEnvironment } from '../../sim/environment.js';
 import type { Scene } from './scene.js';
 
@@ -56,6 +57,8 @@ export class Application {
       pipelining: scene.chance(0.7),
       routing: scene.chance(0.5),
       nearest: scene.chance(0.5),
+      watchProgressIntervalMs: scene.pick([20, 200, 5_000]),
+      ...(scene.hasUsers && { credentials: () => scene.credentials }),
       detectRestores: scene.chance(0.7),
     });
     const { client } = this;
@@ -133,6 +136,8 @@ export class Application {
       if (allows?.(error) === true || session?.alive === false) return true;
       // A write has taken effect, but the history that its response needs has been compacted.
       if (error.code === Code.alreadyExists) return scene.compacted > floor;
+      // A client that starts during a password change has never logged in, so it cannot tell that from a wrong password.
+      if (errors.authFailed.is(error)) return scene.hasFaults;
       if (error.code === Code.canceled) return this.isClosed || abort?.signal.aborted === true;
       if (error.code === Code.deadlineExceeded) return scene.hasFaults || timeoutMs !== undefined;
       return error.code === Code.unavailable && (scene.hasFaults || this.isClosed || isImpatient);

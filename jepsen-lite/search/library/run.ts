@@ -1,7 +1,6 @@
 // The `library` search world: the tasks of several applications use the client library concurrently on a simulated
 // cluster. Each seed draws its activities, its cluster, its faults, and how often calls are aborted and clients closed.
 
-import type { Client } from '../../../src/client/index.js';
 import { SimRandom } from '../../runtime/random.js';
 import { enableAuthentication } from '../../sim/authentication.js';
 import { SimCluster } from '../../sim/cluster.js';
@@ -14,6 +13,7 @@ import { ownership, registry } from './groups.js';
 import { changeOf } from './history.js';
 import { caches, reads, watches, writes } from './keys.js';
 import { locks, sessions } from './locks.js';
+import { longLived } from './long-lived.js';
 import { outbox, queue, sagas } from './messages.js';
 import { Scene } from './scene.js';
 import { bank, programs } from './transactions.js';
@@ -37,6 +37,10 @@ export interface Plan {
   readonly hasFaults: boolean;
   /** Drawn limits make a request much more expensive, and few of them are visible to a client. */
   readonly drawsLimits?: boolean;
+  /** Ends with the checks of long-lived.ts, which take a minute of simulated time. */
+  readonly checksLongLived?: boolean;
+  /** Default: drawn. */
+  readonly hasUsers?: boolean;
   /** The steps of all tasks together. */
   readonly steps: number;
 }
@@ -55,6 +59,8 @@ export function planOf(seed: number): Plan {
     partitions: random.float() < 0.75 ? 1 : 3,
     hasFaults: random.float() < 0.6,
     drawsLimits: random.float() < 0.2,
+    checksLongLived: random.float() < 0.3,
+    hasUsers: random.float() < 0.4,
     steps: 400,
   };
 }
@@ -66,32 +72,24 @@ class Run {
   /** Includes the closed ones. */
   readonly #apps: Application[] = [];
   readonly #current = new Map<string, Application>();
-  /** Its machine has no faults. */
-  readonly #observer: Client;
   #steps = 0;
-  #progress = { phase: 'setup', atMs: 0 };
 
   constructor(scene: Scene, plan: Plan) {
     this.#scene = scene;
     this.#plan = plan;
     this.#machines = ['a', 'b', 'c'].slice(scene.random.below(3));
-    this.#observer = scene.cluster.client('observer', { retryWrites: true, callTimeoutMs: 30_000 });
   }
 
   /** Advances the simulation until the run ends or has an anomaly. */
   async drive(): Promise<void> {
     const scene = this.#scene;
     this.#run().catch(scene.report);
-    while (this.#progress.phase !== 'done' && scene.anomalies.length === 0) {
+    while (scene.progress.phase !== 'done' && scene.anomalies.length === 0) {
       await scene.cluster.world.advance(100);
-      if (scene.nowMs - this.#progress.atMs < STUCK_MS) continue;
+      if (scene.nowMs - scene.progress.atMs < STUCK_MS) continue;
       const calls = this.#apps.flatMap(({ name, pending }) => [...pending].map(({ what }) => `${name} ${what}`));
-      scene.report(`no progress in ${this.#progress.phase}; calls in progress: ${calls.join(', ') || 'none'}`);
+      scene.report(`no progress in ${scene.progress.phase}; calls in progress: ${calls.join(', ') || 'none'}`);
     }
-  }
-
-  #enter(phase: string): void {
-    this.#progress = { phase, atMs: this.#scene.nowMs };
   }
 
   get #isRunning(): boolean {
@@ -99,11 +97,12 @@ class Run {
   }
 
   async #run(): Promise<void> {
-    const [scene, observer] = [this.#scene, this.#observer];
+    const [scene, observer] = [this.#scene, this.#scene.observer];
     const keys = scene.namespace === '' ? observer : observer.namespace(scene.namespace);
     this.#record((await keys.kv.put('start', '')).revision).catch(scene.report);
     for (let i = 0; i < 2; i++) scene.leases.push((await observer.lease.grant(100_000)).id);
     const creators = new Set(this.#plan.themes.flatMap((theme) => THEMES[theme]));
+    if (this.#plan.checksLongLived) creators.add(longLived);
     const activities = [...creators].map((create) => ({ name: create.name, ...create(scene) }));
     const steps = activities
       .flatMap((one) => one.steps)
@@ -115,21 +114,21 @@ class Run {
     if (this.#plan.drawsLimits) restoreCatchUpSpeed();
     if (scene.hasFaults) await scene.sleep(SETTLE_MS);
     for (const { name, finish } of activities) {
-      this.#enter(`the end of ${name}`);
+      scene.enter(`the end of ${name}`);
       await finish?.(keys, await observer.lease.session(60));
     }
-    this.#enter('the final checks');
+    scene.enter('the final checks');
     for (const app of this.#apps) app.close();
     await scene.sleep(SETTLE_MS / 2);
     const { revision } = await keys.kv.put('end', '');
     await scene.until(() => scene.history.revision >= revision);
     scene.runChecks();
-    this.#enter('done');
+    scene.enter('done');
   }
 
   async #record(startRevision: number): Promise<void> {
     const scene = this.#scene;
-    for await (const { events } of this.#observer.watch.prefix('', { startRevision })) {
+    for await (const { events } of scene.observer.watch.prefix('', { startRevision })) {
       for (const change of events.map(changeOf)) {
         scene.trace?.(`revision ${change.revision}: ${change.key} = ${change.value}`);
         scene.expect(change.key.startsWith(scene.namespace), `${change.key} is outside the namespace`);
@@ -154,7 +153,7 @@ class Run {
       this.#steps++;
       const app = this.#appOn(machine);
       await scene.pick(steps)(app);
-      this.#enter('the steps');
+      scene.enter('the steps');
       await scene.delay();
       if (scene.chance(closeShare)) app.close();
     }
@@ -176,11 +175,7 @@ class Run {
     const scene = this.#scene;
     while (await this.#afterSomeSteps()) {
       if (scene.history.revision === scene.compacted) continue;
-      scene.compacted = scene.history.revision;
-      scene.trace?.(`compact ${scene.compacted}`);
-      await this.#observer.kv
-        .compact(scene.compacted)
-        .catch((error: unknown) => scene.hasFaults || scene.report(error));
+      await scene.compact(scene.history.revision).catch((error: unknown) => scene.hasFaults || scene.report(error));
     }
   }
 }
@@ -192,7 +187,7 @@ export function runSeed(seed: number, trace?: (line: string) => void, plan = pla
     const scene = new Scene(cluster, plan.hasFaults, trace);
     try {
       await cluster.startAll();
-      if (scene.chance(0.25)) await enableAuthentication(cluster);
+      if (plan.hasUsers ?? scene.chance(0.25)) await enableAuthentication(cluster);
       await new Run(scene, plan).drive();
       return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies] };
     } finally {

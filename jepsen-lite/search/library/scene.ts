@@ -1,7 +1,9 @@
 // What the activities of one seed share: random choices, the model, and the anomalies.
 
+import type { Client, Credentials } from '../../../src/client/index.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import type { SimRandom } from '../../runtime/random.js';
+import { APPLICATION } from '../../sim/authentication.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import { History } from './history.js';
 
@@ -22,11 +24,16 @@ export class Scene {
   readonly dataKeys: readonly string[];
   readonly trace: ((line: string) => void) | undefined;
   operations = 0;
+  /** What a client gets from its source of credentials. It may be ahead of the cluster, or behind. */
+  credentials: Credentials = APPLICATION;
+  /** The part of the run that is in progress, and when it last advanced. */
+  progress = { phase: 'setup', atMs: 0 };
   /** The highest revision whose compaction has been requested. */
   compacted = 0;
   /** Leases that outlast the run. */
   readonly leases: bigint[] = [];
   readonly #checks: (() => void)[] = [];
+  #observer: Client | undefined;
   #acknowledged = 0;
   #ids = 0;
 
@@ -42,6 +49,27 @@ export class Scene {
 
   get nowMs(): number {
     return this.cluster.world.nowMs;
+  }
+
+  get hasUsers(): boolean {
+    return this.cluster.credentials !== undefined;
+  }
+
+  /** A client that may do everything. Its machine has no faults. */
+  get observer(): Client {
+    this.#observer ??= this.cluster.client('observer', { retryWrites: true, callTimeoutMs: 30_000 });
+    return this.#observer;
+  }
+
+  enter(phase: string): void {
+    this.progress = { phase, atMs: this.nowMs };
+  }
+
+  /** `revision` must be in the history already. */
+  async compact(revision: number): Promise<void> {
+    this.compacted = revision;
+    this.trace?.(`compact ${revision}`);
+    await this.observer.kv.compact(revision);
   }
 
   /** A linearizable read that starts now must reflect this revision. */

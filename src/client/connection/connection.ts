@@ -1,6 +1,5 @@
 // Sends requests to a healthy endpoint, and retries them on another one when that is safe.
 
-import { AuthService } from '../../../proto/gen/auth.js';
 import { ServerService, SessionsService } from '../../../proto/gen/hexkeep.js';
 import { LeaseService, type WatchCreateRequestInit, WatchService } from '../../../proto/gen/rpc.js';
 import {
@@ -20,7 +19,7 @@ import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
 import type { Incarnation } from './incarnation.js';
 import { isSerializable, keyOf, Routes } from './leader-cache.js';
-import { type Credentials, checkCredentials, Login, needsToken } from './login.js';
+import { checkCredentials, Login, needsToken } from './login.js';
 import { Nearest } from './nearest.js';
 import {
   type CallKind,
@@ -32,7 +31,7 @@ import {
 import { waitForShared } from './serial.js';
 import { Spreading } from './spreading.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
-import { backoffMs, isRefused, pause, whenAborted } from './timing.js';
+import { backoffMs, isRefused, untilWoken, whenAborted } from './timing.js';
 import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
 
 interface EncodedRequest {
@@ -135,6 +134,8 @@ export class EndpointsConnection implements OwnConnection {
   #describeTimeoutMs = DESCRIBE_TIMEOUT_MS_MIN;
   /** The unary requests in flight. */
   readonly #calls = new Set<{ cancel(): void }>();
+  /** Each ends the pause before a retry. */
+  readonly #pausing = new Set<() => void>();
   #closed = false;
 
   /** Throws TypeError for an invalid endpoint or option. */
@@ -142,7 +143,7 @@ export class EndpointsConnection implements OwnConnection {
     checkOptions(options, connectionOptions);
     check('options.endpoints', options.endpoints, texts);
     if (options.tls !== undefined) checkOptions(options.tls, tlsOptions, 'options.tls');
-    if (options.credentials !== undefined) checkCredentials(options.credentials);
+    if (typeof options.credentials === 'object') checkCredentials(options.credentials);
     if (options.tracer !== undefined) checkTracer(options.tracer);
     if (options.endpoints.length === 0) throw new TypeError('at least one endpoint is needed');
     const environment = options.environment ?? grpcEnvironment;
@@ -155,13 +156,12 @@ export class EndpointsConnection implements OwnConnection {
     const addresses = options.endpoints.map((endpoint) => parseEndpoint(endpoint, options.tls));
     this.#endpoints = new Endpoints(environment, addresses, settings);
     const { all } = this.#endpoints;
-    if (options.credentials !== undefined)
-      this.#login = new Login(options.credentials, (credentials) => this.#authenticate(credentials), environment.nowMs);
+    this.#callTimeoutMs = options.callTimeoutMs ?? 10_000;
+    this.#login = options.credentials && new Login(options.credentials, this, this.#callTimeoutMs);
     const identity = (): CallMetadata | undefined => (this.#login === undefined ? {} : this.#login.present);
     if (options.routing !== false && all.length > 1) this.#routes = new Routes(environment, all, identity);
     this.#spreading = this.#routes && new Spreading(environment, this.#routes);
     if ((options.nearest ?? options.routing) !== false && all.length > 1) this.#nearest = new Nearest(environment, all);
-    this.#callTimeoutMs = options.callTimeoutMs ?? 10_000;
     this.#connectTimeoutMs = settings.connectTimeoutMs;
     this.#progressIntervalMs = options.watchProgressIntervalMs ?? 5_000;
     this.#retryWrites = options.retryWrites ?? true;
@@ -226,13 +226,10 @@ export class EndpointsConnection implements OwnConnection {
     const { signal } = options;
     const isRepeatable = write !== undefined && this.#retryWrites;
     const mayRepeat = (): boolean => kind === 'read' || (isRepeatable && this.#can(IDEMPOTENCY_CAPABILITY));
-    const login = needsToken(path) ? this.#login : undefined;
+    const login = this.#login !== undefined && needsToken(path, options.metadata) ? this.#login : undefined;
     let hasRenewed = false;
     for (let attempt = 0; ; attempt++) {
-      const identity =
-        login === undefined
-          ? undefined
-          : (login.present ?? (await this.#waitFor(login.metadata(), deadlineMs, options)));
+      const identity = login && (login.present ?? (await this.#logIn(login, deadlineMs, signal)));
       const preferred = allowsStale ? this.#nearestFor(key) : attempt === 0 ? this.#leaderOf(key) : undefined;
       const chosen = (attempt === 0 ? options.endpoint : undefined) ?? preferred;
       const endpoint = chosen ?? this.#endpoints.usable() ?? (await this.#endpoints.connected(deadlineMs, signal));
@@ -287,7 +284,7 @@ export class EndpointsConnection implements OwnConnection {
       const isTransient = code === Code.unavailable || (hung && attemptDeadlineMs < deadlineMs);
       if (isTransient) this.#routes?.suspect();
       if (isRepeatable && isTransient && deadlineMs - this.environment.nowMs() > this.#describeTimeoutMs)
-        await this.#waitFor(this.#fetchCapabilities(), deadlineMs, signal && { signal });
+        await this.#waitFor(this.#fetchCapabilities(), signal);
       if (!failure.retryable && !(mayRepeat() && isTransient)) throw failure;
       const { retryAfterMs } = failure;
       const backoff = backoffMs(this.environment, attempt, RETRY_PAUSE_MS_MIN, RETRY_PAUSE_MS_MAX);
@@ -295,19 +292,37 @@ export class EndpointsConnection implements OwnConnection {
         // Backoff is added to the server's delay, because other clients wait for the same capacity.
         retryAfterMs !== undefined ? retryAfterMs + backoff : this.#endpoints.hasUsable && attempt === 0 ? 0 : backoff;
       if (this.#closed || this.environment.nowMs() + pauseMs >= deadlineMs) throw failure;
-      await pause(this.environment, pauseMs, signal);
+      await this.#pause(pauseMs, signal);
     }
   }
 
-  /** Waits for a request that all calls share. That has the default timeout, so only a shorter one needs a timer. */
-  #waitFor<T>(shared: Promise<T>, deadlineMs: number, { signal, timeoutMs }: UnaryOptions = {}): Promise<T> {
-    const isShorter = timeoutMs !== undefined && timeoutMs < this.#callTimeoutMs;
-    const leftMs = isShorter ? Math.max(0, deadlineMs - this.environment.nowMs()) : undefined;
-    return waitForShared(this.environment, shared, { signal, timeoutMs: leftMs }, 'the login is still in progress');
+  async #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+    if (!signal?.aborted) await untilWoken(this.environment, this.#pausing, ms, signal);
+    if (signal?.aborted) throw clientErrors.canceled();
+    if (this.#closed) throw clientErrors.closed();
   }
 
-  async #authenticate({ username, password }: Credentials): Promise<string> {
-    return (await this.unary(AuthService.authenticate, { name: username, password }, 'read')).token;
+  /** Waits for work that all calls share. Only a login is given a `timeoutMs`. */
+  #waitFor<T>(shared: Promise<T>, signal: AbortSignal | undefined, timeoutMs?: number): Promise<T> {
+    return waitForShared(this.environment, shared, { signal, timeoutMs }, 'the login is still in progress');
+  }
+
+  /** Retries until the deadline while renewed credentials are expected, or the shared login times out before this call. */
+  async #logIn(login: Login, deadlineMs: number, signal: AbortSignal | undefined): Promise<CallMetadata> {
+    for (let attempt = 0; ; attempt++) {
+      const leftMs = Math.max(0, deadlineMs - this.environment.nowMs());
+      // The request has the default timeout, and its own error says more than that of a timer.
+      const needsTimer = login.isRenewable || Math.ceil(leftMs) < this.#callTimeoutMs;
+      try {
+        return await this.#waitFor(login.metadata(), signal, needsTimer ? leftMs : undefined);
+      } catch (error) {
+        const { code, retryable, cause } = error as RpcError;
+        if (code !== Code.deadlineExceeded && !(retryable && isRefused(cause))) throw error;
+        const pauseMs = backoffMs(this.environment, attempt, RETRY_PAUSE_MS_MIN, RETRY_PAUSE_MS_MAX);
+        if (this.#closed || this.environment.nowMs() + pauseMs >= deadlineMs) throw error;
+        await this.#pause(pauseMs, signal);
+      }
+    }
   }
 
   /** Returns the endpoint that leads the partition of `key`, if it is known and healthy. */
@@ -364,14 +379,11 @@ export class EndpointsConnection implements OwnConnection {
     let endpoint: Endpoint;
     const nearest = STANDING_STREAMS.has(method.path) ? this.#nearest : undefined;
     try {
-      identity =
-        this.#login === undefined
-          ? undefined
-          : await this.#waitFor(this.#login.metadataOfStream(), Number.POSITIVE_INFINITY, signal && { signal });
+      identity = this.#login === undefined ? undefined : await this.#waitFor(this.#login.metadataOfStream(), signal);
       endpoint = this.#endpoints.usable() ?? (await this.#endpoints.connected(Number.POSITIVE_INFINITY, signal));
       if (nearest !== undefined) {
         // A stream stays at its endpoint, so the choice is worth waiting for.
-        await nearest.measured();
+        await this.#waitFor(nearest.measured(), signal);
       }
       if (this.#closed) throw clientErrors.closed();
       endpoint = nearest?.pick() ?? endpoint;
@@ -439,6 +451,7 @@ export class EndpointsConnection implements OwnConnection {
   close(): void {
     this.#closed = true;
     for (const call of [...this.#calls]) call.cancel();
+    for (const wake of [...this.#pausing]) wake();
     this.#endpoints.close();
   }
 }

@@ -2,7 +2,7 @@
 // (`grpc-environment.ts`), and simulations supply their own.
 
 import type { RpcError } from '../../errors.js';
-import { type Fields, flag, pem, text } from '../arguments.js';
+import { callback, type Fields, flag, pem, text } from '../arguments.js';
 
 export interface ClientTimer {
   /** Prevents the timer's callback from running. It is idempotent. */
@@ -20,7 +20,14 @@ export interface TlsOptions {
   readonly serverName?: string;
   /** Accepts any server certificate, which allows a man-in-the-middle attack. */
   readonly insecureSkipVerify?: boolean;
+  /**
+   * Called for each new connection, so that renewed certificates need no restart. Its result replaces `ca`, `cert` and
+   * `key`. If it fails or returns an unusable pair, the last good result is used, with a process warning.
+   */
+  readonly load?: () => Certificates | Promise<Certificates>;
 }
+
+export type Certificates = Pick<TlsOptions, 'ca' | 'cert' | 'key'>;
 
 export const tlsOptions: Fields<TlsOptions> = {
   ca: pem,
@@ -28,6 +35,7 @@ export const tlsOptions: Fields<TlsOptions> = {
   key: pem,
   serverName: text,
   insecureSkipVerify: flag,
+  load: callback,
 };
 
 export interface ChannelSettings {

@@ -2,7 +2,6 @@
 // and report failures as RpcErrors.
 
 import { isIP } from 'node:net';
-import * as grpc from '@grpc/grpc-js';
 import { HealthService } from '../../../proto/gen/health.js';
 import { Code, clientErrors, explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
@@ -15,6 +14,7 @@ import type {
   ChannelStreamHandlers,
   ClientEnvironment,
 } from './environment.js';
+import { grpc } from './grpc-js.js';
 import { createCredentials } from './tls.js';
 
 export const grpcEnvironment: Required<ClientEnvironment> = {

@@ -1,22 +1,48 @@
-// Logs in with a user name and password, and supplies the resulting token for every request.
+// Logs in, and supplies the resulting token for every request.
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { ServerService } from '../../../proto/gen/hexkeep.js';
-import { Code, errors, type RpcError } from '../../errors.js';
-import { check, checkOptions, secret, text } from '../arguments.js';
+import { KVService } from '../../../proto/gen/rpc.js';
+import { Code, clientErrors, errors, type RpcError } from '../../errors.js';
+import { check, checkOptions, type Kind, record, secret, text } from '../arguments.js';
+import { messageOf } from '../callbacks.js';
+import type { Connection } from './connection.js';
 import type { CallMetadata } from './environment.js';
+import { waitForShared } from './serial.js';
+import { isRefused } from './timing.js';
 
 export interface Credentials {
   readonly username: string;
   readonly password: string;
 }
 
+/** Returns the current password, or a token that was issued elsewhere, such as a JWT. */
+export type CredentialsSource = () =>
+  | Credentials
+  | { readonly token: string }
+  | Promise<Credentials | { readonly token: string }>;
+
+type Secret = Awaited<ReturnType<CredentialsSource>>;
+
+export const credentialsKind: Kind = {
+  takes: 'an object or a function',
+  accepts: (value) => record.accepts(value) || typeof value === 'function',
+  isSecret: true,
+};
+
 /** Throws TypeError for invalid credentials. */
-export function checkCredentials(credentials: Credentials): void {
-  checkOptions(credentials, { username: text, password: secret }, 'options.credentials');
-  check('options.credentials.username', credentials.username, text);
-  check('options.credentials.password', credentials.password, secret);
+export function checkCredentials(credentials: Credentials, name = 'options.credentials'): void {
+  checkOptions(credentials, { username: text, password: secret }, name);
+  check(`${name}.username`, credentials.username, text);
+  check(`${name}.password`, credentials.password, secret);
 }
+
+/** Other characters are not allowed in gRPC metadata. */
+const token: Kind = {
+  takes: 'a string of printable ASCII characters, without a line break',
+  accepts: (value) => typeof value === 'string' && /^[ -~]+$/.test(value),
+  isSecret: true,
+};
 
 /** These errors mean that the token has expired or permissions have changed. The request had no effect. */
 const OUTDATED = [errors.invalidAuthToken, errors.authRevisionOld, errors.permissionsChanged];
@@ -25,24 +51,47 @@ const OUTDATED = [errors.invalidAuthToken, errors.authRevisionOld, errors.permis
  * retry. etcd's tokens live for 300 s.
  */
 const STREAM_TOKEN_AGE_MS_MAX = 60_000;
+/** A new secret reaches the server and the client at different times. For this long, a refusal counts as an outage. */
+const ROTATION_MS_MAX = 120_000;
+/** Refused credentials are not sent again sooner, because each check of a password costs the server a hash. */
+const REFUSED_PAUSE_MS = 1_000;
 
-export type Authenticate = (credentials: Credentials) => Promise<string>;
+interface Refusal {
+  readonly error: RpcError;
+  /** Undefined if the source has failed. */
+  readonly secret: string | undefined;
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
 
 /**
  * States: no token; logging in (one request serves all waiters); logged in. With authentication disabled, the metadata
  * is empty.
  */
 export class Login {
-  readonly #credentials: Credentials;
-  readonly #authenticate: Authenticate;
-  readonly #nowMs: () => number;
+  readonly #source: Credentials | CredentialsSource;
+  readonly #connection: Pick<Connection, 'environment' | 'unary'>;
+  readonly #timeoutMs: number;
   #known: { readonly metadata: CallMetadata; readonly sinceMs: number } | undefined;
   #loggingIn: Promise<CallMetadata> | undefined;
+  /** The last token that a server has refused. Undefined until one has: wrong credentials at the start fail at once. */
+  #outdated: CallMetadata | undefined;
+  /** Set while the credentials of a source are refused. */
+  #refusal: Refusal | undefined;
 
-  constructor(credentials: Credentials, authenticate: Authenticate, nowMs: () => number) {
-    this.#credentials = credentials;
-    this.#authenticate = authenticate;
-    this.#nowMs = nowMs;
+  /** `timeoutMs` limits each call of a source. */
+  constructor(
+    source: Credentials | CredentialsSource,
+    connection: Pick<Connection, 'environment' | 'unary'>,
+    timeoutMs: number,
+  ) {
+    this.#source = source;
+    this.#connection = connection;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  get isRenewable(): boolean {
+    return typeof this.#source === 'function';
   }
 
   /** Returns the metadata for a request, logging in if necessary. Rejects with RpcError if the login fails. */
@@ -57,8 +106,11 @@ export class Login {
 
   /** Like `metadata`, but logs in again unless the token is recent. */
   async metadataOfStream(): Promise<CallMetadata> {
-    const isRecent = this.#known !== undefined && this.#nowMs() - this.#known.sinceMs < STREAM_TOKEN_AGE_MS_MAX;
-    return isRecent ? this.metadata() : this.#renewed();
+    const ageMs = this.#connection.environment.nowMs() - (this.#known?.sinceMs ?? Number.NEGATIVE_INFINITY);
+    if (ageMs < STREAM_TOKEN_AGE_MS_MAX) return this.metadata();
+    if (!this.isRenewable) return this.#renewed();
+    // The source may be unavailable, or ahead of the server, while the token is still valid.
+    return this.#renewed().catch((error: unknown) => this.present ?? Promise.reject(error));
   }
 
   /** Returns whether a request failed because the token in `used` is outdated, and if so discards that token. */
@@ -66,7 +118,11 @@ export class Login {
     // Authentication was disabled at the time of the login and has been enabled since.
     const isMissing = used['token'] === undefined && errors.userEmpty.is(error);
     if (!isMissing && !OUTDATED.some((kind) => kind.is(error))) return false;
-    if (this.#known?.metadata === used) this.#known = undefined;
+    if (this.#known?.metadata === used) {
+      this.#known = undefined;
+      this.#outdated = used;
+      this.#refusal = undefined;
+    }
     return true;
   }
 
@@ -78,15 +134,65 @@ export class Login {
   }
 
   async #logIn(): Promise<CallMetadata> {
-    const metadata = await this.#authenticate(this.#credentials).then(
-      (token) => ({ token }),
+    const source = this.#source;
+    const metadata = await (typeof source === 'function' ? this.#fromSource(source) : this.#authenticate(source));
+    this.#known = { metadata, sinceMs: this.#connection.environment.nowMs() };
+    this.#refusal = undefined;
+    return metadata;
+  }
+
+  async #fromSource(source: CredentialsSource): Promise<CallMetadata> {
+    const { environment } = this.#connection;
+    let secret: string | undefined;
+    try {
+      const given = await this.#call(source);
+      secret = JSON.stringify(given);
+      const last = this.#refusal;
+      if (last?.secret !== secret || environment.nowMs() - last.lastMs >= REFUSED_PAUSE_MS)
+        return await ('token' in given ? this.#verify(given.token) : this.#authenticate(given));
+    } catch (error) {
+      if (!isRefused(error)) throw error;
+      const lastMs = environment.nowMs();
+      this.#refusal = { error: error as RpcError, secret, firstMs: this.#refusal?.firstMs ?? lastMs, lastMs };
+    }
+    const { error, firstMs } = this.#refusal as Refusal;
+    const isRotating = this.#outdated !== undefined && environment.nowMs() - firstMs < ROTATION_MS_MAX;
+    throw isRotating ? clientErrors.awaitingCredentials(error) : error;
+  }
+
+  async #call(source: CredentialsSource): Promise<Secret> {
+    try {
+      const { environment } = this.#connection;
+      const options = { timeoutMs: this.#timeoutMs };
+      const given = await waitForShared(environment, Promise.resolve(source()), options, 'it did not return in time');
+      check('its result', given, { ...record, isSecret: true });
+      if ('token' in given) check('token', given.token, token);
+      else checkCredentials(given, 'credentials');
+      return given;
+    } catch (error) {
+      throw clientErrors.credentialsFailed(messageOf(error), error);
+    }
+  }
+
+  #authenticate({ username, password }: Credentials): Promise<CallMetadata> {
+    return this.#connection.unary(AuthService.authenticate, { name: username, password }, 'read').then(
+      ({ token }) => ({ token }),
       (error: RpcError) => {
         const isAuthDisabled = error.code === Code.unimplemented || errors.authNotEnabled.is(error);
         if (isAuthDisabled) return {};
         throw error;
       },
     );
-    this.#known = { metadata, sinceMs: this.#nowMs() };
+  }
+
+  /** A token that was refused before is tried with a read, so that it fails here as a wrong password does. */
+  async #verify(token: string): Promise<CallMetadata> {
+    const metadata = { token };
+    if (token !== this.#outdated?.['token']) return metadata;
+    const request = { key: Buffer.of(0), countOnly: true, serializable: true };
+    await this.#connection.unary(KVService.range, request, 'read', { metadata }).catch((error: RpcError) => {
+      if (error.code !== Code.permissionDenied) throw error;
+    });
     return metadata;
   }
 }
@@ -94,4 +200,5 @@ export class Login {
 /** The RPCs that are sent without a token. */
 const WITHOUT_TOKEN: ReadonlySet<string> = new Set([AuthService.authenticate.path, ServerService.describe.path]);
 
-export const needsToken = (path: string): boolean => !WITHOUT_TOKEN.has(path);
+export const needsToken = (path: string, metadata: CallMetadata | undefined): boolean =>
+  !WITHOUT_TOKEN.has(path) && metadata?.['token'] === undefined;

@@ -16,7 +16,7 @@ import {
 } from '../arguments.js';
 import type { Endpoint } from './endpoints.js';
 import type { CallMetadata, ClientEnvironment, TlsOptions } from './environment.js';
-import type { Credentials } from './login.js';
+import { type Credentials, type CredentialsSource, credentialsKind } from './login.js';
 import type { ClientTracer } from './tracing.js';
 
 export interface ConnectionOptions {
@@ -27,8 +27,11 @@ export interface ConnectionOptions {
   readonly endpoints: readonly string[];
   /** The TLS settings for `https://` and `unixs://` endpoints. They also enable TLS for endpoints without a scheme. */
   readonly tls?: TlsOptions;
-  /** The user name and password, for clusters with authentication enabled. */
-  readonly credentials?: Credentials;
+  /**
+   * The user name and password, for clusters with authentication enabled. A function is called for each login, so that a
+   * password or token can be renewed without a restart.
+   */
+  readonly credentials?: Credentials | CredentialsSource;
   /** The timeout of a request that has no `timeoutMs` of its own. Default: 10,000. */
   readonly callTimeoutMs?: number;
   /** How long a request or stream waits for a connection to any endpoint. Default: 5,000. */
@@ -84,7 +87,7 @@ export interface ConnectionOptions {
 export const connectionOptions: Fields<ConnectionOptions> = {
   endpoints: texts,
   tls: record,
-  credentials: record,
+  credentials: credentialsKind,
   callTimeoutMs: milliseconds,
   connectTimeoutMs: milliseconds,
   keepaliveTimeMs: milliseconds,

@@ -102,6 +102,19 @@ export async function persistently<T>(
   }
 }
 
+/** Returns a controller that aborts with the first of `signals`, and a function that removes its listeners from them. */
+function linkedTo(signals: readonly (AbortSignal | undefined)[]): [AbortController, () => void] {
+  const abort = new AbortController();
+  const stops = signals.map((signal) => {
+    if (signal?.aborted === true) abort.abort(signal.reason);
+    return whenAborted(signal, () => abort.abort(signal?.reason));
+  });
+  const unlink = (): void => {
+    for (const stop of stops) stop();
+  };
+  return [abort, unlink];
+}
+
 /**
  * Runs `action` with a signal that aborts with the reason of the first of `signals` that does, or with the result of
  * `timedOut` after `timeoutMs`.
@@ -113,19 +126,26 @@ export async function withCancellation<T>(
   timedOut: (timeoutMs: number) => RpcError,
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const abort = new AbortController();
-  const stops = signals.map((signal) => {
-    if (signal?.aborted === true) abort.abort(signal.reason);
-    return whenAborted(signal, () => abort.abort(signal?.reason));
-  });
+  const [abort, unlink] = linkedTo(signals);
   const timer =
     timeoutMs === undefined ? undefined : environment.after(timeoutMs, () => abort.abort(timedOut(timeoutMs)));
   try {
     return await action(abort.signal);
   } finally {
     timer?.cancel();
-    for (const stop of stops) stop();
+    unlink();
   }
+}
+
+/** Runs `action` with a signal that aborts when one of two does. `AbortSignal.any` would stay referenced by a long-lived one. */
+export function withEither<T>(
+  first: AbortSignal | undefined,
+  second: AbortSignal | undefined,
+  action: (signal: AbortSignal | undefined) => Promise<T>,
+): Promise<T> {
+  if (first === undefined || second === undefined) return action(first ?? second);
+  const [abort, unlink] = linkedTo([first, second]);
+  return action(abort.signal).finally(unlink);
 }
 
 /** Settles like `promise`, but rejects as soon as `signal` aborts. The work behind the promise continues. */

@@ -2,12 +2,14 @@
 
 import type { Socket } from 'node:net';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
-import * as grpc from '@grpc/grpc-js';
 import { connectVerified } from '../../x509/connect.js';
 import { chainIn, privateKeyIn } from '../../x509/pem.js';
 import { type Environment, systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
 import { TrustStore } from '../../x509/trust-store.js';
+import { checkOptions, pem } from '../arguments.js';
+import { messageOf, reporterOf } from '../callbacks.js';
 import type { TlsOptions } from './environment.js';
+import { grpc } from './grpc-js.js';
 
 /** The name of a file in the place of what it holds is a common mistake. */
 const hintFor = (given: string | Uint8Array | undefined): string =>
@@ -59,6 +61,32 @@ export type Securer = (socket: Socket) => Promise<TLSSocket>;
 
 /** `host`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
 export function createSecurer(tls: TlsOptions, host: string, protocols: readonly string[]): Securer {
+  const { load } = tls;
+  const initial = fixedSecurer(tls, host, protocols);
+  if (load === undefined) return initial;
+  const warn = reporterOf('tls.load failed; using the previous certificates');
+  // Without a `ca`, the initial securer would trust the system's CAs instead of the intended ones.
+  let last = tls.ca === undefined ? undefined : initial;
+  return async (socket) => {
+    // The socket has no other listener until the handshake starts.
+    socket.on('error', () => {});
+    try {
+      const loaded = await load();
+      checkOptions(loaded, { ca: pem, cert: pem, key: pem }, 'tls');
+      last = fixedSecurer({ ...tls, ...loaded }, host, protocols);
+    } catch (error) {
+      if (last === undefined) {
+        socket.destroy();
+        throw new Error(`tls.load failed: ${messageOf(error)}`, { cause: error });
+      }
+      warn(error);
+    }
+    if (socket.destroyed) throw new Error('the connection was closed before the TLS handshake');
+    return last(socket);
+  };
+}
+
+function fixedSecurer(tls: TlsOptions, host: string, protocols: readonly string[]): Securer {
   const given = trustOf(tls);
   const secureContext = contextOf(tls, given);
   const isSkipped = tls.insecureSkipVerify === true;

@@ -3,7 +3,7 @@
 
 import { type SessionKeepRequestInit, type SessionKeepResponse, SessionsService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseKeepAliveRequestInit, type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
-import { errors, type RpcError, recognise } from '../../errors.js';
+import { clientErrors, errors, type RpcError, recognise } from '../../errors.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
 import { backoffMs } from '../connection/timing.js';
@@ -30,6 +30,8 @@ export interface KeptLease {
    * grace period.
    */
   disconnected(): void;
+  /** Called when a renewal is overdue, or cannot be sent. */
+  unconfirmed?(reason: RpcError): void;
 }
 
 export interface RenewalHandlers {
@@ -96,8 +98,10 @@ interface PendingRenewal {
 /** A stream and its pending renewals. */
 interface StreamState {
   readonly number: number;
-  /** The pending renewals by lease ID, oldest first. */
+  /** The pending renewals by lease ID, oldest first. No list is empty. */
   readonly sent: Map<bigint, PendingRenewal[]>;
+  /** The leases whose renewals this stream has carried. */
+  readonly carried: WeakSet<Kept>;
   /** Undefined while the stream is being opened. */
   stream: RenewalStream | undefined;
 }
@@ -173,6 +177,7 @@ export class KeepAlives {
     // All leases are renewed as soon as the new stream is open.
     this.#schedule(kept, RENEWAL_INTERVAL_OF_TTL);
     if (state?.stream !== undefined) {
+      kept.lease.unconfirmed?.(clientErrors.renewalTimedOut());
       state.stream.distrust();
       state.stream.leave();
     }
@@ -186,12 +191,13 @@ export class KeepAlives {
     this.#open();
   }
 
-  #send({ sent }: StreamState, stream: RenewalStream, kept: Kept): void {
+  #send({ sent, carried }: StreamState, stream: RenewalStream, kept: Kept): void {
     this.#schedule(kept, RENEWAL_TIMEOUT_OF_TTL);
     kept.sentAtMs = this.#connection.environment.nowMs();
     const { lease } = kept.lease;
     const before = sent.get(lease) ?? [];
     sent.set(lease, before);
+    carried.add(kept);
     before.push({ kept, atMs: kept.sentAtMs });
     stream.renew(kept.lease);
   }
@@ -199,7 +205,12 @@ export class KeepAlives {
   #open(): void {
     this.#reopen?.cancel();
     this.#reopen = undefined;
-    const state: StreamState = { number: ++this.#streamCount, sent: new Map(), stream: undefined };
+    const state: StreamState = {
+      number: ++this.#streamCount,
+      sent: new Map(),
+      carried: new WeakSet(),
+      stream: undefined,
+    };
     this.#current = state;
     const opening = new AbortController();
     this.#opening = opening;
@@ -224,7 +235,9 @@ export class KeepAlives {
 
   #onResponse(state: StreamState, lease: bigint, ttlSeconds: number): void {
     this.#attempt = 0;
-    const sent = state.sent.get(lease)?.shift();
+    const pending = state.sent.get(lease);
+    const sent = pending?.shift();
+    if (pending?.length === 0) state.sent.delete(lease);
     if (sent === undefined) return;
     const { kept, atMs } = sent;
     if (!this.#kept.has(kept.lease)) return;
@@ -240,11 +253,13 @@ export class KeepAlives {
     // A member that shuts down ends the stream itself, and does not start the grace period.
     const isShutdown = error !== undefined && errors.stopped.is(recognise(error));
     if (!isShutdown && (isCurrent || error !== undefined)) {
-      for (const { lease, renewedByStream } of [...this.#kept.values()]) {
-        if (state.sent.has(lease.lease) && renewedByStream <= state.number) lease.disconnected();
+      for (const kept of [...this.#kept.values()]) {
+        if (state.carried.has(kept) && kept.renewedByStream <= state.number) kept.lease.disconnected();
       }
     }
     if (!isCurrent || this.#kept.size === 0 || this.#connection.closed) return;
+    const reason = error ?? clientErrors.streamEnded();
+    for (const lease of this.#kept.keys()) lease.unconfirmed?.(reason);
     const { environment } = this.#connection;
     const pauseMs = backoffMs(environment, this.#attempt++, REOPEN_MS_MIN, REOPEN_MS_MAX);
     this.#reopen = environment.after(pauseMs, () => this.#open());

@@ -20,6 +20,7 @@ import { type Bytes, toBytes } from '../bytes.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions, type UnaryOptions } from '../connection/options.js';
+import { sharingTimeout } from '../connection/serial.js';
 import { pause, whenAborted } from '../connection/timing.js';
 import { withToJson } from '../json.js';
 import { etcdLine, KeepAlives, sessionLine } from './keep-alive.js';
@@ -181,7 +182,7 @@ export class Leases {
         const isRetryable = error instanceof RpcError && error.code === Code.unavailable;
         if (!isRetryable || this.#connection.environment.nowMs() + RETRY_PAUSE_MS >= deadlineMs)
           throw withCallerStack(error);
-        await pause(this.#connection.environment, RETRY_PAUSE_MS);
+        await pause(this.#connection.environment, RETRY_PAUSE_MS, signal);
       }
     }
   }
@@ -225,9 +226,10 @@ export class Leases {
   async session(ttlSeconds: number = SESSION_TTL_SECONDS_DEFAULT, options: SessionOptions = {}): Promise<Session> {
     check('ttlSeconds', ttlSeconds, seconds);
     checkOptions(options, sessionOptions);
+    const remaining = sharingTimeout(this.#connection.environment, options);
     const session = await this.#open(ttlSeconds, options);
     // The grant may have been the client's first request after a restore. Its lease is then revoked as a precaution.
-    return session.incarnation?.isOver === true ? this.#open(ttlSeconds, options) : session;
+    return session.incarnation?.isOver === true ? this.#open(ttlSeconds, remaining()) : session;
   }
 
   async #open(ttlSeconds: number, options: SessionOptions): Promise<Session> {

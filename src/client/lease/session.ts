@@ -10,6 +10,7 @@ import type { Incarnation } from '../connection/incarnation.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
 import { persistently, withCancellation } from '../connection/timing.js';
 import { withToJson } from '../json.js';
+import { type Sync, SyncTracker } from '../sync.js';
 import type { KeepAlives } from './keep-alive.js';
 
 /**
@@ -57,6 +58,7 @@ export class Session {
   readonly #keepAlives: KeepAlives;
   readonly #onEnded: (session: Session) => void;
   readonly #abort = new AbortController();
+  readonly #sync = new SyncTracker(() => `the session of lease ${this.lease.toString(16)}`);
   readonly #isAdopted: boolean;
   readonly #isGuarded: boolean;
   readonly #incarnation: Incarnation | undefined;
@@ -109,6 +111,16 @@ export class Session {
     return this.#abort.signal;
   }
 
+  /** Stale while renewals fail. That is the only sign of an outage that a `guarded` session gives. */
+  get sync(): Sync {
+    return this.#sync;
+  }
+
+  /** Called by the keep-alive loop. @internal */
+  unconfirmed(reason: RpcError): void {
+    this.#sync.set('stale', reason);
+  }
+
   /** Checks the clock, so the result is correct even if the event loop was blocked until after the lease expired. */
   get alive(): boolean {
     return !this.#abort.signal.aborted && this.#connection.environment.nowMs() < this.#endsAtMs;
@@ -125,6 +137,7 @@ export class Session {
       return;
     }
     this.#renewedAtMs = sentAtMs;
+    this.#sync.set('current');
     this.#ttlSeconds = ttlSeconds;
     if (this.#isGuarded) return;
     const ttlMs = ttlSeconds * 1_000;
@@ -181,6 +194,7 @@ export class Session {
     this.#expiry?.cancel();
     this.#keepAlives.remove(this);
     this.#onEnded(this);
+    this.#sync.set('closed', reason.code === Code.canceled ? undefined : reason);
     this.#abort.abort(reason);
   }
 

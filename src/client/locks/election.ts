@@ -15,6 +15,7 @@ import { type CallOptions, callOptions } from '../connection/options.js';
 import { Serial, sharingTimeout } from '../connection/serial.js';
 import { persistently } from '../connection/timing.js';
 import type { Session } from '../lease/session.js';
+import { quoted, reportSync, type SyncOptions } from '../sync.js';
 import { when } from '../txn.js';
 import type { Watches, WatchOptions } from '../watch/watch.js';
 import { WatchCompactedError } from '../watch/watcher.js';
@@ -81,16 +82,19 @@ export class Elections {
    * that were compacted before they could be read are skipped. A key without a lease is not a leader: it is reported to
    * `onBlocked` and skipped.
    */
-  async *observe(name: Bytes, options: Pick<WaitOptions, 'signal' | 'onBlocked'> = {}): AsyncGenerator<KeyValue> {
+  async *observe(
+    name: Bytes,
+    options: Pick<WaitOptions, 'signal' | 'onBlocked'> & SyncOptions = {},
+  ): AsyncGenerator<KeyValue> {
     for await (const { kv } of this.observations(name, options)) yield kv;
   }
 
   /** Like `observe`, but includes the header of each response. */
   async *observations(
     name: Bytes,
-    options: Pick<WaitOptions, 'signal' | 'onBlocked'> = {},
+    options: Pick<WaitOptions, 'signal' | 'onBlocked'> & SyncOptions = {},
   ): AsyncGenerator<{ readonly kv: KeyValue; readonly header: ResponseHeader | undefined }> {
-    checkOptions(options, { signal: abortSignal, onBlocked: callback });
+    checkOptions(options, { signal: abortSignal, onBlocked: callback, onSync: callback });
     const bytes = toBytes(name, 'name');
     const { signal } = options;
     const store: ObservedStore<Observation> = {
@@ -102,13 +106,18 @@ export class Elections {
     };
     const prefix = candidatePrefix(bytes);
     const blocking = new BlockingKeys(prefix, options.onBlocked);
+    const end = reportSync(`the observer of ${quoted(bytes)}`, [this.#watches.sync], options);
     try {
       for await (const observation of observe(store, prefix, signal)) {
         blocking.inspect([observation.kv], true);
         if (observation.kv.lease !== 0n) yield observation;
       }
     } catch (error) {
-      if (signal?.aborted !== true) throw withCallerStack(error);
+      if (signal?.aborted === true) return;
+      end(error);
+      throw withCallerStack(error);
+    } finally {
+      end();
     }
   }
 

@@ -1,11 +1,13 @@
 // Copies the mirrored prefixes and the counters of the other regions into the local region's cluster.
 
+import { clientErrors } from '../../errors.js';
 import { atLeast, callback, checkOptions, type Fields } from '../arguments.js';
 import { callSafely, reporterOf } from '../callbacks.js';
 import type { Connection } from '../connection/connection.js';
 import { pause } from '../connection/timing.js';
 import { Kv } from '../kv.js';
 import { copyTally } from '../recipes/counters/region-copy.js';
+import { type Sync, SyncTracker } from '../sync.js';
 import { Mirror } from './mirror.js';
 import type { RegionalOptions } from './options.js';
 
@@ -32,6 +34,9 @@ const SYNC_MS = 1_000;
 /** Runs until it or its client is closed. Several links may run in one region. */
 export class RegionLink implements Disposable {
   readonly #closing = new AbortController();
+  readonly #sync = new SyncTracker(() => 'the link between regions', 'starting');
+  /** One for each prefix and counter that is copied. */
+  readonly #parts: SyncTracker[] = [];
   readonly #local: Connection;
   readonly #options: LinkOptions;
 
@@ -59,6 +64,12 @@ export class RegionLink implements Disposable {
         });
       }
     }
+    this.#sync.follow(this.#parts);
+  }
+
+  /** Current once everything has been copied. Stale while some prefix or counter cannot be, which the error names. */
+  get sync(): Sync {
+    return this.#sync;
   }
 
   #pause(): Promise<void> {
@@ -69,16 +80,17 @@ export class RegionLink implements Disposable {
     const { onError, onSynced } = this.#options;
     const subject = `the link of ${JSON.stringify(keys.name)} from ${keys.region}`;
     const report = reporterOf(subject, onError && ((error) => onError(error, keys)));
-    let isSynced = false;
+    const sync = new SyncTracker(() => subject, 'starting');
+    this.#parts.push(sync);
     while (!this.#closing.signal.aborted && !this.#local.closed) {
       try {
         await round(() => {
-          if (!isSynced) callSafely(`onSynced of ${subject}`, () => onSynced?.(keys));
-          isSynced = true;
+          if (sync.state !== 'current') callSafely(`onSynced of ${subject}`, () => onSynced?.(keys));
+          sync.set('current');
         });
       } catch (error) {
         if (this.#closing.signal.aborted) return;
-        isSynced = false;
+        sync.set('stale', clientErrors.about(subject, error));
         report(error);
         await this.#pause();
       }
@@ -86,6 +98,7 @@ export class RegionLink implements Disposable {
   }
 
   close(): void {
+    this.#sync.set('closed');
     this.#closing.abort();
   }
 

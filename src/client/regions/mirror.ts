@@ -56,8 +56,8 @@ export class Mirror {
   }
 
   /**
-   * Updates the copy and calls `onEqual`. If nothing differed, it waits until either side changes. Returns whether
-   * something differed.
+   * Updates the copy and calls `onEqual`. If nothing differed, it waits until either side changes or a watch is interrupted. Returns whether
+   * the next round should wait, because something differed or was interrupted.
    *
    * Invariant: the copy never goes back, however many links run. Each reads the marker before the source, and writes only
    * while the marker is unchanged, so what it writes is newer than what the previous writer had read.
@@ -90,8 +90,13 @@ export class Mirror {
       onEqual();
       if (batches.length > 0) return true;
       const timeout = pause(this.#source.environment, COMPARE_MS_MAX, signal);
-      await Promise.race([firstEvent(original.watch), firstEvent(copy.watch), timeout]);
-      return false;
+      // The next round then either finds the copy current or fails.
+      const interrupted = new Promise<'interrupted'>((resolve) => {
+        for (const { watch } of [original, copy])
+          watch.sync.onChange(({ state }) => state === 'stale' && resolve('interrupted'));
+      });
+      const reason = await Promise.race([firstEvent(original.watch), firstEvent(copy.watch), timeout, interrupted]);
+      return reason === 'interrupted';
     } finally {
       stopListening();
       ended.abort();

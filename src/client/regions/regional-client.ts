@@ -56,7 +56,7 @@ export class RegionalClient implements Disposable {
   readonly #options: RegionalOptions;
   readonly #map: KeyMap;
   readonly #regions = new Map<string, { readonly region: Region; readonly connection: ClosableConnection }>();
-  readonly #links: RegionLink[] = [];
+  readonly #links = new Set<RegionLink>();
 
   /** Throws TypeError if an option is invalid, or if prefixes overlap. */
   constructor(options: RegionalOptions) {
@@ -94,7 +94,8 @@ export class RegionalClient implements Disposable {
   /** Starts copying the other regions' mirrored prefixes and counters into the local one, as `kvctl region link` does. */
   link(options: LinkOptions = {}): RegionLink {
     const link = new RegionLink(this.#options, (name) => this.#named(name).connection, options);
-    this.#links.push(link);
+    this.#links.add(link);
+    link.sync.onChange(({ state }) => state === 'closed' && this.#links.delete(link));
     return link;
   }
 

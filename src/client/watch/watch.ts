@@ -60,7 +60,7 @@ export class Watches {
   #stream: ClientStream<WatchRequestInit> | undefined;
   /** Set together with `#stream`. */
   #progress: Progress | undefined;
-  /** The revision at which each watch on the current stream has started, or 0 if that is not known yet. */
+  /** The start revisions of the watches that no progress response has covered yet, or 0 if one is not known. */
   #starts = new Map<number, number>();
   readonly #sync = new SyncTracker(() => 'the watch stream');
   /** Why there is no stream, from the loss of one until the next is open. */
@@ -290,6 +290,7 @@ export class Watches {
     this.#sync.set('current');
     for (const [watcher, watchId] of this.#ids) {
       if (watchId >= idLimit) continue;
+      this.#starts.delete(watchId);
       if (trusted !== undefined && watchId < trusted.idLimit) watcher.idleUntil(trusted.revision);
       watcher.setStale(undefined);
       if (isWanted) watcher.progressed(header);

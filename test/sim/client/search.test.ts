@@ -20,6 +20,13 @@ it.each(cases)(
   },
 );
 
+it('long-lived objects are current or say that they are not', async () => {
+  const plan = { members: 1, partitions: 1, hasFaults: true, hasUsers: true, checksLongLived: true, steps: 30 };
+  const { operations, anomalies } = await runSeed(2, undefined, { ...plan, themes: ['reads'] });
+  expect(anomalies).toEqual([]);
+  expect(operations).toBeGreaterThan(80);
+});
+
 it('a seed repeats exactly', async () => {
   const plan = { themes: Object.keys(THEMES) as Theme[], members: 1, partitions: 1, hasFaults: true, steps: 30 };
   const traces: string[][] = [[], []];

@@ -6,6 +6,7 @@ import { check, refuseOptions, wholeNumber } from '../../arguments.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { pause } from '../../connection/timing.js';
+import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import { type Entry, encodeTally, isZero, keyOf, minus, newId, plus, Tallies, type Tally, ZERO } from './tallies.js';
 
@@ -32,6 +33,7 @@ export class MergeableCounter implements AsyncDisposable {
   readonly #prefix: Uint8Array;
   readonly #closing = new AbortController();
   readonly #onClosed: () => void;
+  readonly #state = new SyncTracker(() => `the mergeable counter ${quoted(this.#prefix)}`);
   /** This process's key as of the last read. Only this process writes it, but any process may fold it into the base. */
   #entry: Entry | undefined;
   /** All additions that belong in `#entry`, whether they are stored or not. */
@@ -55,6 +57,11 @@ export class MergeableCounter implements AsyncDisposable {
   get value(): number {
     const { up, down } = plus(this.#stored, this.#unstored);
     return Number(up - down);
+  }
+
+  /** Stale from a failed exchange with the store until the next successful one. */
+  get sync(): Sync {
+    return this.#state;
   }
 
   get #unstored(): Tally {
@@ -87,6 +94,7 @@ export class MergeableCounter implements AsyncDisposable {
 
   /** Stops without a request. Additions that were not stored are lost. */
   abandon(): void {
+    this.#state.set('closed');
     this.#closing.abort();
     this.#onClosed();
   }
@@ -98,11 +106,13 @@ export class MergeableCounter implements AsyncDisposable {
   async #syncRegularly(options: MergeableCounterOptions): Promise<void> {
     const { syncMs = SYNC_MS, foldAfterMs = FOLD_AFTER_MS, onError } = options;
     const { signal } = this.#closing;
-    const report = reporterOf(`the mergeable counter ${JSON.stringify(Buffer.from(this.#prefix).toString())}`, onError);
+    const report = reporterOf(this.#state.resource, onError);
     while (!signal.aborted && !this.#connection.closed) {
       try {
         await this.#foldIdle(await this.#sync(), foldAfterMs);
+        this.#state.set('current');
       } catch (error) {
+        this.#state.set('stale', error);
         if (!signal.aborted) report(error);
       }
       await pause(this.#connection.environment, syncMs, signal).catch(() => {});

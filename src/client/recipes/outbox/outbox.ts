@@ -16,10 +16,12 @@ import {
 import { jsonText } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
+import { sharingTimeout } from '../../connection/serial.js';
 import { persistently } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import type { HeldLock, Locks } from '../../locks/lock.js';
 import { type StmAttempt, stmAttempt } from '../../stm.js';
+import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { firstEvent } from '../../watch/watcher.js';
@@ -95,10 +97,12 @@ export class Outbox<T = unknown> {
 
   /** Adds a message in a transaction of its own. */
   async add(value: T, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, callOptions);
+    const remaining = sharingTimeout(this.#space.environment, options);
     await this.#space.kv
       .txn()
       .do(await this.addOp(value, options))
-      .commit(options);
+      .commit(remaining());
   }
 
   /** The number of messages that are not acknowledged yet. */
@@ -128,11 +132,22 @@ export class Outbox<T = unknown> {
   async consume(
     session: Session,
     handler: (message: OutboxMessage<T>) => unknown,
-    options: { readonly signal?: AbortSignal } = {},
+    options: { readonly signal?: AbortSignal } & SyncOptions = {},
   ): Promise<void> {
     check('session', session, sessionKind);
     check('handler', handler, callback);
-    checkOptions(options, { signal });
+    checkOptions(options, { signal, onSync: callback });
+    const { name, watch } = this.#space;
+    const stop = options.signal === undefined ? {} : { signal: options.signal };
+    const resource = `a consumer of ${quoted(name)}`;
+    await withSync(resource, [session.sync, watch.sync], options, () => this.#consume(session, handler, stop));
+  }
+
+  async #consume(
+    session: Session,
+    handler: (message: OutboxMessage<T>) => unknown,
+    options: { readonly signal?: AbortSignal },
+  ): Promise<void> {
     const unlessStopped = (error: unknown): undefined => {
       if (options.signal?.aborted !== true) throw error;
     };

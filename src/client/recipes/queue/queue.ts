@@ -16,9 +16,11 @@ import { jsonText } from '../../bytes.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
+import { sharingTimeout } from '../../connection/serial.js';
 import { backoffMs } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { type StmAttempt, stmAttempt } from '../../stm.js';
+import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../status/connection-reader.js';
@@ -46,7 +48,7 @@ export interface EnqueueOptions extends CallOptions {
   readonly attemptsMax?: number;
 }
 
-export interface WorkOptions<T = unknown> {
+export interface WorkOptions<T = unknown> extends SyncOptions {
   /** Stops the worker after its current job. */
   readonly signal?: AbortSignal;
   /** The longest delay before the first retry. It doubles with each attempt, up to 64 times as much. Default: 1,000. */
@@ -56,7 +58,7 @@ export interface WorkOptions<T = unknown> {
 }
 
 const enqueueOptions: Fields<EnqueueOptions> = { ...callOptions, delayMs: delay, attemptsMax: attemptLimit };
-const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError: callback };
+const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError: callback, onSync: callback };
 
 export const RETRY_DELAY_MS_DEFAULT = 1_000;
 const RETRY_DELAY_FACTOR_MAX = 64;
@@ -96,10 +98,15 @@ export class Queue<T = unknown> {
     const { attemptsMax = ATTEMPTS_MAX_DEFAULT, delayMs = 0, ...call } = options;
     const space = this.#space;
     const json = jsonText('value', value);
+    const remaining = sharingTimeout(space.environment, call);
     const id = await space.newId(call);
     // Without the comparison, an operation that is sent twice could make a claimed job ready.
     const compare = [when.missing(space.key(DATA, id))];
-    return { id, create: op.txn({ compare, success: createOps(space, id, json, attemptsMax, delayMs) }), call };
+    return {
+      id,
+      create: op.txn({ compare, success: createOps(space, id, json, attemptsMax, delayMs) }),
+      call: remaining(),
+    };
   }
 
   /** Adds a job, and resolves to its ID. As with a put, the job may exist although the call timed out. */
@@ -156,7 +163,14 @@ export class Queue<T = unknown> {
    */
   async work(session: Session, handler: (job: Job<T>) => unknown, options: WorkOptions<T> = {}): Promise<void> {
     check('handler', handler, callback);
+    check('session', session, sessionKind);
     checkOptions(options, workOptions);
+    const { name, watch } = this.#space;
+    const resource = `a worker of ${quoted(name)}`;
+    await withSync(resource, [session.sync, watch.sync], options, () => this.#work(session, handler, options));
+  }
+
+  async #work(session: Session, handler: (job: Job<T>) => unknown, options: WorkOptions<T>): Promise<void> {
     const { signal: stop, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = options;
     const onError = options.onError ?? reporterOf(`a job of the queue ${JSON.stringify(this.#space.name)}`);
     for (;;) {
@@ -206,11 +220,12 @@ export class Queue<T = unknown> {
     check('id', id, nonEmptyText);
     checkOptions(options, callOptions);
     const space = this.#space;
+    const remaining = sharingTimeout(space.environment, options);
     const dead = await space.kv.get(space.key(DEAD, id), options);
     if (dead === undefined) return false;
     const txn = space.kv.txn().if(when.modRevision(dead.key, '=', dead.modRevision));
     txn.do(op.delete(dead.key), offerOp(space, id, { ...stateOf(dead), attempts: 0 }));
-    return (await txn.commit(options)).succeeded;
+    return (await txn.commit(remaining())).succeeded;
   }
 
   /** Deletes a dead letter. Resolves to false if there is none. */

@@ -2,7 +2,7 @@
 
 import { clientErrors, errors } from '../../../errors.js';
 import { cleanupOptions, refuseOptions } from '../../arguments.js';
-import { jsonText, textOf } from '../../bytes.js';
+import { jsonText } from '../../bytes.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
@@ -11,6 +11,7 @@ import { backoffMs, pause, whenAborted } from '../../connection/timing.js';
 import type { Kv } from '../../kv.js';
 import type { Leases } from '../../lease/lease.js';
 import type { Session } from '../../lease/session.js';
+import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { firstEvent } from '../../watch/watcher.js';
@@ -43,6 +44,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
   readonly #key: Uint8Array;
   readonly #options: RegisterOptions;
   readonly #closing = new AbortController();
+  readonly #sync = new SyncTracker(() => `the registration ${quoted(this.#key)}`);
   #value: Buffer;
   #session: Session | undefined;
   #isRegistered = false;
@@ -85,6 +87,11 @@ export class Registration<T = unknown> implements AsyncDisposable {
     return this.#isRegistered && this.#session?.alive === true;
   }
 
+  /** Stale while the registration cannot renew, write or watch its key, so that `registered` may be outdated. */
+  get sync(): Sync {
+    return this.#sync;
+  }
+
   /**
    * Replaces the instance's information, and returns `registered`. If it rejects with RpcError, the update is retried in
    * the background.
@@ -116,6 +123,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
   }
 
   #stop(): void {
+    this.#sync.set('closed');
     this.#closing.abort();
     this.#wake.abort();
     this.#context.open.delete(this);
@@ -124,7 +132,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
   async #maintain(): Promise<void> {
     const { connection } = this.#context;
     const { signal } = this.#closing;
-    const report = reporterOf(`the registration ${JSON.stringify(textOf(this.#key))}`, this.#options.onError);
+    const report = reporterOf(this.#sync.resource, this.#options.onError);
     for (let failures = 0; !signal.aborted && !connection.closed; ) {
       const wake = new AbortController();
       this.#wake = wake;
@@ -133,6 +141,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
         failures = 0;
       } catch (error) {
         if (signal.aborted) return;
+        this.#sync.set('stale', error);
         // A write may be the first to learn that the session is lost, which is no failure yet.
         if (failures > 0 || !errors.leaseNotFound.is(error)) report(error);
         const pauseMs = backoffMs(connection.environment, failures++, RETRY_PAUSE_MS_MIN, RETRY_PAUSE_MS_MAX);
@@ -145,11 +154,15 @@ export class Registration<T = unknown> implements AsyncDisposable {
   async #awaitChange(revision: number, wake: AbortController): Promise<void> {
     if (wake.signal.aborted || this.#session?.alive !== true) return;
     const stopListening = whenAborted(this.#session.signal, () => wake.abort());
+    let stopFollowing: (() => void) | undefined;
     try {
-      await firstEvent(this.#context.watches.key(this.#key, { startRevision: revision + 1, signal: wake.signal }));
+      const watch = this.#context.watches.key(this.#key, { startRevision: revision + 1, signal: wake.signal });
+      stopFollowing = this.#sync.follow([this.#session.sync, watch.sync]);
+      await firstEvent(watch);
     } catch (error) {
       if (!wake.signal.aborted) throw error;
     } finally {
+      stopFollowing?.();
       stopListening();
     }
   }
@@ -192,6 +205,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
     if (signal.aborted) throw clientErrors.registrationClosed();
     if (this.#session?.alive === true) return this.#session;
     this.#isRegistered = false;
+    if (this.#session !== undefined) this.#sync.set('stale', this.#session.signal.reason);
     const { ttlSeconds = TTL_SECONDS, graceMs } = this.#options;
     // If a placement rule covers the key, the lease is kept in its regions too.
     const home = Buffer.concat([this.#context.connection.namespace?.prefix ?? Buffer.of(), this.#key]);

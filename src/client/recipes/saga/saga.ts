@@ -18,8 +18,10 @@ import { jsonCopy } from '../../bytes.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
+import { sharingTimeout } from '../../connection/serial.js';
 import type { Session } from '../../lease/session.js';
 import { type StmAttempt, stmAttempt } from '../../stm.js';
+import type { SyncOptions } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import type { Job } from '../queue/job.js';
@@ -37,7 +39,7 @@ export interface SagaOptions {
   readonly retryDelayMs?: number;
 }
 
-export interface SagaWorkOptions {
+export interface SagaWorkOptions extends SyncOptions {
   /** Stops the worker after its current step. Another worker continues the saga. */
   readonly signal?: AbortSignal;
   /** Called with the error of each failed attempt, and the saga's ID. Default: a process warning. */
@@ -114,10 +116,12 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
 
   /** Starts a saga. Resolves to false, and changes nothing, if one with this ID exists; so it is safe to repeat. */
   async start(id: string, input: Input, options: CallOptions = {}): Promise<boolean> {
+    checkOptions(options, callOptions);
+    const remaining = sharingTimeout(this.#space.environment, options);
     const { responses } = await this.#space.kv
       .txn()
       .do(await this.startOp(id, input, options))
-      .commit(options);
+      .commit(remaining());
     return responses[0]?.responseTxn?.succeeded === true;
   }
 
@@ -139,12 +143,13 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
    * session ends. To run several sagas at once, call it several times.
    */
   async work(session: Session, options: SagaWorkOptions = {}): Promise<void> {
-    checkOptions(options, { signal, onError: callback });
-    const { signal: stop } = options;
+    checkOptions(options, { signal, onError: callback, onSync: callback });
+    const { signal: stop, onSync } = options;
     const onError = options.onError ?? reporterOf(`a step of the saga ${JSON.stringify(this.#space.name)}`);
     const run = (job: Job<string>): Promise<void> => new Runner(this.#space, this.#definition, job).run(stop, onError);
     await this.#queue.work(session, run, {
       ...(stop !== undefined && { signal: stop }),
+      ...(onSync !== undefined && { onSync }),
       onError: (error, job) => onError(error, job.value),
     });
   }
