@@ -19,6 +19,7 @@ const MACHINE = 'bystander';
 const TTL_SECONDS = 120;
 /** Time for an object to notice a change or a failure. */
 const NOTICE_MS = 3_000;
+const CALL_TIMEOUT_MS = 4_000;
 const RECOVER_MS = 15_000;
 const ignore = (): void => {};
 
@@ -46,6 +47,7 @@ class Bystander {
     const credentials = isRenewable ? () => scene.credentials : scene.credentials;
     this.client = scene.cluster.client(MACHINE, {
       watchProgressIntervalMs: this.progressIntervalMs,
+      callTimeoutMs: CALL_TIMEOUT_MS,
       detectRestores: true,
       ...(scene.hasUsers && { credentials }),
     });
@@ -182,7 +184,8 @@ export function longLived(scene: Scene): Activity {
 
       await scene.sleep(intervalMs + NOTICE_MS);
       for (const name of cluster.names) cluster.network.cut(MACHINE, name);
-      await check('a loss of all packets', 2 * intervalMs + NOTICE_MS, all);
+      // A watch notices the loss after two progress intervals, and a counter when its request times out.
+      await check('a loss of all packets', Math.max(2 * intervalMs, CALL_TIMEOUT_MS) + NOTICE_MS, all);
 
       if (scene.hasUsers) {
         await changePassword(scene);
