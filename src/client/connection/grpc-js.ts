@@ -1,7 +1,9 @@
-// The only module of the library that imports grpc-js. The imports must stay in this order.
+// The only module of the library that imports grpc-js. global-require.ts must be loaded first.
 
+import './global-require.js';
+import * as grpc from '@grpc/grpc-js';
 import { removeGlobalRequire } from './global-require.js';
 
-export * as grpc from '@grpc/grpc-js';
-
 removeGlobalRequire();
+
+export { grpc };
