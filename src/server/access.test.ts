@@ -8,6 +8,7 @@ import { FakeCaller, FakeContext } from '../../test/support/fakes/call.js';
 import { FakeNode } from '../../test/support/fakes/node.js';
 import { REQUESTS } from '../../test/support/fakes/requests.js';
 import type { NodeConfig } from '../config.js';
+import { errors } from '../errors.js';
 import type { Inspection } from '../lease/lease-permissions.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -233,6 +234,26 @@ describe('with authentication enabled', () => {
     await node.scheduler.settle();
     await Promise.all([read, ...changes]);
     expect(watch.status).toMatchObject({ code: 14 });
+  });
+
+  it('a password change lets a client repeat a failed read, but not a write that may have taken effect', async () => {
+    let fail = (): void => {};
+    const held = new Promise<never>((_, reject) => {
+      fail = () => reject(errors.contextCanceled());
+    });
+    const metadata = await tokenOf('both');
+    vi.spyOn(node.group, 'readIndex').mockReturnValueOnce(held);
+    vi.spyOn(node.group, 'propose').mockReturnValueOnce(held);
+    const refusals = ['Range', 'Put'].map((name) =>
+      call.refusal(`/etcdserverpb.KV/${name}`, { key: b('k') }, metadata),
+    );
+    await node.scheduler.settle();
+    const changed = node.services.auth.change(UserAction.changePassword, { user: 'both', password: 'x' });
+    await node.scheduler.settle();
+    fail();
+    await node.scheduler.settle();
+    await changed;
+    expect(await Promise.all(refusals)).toEqual([INVALID, '14 etcdserver: request timed out']);
   });
 
   it('users may read their own user record and roles', async () => {

@@ -216,10 +216,14 @@ export class Access implements OpenCalls {
       (error: unknown) => {
         this.#calls.delete(id);
         call.ended();
-        // If the call lost its permission meanwhile, report permissionDenied instead of its error. The exception is
-        // UNAVAILABLE from any call that is not long-running (`waits`): that error is kept, because the call may be a
-        // write that took effect while it was still permitted.
-        if (method.waits || statusOfError(error).code !== Code.unavailable) call.check();
+        // If the call lost its permission meanwhile, report that instead of its error. But a call that is not long-running
+        // (`waits`) may be a write that took effect while it was still permitted, and clients repeat a request after
+        // invalidAuthToken. So UNAVAILABLE is kept, and a write that was not rejected reports an unknown outcome.
+        if (method.waits) call.check();
+        else if (statusOfError(error).code !== Code.unavailable) {
+          if (call.hasLostPermission && method.isWrite(request) && !isAccessError(error)) throw errors.timeout();
+          call.check();
+        }
         throw error;
       },
     );
@@ -346,8 +350,17 @@ class RunningCall extends DelegatingContext implements CallContext, Reauthorizab
     this.ended();
   }
 
-  /** Throws permissionDenied if the call lost its permission before it took effect. */
+  get hasLostPermission(): boolean {
+    return this.#isRefused && !this.#tookEffect;
+  }
+
+  /**
+   * Throws permissionDenied if the call has lost its permission. If its token has ended, as after a password change, it
+   * throws invalidAuthToken instead, so that the client logs in again.
+   */
   check(): void {
-    if (this.#isRefused && !this.#tookEffect) throw errors.permissionDenied();
+    if (!this.hasLostPermission) return;
+    if (this.user !== undefined) this.reauthorize();
+    throw errors.permissionDenied();
   }
 }
