@@ -23,6 +23,7 @@ export { Cluster } from './cluster.js';
 export type {
   CallMetadata,
   CancellableCall,
+  Certificates,
   Channel,
   ChannelSettings,
   ChannelStream,
@@ -31,7 +32,7 @@ export type {
   ClientTimer,
   TlsOptions,
 } from './connection/environment.js';
-export type { Credentials } from './connection/login.js';
+export type { Credentials, CredentialsSource } from './connection/login.js';
 export type {
   Attempt,
   CallKind,

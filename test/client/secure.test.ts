@@ -120,6 +120,14 @@ describe('TLS', () => {
     expect(await client.kv.getText('a')).toBe('renewed');
   }, 40_000);
 
+  it('uses the given certificates if `load` hangs, or returns none', async () => {
+    const given = { ca: pem('ca.crt'), cert: pem('client.crt'), key: pem('client.key') };
+    for (const load of [() => new Promise<never>(() => {}), () => ({ ca: undefined as never })]) {
+      using client = new Client({ endpoints: [endpoint], tls: { ...given, load }, connectTimeoutMs: 20_000 });
+      expect(await client.kv.get('none', { timeoutMs: 20_000 })).toBeUndefined();
+    }
+  }, 40_000);
+
   it('rejects an invalid certificate immediately', () => {
     const tls = { cert: 'not a certificate', key: 'nor a key' };
     expect(() => new Client({ endpoints: [endpoint], tls })).toThrow('tls.cert: it holds no certificate in PEM');

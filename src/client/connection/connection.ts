@@ -19,7 +19,7 @@ import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
 import type { Incarnation } from './incarnation.js';
 import { isSerializable, keyOf, Routes } from './leader-cache.js';
-import { checkCredentials, Login, needsToken } from './login.js';
+import { checkCredentials, Login, needsToken, RENEWALS_MAX } from './login.js';
 import { Nearest } from './nearest.js';
 import {
   type CallKind,
@@ -227,7 +227,7 @@ export class EndpointsConnection implements OwnConnection {
     const isRepeatable = write !== undefined && this.#retryWrites;
     const mayRepeat = (): boolean => kind === 'read' || (isRepeatable && this.#can(IDEMPOTENCY_CAPABILITY));
     const login = this.#login !== undefined && needsToken(path, options.metadata) ? this.#login : undefined;
-    let hasRenewed = false;
+    let renewals = 0;
     for (let attempt = 0; ; attempt++) {
       const identity = login && (login.present ?? (await this.#logIn(login, deadlineMs, signal)));
       const preferred = allowsStale ? this.#nearestFor(key) : attempt === 0 ? this.#leaderOf(key) : undefined;
@@ -273,10 +273,8 @@ export class EndpointsConnection implements OwnConnection {
         if (!(error instanceof RpcError)) throw error;
         failure = error;
       }
-      if (identity !== undefined && login?.isOutdated(failure, identity) === true && !hasRenewed) {
-        hasRenewed = true;
+      if (identity !== undefined && login?.isOutdated(failure, identity) === true && renewals++ < RENEWALS_MAX)
         continue;
-      }
       noteFailure(failure);
       const { code } = failure;
       const hung = code === Code.deadlineExceeded;

@@ -22,7 +22,7 @@ export interface TlsOptions {
   readonly insecureSkipVerify?: boolean;
   /**
    * Called for each new connection, so that renewed certificates need no restart. Its result replaces `ca`, `cert` and
-   * `key`. If it fails or returns an unusable pair, the last good result is used, with a process warning.
+   * `key`. If it fails, takes over 3 s or returns an unusable pair, the last good result is used, with a process warning.
    */
   readonly load?: () => Certificates | Promise<Certificates>;
 }

@@ -46,6 +46,9 @@ const token: Kind = {
 
 /** These errors mean that the token has expired or permissions have changed. The request had no effect. */
 const OUTDATED = [errors.invalidAuthToken, errors.authRevisionOld, errors.permissionsChanged];
+export const isTokenOutdated = (error: unknown): boolean => OUTDATED.some((kind) => kind.is(error));
+/** How often one call logs in again. A login may be overtaken by the next change of a password or permission. */
+export const RENEWALS_MAX = 3;
 /**
  * The maximum age of the token for a new stream. A stream may not learn of an expired token until it is too late to
  * retry. etcd's tokens live for 300 s.
@@ -55,6 +58,8 @@ const STREAM_TOKEN_AGE_MS_MAX = 60_000;
 const ROTATION_MS_MAX = 120_000;
 /** Refused credentials are not sent again sooner, because each check of a password costs the server a hash. */
 const REFUSED_PAUSE_MS = 1_000;
+/** After a refusal, the source is not called more often, however many requests wait. It may be a remote service. */
+const SOURCE_PAUSE_MS = 100;
 
 interface Refusal {
   readonly error: RpcError;
@@ -74,8 +79,9 @@ export class Login {
   readonly #timeoutMs: number;
   #known: { readonly metadata: CallMetadata; readonly sinceMs: number } | undefined;
   #loggingIn: Promise<CallMetadata> | undefined;
-  /** The last token that a server has refused. Undefined until one has: wrong credentials at the start fail at once. */
-  #outdated: CallMetadata | undefined;
+  /** Until then, wrong credentials fail at once. */
+  #hasLoggedIn = false;
+  #sourceCalledMs = Number.NEGATIVE_INFINITY;
   /** Set while the credentials of a source are refused. */
   #refusal: Refusal | undefined;
 
@@ -117,10 +123,9 @@ export class Login {
   isOutdated(error: RpcError, used: CallMetadata): boolean {
     // Authentication was disabled at the time of the login and has been enabled since.
     const isMissing = used['token'] === undefined && errors.userEmpty.is(error);
-    if (!isMissing && !OUTDATED.some((kind) => kind.is(error))) return false;
+    if (!isMissing && !isTokenOutdated(error)) return false;
     if (this.#known?.metadata === used) {
       this.#known = undefined;
-      this.#outdated = used;
       this.#refusal = undefined;
     }
     return true;
@@ -137,12 +142,16 @@ export class Login {
     const source = this.#source;
     const metadata = await (typeof source === 'function' ? this.#fromSource(source) : this.#authenticate(source));
     this.#known = { metadata, sinceMs: this.#connection.environment.nowMs() };
+    this.#hasLoggedIn = true;
     this.#refusal = undefined;
     return metadata;
   }
 
   async #fromSource(source: CredentialsSource): Promise<CallMetadata> {
     const { environment } = this.#connection;
+    if (this.#refusal !== undefined && environment.nowMs() - this.#sourceCalledMs < SOURCE_PAUSE_MS)
+      throw this.#errorOf(this.#refusal);
+    this.#sourceCalledMs = environment.nowMs();
     let secret: string | undefined;
     try {
       const given = await this.#call(source);
@@ -155,9 +164,12 @@ export class Login {
       const lastMs = environment.nowMs();
       this.#refusal = { error: error as RpcError, secret, firstMs: this.#refusal?.firstMs ?? lastMs, lastMs };
     }
-    const { error, firstMs } = this.#refusal as Refusal;
-    const isRotating = this.#outdated !== undefined && environment.nowMs() - firstMs < ROTATION_MS_MAX;
-    throw isRotating ? clientErrors.awaitingCredentials(error) : error;
+    throw this.#errorOf(this.#refusal as Refusal);
+  }
+
+  #errorOf({ error, firstMs }: Refusal): RpcError {
+    const isRotating = this.#hasLoggedIn && this.#connection.environment.nowMs() - firstMs < ROTATION_MS_MAX;
+    return isRotating ? clientErrors.awaitingCredentials(error) : error;
   }
 
   async #call(source: CredentialsSource): Promise<Secret> {
@@ -185,10 +197,9 @@ export class Login {
     );
   }
 
-  /** A token that was refused before is tried with a read, so that it fails here as a wrong password does. */
+  /** Tries the token with a read, so that an invalid one fails here as a wrong password does, and replaces no valid one. */
   async #verify(token: string): Promise<CallMetadata> {
     const metadata = { token };
-    if (token !== this.#outdated?.['token']) return metadata;
     const request = { key: Buffer.of(0), countOnly: true, serializable: true };
     await this.#connection.unary(KVService.range, request, 'read', { metadata }).catch((error: RpcError) => {
       if (error.code !== Code.permissionDenied) throw error;

@@ -2,13 +2,14 @@
 
 import type { Socket } from 'node:net';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import { startTimer } from '../../timer.js';
 import { connectVerified } from '../../x509/connect.js';
 import { chainIn, privateKeyIn } from '../../x509/pem.js';
 import { type Environment, systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
 import { TrustStore } from '../../x509/trust-store.js';
 import { checkOptions, pem } from '../arguments.js';
 import { messageOf, reporterOf } from '../callbacks.js';
-import type { TlsOptions } from './environment.js';
+import type { Certificates, TlsOptions } from './environment.js';
 import { grpc } from './grpc-js.js';
 
 /** The name of a file in the place of what it holds is a common mistake. */
@@ -59,6 +60,25 @@ function contextOf(tls: TlsOptions, trust: TrustStore | undefined): SecureContex
 /** Encrypts a connection. Resolves once the server is verified; nothing is sent before that. */
 export type Securer = (socket: Socket) => Promise<TLSSocket>;
 
+/** Well below the default `connectTimeoutMs`, so that a waiting request can still use the previous certificates. */
+const LOAD_MS_MAX = 3_000;
+
+/** The result has no undefined fields: an undefined `ca` would replace the given one with the system's CAs. */
+async function loadCertificates(load: NonNullable<TlsOptions['load']>): Promise<Certificates> {
+  let timer: ReturnType<typeof startTimer> | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = startTimer(LOAD_MS_MAX, () => reject(new Error(`it did not return within ${LOAD_MS_MAX} ms`)));
+    timer.unref();
+  });
+  try {
+    const loaded = await Promise.race([load(), late]);
+    checkOptions(loaded, { ca: pem, cert: pem, key: pem }, 'tls');
+    return Object.fromEntries(Object.entries(loaded).filter(([, value]) => value !== undefined));
+  } finally {
+    timer?.cancel();
+  }
+}
+
 /** `host`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
 export function createSecurer(tls: TlsOptions, host: string, protocols: readonly string[]): Securer {
   const { load } = tls;
@@ -71,9 +91,7 @@ export function createSecurer(tls: TlsOptions, host: string, protocols: readonly
     // The socket has no other listener until the handshake starts.
     socket.on('error', () => {});
     try {
-      const loaded = await load();
-      checkOptions(loaded, { ca: pem, cert: pem, key: pem }, 'tls');
-      last = fixedSecurer({ ...tls, ...loaded }, host, protocols);
+      last = fixedSecurer({ ...tls, ...(await loadCertificates(load)) }, host, protocols);
     } catch (error) {
       if (last === undefined) {
         socket.destroy();

@@ -14,6 +14,8 @@ const RENEWAL_INTERVAL_OF_TTL = 1 / 3;
 const RENEWAL_TIMEOUT_OF_TTL = 1 / 4;
 const REOPEN_MS_MIN = 20;
 const REOPEN_MS_MAX = 500;
+/** A member ends the stream itself at a shutdown or a password change, and does not start the grace period. */
+const DELIBERATE_ENDS = [errors.stopped, errors.permissionsChanged];
 
 /** A lease that is kept alive, and the callbacks of its holder. Times are the environment's monotonic milliseconds. */
 export interface KeptLease {
@@ -250,9 +252,8 @@ export class KeepAlives {
   #onStreamEnd(state: StreamState, error: RpcError | undefined): void {
     const isCurrent = this.#current === state;
     if (isCurrent) this.#current = undefined;
-    // A member that shuts down ends the stream itself, and does not start the grace period.
-    const isShutdown = error !== undefined && errors.stopped.is(recognise(error));
-    if (!isShutdown && (isCurrent || error !== undefined)) {
+    const isDeliberate = error !== undefined && DELIBERATE_ENDS.some((kind) => kind.is(recognise(error)));
+    if (!isDeliberate && (isCurrent || error !== undefined)) {
       for (const kept of [...this.#kept.values()]) {
         if (state.carried.has(kept) && kept.renewedByStream <= state.number) kept.lease.disconnected();
       }

@@ -19,6 +19,7 @@ import {
 import { type Bytes, toBytes } from '../bytes.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
+import { isTokenOutdated, RENEWALS_MAX } from '../connection/login.js';
 import { type CallOptions, callOptions, type UnaryOptions } from '../connection/options.js';
 import { sharingTimeout } from '../connection/serial.js';
 import { pause, whenAborted } from '../connection/timing.js';
@@ -175,11 +176,12 @@ export class Leases {
 
   async #renewWithRetries<T>({ timeoutMs = RENEW_MS, signal }: CallOptions, renewal: Renewal<T>): Promise<T> {
     const deadlineMs = this.#connection.environment.nowMs() + timeoutMs;
-    for (;;) {
+    for (let logins = 0; ; ) {
       try {
         return await this.#renewOnce(deadlineMs - this.#connection.environment.nowMs(), signal, renewal);
       } catch (error) {
-        const isRetryable = error instanceof RpcError && error.code === Code.unavailable;
+        const isOutage = error instanceof RpcError && error.code === Code.unavailable;
+        const isRetryable = isOutage || (isTokenOutdated(error) && logins++ < RENEWALS_MAX);
         if (!isRetryable || this.#connection.environment.nowMs() + RETRY_PAUSE_MS >= deadlineMs)
           throw withCallerStack(error);
         await pause(this.#connection.environment, RETRY_PAUSE_MS, signal);

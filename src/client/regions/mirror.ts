@@ -56,8 +56,8 @@ export class Mirror {
   }
 
   /**
-   * Updates the copy and calls `onEqual`. If nothing differed, it waits until either side changes or a watch is interrupted. Returns whether
-   * the next round should wait, because something differed or was interrupted.
+   * Updates the copy and calls `onEqual`. If nothing differed, it waits until either side changes or a watch is
+   * interrupted. Returns whether the next round should wait, because something differed or was interrupted.
    *
    * Invariant: the copy never goes back, however many links run. Each reads the marker before the source, and writes only
    * while the marker is unchanged, so what it writes is newer than what the previous writer had read.

@@ -61,10 +61,38 @@ it('a source that stays outdated is tried once a second, and given up after two 
   expect(await failure(watch[Symbol.asyncIterator]().next(), 20_000)).toMatchObject({ code: Code.invalidArgument });
 });
 
+it('waiting requests share the calls of a source', async () => {
+  let calls = 0;
+  const credentials = () => {
+    calls++;
+    return APPLICATION;
+  };
+  const client = cluster.client('app', { credentials });
+  await wait(client.kv.get('a'));
+  await changePassword();
+  await wait(Promise.allSettled(Array.from({ length: 30 }, () => client.kv.get('a', { timeoutMs: 2_000 }))));
+  expect(calls).toBeLessThanOrEqual(22);
+});
+
+it('a session with a grace period and a single renewal outlast a password change', async () => {
+  let current = APPLICATION;
+  const [holder, idle] = [0, 1].map(() => cluster.client('app', { credentials: () => current })) as [Client, Client];
+  const session = await wait(holder.lease.session(10, { graceMs: 200 }));
+  const { id } = await wait(idle.lease.grant(60));
+  await changePassword();
+  await cluster.world.advance(2_000);
+  expect(session.sync.state).toBe('stale');
+  current = { ...APPLICATION, password: 'new' };
+  expect(await wait(idle.lease.keepAliveOnce(id))).toBe(60);
+  await cluster.world.advance(15_000);
+  expect([session.alive, session.sync.state]).toEqual([true, 'current']);
+});
+
 it('wrong credentials and a failing source are reported at once if no login has succeeded', async () => {
   const sources = [
     [() => ({ ...APPLICATION, password: 'guess' }), /authentication failed/],
     [() => Promise.reject(new Error('no such file')), /options.credentials failed: no such file/],
+    [() => ({ token: 'unknown.1' }), /^etcdserver: invalid auth token/],
     [() => ({ token: 'line\n' }), /token is a value of type string: give a string of printable/],
   ] as const;
   for (const [credentials, message] of sources)
