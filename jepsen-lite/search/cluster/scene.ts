@@ -11,6 +11,7 @@ import type { SimCluster } from '../../sim/cluster.js';
 import { difference } from '../model/difference.js';
 import { EVERYTHING, type History, spanOf } from '../model/history.js';
 import type { Dice } from '../model/profile.js';
+import type { Request } from '../model/target.js';
 import { Timeline } from '../model/timeline.js';
 import type { Workload } from '../model/workload.js';
 import type { ClusterTarget } from './cluster-target.js';
@@ -84,9 +85,18 @@ export class Scene {
     return sleep(this.cluster.world, ms);
   }
 
+  /** Sends a request as a part of the workload, and resolves to whether it succeeded. */
+  async send(request: Request): Promise<boolean> {
+    return (await this.#parts.workload.send(request)).response !== undefined;
+  }
+
+  get haveFaultsEnded(): boolean {
+    return this.cluster.world.nowMs >= this.#endMs;
+  }
+
   /** Repeats `step` with random pauses until the faults end. */
   async repeat(pauseMsMax: number, step: () => unknown): Promise<void> {
-    while (this.cluster.world.nowMs < this.#endMs) {
+    while (!this.haveFaultsEnded) {
       await step();
       await this.sleep(this.dice.scale(pauseMsMax / 100, pauseMsMax));
     }

@@ -90,6 +90,12 @@ export class Workload {
     await Promise.all(Array.from({ length: profile.callers }, runCaller));
   }
 
+  /** Sends a request of the world's own choice, which is checked like the others. It must end before `finish`. */
+  send(request: Request): Promise<Call> {
+    // A caller declares its earlier writes settled, so concurrent requests need different callers.
+    return this.#call(request, this.#options.profile.callers + this.#ticks);
+  }
+
   /** Reads the final state, waits for the watches, and checks everything. Call it when the faults have ended. */
   async finish(): Promise<SeedResult> {
     const { history, calls, anomalies } = this;

@@ -21,7 +21,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   const { plan, aimedMs, resizesMs } = scenario;
   const { upgradeAtMs } = plan;
   const startPrevious = upgradeAtMs === undefined ? undefined : await loadPreviousRelease();
-  const drawn = drawScaleProfile(dice);
+  const drawn = drawScaleProfile(dice, scenario.growsFor);
   const profile = startPrevious === undefined ? drawn : withoutKnownBugs(drawn);
   let upgrade: RollingUpgrade | undefined;
   const prepare = (cluster: SimCluster): void => {
@@ -33,7 +33,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
     aimedFaults(scene, aimedMs),
     resizes(scene, resizesMs),
     ...(upgrade === undefined ? [] : [upgrade.activity(scene)]),
-    ...(scenario.splitsByItself ? [automaticGrowth(scene)] : []),
+    ...(scenario.growsFor === undefined ? [] : [automaticGrowth(scene, scenario.growsFor)]),
     ...(scenario.changesRules || dice.chance(0.1) ? [operator(scene)] : []),
     ...(plan.tokens !== undefined && dice.chance(0.5) ? [userChanges(scene)] : []),
     finalState(scene),

@@ -1,7 +1,7 @@
 // What a seed decides about its cluster and its faults. Node heartbeats cost the square of the member count for every
 // simulated second, so a run is short, and so are its faults.
 
-import { limits } from '../../../src/limits.js';
+import type { Goal } from '../../../src/placement/splits/cluster-load.js';
 import { generateFaults } from '../../nemesis/generate.js';
 import { type Fault, type FaultKind, PARTIAL_FAULTS } from '../../nemesis/types.js';
 import { drawLimits, type TightLimits } from '../../sim/tight-limits.js';
@@ -11,6 +11,8 @@ import { PREVIOUS_VERSION } from './previous-release.js';
 
 export const MEMBERS_MAX = 12;
 const REQUESTS = 250;
+/** A run with automatic growth is longer, and has requests of its own. */
+const GROWTH_REQUESTS = 80;
 const PROCESS_FAULTS: readonly FaultKind[] = [
   'crash',
   'crashLeader',
@@ -48,12 +50,13 @@ export interface ScaleScenario extends Scenario {
   readonly aimedMs: readonly number[];
   /** When members are added or removed. */
   readonly resizesMs: readonly number[];
-  readonly splitsByItself: boolean;
+  /** What makes the cluster split its partitions by itself, if anything. */
+  readonly growsFor: Goal | undefined;
   /** Multiplies the latency of a local network. Transactions then overlap more with each other and with faults. */
   readonly networkSlowness: number;
 }
 
-function drawFaults(dice: Dice, lengthMs: number, movesKeys: boolean, replacesMembers: boolean): Fault[] {
+function drawFaults(dice: Dice, lengthMs: number, changes: Record<'keys' | 'replicas' | 'members', boolean>): Fault[] {
   const schedule = (isWanted: boolean, kinds: readonly FaultKind[], everyMs: number): Fault[] =>
     isWanted ? generateFaults({ seed: dice.below(2 ** 31), lengthMs, kinds, everyMs }) : [];
   const some = (kinds: readonly FaultKind[]): FaultKind[] =>
@@ -61,31 +64,42 @@ function drawFaults(dice: Dice, lengthMs: number, movesKeys: boolean, replacesMe
   return [
     ...schedule(dice.chance(0.4), some(PROCESS_FAULTS), 1_500),
     ...schedule(dice.chance(0.7), some(NETWORK_FAULTS), 800),
-    ...schedule(movesKeys, ['moveSlots'], 1_300),
+    ...schedule(changes.keys, ['moveSlots'], 1_300),
     ...schedule(dice.chance(0.5), ['moveLeader'], 600),
-    ...schedule(dice.chance(0.3), ['moveReplica'], 600),
-    ...schedule(replacesMembers, ['replaceMember', 'loseMember'], 3_000),
+    ...schedule(changes.replicas, ['moveReplica'], 600),
+    ...schedule(changes.members, ['replaceMember', 'loseMember'], 3_000),
   ].map((fault) => ({ ...fault, forMs: Math.round(fault.forMs * dice.pick([0.1, 0.3, 0.6])) }));
 }
 
 /** A policy under which a few kilobytes cause splits and merges within a run. */
-const drawGrowth = (dice: Dice): TightLimits => ({
-  growthSampleMs: dice.scale(100, 300),
-  growthSamplesToSplit: dice.pick([1, 2]),
-  growthSamplesToMerge: dice.pick([3, limits.growthSamplesToMerge]),
+const drawGrowth = (dice: Dice, nodes: number): TightLimits => ({
+  growthSampleMs: dice.scale(60, 150),
+  growthSamplesToSplit: dice.pick([1, 2, 3]),
+  growthSamplesToMerge: dice.pick([3, 5]),
+  growthMergeDelayFactorMax: 2,
   growthIndivisibleMs: 500,
   partitionSplitWrites: 10,
-  partitionSplitReplicasPerMemberMax: dice.pick([1, 1, 2]),
+  partitionSplitReplicasPerMemberMax: nodes === 4 || nodes === 5 ? 2 : 1,
 });
 
 export function drawScenario(seed: number, dice: Dice): ScaleScenario {
-  const nodes = dice.pick([4, 4, 4, 5, 6, 6, 6, 6, 7, 7, 8, 9, dice.pick([10, 11]), MEMBERS_MAX]);
-  const partitions = dice.pick([2, 3, 3, 4, 4, 5, 6]);
-  const replicationFactor = dice.chance(0.85) ? 3 : dice.pick([1, 5]);
-  const safetyMs = 2_500 + dice.below(2_000);
-  const [grows, upgrades] = [dice.chance(0.25), dice.chance(0.3)];
-  const splitsByItself = grows && dice.chance(0.7);
-  const movesKeys = (grows && !splitsByItself) || dice.chance(0.35);
+  const growsFor = dice.chance(0.3) ? dice.pick(['space', 'space', 'load']) : undefined;
+  const splitsByItself = growsFor !== undefined;
+  const nodes =
+    growsFor === 'space'
+      ? dice.pick([3, 3, 3, 4, 6])
+      : dice.pick([4, 4, 4, 5, 6, 6, 6, 6, 7, 7, 8, 9, dice.pick([10, 11]), MEMBERS_MAX]);
+  const partitions = growsFor === 'space' ? dice.pick([4, 4, 5, 6]) : dice.pick([2, 3, 3, 4, 4, 5, 6]);
+  const replicationFactor = dice.chance(splitsByItself ? 0.95 : 0.85) ? 3 : dice.pick([1, 5]);
+  const safetyMs = (growsFor === 'space' ? 4_000 : 2_500) + dice.below(2_000);
+  const [grows, upgrades] = [splitsByItself || dice.chance(0.1), dice.chance(0.3)];
+  const changes = {
+    // The policy waits while an operator's move is in progress.
+    keys: splitsByItself ? dice.chance(0.1) : grows || dice.chance(0.35),
+    // An operator's move pins the partition, which may keep a full member full.
+    replicas: growsFor !== 'space' && dice.chance(0.3),
+    members: replicationFactor > 1 && dice.chance(0.1),
+  };
   const times = (count: number): number[] => Array.from({ length: count }, () => dice.below(0.85 * safetyMs));
   const effects = (['slows', 'rejects'] as const).filter(() => dice.chance(0.2));
   const drawn = drawLimits(seed, { effects });
@@ -93,7 +107,7 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
   const tight = Object.entries(dice.chance(0.6) ? { ...drawn.members[0], ...(!upgrades && drawn.shared) } : {});
   const hasShortLog = dice.chance(0.5);
   const scenario: ScaleScenario = {
-    requests: REQUESTS,
+    requests: splitsByItself ? GROWTH_REQUESTS : REQUESTS,
     randomBurstsMax: 6,
     routesReads: dice.chance(0.2),
     networkSlowness: dice.pick([1, 4, 10, 20]),
@@ -103,7 +117,7 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
       partitions,
       grows,
       safetyMs,
-      faults: drawFaults(dice, 0.85 * safetyMs, movesKeys, replicationFactor > 1 && dice.chance(0.1)),
+      faults: drawFaults(dice, 0.85 * safetyMs, changes),
       workloads: [],
       snapshotCount: hasShortLog ? dice.scale(15, 100) : 10_000,
       catchUpEntries: hasShortLog ? dice.scale(3, 30) : 5_000,
@@ -114,7 +128,7 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
       limits: {
         ...Object.fromEntries(tight.filter(([name]) => VARIED_LIMITS.test(name))),
         ...(grows && { partitionsGrownMax: partitions }),
-        ...(splitsByItself && drawGrowth(dice)),
+        ...(splitsByItself && drawGrowth(dice, nodes)),
       },
     },
     config: {
@@ -123,12 +137,12 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
       authToken: { ttlSeconds: TOKEN_TTL_SECONDS },
       watchProgressIntervalMs: dice.scale(300, 5_000),
       ...(upgrades && { firstClusterVersion: PREVIOUS_VERSION }),
-      ...(splitsByItself && dice.chance(0.7) && { quotaBytes: dice.scale(4_000, 60_000) }),
+      ...(growsFor === 'space' && { quotaBytes: dice.scale(60_000, 200_000) }),
     },
     aimedMs: times(dice.below(6)),
-    resizesMs: times(dice.chance(splitsByItself ? 0.4 : 0.15) ? dice.pick([1, 2]) : 0).map((atMs) => atMs / 2),
-    splitsByItself,
-    changesRules: dice.chance(0.2),
+    resizesMs: times(growsFor !== 'space' && dice.chance(0.15) ? dice.pick([1, 2]) : 0).map((atMs) => atMs / 2),
+    growsFor,
+    changesRules: dice.chance(splitsByItself ? 0.1 : 0.2),
     restarts: false,
     focus: undefined,
     hasSessions: false,
