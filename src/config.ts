@@ -231,6 +231,8 @@ export interface NodeConfig {
   readonly forceNewCluster?: boolean;
   /** With `forceNewCluster`: skips this many revisions, which then count as compacted. Default 0. */
   readonly forceBumpRevision?: number | undefined;
+  /** With `forceBumpRevision`: also skips the revisions that earlier restores and forced clusters may have issued. */
+  readonly forceBumpsByClock?: boolean | undefined;
   /** Acknowledges writes without fsync. Acknowledged writes can be lost if the machine crashes. */
   readonly unsafeNoFsync: boolean;
 }

@@ -56,7 +56,9 @@ export const features = {
   rangeChanges: { since: 7, name: 'deleting a range in several partitions without listing its keys' },
   batchedGets: { since: 8, name: 'forwarding gets in batches' },
   exemptCopies: { since: 8, name: 'exempting the copies of moved keys from the space quota' },
+  recoveryCount: { since: 8, name: 'ending sessions at a partition recovery' },
   stagedChanges: { since: 8, name: 'staging the changes of a transaction in its partitions' },
+  switchover: { since: 8, name: 'a switchover to a standby' },
   systemVoters: { since: 8, name: 'limiting the voters of the system group' },
   watchFilters: { since: 8, name: 'filtering watch events at a replica' },
 } as const satisfies Record<string, Feature>;

@@ -1,5 +1,6 @@
-// Checks the leases of a standby's source, and fences it. It uses etcd's API, so the source may be etcd or Hexkeep.
+// Checks the leases of a standby's source, and fences it. Except for a switchover, the source may be etcd.
 
+import { ServerService } from '../../proto/gen/hexkeep.js';
 import {
   AlarmAction,
   AlarmType,
@@ -9,11 +10,13 @@ import {
   LeaseService,
   MaintenanceService,
 } from '../../proto/gen/rpc.js';
+import { UpgradeService } from '../../proto/gen/upgrade.js';
 import type { LeaseTimes, SourceControl } from '../../src/backup/standby/source-control.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
-import { errors } from '../../src/errors.js';
-import { WHOLE_CLUSTER } from '../../src/mvcc/apply/corrupt-alarm.js';
+import { Code, errors, type RpcError } from '../../src/errors.js';
+import { features, isEnabled } from '../../src/features.js';
+import { SWITCHED_OVER, WHOLE_CLUSTER } from '../../src/mvcc/apply/corrupt-alarm.js';
 import { EtcdClient, mapConcurrently, ZERO } from './etcd-client.js';
 
 /** The only alarm under which etcd refuses deletions too. */
@@ -23,6 +26,10 @@ const PROBE = {
   compare: [{ key: ZERO, target: CompareTarget.VERSION, result: CompareResult.LESS, version: 0 }],
   success: [{ requestDeleteRange: { key: ZERO } }],
 };
+
+function unlessUnimplemented(error: unknown): undefined {
+  if ((error as RpcError).code !== Code.unimplemented) throw error;
+}
 
 /** Opens its own connection. Its methods reject if the endpoints belong to a cluster other than `clusterId`. */
 export function sourceControl(options: ConnectionOptions, clusterId: bigint): SourceControl {
@@ -49,6 +56,25 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
         if (errors.corrupt.is(error)) return true;
         throw error;
       }
+    },
+    async checkSwitchover(signal) {
+      const status = await connection.unary(UpgradeService.status, {}, 'read', { signal }).catch(unlessUnimplemented);
+      if (status === undefined || !isEnabled(status, features.switchover))
+        throw new Error(
+          `a switchover needs Hexkeep with cluster version ${features.switchover.since} as the source: finish its upgrade, or stop its clients and use "kvctl standby promote --fence-source"`,
+        );
+    },
+    async switchOver(signal) {
+      await client.read(MaintenanceService.status, {}, signal);
+      // The fence comes last: a partition that has logged it renews no lease until it has seen the mark.
+      await client.read(MaintenanceService.alarm, { ...FENCE, memberID: SWITCHED_OVER }, signal);
+      await client.read(MaintenanceService.alarm, FENCE, signal);
+    },
+    async incarnationId(signal) {
+      const described = await connection
+        .unary(ServerService.describe, {}, 'read', { signal })
+        .catch(unlessUnimplemented);
+      return described?.clusterId === clusterId ? described.incarnationId : undefined;
     },
     close: () => connection.close(),
   };

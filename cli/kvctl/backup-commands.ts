@@ -50,7 +50,12 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     flags: [
       ...RESTORE_FLAGS,
       ...BACKUP_SOURCE_FLAGS,
-      new Flag('continue-at', 'int', '0', 'continue at this revision instead of one above the whole backup'),
+      new Flag(
+        'continue-at',
+        'int or auto',
+        '0',
+        'continue at this revision; auto is also above restores that the target does not know',
+      ),
       new Flag('from-snapshot', 'string', '', 'start from the full snapshot with this ID instead of the nearest one'),
       new Flag('to-revision', 'int', '0', 'restore the state at this revision'),
       new Flag('to-time', 'string', '', 'restore the state at this time, such as 2026-03-01T14:05:00Z or "1 hour ago"'),

@@ -196,14 +196,19 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
       '--initial-advertise-peer-urls. Then start kvd on each directory with these flags.',
       'The new cluster may differ from the old one in its members and its number of partitions.',
       'By default, revisions and fencing tokens that were issued after the snapshot are issued again, and watches that',
-      'saw them miss changes. Unless all clients are restarted, add --bump-revision=1000000000 --mark-compacted.',
+      'saw them miss changes. Unless all clients are restarted, add --continue-at=auto. It continues above every earlier',
+      'restore too, and records that in <file>.restored. For several members, it only prints the revision to give to each.',
       'The file may also be a snapshot of etcd 3.4 to 3.7. If a restore is interrupted, run it again.',
     ].join('\n'),
-    examples: [
-      'kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep --bump-revision=1000000000 --mark-compacted',
-    ],
+    examples: ['kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep --continue-at=auto'],
     flags: [
       ...RESTORE_FLAGS,
+      new Flag(
+        'continue-at',
+        'int or auto',
+        '0',
+        'continue at this revision; auto is above all that may have been used',
+      ),
       SNAPSHOT_KEY,
       switchFlag('skip-hash-check', "accept a copy of etcd's member/snap/db, which has no checksum"),
     ].sort((a, b) => (a.title < b.title ? -1 : 1)),

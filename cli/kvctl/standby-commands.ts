@@ -19,22 +19,16 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
       'The alarm stays even if the promotion fails: "kvctl alarm disarm" at the source removes it.',
       'A promotion cannot be undone, and may complete even if kvctl is interrupted. Running it again is harmless.',
     ].join('\n'),
-    examples: [
-      'kvctl standby promote --fence-source',
-      'kvctl standby promote --force --bump-revision=1000000000 --mark-compacted',
-    ],
+    examples: ['kvctl standby promote --fence-source', 'kvctl standby promote --force --mark-compacted'],
     flags: [
       new Flag(
         'bump-revision',
-        'count',
-        '0',
-        "with --force: skip this many revisions, which the source's clients may have seen",
+        'int or auto',
+        'auto',
+        "with --force: skip this many revisions; auto skips all that the source's clients may have seen",
       ),
       switchFlag('fence-source', 'first make the source refuse writes; the quiet period may then end early'),
-      switchFlag(
-        'force',
-        'do not contact the source; changes that were not copied are lost, and their revisions are issued again without --bump-revision',
-      ),
+      switchFlag('force', 'do not contact the source; changes that were not copied are lost'),
       switchFlag('mark-compacted', 'with --force: compact all history, so that watchers must read the keys again'),
       new Flag('quiet-period', 'duration', '25s', 'how long the source must be without writes and keep-alives'),
       new Flag('timeout', 'duration', '30s', 'how long the standby may take to catch up, besides the quiet period'),
@@ -51,5 +45,20 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
     flags: [],
     refusesProtobuf: true,
     load: async () => (await import('./commands/standby.js')).status,
+  },
+  {
+    path: 'standby switchover',
+    usage: 'standby switchover [flags]',
+    summary: 'Makes the standby take over from its source while clients keep running',
+    description: [
+      'Run it at the standby. The source, which must be Hexkeep, then refuses its clients, and the standby copies the last',
+      'changes and becomes writable. No write is lost. Sessions, locks and watches of a RegionalClient continue.',
+      'To fail back, start the former source with empty directories and --standby-of, and run this command there.',
+      'If it fails or is interrupted, run it again: that is always safe. Until then the source may refuse its clients.',
+    ].join('\n'),
+    examples: ['kvctl --endpoints=standby-1:2379 standby switchover'],
+    flags: [new Flag('timeout', 'duration', '30s', 'how long the standby may take to catch up')],
+    refusesProtobuf: true,
+    load: async () => (await import('./commands/standby.js')).switchover,
   },
 ];

@@ -105,6 +105,7 @@ describe('toNodeConfig', () => {
     ['--experimental-snapshot-catchup-entries=9', { catchUpEntries: 9 }],
     ['--reported-version=3.6.7', { reportedVersion: '3.6.7' }],
     ['--partitions=auto', { partitions: 0, grows: true }],
+    ['--force-new-cluster-bump-revision=auto', { forceBumpRevision: 1_000_000_000, forceBumpsByClock: true }],
     ['--partitions=3', { partitions: 3 }],
     ['--upgrade-finish-after=1h30m', { upgradeFinishAfterMs: 5_400_000 }],
     ['--upgrade-finish-after=0s', { upgradeFinishAfterMs: 0 }],

@@ -1,6 +1,7 @@
 // Validates the settings and converts them to the configuration of a node.
 
 import { relative } from 'node:path';
+import { REVISION_MARGIN } from '../../src/backup/continuation.js';
 import { type AutoCompaction, type InitialMember, isSecure, type NodeConfig, socketPathOf } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
@@ -187,7 +188,7 @@ export function toNodeConfig(
     auditFilter: auditFilter(read),
     encryption: encryptionOf(read),
     forceNewCluster: read.bool('force-new-cluster'),
-    forceBumpRevision: forceBumpRevision(read),
+    ...forceBumpOf(read),
     unsafeNoFsync: read.bool('unsafe-no-fsync'),
   };
 }
@@ -460,8 +461,10 @@ export function toLogSettings(settings: Settings, warn = noWarnings): LogSetting
   return { level: level as LogLevel, outputs, rotation, format };
 }
 
-function forceBumpRevision(read: Reader): number | undefined {
+function forceBumpOf(read: Reader): Pick<NodeConfig, 'forceBumpRevision' | 'forceBumpsByClock'> {
+  if (read.text('force-new-cluster-bump-revision').toLowerCase() === 'auto')
+    return { forceBumpRevision: REVISION_MARGIN, forceBumpsByClock: true };
   const bump = read.atLeast('force-new-cluster-bump-revision', 0);
   if (bump > 2 ** 50) throw new ConfigError('--force-new-cluster-bump-revision is too large: the maximum is 2^50');
-  return bump || undefined;
+  return { forceBumpRevision: bump || undefined };
 }

@@ -440,9 +440,9 @@ export const FLAGS: readonly Flag[] = [
     ],
     [
       'force-new-cluster-bump-revision',
-      'int',
+      'int or auto',
       '0',
-      'With --force-new-cluster, skip this many revisions, such as 1000000000. Otherwise lost revisions and fencing tokens are issued again.',
+      'With --force-new-cluster, skip this many revisions; auto skips all that may have been used. Otherwise lost revisions and fencing tokens are issued again.',
     ],
     [
       'unsafe-no-fsync',

@@ -21,6 +21,8 @@ export interface Plan {
   readonly pipelining?: boolean;
   /** Clients send requests directly to partition leaders; default: no. */
   readonly routing?: boolean;
+  /** Clients detect restores, as users' clients do; default: no. */
+  readonly detectsRestores?: boolean;
   /** Data on disk is encrypted; default: no. */
   readonly encrypted?: boolean;
   /** Authentication is enabled, with this kind of token; default: it is disabled. */

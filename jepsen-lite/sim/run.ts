@@ -129,6 +129,7 @@ class SimRun {
     this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
     this.#cluster.pipelining = plan.pipelining ?? false;
     this.#cluster.routing = plan.routing ?? false;
+    this.#cluster.detectsRestores = plan.detectsRestores ?? false;
     // Reported load determines leader placement: leaders gather on a few nodes, stay where they are, or avoid a busy
     // node.
     this.#cluster.names.forEach((name, i) => {

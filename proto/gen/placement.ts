@@ -476,6 +476,7 @@ export interface Recovery {
   term: number;
   revision: number;
   plannedOn: RoutingStamp | undefined;
+  count?: number | undefined;
 }
 
 /** Recovery as input to the encoder: omitted fields have their zero value. */
@@ -489,13 +490,14 @@ export interface RecoveryInit {
   term?: number | undefined;
   revision?: number | undefined;
   plannedOn?: RoutingStampInit | undefined;
+  count?: number | undefined;
 }
 
 export const Recovery: Codec<Recovery, RecoveryInit> = {
   name: 'hexkeep.placement.v1.Recovery',
-  fields: { step: 'number', phase: RecoveryPhase, plan: 'string', lost: [() => RecoveryMember], survivors: [() => RecoveryMember], partitions: [() => RecoveredPartition], term: 'number', revision: 'number', plannedOn: () => RoutingStamp },
+  fields: { step: 'number', phase: RecoveryPhase, plan: 'string', lost: [() => RecoveryMember], survivors: [() => RecoveryMember], partitions: [() => RecoveredPartition], term: 'number', revision: 'number', plannedOn: () => RoutingStamp, count: 'number' },
   empty(): Recovery {
-    return { step: 0, phase: 0, plan: '', lost: [], survivors: [], partitions: [], term: 0, revision: 0, plannedOn: undefined };
+    return { step: 0, phase: 0, plan: '', lost: [], survivors: [], partitions: [], term: 0, revision: 0, plannedOn: undefined, count: undefined };
   },
   encodeTo(m: RecoveryInit, w: Writer): Writer {
     if (m.step !== undefined && m.step !== 0) writeNumber(w.uint32(8), m.step);
@@ -507,6 +509,7 @@ export const Recovery: Codec<Recovery, RecoveryInit> = {
     if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(56), m.term);
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(64), m.revision);
     if (m.plannedOn !== undefined) RoutingStamp.encodeTo(m.plannedOn, w.uint32(74).fork()).ldelim();
+    if (m.count !== undefined) w.uint32(80).uint32(m.count);
     return w;
   },
   encode(m: RecoveryInit): Uint8Array {
@@ -548,8 +551,11 @@ export const Recovery: Codec<Recovery, RecoveryInit> = {
         case 74:
           m.plannedOn = RoutingStamp.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 80:
+          m.count = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.placement.v1.Recovery');

@@ -47,6 +47,7 @@ export interface StandbyStatus {
   lagMs: number;
   problem: string;
   canFenceSource: boolean;
+  canSwitchOver: boolean;
 }
 
 /** StandbyStatus as input to the encoder: omitted fields have their zero value. */
@@ -59,13 +60,14 @@ export interface StandbyStatusInit {
   lagMs?: number | undefined;
   problem?: string | undefined;
   canFenceSource?: boolean | undefined;
+  canSwitchOver?: boolean | undefined;
 }
 
 export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
   name: 'hexkeep.standby.v1.StandbyStatus',
-  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool' },
+  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool' },
   empty(): StandbyStatus {
-    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false };
+    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false };
   },
   encodeTo(m: StandbyStatusInit, w: Writer): Writer {
     if (m.state !== undefined && m.state.length > 0) w.uint32(10).string(m.state);
@@ -76,6 +78,7 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
     if (m.lagMs !== undefined && m.lagMs !== 0) writeNumber(w.uint32(48), m.lagMs);
     if (m.problem !== undefined && m.problem.length > 0) w.uint32(58).string(m.problem);
     if (m.canFenceSource === true) w.uint32(64).bool(m.canFenceSource);
+    if (m.canSwitchOver === true) w.uint32(72).bool(m.canSwitchOver);
     return w;
   },
   encode(m: StandbyStatusInit): Uint8Array {
@@ -114,8 +117,11 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
         case 64:
           m.canFenceSource = r.bool();
           break;
+        case 72:
+          m.canSwitchOver = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyStatus');
@@ -130,6 +136,8 @@ export interface StandbyPromoteRequest {
   quietMs: number;
   timeoutMs: number;
   fenceSource: boolean;
+  bumpByClock: boolean;
+  switchover: boolean;
 }
 
 /** StandbyPromoteRequest as input to the encoder: omitted fields have their zero value. */
@@ -140,13 +148,15 @@ export interface StandbyPromoteRequestInit {
   quietMs?: number | undefined;
   timeoutMs?: number | undefined;
   fenceSource?: boolean | undefined;
+  bumpByClock?: boolean | undefined;
+  switchover?: boolean | undefined;
 }
 
 export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteRequestInit> = {
   name: 'hexkeep.standby.v1.StandbyPromoteRequest',
-  fields: { force: 'bool', bumpRevision: 'number', markCompacted: 'bool', quietMs: 'number', timeoutMs: 'number', fenceSource: 'bool' },
+  fields: { force: 'bool', bumpRevision: 'number', markCompacted: 'bool', quietMs: 'number', timeoutMs: 'number', fenceSource: 'bool', bumpByClock: 'bool', switchover: 'bool' },
   empty(): StandbyPromoteRequest {
-    return { force: false, bumpRevision: 0, markCompacted: false, quietMs: 0, timeoutMs: 0, fenceSource: false };
+    return { force: false, bumpRevision: 0, markCompacted: false, quietMs: 0, timeoutMs: 0, fenceSource: false, bumpByClock: false, switchover: false };
   },
   encodeTo(m: StandbyPromoteRequestInit, w: Writer): Writer {
     if (m.force === true) w.uint32(8).bool(m.force);
@@ -155,6 +165,8 @@ export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteR
     if (m.quietMs !== undefined && m.quietMs !== 0) w.uint32(32).uint32(m.quietMs);
     if (m.timeoutMs !== undefined && m.timeoutMs !== 0) w.uint32(40).uint32(m.timeoutMs);
     if (m.fenceSource === true) w.uint32(48).bool(m.fenceSource);
+    if (m.bumpByClock === true) w.uint32(56).bool(m.bumpByClock);
+    if (m.switchover === true) w.uint32(64).bool(m.switchover);
     return w;
   },
   encode(m: StandbyPromoteRequestInit): Uint8Array {
@@ -187,8 +199,14 @@ export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteR
         case 48:
           m.fenceSource = r.bool();
           break;
+        case 56:
+          m.bumpByClock = r.bool();
+          break;
+        case 64:
+          m.switchover = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyPromoteRequest');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { realRandom } from '../runtime/real.js';
-import { Continuation, continuationAfter, highestRevisionIn } from './continuation.js';
+import { automaticContinuation, Continuation, continuationAfter, highestRevisionIn } from './continuation.js';
 import { catalogOf } from './repository/catalog.js';
 import { MemoryStore } from './repository/memory-store.js';
 import { fullKey, NO_RUN, segmentKey } from './repository/names.js';
@@ -68,4 +68,13 @@ it('reports a chosen revision that an earlier restore has used', async () => {
     2e9,
   ]);
   expect(again.overlapAt(again.revision)).toBeUndefined();
+});
+
+it('an automatic continuation rises with the clock, and keeps its margin with any clock', () => {
+  const nowMs = Date.UTC(2027, 0);
+  expect(automaticContinuation(5, nowMs + 1_000) - automaticContinuation(5, nowMs)).toBe(1_000_000);
+  for (const wallMs of [0, Date.UTC(2100, 0), Number.NaN]) expect(automaticContinuation(5, wallMs)).toBe(1_000_000_005);
+  const restored = automaticContinuation(5, Date.UTC(2090, 0));
+  expect(automaticContinuation(restored, nowMs)).toBe(restored + 1_000_000_000);
+  expect(restored).toBeLessThan(2 ** 51);
 });

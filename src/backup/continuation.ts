@@ -1,16 +1,29 @@
-// Chooses the revision at which a cluster continues after it is restored from a continuous backup
-// (docs/design/backup.md).
+// Chooses the revision at which a cluster continues after it has gone back in time (docs/design/backup.md).
 //
-// A restored cluster may issue revisions that the backup never sees. Each restore of a member therefore leaves an empty
+// A cluster that is restored from a continuous backup may issue revisions that the backup never sees. Each restore of a member therefore leaves an empty
 // object `restored-REVISION-PLAN-MEMBER` in the target. It is not in a folder of its own, because a folder that the
 // operator's account has created could be unreadable for the backup's writer.
 
 import { createHash } from 'node:crypto';
+import { limits } from '../limits.js';
 import type { Catalog } from './repository/catalog.js';
 import type { Repository } from './repository/repository.js';
 
 /** More revisions than a backup can have missed: over a day of 10,000 writes per second. */
 export const REVISION_MARGIN = 1_000_000_000;
+
+/**
+ * A revision above all that were issued before this time, also by clusters of which nothing is left. It is only ever a
+ * second lower bound: what the data and the records of earlier restores require applies whatever the clock says.
+ */
+export function revisionOfTime(wallMs: number): number {
+  const revision = Math.floor(wallMs - limits.clockEpochMs) * limits.clockRevisionsPerMs;
+  return revision > 0 && revision <= limits.clockRevisionMax ? revision : 0;
+}
+
+/** The revision that `auto` stands for, if `highest` is the highest one that is known to have been used. */
+export const automaticContinuation = (highest: number, wallMs: number): number =>
+  Math.max(highest + REVISION_MARGIN, revisionOfTime(wallMs));
 
 const RECORD = /^restored-(\d{1,16})-([0-9a-f]{16})-([0-9a-f]{16})$/;
 

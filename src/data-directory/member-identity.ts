@@ -60,6 +60,8 @@ export interface Identity {
   readonly forcing?: 'applying' | 'installing' | 'cleaning' | 'done' | undefined;
   /** The revisions that it skips. Recorded, because a start without the flags completes an interrupted run. */
   readonly forcingBump?: number | undefined;
+  /** The lowest revision at which it continues. */
+  readonly forcingFloor?: number | undefined;
 }
 
 /** The settings that bootstrap a cluster. */
@@ -443,5 +445,6 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     ...(typeof record.name === 'string' && { name: record.name }),
     ...(record.forcing === undefined ? {} : { forcing: record.forcing }),
     ...(record.forcingBump === undefined ? {} : { forcingBump: record.forcingBump }),
+    ...(record.forcingFloor === undefined ? {} : { forcingFloor: record.forcingFloor }),
   };
 }

@@ -14,6 +14,13 @@ export const standbyErrors = {
   ),
   /** Unavailable, so that the holder keeps trying: its lease survives the promotion. */
   standbyKeepAlive: define(Code.unavailable, 'hexkeep: this cluster is a standby and does not renew leases', true),
+  /** The request had no effect. */
+  switchedOver: define(
+    Code.failedPrecondition,
+    'hexkeep: this cluster has been switched over to its standby; use that cluster',
+  ),
+  /** Unavailable, so that watches and keep-alives try again, and reach the standby. */
+  switchingOver: define(Code.unavailable, 'hexkeep: the stream has ended for a switchover to the standby cluster'),
   standbyHasData: define(
     Code.failedPrecondition,
     'hexkeep: this cluster has data of its own; a standby must be a new, empty cluster',

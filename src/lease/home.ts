@@ -1,12 +1,13 @@
 // The work of the leader of a lease's home partition: keep-alives, time-to-live requests, registration of other
 // partitions that hold keys attached to the lease, expiry and revocation.
 
-import { invariant } from '../errors.js';
+import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
 import { decodeCheck } from '../mvcc/apply/authorization.js';
+import { isSwitchedOver } from '../mvcc/apply/corrupt-alarm.js';
 import { decodeLeaseIds, encodeRegistration } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import { versionOf } from '../mvcc/tables/lease-table.js';
@@ -25,6 +26,8 @@ const NOTHING = Buffer.alloc(0);
 export interface LeaseHomeOptions extends RevocationsOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly checkpoints: CheckpointPolicy;
+  /** If it is given, no lease is renewed once the cluster has been switched over. */
+  readonly system?: GroupHandle;
   /** Called on the leader when an expired lease is gone, with the time since its deadline. */
   readonly onExpired?: (lateMs: number) => void;
 }
@@ -160,6 +163,7 @@ export class LeaseHome {
   async #keepAlive(body: Uint8Array): Promise<Uint8Array> {
     const leading = this.#leading.get();
     const { term, deadlines, checkpoints } = leading;
+    const { system } = this.#options;
     const ids = decodeLeaseIds(body);
     const arrivedMs = this.#clock.monotonicMs();
     const renewing: LeaseDeadline[] = [];
@@ -172,6 +176,9 @@ export class LeaseHome {
     let commitIndex: number;
     try {
       commitIndex = await this.#confirmRenewals(leading, ids);
+      // A switchover raises every partition's fence after it has marked the cluster, which this member may not know yet.
+      if (system !== undefined && system.store.users.fence < this.#group.store.users.fence) await system.readIndex();
+      if (system !== undefined && isSwitchedOver(system.store)) throw errors.switchingOver();
     } finally {
       for (const lease of renewing) lease.renewals--;
     }

@@ -131,9 +131,10 @@ class NodeLessor {
         this.#knowsOwners || isEnabled({ clusterVersion: knownVersion() }, features.leaseOwners),
     };
     const canDeleteKeys = (): boolean => isEnabled({ clusterVersion: knownVersion() }, features.homeKeyDeletion);
+    const shared = { system: router.system, partition, runtime, transactions, checkpoints, onExpired, canDeleteKeys };
     const homeIn = (group: GroupHandle): Home => ({
       group,
-      home: new LeaseHome({ home: group, partition, runtime, transactions, checkpoints, onExpired, canDeleteKeys }),
+      home: new LeaseHome({ home: group, ...shared }),
       keepAlives: new LeaderCalls(group, PeerMethod.leaseKeepAlive, KEEP_ALIVE_FIGURES, timers),
       timesToLive: new LeaderCalls(group, PeerMethod.leaseTimeToLive, TIME_TO_LIVE_FIGURES, timers),
     });

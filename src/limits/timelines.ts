@@ -14,4 +14,10 @@ export const timelineLimits = {
   trailSegmentsAtOnce: local(8, [1, 3]),
   /** Keys whose versions `backup verify` follows. Of a larger cluster it follows a sample. */
   verifiedKeysMax: fixed(500_000, SAFETY),
+  /** The start of 2026 in UTC. */
+  clockEpochMs: fixed(1_767_225_600_000, SAFETY),
+  /** The revisions that a recovery skips for each millisecond since 2026: more than any cluster issues. */
+  clockRevisionsPerMs: fixed(1_000, SAFETY),
+  /** The clock reaches this in 2097. A later time is ignored, so that a wrong clock leaves three quarters of all revisions. */
+  clockRevisionMax: fixed(2 ** 51, SAFETY),
 } as const;

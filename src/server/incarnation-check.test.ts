@@ -10,9 +10,9 @@ const PROMOTED_INCARNATION = 4n;
 const clientOfSource = { metadata: new Map([[INCARNATION, formatIdentity(SOURCE)]]) };
 
 /** A former standby whose promotion lost nothing, and which now has the given incarnation. */
-function promoted(incarnation: bigint): NodeServices {
+function promoted(incarnation: bigint, count = 0): NodeServices {
   const standby = { isReadOnly: false, succession: { ...SOURCE, promotedIncarnationId: PROMOTED_INCARNATION } };
-  const store = { standby, memberTable: { incarnation } };
+  const store = { standby, memberTable: { incarnation }, placement: { recovery: { count } } };
   return { clusterId: 3n, router: { system: { store } } } as unknown as NodeServices;
 }
 
@@ -22,8 +22,10 @@ it("accepts the source's clients at a promoted standby", () => {
   expect(new IncarnationCheck(services).refusalOf(clientOfSource)).toBeUndefined();
 });
 
-it("refuses the source's clients once the promoted standby has become a forced new cluster", () => {
-  const services = promoted(PROMOTED_INCARNATION + 1n);
+it.each([
+  ['become a forced new cluster', promoted(PROMOTED_INCARNATION + 1n)],
+  ['recovered a partition', promoted(PROMOTED_INCARNATION, 1)],
+])("refuses the source's clients once the promoted standby has %s", (_, services) => {
   expect(new IncarnationCheck(services).refusalOf(clientOfSource)).toSatisfy(errors.otherIncarnation.is);
   expect(describeHistory(services)).toMatchObject({ sourceClusterId: 0n, sourceIncarnationId: 0n });
 });

@@ -13,10 +13,14 @@ type Described = Pick<
   'clusterId' | 'incarnationId' | 'isStandby' | 'sourceClusterId' | 'sourceIncarnationId'
 >;
 
-export function describeHistory({ clusterId, router }: Services): Described {
+const recoveriesOf = ({ router }: Services): number => router.system.store.placement.recovery?.count ?? 0;
+
+export function describeHistory(services: Services): Described {
+  const { clusterId, router } = services;
   const { memberTable, standby } = router.system.store;
-  const incarnationId = memberTable.incarnation;
-  // A forced new cluster keeps the record, but may have lost writes since the promotion.
+  // A partition recovery loses writes, so it starts another history for clients, but not for members and backups.
+  const incarnationId = BigInt.asUintN(64, memberTable.incarnation + BigInt(recoveriesOf(services)));
+  // A forced new cluster or a recovery keeps the record, but may have lost writes since the promotion.
   const source = standby.succession?.promotedIncarnationId === incarnationId ? standby.succession : undefined;
   return {
     clusterId,
@@ -29,19 +33,33 @@ export function describeHistory({ clusterId, router }: Services): Described {
 
 export class IncarnationCheck {
   readonly #services: Services;
-  /** The cluster's own identity, once a request has named it. It does not change while the node runs. */
+  /** The cluster's own identity, once a request has named it. Only a recovery changes it while the node runs. */
   #own: string | undefined;
+  #recoveries: number;
 
   constructor(services: Services) {
     this.#services = services;
+    this.#recoveries = recoveriesOf(services);
+  }
+
+  /** Calls `listener` when the cluster may have stopped continuing a history. */
+  onChange(listener: () => void): void {
+    const { standby, placement } = this.#services.router.system.store;
+    standby.onChange(listener);
+    placement.onChange(listener);
   }
 
   /** Returns the error that refuses the caller, unless this cluster continues every history that it names. */
   refusalOf({ metadata }: Pick<Caller, 'metadata'>): Error | undefined {
     const names = metadata.get(INCARNATION);
-    if (names === undefined || names === this.#own) return undefined;
+    if (names === undefined) return undefined;
+    const recoveries = recoveriesOf(this.#services);
+    if (names === this.#own && recoveries === this.#recoveries) return undefined;
     const history = describeHistory(this.#services);
-    if (history.incarnationId !== 0n && names === formatIdentity(history)) this.#own = names;
+    if (history.incarnationId !== 0n && names === formatIdentity(history)) {
+      this.#own = names;
+      this.#recoveries = recoveries;
+    }
     const source = { clusterId: history.sourceClusterId, incarnationId: history.sourceIncarnationId };
     for (const name of names.split(',')) {
       const named = parseIdentity(name);

@@ -29,6 +29,7 @@ import { type MethodInfo, methodInfo, routeInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
 import { RecordedStream } from './recorded-stream.js';
 import type { RequestObserver } from './request-observer.js';
+import { checkNotSwitchedOver, onSwitchover } from './switchover.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
@@ -99,11 +100,14 @@ export class Interceptor {
     this.limits = new CallLimits(services);
     this.#leaderless = new LeaderlessStreams(services);
     this.#incarnation = new IncarnationCheck(services);
-    services.router.system.store.standby.onChange(() => {
-      for (const stream of [...this.#dataStreams]) {
+    this.#incarnation.onChange(() => {
+      for (const stream of [...this.#access.streams]) {
         const refused = this.#incarnation.refusalOf(stream);
         if (refused !== undefined) stream.cut(refused);
       }
+    });
+    onSwitchover(services.router.system, () => {
+      for (const stream of [...this.#access.streams]) if (!stream.isPublic) stream.cut(errors.switchingOver());
     });
     health.onQuarantined(() => {
       for (const stream of [...this.#access.streams]) if (!stream.isPublic) stream.cut(errors.memberCorrupt());
@@ -126,6 +130,7 @@ export class Interceptor {
    */
   admit<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
     this.#checkServes(method);
+    checkNotSwitchedOver(this.#services.router.system, method, request);
     const refused = this.#incarnation.refusalOf(caller);
     if (refused !== undefined) throw refused;
     if (this.#services.disks?.isLeftBehind === true && needsCurrentData(method) && !method.learnerServes(request))

@@ -90,6 +90,17 @@ describe('a restore', () => {
     expect(await restore(kind, '--routing-rules=cells/ +1')).toBe(kept);
     expect(await restore(kind, '--routing-rules=none')).not.toBe(kept);
   });
+
+  test.each(['snapshot', 'backup'])('of a %s continues higher each time with --continue-at=auto', async (kind) => {
+    const continuation = async (): Promise<number> => {
+      const dataDir = `--data-dir=${pathOf(`restored-${restores++}`)}`;
+      const { stderr } = await kvctl(`${kind} restore --continue-at=auto`, pathOf(kind), dataDir);
+      return Number(/: revision (\d+)/.exec(stderr)?.[1]);
+    };
+    const first = await continuation();
+    expect(first).toBeGreaterThan(1_000_000_000);
+    expect(await continuation()).toBeGreaterThanOrEqual(first + 1_000_000_000);
+  });
 });
 
 test('--limit=0 prints all', async () => {

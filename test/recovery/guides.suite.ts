@@ -108,11 +108,15 @@ describe('Backup and recovery', () => {
     await shell.run(guide.take('snapshot save backup.db'));
     expect(await shell.run(guide.take('snapshot status'))).toContain('REVISION');
     await server.stop();
-    const restore = guide.take('snapshot restore backup.db');
+    const first = guide.take('snapshot restore backup.db');
+    const refused = shell.start(first);
+    await refused.ended;
+    const [continueAt = ''] = /--continue-at=\d+/.exec(refused.output) ?? [];
+    const restore = first.replace('--continue-at=auto', continueAt);
     const members = [1, 2, 3].map(async (n) => {
       const command = restore.replace(/ node1(?!=)/g, ` node${n}`).replace(/(peer-urls http:\S+\.)1:/, `$1${n}:`);
       await shell.run(command);
-      const flags = command.replace(/kvctl snapshot restore .*--mark-compacted/, '');
+      const flags = command.replace(/kvctl snapshot restore .*--continue-at=\d+/, '');
       await shell.serve(`kvd ${addressesOf(n)} ${flags}`);
     });
     await Promise.all(members);

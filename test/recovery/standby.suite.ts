@@ -1,14 +1,15 @@
 // A standby of real processes follows Debian's etcd and Hexkeep, with authentication, and is promoted with kvctl.
 
 import { execFile } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
-import { Client } from '../../src/client/index.js';
+import { Client, type OwnedResource, op, RegionalClient } from '../../src/client/index.js';
 import { TestAuthority } from '../support/fakes/certificates.js';
 import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
 import { ROOT } from '../support/harness/paths.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
 
@@ -124,6 +125,74 @@ it.each(['etcd', 'hexkeep'] as const)('fences %s, and waits for the holder of a 
   expect(await keysAt(clientOf(standby))).toEqual(await keysAt(old));
   expect((await kvctl(source, 'alarm', 'disarm')).code).toBe(0);
   await put(old, 'again');
+});
+
+it('switches a region over and back while a dispatcher assigns rides', async () => {
+  await using primary = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  await using standby = await Cluster.start({
+    kind: 'hexkeep',
+    size: 1,
+    flags: [`--standby-of=http://${primary.endpoints[0]}`],
+  });
+  const eu = { endpoints: primary.endpoints, standby: standby.endpoints, prefixes: ['eu/'] };
+  using regions = new RegionalClient({ local: 'eu', regions: { eu } });
+  const { local } = regions;
+  const group = local.ownership.group('eu/cells');
+  await group.add(['north']);
+  const cells: OwnedResource[] = [];
+  await group.join({ name: 'a', session: () => local.lease.session(30), onError: () => {} }, (cell) =>
+    cells.push(cell),
+  );
+  await expect.poll(() => cells.length, POLL).toBe(1);
+  const [cell] = cells as [OwnedResource];
+  let [rides, isRunning] = [0, true];
+  const dispatching = (async () => {
+    for (; isRunning; rides++) {
+      const { succeeded } = await local.kv
+        .txn()
+        .if(cell.guard())
+        .do(op.put(`eu/rides/${rides}`, ''))
+        .commit();
+      expect(succeeded).toBe(true);
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+  })();
+  const switchOver = async (to: Cluster): Promise<void> => {
+    await expect.poll(async () => (await kvctl(to, 'standby', 'status')).stdout, POLL).toMatch(/following/);
+    expect(await kvctl(to, 'standby', 'switchover')).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^Promoted/),
+    });
+    expect((await kvctl(to, 'standby', 'switchover')).stdout).toMatch(/already/);
+    const before = rides;
+    await Promise.race([dispatching, expect.poll(() => rides, POLL).toBeGreaterThan(before + 5)]);
+    expect(local.hasFailedOver).toBe(to === standby);
+  };
+  expect((await kvctl(primary, 'standby', 'switchover')).stderr).toContain('not a standby');
+  await switchOver(standby);
+  await expect(keysAt(clientOf(primary))).rejects.toThrow('has been switched over');
+  const [old] = primary.members as [Member];
+  await old.stop();
+  rmSync(old.options.dataDir, { recursive: true });
+  old.environment = { ETCD_STANDBY_OF: `http://${standby.endpoints[0]}` };
+  await primary.startAll();
+  await switchOver(primary);
+  isRunning = false;
+  await dispatching;
+  expect((await clientOf(primary).kv.prefix('eu/rides/')).count).toBe(rides);
+  expect([cells.length, cell.held]).toEqual([1, true]);
+  expect((await kvctl(standby, 'alarm', 'disarm')).code).toBe(0);
+  await put(clientOf(standby), 'disarmed');
+});
+
+it('skips revisions by default at a forced promotion', async () => {
+  await using source = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  const flags = [`--standby-of=http://${source.endpoints[0]}`];
+  await using standby = await Cluster.start({ kind: 'hexkeep', size: 1, flags });
+  await expect.poll(async () => (await kvctl(standby, 'standby', 'status')).stdout, POLL).toMatch(/following/);
+  await source.members[0]?.kill();
+  expect((await kvctl(standby, 'standby', 'promote', '--force')).code).toBe(0);
+  expect(await put(clientOf(standby), 'own')).toBeGreaterThan(1_000_000_000);
 });
 
 it('loads etcd with a client certificate, reports its loss, and is promoted by force', async () => {

@@ -1,6 +1,11 @@
 // `backup restore`: creates a member's data directory from a continuous backup.
 
-import { Continuation, continuationAfter, type MemberRestore } from '../../../src/backup/continuation.js';
+import {
+  Continuation,
+  continuationAfter,
+  type MemberRestore,
+  revisionOfTime,
+} from '../../../src/backup/continuation.js';
 import { fullId } from '../../../src/backup/repository/names.js';
 import { type BackupTarget, type OpenedBackup, openBackup } from '../../../src/backup/repository/restore-point.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
@@ -11,10 +16,9 @@ import { onlyArgument, refuse } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime, timeFlag } from '../point-in-time.js';
 import { warn, write, writeError } from '../text.js';
-import { type Opened, type RestoreFlags, restoreFrom } from './snapshot-restore.js';
+import { hasSeveralMembers, type Opened, type RestoreFlags, restoreFrom } from './snapshot-restore.js';
 
 interface Flags extends RestoreFlags, BackupSourceFlags {
-  readonly continueAt: number;
   readonly fromSnapshot: string;
   readonly toRevision: number;
   readonly toTime: string;
@@ -34,9 +38,6 @@ function targetOf({ history, fromSnapshot, toRevision, toTime }: Flags): BackupT
   };
 }
 
-const hasSeveralMembers = ({ initialCluster }: Flags): boolean =>
-  new Set(initialCluster.split(',').map((member) => member.split('=')[0])).size > 1;
-
 /** Members that are restored to different points would reject each other, so this refuses before any is written. */
 function checkRepeatable(
   flags: Flags,
@@ -44,7 +45,7 @@ function checkRepeatable(
   { range }: OpenedBackup,
   continueAt: number | undefined,
 ): void {
-  const isFixed = target.revision !== undefined || FIXED_TIME.test(flags.toTime);
+  const isFixed = (target.revision !== undefined || FIXED_TIME.test(flags.toTime)) && flags.continueAt !== 'auto';
   if (!hasSeveralMembers(flags) || (isFixed && target.snapshot !== undefined)) return;
   const point =
     target.revision === undefined
@@ -58,6 +59,7 @@ function checkRepeatable(
 
 /** The revision at which the cluster continues. Undefined if --bump-revision decides it. */
 function continuationOf({ continueAt, bumpRevision }: Flags, { revision }: Continuation): number | undefined {
+  if (continueAt === 'auto') return Math.max(revision, revisionOfTime(Date.now()));
   return bumpRevision > 0 ? undefined : continueAt || revision;
 }
 
@@ -91,9 +93,6 @@ export const restore: Run = async (context, args) => {
   const isJson = printsJson(context);
   const flags = context.options<Flags>();
   const target = targetOf(flags);
-  if (flags.continueAt < 0) refuse(`--continue-at=${flags.continueAt}: write 1 or more`);
-  if (flags.continueAt > 0 && flags.bumpRevision > 0)
-    refuse('--continue-at and --bump-revision are mutually exclusive: give one');
   const reached = { history: '', snapshot: '', time: '', revision: 0 };
   let continuation: Continuation | undefined;
   const open = async (): Promise<Opened> => {

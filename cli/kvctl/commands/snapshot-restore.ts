@@ -1,6 +1,8 @@
 // `snapshot restore`: creates the data directory for a member of a new cluster.
 
 import { readFile } from 'node:fs/promises';
+import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
+import { automaticContinuation } from '../../../src/backup/continuation.js';
 import { placementText } from '../../../src/backup/first-layout.js';
 import { type Restored, restore as restoreInto } from '../../../src/backup/restore.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
@@ -13,6 +15,7 @@ import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { warnOfMissing } from '../missing-partitions.js';
 import { withProgress } from '../progress.js';
+import { RestoreRecord } from '../restore-record.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
@@ -30,6 +33,7 @@ export interface RestoreFlags {
   readonly partitions: number | 'auto';
   readonly routingRules: string;
   readonly bumpRevision: number;
+  readonly continueAt: number | 'auto';
   readonly markCompacted: boolean;
   readonly rootPasswordFile: string;
 }
@@ -43,9 +47,15 @@ export interface Opened {
 /** The value of --routing-rules that drops the snapshot's rules. */
 const NO_RULES = 'none';
 
+export const hasSeveralMembers = ({ initialCluster }: RestoreFlags): boolean =>
+  new Set(initialCluster.split(',').map((member) => member.split('=')[0])).size > 1;
+
 /** Validates the command line before the snapshot is read. Throws ExitError. */
 function check(flags: RestoreFlags): void {
-  const { bumpRevision, markCompacted } = flags;
+  const { bumpRevision, markCompacted, continueAt } = flags;
+  if (continueAt !== 'auto' && continueAt < 0) refuse(`--continue-at=${continueAt}: write 1 or more`);
+  if (continueAt !== 0 && bumpRevision > 0)
+    refuse('--continue-at and --bump-revision are mutually exclusive: give one');
   if (bumpRevision < 0) refuse(`--bump-revision=${bumpRevision}: the revision cannot be lowered; use 0 or more`);
   if (bumpRevision > 0 && !markCompacted) refuse('--mark-compacted required if --bump-revision > 0');
   if (bumpRevision === 0 && markCompacted) refuse('--mark-compacted is only for use with --bump-revision > 0');
@@ -136,13 +146,49 @@ export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opene
   }
 }
 
+/** A source whose first block has been read already. A pipe cannot be opened twice. */
+function resumed(
+  source: SnapshotSource,
+  first: SnapshotBlock | undefined,
+  rest: ReturnType<SnapshotSource['blocks']>,
+): SnapshotSource {
+  return {
+    async *blocks() {
+      try {
+        if (first) yield first;
+        yield* rest;
+      } finally {
+        await rest.return();
+      }
+    },
+    get digest() {
+      return source.digest;
+    },
+  };
+}
+
 export const restore: Run = async (context, args) => {
   const flags = context.options<RestoreFlags & KeyFlag & { readonly skipHashCheck: boolean }>();
   const [name] = args;
   if (name === undefined || args.length !== 1) refuse('snapshot restore requires exactly one argument');
-  const { revision } = await restoreFrom(flags, async () => ({ source: await openSnapshot(name, flags) }));
+  const record = new RestoreRecord(toUtf8(name));
+  const open = async (): Promise<Opened> => {
+    const source = await openSnapshot(name, flags);
+    if (flags.continueAt !== 'auto') return { source, continueAt: flags.continueAt || undefined };
+    const blocks = source.blocks();
+    const first = await blocks.next();
+    const highest = Math.max(first.value?.head?.revision ?? 0, await record.read());
+    const continueAt = automaticContinuation(highest, Date.now());
+    if (hasSeveralMembers(flags)) {
+      await blocks.return();
+      refuse(`all members must continue at the same revision: restore each of them with --continue-at=${continueAt}`);
+    }
+    return { source: resumed(source, first.value ?? undefined, blocks), continueAt };
+  };
+  const { revision } = await restoreFrom(flags, open);
+  if (flags.continueAt !== 0) return record.raiseTo(revision);
   if (flags.bumpRevision > 0) return;
   warn(
-    `revisions after ${revision} and their fencing tokens will be issued again, and watches that saw them will miss changes. Restart all clients, or restore with --bump-revision=1000000000 --mark-compacted`,
+    `revisions after ${revision} and their fencing tokens will be issued again, and watches that saw them will miss changes. Restart all clients, or restore with --continue-at=auto`,
   );
 };

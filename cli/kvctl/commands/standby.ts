@@ -1,4 +1,5 @@
-import { StandbyService } from '../../../proto/gen/standby.js';
+import { type StandbyPromoteRequestInit, StandbyService } from '../../../proto/gen/standby.js';
+import { REVISION_MARGIN } from '../../../src/backup/continuation.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { wantsJson, writeLine } from '../plain-output.js';
@@ -39,21 +40,28 @@ export const status: Run = async (context, args) => {
 interface PromoteOptions {
   readonly force: boolean;
   readonly fenceSource: boolean;
-  readonly bumpRevision: number;
+  readonly bumpRevision: number | 'auto';
   readonly markCompacted: boolean;
   readonly quietPeriod: number;
   readonly timeout: number;
 }
 
+function checkTimeout(timeout: number): void {
+  if (timeout <= 0 || timeout > DURATION_MS_MAX) refuse('--timeout must be positive and at most 1h');
+}
+
 export const promote: Run = async (context, args) => {
   const isJson = wantsJson('standby', context, args);
   const { force, fenceSource, bumpRevision, markCompacted, quietPeriod, timeout } = context.options<PromoteOptions>();
-  if (timeout <= 0 || timeout > DURATION_MS_MAX) refuse('--timeout must be positive and at most 1h');
+  checkTimeout(timeout);
   if (quietPeriod < 0 || quietPeriod > DURATION_MS_MAX) refuse('--quiet-period must be between 0s and 1h');
+  if (bumpRevision !== 'auto' && bumpRevision < 0) refuse('--bump-revision must be auto, 0 or more');
+  const bumpByClock = force && bumpRevision === 'auto';
   const request = {
     force,
     fenceSource,
-    bumpRevision,
+    bumpRevision: bumpRevision !== 'auto' ? bumpRevision : force ? REVISION_MARGIN : 0,
+    bumpByClock,
     markCompacted,
     quietMs: Math.ceil(quietPeriod),
     timeoutMs: Math.ceil(timeout + (force ? 0 : quietPeriod)),
@@ -66,6 +74,26 @@ export const promote: Run = async (context, args) => {
         '--fence-source needs cluster version 6 at the standby: finish its upgrade first',
       );
   }
+  await requestPromotion(context, request, isJson);
+};
+
+export const switchover: Run = async (context, args) => {
+  const isJson = wantsJson('standby', context, args);
+  const { timeout } = context.options<Pick<PromoteOptions, 'timeout'>>();
+  checkTimeout(timeout);
+  const { state, canSwitchOver } = await context.ask(StandbyService.status, {}, 'read');
+  if (state === 'none')
+    throw new ExitError(Exit.error, "this cluster is not a standby: give the standby's addresses in --endpoints");
+  if (!canSwitchOver)
+    throw new ExitError(Exit.error, 'a switchover needs cluster version 8 at the standby: finish its upgrade first');
+  await requestPromotion(context, { switchover: true, timeoutMs: Math.ceil(timeout) }, isJson);
+};
+
+async function requestPromotion(
+  context: Parameters<Run>[0],
+  request: StandbyPromoteRequestInit & { readonly timeoutMs: number },
+  isJson: boolean,
+): Promise<void> {
   const connection = await context.connection();
   // A promotion is idempotent, so it is retried like a read.
   const { alreadyPromoted, revision, warning } = await connection
@@ -77,4 +105,4 @@ export const promote: Run = async (context, args) => {
   if (alreadyPromoted) writeLine('The cluster has already been promoted, so nothing was changed');
   else writeLine(`Promoted at revision ${revision}`);
   if (warning !== '') writeLine(warning);
-};
+}

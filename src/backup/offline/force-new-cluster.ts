@@ -17,6 +17,7 @@ import { NO_NODE } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { GroupState } from '../../storage/storage-types.js';
 import { openStores, type Stores } from '../../storage/stores.js';
+import { revisionOfTime } from '../continuation.js';
 import { SnapshotLoader } from '../restore.js';
 import { skipRevisions } from './skip-revisions.js';
 import { makeSoleMember } from './sole-member.js';
@@ -87,7 +88,7 @@ class Forcing {
       // waits for that deletion and syncs it.
       await this.#clearStaged();
     }
-    await this.#record({ forcing: 'done', forcingBump: undefined });
+    await this.#record({ forcing: 'done', forcingBump: undefined, forcingFloor: undefined });
     this.#runtime.logger.warn(
       {},
       'forced a new cluster with this member alone; add the others with "kvctl member add"',
@@ -127,7 +128,8 @@ class Forcing {
     const lineage = { ...known, incarnation, clusterVersion, formerIncarnation: 0n };
     const members = [{ memberId, peerUrls: this.#config.advertisePeerUrls }];
     const forcingBump = this.#config.forceBumpRevision || undefined;
-    await this.#record({ forcing: 'applying', forcingBump, lineage, members, changed: true });
+    const forcingFloor = this.#config.forceBumpsByClock ? revisionOfTime(this.#runtime.clock.wallMs()) : undefined;
+    await this.#record({ forcing: 'applying', forcingBump, forcingFloor, lineage, members, changed: true });
   }
 
   async #apply(replicas: readonly StoppedReplica[]): Promise<void> {
@@ -163,11 +165,11 @@ class Forcing {
   /** The revisions that the new cluster skips. A standby skips none, because its source's next changes need them. */
   #skippedIn({ revision, system }: SurvivingData): AbandonedRange {
     if (system.standby.isReadOnly) return { after: revision, until: revision };
-    const until = revision + (this.#identity.forcingBump ?? 0);
+    const until = Math.max(revision + (this.#identity.forcingBump ?? 0), this.#identity.forcingFloor ?? 0);
     const message =
       until > revision
         ? 'the skipped revisions count as compacted, so running clients read their keys again'
-        : 'lost revisions and their fencing tokens will be issued again, and watches that saw them will miss changes; restart all clients. --force-new-cluster-bump-revision=1000000000 prevents this';
+        : 'lost revisions and their fencing tokens will be issued again, and watches that saw them will miss changes; restart all clients. --force-new-cluster-bump-revision=auto prevents this';
     this.#runtime.logger.warn({ revision, continuesAt: until }, message);
     return { after: revision, until };
   }

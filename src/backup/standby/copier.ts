@@ -27,7 +27,7 @@ import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { parseRule, sameRules } from '../../placement/routing/routing-rules.js';
 import type { SourceStatus } from '../changes/source.js';
 
-export type StandbyServices = Pick<NodeServices, 'router' | 'runtime'>;
+export type StandbyServices = Pick<NodeServices, 'router' | 'runtime'> & Partial<Pick<NodeServices, 'checkedClock'>>;
 
 const SAMPLE_INTERVAL_MS = 1_000;
 /** Replaces the incarnation of a source that has gone back, so that `bind` rejects it from then on. */
@@ -178,10 +178,10 @@ export class Copier {
   }
 
   /** Like `promote`, for a standby that has everything. It records that the source's clients may continue here. */
-  async succeed(): Promise<void> {
+  async succeed(incarnationId = this.partition.store.standby.incarnation): Promise<void> {
     const { revision, standby } = this.partition.store;
     const { store } = this.system;
-    const source = { clusterId: standby.source, incarnationId: standby.incarnation };
+    const source = { clusterId: standby.source, incarnationId };
     const succession = { ...source, promotedIncarnationId: store.memberTable.incarnation };
     const recorded = isEnabled(store, features.succession) ? succession : undefined;
     await this.#logStep(CommandKind.standbyPromote, revision, 0, recorded);

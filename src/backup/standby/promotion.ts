@@ -9,6 +9,7 @@ import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
+import { revisionOfTime } from '../continuation.js';
 import type { Follower, StandbySource } from './follower.js';
 import { LeaseSample } from './lease-sample.js';
 import type { SourceControl } from './source-control.js';
@@ -21,8 +22,10 @@ export const promotionTimeoutMs = ({ timeoutMs }: StandbyPromoteRequest): number
   Math.min(timeoutMs || TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX);
 
 export function checkPromotion(request: StandbyPromoteRequest, revision: number): void {
-  if (!request.force && (request.bumpRevision > 0 || request.markCompacted))
+  if (!request.force && (request.bumpRevision > 0 || request.bumpByClock || request.markCompacted))
     throw errors.standbyRejected('--bump-revision and --mark-compacted require --force');
+  if (request.switchover && (request.force || request.fenceSource || request.quietMs > 0))
+    throw errors.standbyRejected('a switchover cannot be forced, and has its own fence and no quiet period');
   if (request.force && request.fenceSource)
     throw errors.standbyRejected('--fence-source conflicts with --force, which does not contact the source');
   // Leave at least as many revisions for later writes as are skipped.
@@ -42,17 +45,20 @@ function possibleLoss({ copier, sourceRevision, lag }: Follower): string {
 /** The follower must be stopped. */
 export async function promoteByForce(
   follower: Follower,
-  { bumpRevision, markCompacted }: StandbyPromoteRequest,
+  { bumpRevision, bumpByClock, markCompacted }: StandbyPromoteRequest,
+  wallMs = 0,
 ): Promise<StandbyPromoteResponseInit> {
   const { copier } = follower;
   await copier.idle();
   const loss = possibleLoss(follower);
-  const revision = copier.partition.store.revision + bumpRevision;
+  const revision = Math.max(copier.partition.store.revision + bumpRevision, bumpByClock ? revisionOfTime(wallMs) : 0);
   await copier.promote(revision, markCompacted ? revision : 0);
   const advice =
-    bumpRevision > 0 && markCompacted
-      ? ''
-      : ' Later revisions and their fencing tokens may be issued again, and watches that saw them may miss changes, so restart those clients. Promoting with --bump-revision=1000000000 --mark-compacted prevents this.';
+    bumpRevision === 0
+      ? ' Later revisions and their fencing tokens may be issued again, and watches that saw them may miss changes, so restart those clients. Promoting with --bump-revision=auto --mark-compacted prevents this.'
+      : markCompacted
+        ? ''
+        : ` Watches of etcd clients that saw later revisions may miss changes: run "kvctl compact ${revision}", and restart those clients.`;
   return { revision, warning: `The forced promotion ${loss}${advice} Make sure that no client uses the source again.` };
 }
 
@@ -76,8 +82,10 @@ export async function promoteWhenCaughtUp(
   try {
     activity = await within(checking, promotionTimeoutMs(request), runtime.timers);
   } catch (error) {
+    if (request.switchover)
+      throw errors.standbyRejected(`not switched over: ${check.missing} (${messageOf(error)})${check.fenceNote}`);
     throw errors.standbyRejected(
-      `not promoted: ${check.missing} (${messageOf(error)}). If the source is gone for good, use --force, which ${possibleLoss(follower)} Add --bump-revision=1000000000 --mark-compacted if its clients keep running${check.fenceNote}`,
+      `not promoted: ${check.missing} (${messageOf(error)}). If the source is gone for good, use --force, which ${possibleLoss(follower)} Add --mark-compacted if its clients keep running${check.fenceNote}`,
     );
   } finally {
     stop.abort();
@@ -85,7 +93,7 @@ export async function promoteWhenCaughtUp(
   if (activity !== undefined)
     throw errors.standbyRejected(`not promoted: ${activity}. Stop its clients first${check.fenceNote}`);
   const { revision } = follower.copier.partition.store;
-  await follower.copier.succeed();
+  await follower.copier.succeed(check.incarnationId);
   return { revision, warning: check.warnings.join(' ') };
 }
 
@@ -100,6 +108,8 @@ class CatchUp {
   #hasUsers = false;
   /** `requested` from the moment at which the source may have its alarm. `partial` if it still accepts deletions. */
   #fence: 'none' | 'requested' | 'partial' | 'complete' = 'none';
+  /** The source's, as its clients see it. A partition recovery has made it differ from that of the change stream. */
+  incarnationId: bigint | undefined;
   /** What the check could not make sure of. */
   readonly warnings: string[] = [];
 
@@ -121,15 +131,18 @@ class CatchUp {
 
   /** Why the check has not passed yet. */
   get missing(): string {
-    if (this.#target === undefined) return 'the source cannot be checked';
+    if (this.#target === undefined || (this.#request.switchover && this.#fence === 'none'))
+      return this.#request.switchover ? 'the source is not ready for it' : 'the source cannot be checked';
     const lacking = this.#lacking;
     return lacking.length > 0 ? `the standby lacks ${lacking.join(', ')}` : 'the source has stopped responding';
   }
 
   /** Ends the message of a refusal. The alarm is never removed here, because the next leader may already rely on it. */
   get fenceNote(): string {
-    if (this.#fence === 'none') return '';
+    if (this.#fence === 'none') return this.#request.switchover ? '. This attempt has not changed the source' : '';
     const verb = this.#fence === 'requested' ? 'may refuse' : 'refuses';
+    if (this.#request.switchover)
+      return `. The source now ${verb} its clients: run the switchover again, or give it up with "kvctl alarm disarm" at the source`;
     return `. The source now ${verb} writes: promote again, or undo that with "kvctl alarm disarm" at the source`;
   }
 
@@ -141,9 +154,11 @@ class CatchUp {
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const { clock } = this.#runtime;
-    const { quietMs, fenceSource } = this.#request;
+    const { quietMs, fenceSource, switchover } = this.#request;
     this.#target = revision;
     if (fenceSource) this.#target = await this.#fenceSource(source, control, signal);
+    if (switchover) this.#target = await this.#switchOver(source, control, signal);
+    this.incarnationId = await control?.incarnationId?.(signal);
     const start = this.#target;
     let quietUntilMs = clock.monotonicMs() + quietMs;
     let sample: LeaseSample | undefined;
@@ -154,7 +169,7 @@ class CatchUp {
       if (activity !== undefined) return `the source is still being written (${activity})`;
       this.#hasLeases ||= batch.hasAllLeases;
       this.#hasUsers ||= batch.users !== undefined;
-      if (this.#hasLeases && control !== undefined && sample === undefined) {
+      if (this.#hasLeases && control !== undefined && sample === undefined && !switchover) {
         const leases = [...this.#store.leases()].filter(({ revoking }) => !revoking);
         sample = await LeaseSample.take(control, leases, clock, signal);
         // A source that refuses all writes needs to be watched only for keep-alives.
@@ -189,6 +204,21 @@ class CatchUp {
     this.#fence = (await control.fence(signal)) ? 'complete' : 'partial';
     if (this.#fence === 'partial')
       this.warnings.push('The source refuses puts, but its release still accepts deletions, which are not copied.');
+    return (await source.status(signal)).revision;
+  }
+
+  /** Resolves to the source's revision once it refuses its clients. */
+  async #switchOver(source: ChangeSource, control: SourceControl | undefined, signal: AbortSignal): Promise<number> {
+    if (control?.switchOver === undefined) throw errors.standbyRejected('this source cannot be switched over');
+    await control.checkSwitchover?.(signal);
+    // Clients wait from the fence until the promotion, so any backlog is copied before that.
+    for await (const batch of this.#follower.changes(source, signal)) {
+      await this.#follower.copy(batch);
+      if (batch.revision >= batch.sourceRevision) break;
+    }
+    this.#fence = 'requested';
+    await control.switchOver(signal);
+    this.#fence = 'complete';
     return (await source.status(signal)).revision;
   }
 

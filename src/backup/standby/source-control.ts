@@ -14,5 +14,11 @@ export interface SourceControl {
    * deletions, as Hexkeep does below cluster version 6.
    */
   fence(signal: AbortSignal): Promise<boolean>;
+  /** Rejects, without changing anything, if `switchOver` would not stop the source's clients. */
+  checkSwitchover?(signal: AbortSignal): Promise<void>;
+  /** Like `fence`, but the source also refuses reads, watches and keep-alives. */
+  switchOver?(signal: AbortSignal): Promise<void>;
+  /** The incarnation ID that the source's clients see. Undefined for etcd. */
+  incarnationId?(signal: AbortSignal): Promise<bigint | undefined>;
   close(): void;
 }

@@ -109,7 +109,7 @@ export class Standby {
 
   async #promote(leading: Leading, request: StandbyPromoteRequest): Promise<StandbyPromoteResponseInit> {
     const { follower, term } = leading;
-    const { runtime } = this.#services;
+    const { runtime, checkedClock = runtime.clock } = this.#services;
     const { store } = this.#partition;
     if (store.standby.phase === StandbyPhase.promoted) {
       await follower.copier.alignSystem();
@@ -127,7 +127,7 @@ export class Standby {
     follower.stop();
     try {
       const done = await (request.force
-        ? promoteByForce(follower, request)
+        ? promoteByForce(follower, request, checkedClock.wallMs())
         : promoteWhenCaughtUp(follower, this.#source, request, runtime));
       const warning = follower.copier.hasDiverged ? `${DIVERGED}. ${done.warning}` : (done.warning ?? '');
       runtime.logger.warn({ revision: done.revision, warning }, 'standby: promoted; accepting writes');

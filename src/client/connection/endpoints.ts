@@ -14,6 +14,8 @@ export class Endpoint {
   readonly address: string;
   readonly environment: ClientEnvironment;
   readonly channel: Channel;
+  /** Counts the changes of the connection's state. Two responses with the same count came from the same process. */
+  changes = 0;
   readonly #pipeline: Pipeline;
   #failures = 0;
   #restsUntilMs = 0;
@@ -23,7 +25,10 @@ export class Endpoint {
   constructor(address: string, environment: ClientEnvironment, settings: ChannelSettings, onChange: () => void) {
     this.address = address;
     this.environment = environment;
-    this.channel = environment.channel(address, settings, onChange);
+    this.channel = environment.channel(address, settings, () => {
+      this.changes++;
+      onChange();
+    });
     this.#pipeline = new Pipeline(environment, this.channel);
   }
 

@@ -37,6 +37,11 @@ export class Incarnation {
     return this.#isOver;
   }
 
+  /** Whether any session or watch would end with it. */
+  get hasDependents(): boolean {
+    return this.#listeners.sessions.size + this.#listeners.readers.size > 0;
+  }
+
   /** Whether a response with this cluster ID needs no further check. The first response decides. */
   covers(clusterId: bigint): boolean {
     if (this.#name === undefined) return this.admits({ clusterId });

@@ -1,8 +1,9 @@
-// A connection that notices when the cluster behind its endpoints has been restored or replaced
+// A connection that notices when the cluster behind its endpoints has been restored, recovered, rolled back or replaced
 // (docs/design/membership.md).
 //
 // Invariant: the incarnation has ended before the caller sees a response from a cluster with another ID. Writes, watches
 // and keep-alives name their incarnation, so that a member also refuses them if only the incarnation ID has changed.
+// A rollback changes neither, so it ends the incarnation only a round trip after the first response.
 
 import { ServerService, SessionsService } from '../../../proto/gen/hexkeep.js';
 import { KVService, LeaseService, type ResponseHeader, type TxnRequestInit } from '../../../proto/gen/rpc.js';
@@ -15,6 +16,7 @@ import type { Endpoint } from './endpoints.js';
 import type { ClientEnvironment } from './environment.js';
 import { Incarnation, type Sighting } from './incarnation.js';
 import type { CallKind, ConnectionOptions, UnaryOptions } from './options.js';
+import { RollbackCheck } from './rollback-check.js';
 import type { ClientStream, StreamHandlers } from './stream.js';
 
 const DESCRIBE_TIMEOUT_MS = 5_000;
@@ -44,6 +46,7 @@ class RestoreDetection implements Connection {
   readonly #base: OwnConnection;
   readonly #closing = new AbortController();
   #incarnation = new Incarnation();
+  #rollbacks: RollbackCheck;
   #describeAtMs = Number.NEGATIVE_INFINITY;
   /** The Describe requests in flight. Concurrent responses from one member share one. */
   readonly #describing = new Map<Endpoint | undefined, Promise<Sighting | undefined>>();
@@ -51,6 +54,15 @@ class RestoreDetection implements Connection {
   constructor(base: OwnConnection) {
     this.#base = base;
     this.environment = base.environment;
+    this.#rollbacks = this.#checkOf(this.#incarnation);
+  }
+
+  #checkOf(asked: Incarnation): RollbackCheck {
+    return new RollbackCheck(this.#base, asked, this.#closing.signal, async (endpoint) => {
+      const described = await this.#describe(endpoint);
+      // A standby may lag, and its promotion decides which history it continues.
+      if (described?.isStandby !== true) this.#end(asked, described ?? { clusterId: 0n });
+    });
   }
 
   get closed(): boolean {
@@ -71,6 +83,7 @@ class RestoreDetection implements Connection {
   ): Promise<Res> {
     if (GRANTS.has(method.path)) this.#learnId();
     const asked = this.#incarnation;
+    const rollbacks = this.#rollbacks;
     const isTxn = method.path === KVService.txn.path;
     // A guard may come from another client, so it is not always of `asked`.
     const guarded = isTxn ? incarnationsOfGuards(request as TxnRequestInit) : [];
@@ -98,6 +111,7 @@ class RestoreDetection implements Connection {
     }
     const foreignId = foreignIdOf(response, asked);
     if (foreignId !== undefined) await this.#investigate(asked, route.endpoint, foreignId);
+    rollbacks.received(route.endpoint, method.path, response, request);
     return response;
   }
 
@@ -109,6 +123,7 @@ class RestoreDetection implements Connection {
   ): Promise<ClientStream<ReqInit>> {
     if (!STANDING_STREAMS.has(method.path)) return this.#base.stream(method, handlers, signal);
     const asked = this.#incarnation;
+    const rollbacks = this.#rollbacks;
     const route: { endpoint?: Endpoint } = {};
     let isClosed = false;
     const redirect = async (clusterId: bigint | undefined): Promise<void> => {
@@ -120,10 +135,14 @@ class RestoreDetection implements Connection {
       const foreignId = foreignIdOf(message, asked);
       if (foreignId !== undefined || asked.isOver) return void redirect(foreignId);
       this.#learnId();
+      rollbacks.received(route.endpoint, method.path, message);
       handlers.onMessage(message);
     };
-    const onEnd = (error: RpcError | undefined): void =>
-      isRefusal(error) ? void redirect(undefined) : handlers.onEnd(error);
+    const onEnd = (error: RpcError | undefined): void => {
+      if (isRefusal(error)) return void redirect(undefined);
+      if (error !== undefined) rollbacks.interrupted();
+      handlers.onEnd(error);
+    };
     const metadata = asked.name === undefined ? undefined : { [INCARNATION]: asked.name };
     const stream = await this.#base.stream(method, { onMessage, onEnd }, signal, { metadata, route });
     // Asked ahead of the stream's first request, because the cluster may stop right after its first response.
@@ -132,7 +151,11 @@ class RestoreDetection implements Connection {
       isClosed = true;
       stream.close();
     };
-    return { ...stream, close };
+    const send = (request: ReqInit): void => {
+      rollbacks.sent(request);
+      stream.send(request);
+    };
+    return { ...stream, send, close };
   }
 
   /** Fetches the incarnation ID in the background. Only a client with leases or watches needs it. */
@@ -172,10 +195,15 @@ class RestoreDetection implements Connection {
 
   /** A response to a request of an earlier incarnation may come from that cluster, so it proves nothing. */
   #sighted(asked: Incarnation, sighting: Sighting): void {
-    const isKnown = sighting.clusterId !== 0n;
-    if (asked.isOver || this.closed || (isKnown && asked.admits(sighting))) return;
+    if (!asked.isOver && (sighting.clusterId === 0n || !asked.admits(sighting))) this.#end(asked, sighting);
+  }
+
+  /** Every way of going back in time ends here. `next` describes the cluster that the client has reached. */
+  #end(asked: Incarnation, next: Sighting): void {
+    if (asked.isOver || this.closed) return;
     this.#incarnation = new Incarnation();
-    if (isKnown) this.#incarnation.admits(sighting);
+    this.#rollbacks = this.#checkOf(this.#incarnation);
+    if (next.clusterId !== 0n) this.#incarnation.admits(next);
     this.#describeAtMs = Number.NEGATIVE_INFINITY;
     asked.end();
   }

@@ -1,37 +1,61 @@
-// A connection to a region's cluster, which moves to the region's standby once an operator has promoted that.
+// A connection to a region's cluster, which follows the operator's promotions and switchovers between it and its standby.
 
-import { ServerService } from '../../../proto/gen/hexkeep.js';
+import { type DescribeResponse, ServerService } from '../../../proto/gen/hexkeep.js';
+import { type ClusterIdentity, isSameHistory } from '../../../proto/identity.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { regionalErrors } from '../../errors/regional-client.js';
+import { errors } from '../../errors.js';
 import { EndpointsConnection, type OwnConnection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
-import type { CallKind, StreamOptions, UnaryOptions } from '../connection/options.js';
+import type { CallKind, ConnectionOptions, StreamOptions, UnaryOptions } from '../connection/options.js';
 import type { ClientStream, StreamHandlers } from '../connection/stream.js';
 import { pause } from '../connection/timing.js';
 import type { RegionOptions } from './options.js';
 
-/** The pause between two queries of the standby, and the timeout of each. */
+/** The pause between two queries of the other cluster, and the timeout of each. */
 const POLL_MS = 1_000;
+/** The pause before a request that a switchover has refused is sent again. */
+const RESEND_MS = 100;
+const CALL_TIMEOUT_MS_DEFAULT = 10_000;
+
+/** The request had no effect, and the other cluster is probably about to take over. */
+const isFenced = (error: unknown): boolean => errors.switchedOver.is(error) || errors.corrupt.is(error);
 
 /**
- * States: at the primary; at the standby. It never returns to the primary, which may come back with a history that the
- * region has abandoned.
+ * States: at the primary; at the standby. It leaves the standby only for a cluster that is known to be newer, because the
+ * old primary may come back with a history that the region has abandoned.
  */
 export class FailoverConnection implements OwnConnection {
   readonly #region: string;
-  readonly #standby: EndpointsConnection | undefined;
+  readonly #options: ConnectionOptions;
+  readonly #standby: readonly string[] | undefined;
   readonly #closing = new AbortController();
-  /** Each ends one open stream to the primary. */
+  /** Each ends one open stream to the current cluster. */
   readonly #streams = new Set<() => void>();
   #current: EndpointsConnection;
+  /** Undefined without a standby. */
+  #other: EndpointsConnection | undefined;
+  #isAtStandby = false;
+  /** The cluster that the client last used at the standby's endpoints. */
+  #promoted: ClusterIdentity | undefined;
+  /** The other cluster has been a read-only standby since the last move, so its promotion is the newer one. */
+  #hasFollowed = false;
   /** Resolves after the first query of the standby, which the first request starts. */
   #firstPoll: Promise<void> | undefined;
+  #query: Promise<void> | undefined;
 
   /** Throws TypeError for an invalid endpoint or option. */
   constructor(region: string, { prefixes: _, standby, ...options }: RegionOptions) {
     this.#region = region;
+    this.#options = options;
+    this.#standby = standby;
     this.#current = new EndpointsConnection(options);
-    this.#standby = standby && new EndpointsConnection({ ...options, endpoints: standby });
+    this.#other = this.#connectOther();
+  }
+
+  #connectOther(): EndpointsConnection | undefined {
+    const endpoints = this.#isAtStandby ? this.#options.endpoints : this.#standby;
+    return endpoints && new EndpointsConnection({ ...this.#options, endpoints });
   }
 
   get environment(): ClientEnvironment {
@@ -43,17 +67,31 @@ export class FailoverConnection implements OwnConnection {
   }
 
   get hasFailedOver(): boolean {
-    return this.#current === this.#standby;
+    return this.#isAtStandby;
   }
 
-  unary<Req, ReqInit, Res, ResInit>(
+  /** During a switchover, the request waits for the other cluster until its deadline. */
+  async unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,
     kind: CallKind,
-    options?: UnaryOptions,
+    given: UnaryOptions = {},
     onUncertain?: () => void,
   ): Promise<Res> {
-    return this.#use((connection) => connection.unary(method, request, kind, options, onUncertain));
+    const { environment } = this;
+    const deadlineMs =
+      environment.nowMs() + (given.timeoutMs ?? this.#options.callTimeoutMs ?? CALL_TIMEOUT_MS_DEFAULT);
+    for (let options = given; ; ) {
+      try {
+        return await this.#use((connection) => connection.unary(method, request, kind, options, onUncertain));
+      } catch (error) {
+        if (this.#other === undefined || !isFenced(error) || deadlineMs - environment.nowMs() < 2 * RESEND_MS)
+          throw error;
+      }
+      void this.#ask();
+      await pause(environment, RESEND_MS, given.signal);
+      options = { ...given, endpoint: undefined, timeoutMs: Math.max(1, deadlineMs - environment.nowMs()) };
+    }
   }
 
   stream<Req, ReqInit, Res, ResInit>(
@@ -65,6 +103,7 @@ export class FailoverConnection implements OwnConnection {
     return this.#use(async (connection) => {
       const onEnd: typeof handlers.onEnd = (error) => {
         this.#streams.delete(interrupt);
+        if (errors.switchingOver.is(error)) void this.#ask();
         handlers.onEnd(error);
       };
       const close = (): void => {
@@ -87,35 +126,66 @@ export class FailoverConnection implements OwnConnection {
 
   async #use<T>(send: (connection: OwnConnection) => Promise<T>): Promise<T> {
     // A process that starts after a failover must not use a primary that has come back.
-    if (this.#standby !== undefined) {
-      this.#firstPoll ??= this.#poll(this.#standby);
+    if (this.#other !== undefined) {
+      this.#firstPoll ??= this.#poll();
       await this.#firstPoll;
     }
     const connection = this.#current;
     try {
       return await send(connection);
     } catch (error) {
-      // The primary's requests were cancelled, but callers must treat that as an outage.
-      throw connection === this.#current ? error : regionalErrors.failedOver(this.#region);
+      // The former cluster's requests were cancelled, but callers must treat that as an outage.
+      throw connection === this.#current || isFenced(error) ? error : regionalErrors.failedOver(this.#region);
     }
   }
 
-  async #poll(standby: EndpointsConnection): Promise<void> {
-    const { signal } = this.#closing;
-    const described = await standby
-      .unary(ServerService.describe, {}, 'read', { timeoutMs: POLL_MS, signal })
-      .catch(() => undefined);
-    if (described?.promoted !== true) {
-      pause(this.environment, POLL_MS, signal).then(
-        () => this.#poll(standby),
+  async #poll(): Promise<void> {
+    await this.#ask();
+    pause(this.environment, POLL_MS, this.#closing.signal).then(
+      () => this.#poll(),
+      () => {},
+    );
+  }
+
+  /** Queries the other cluster, and moves to it if it has taken over. Concurrent callers share one query. */
+  async #ask(): Promise<void> {
+    const other = this.#other;
+    this.#query ??= other
+      ?.unary(ServerService.describe, {}, 'read', { timeoutMs: POLL_MS, signal: this.#closing.signal })
+      .then(
+        (described) => {
+          this.#hasFollowed ||= described.isStandby;
+          if (!this.closed && this.#hasTakenOver(described)) this.#move(other, described);
+        },
         () => {},
-      );
-      return;
-    }
-    const primary = this.#current;
-    this.#current = standby;
+      )
+      .finally(() => {
+        this.#query = undefined;
+      });
+    await this.#query;
+  }
+
+  #hasTakenOver(other: DescribeResponse): boolean {
+    if (!other.promoted) return false;
+    const known = this.#promoted;
+    if (known === undefined || this.#hasFollowed) return true;
+    if (!this.#isAtStandby) return !isSameHistory(known, other);
+    const source = { clusterId: other.sourceClusterId, incarnationId: other.sourceIncarnationId };
+    return source.clusterId !== 0n && isSameHistory(known, source);
+  }
+
+  #move(to: EndpointsConnection, described: DescribeResponse): void {
+    const former = this.#current;
+    this.#current = to;
+    this.#isAtStandby = !this.#isAtStandby;
+    if (this.#isAtStandby) this.#promoted = described;
+    this.#hasFollowed = false;
+    this.#other = this.#connectOther();
     for (const interrupt of [...this.#streams]) interrupt();
-    primary.close();
+    const close = (): void => former.close();
+    // After a switchover, the requests in flight are about to be refused, which lets them be sent again.
+    if (described.sourceClusterId === 0n) close();
+    else pause(this.environment, POLL_MS, this.#closing.signal).then(close, close);
   }
 
   forgetCapabilities(): void {
@@ -125,6 +195,6 @@ export class FailoverConnection implements OwnConnection {
   close(): void {
     this.#closing.abort();
     this.#current.close();
-    this.#standby?.close();
+    this.#other?.close();
   }
 }

@@ -6,7 +6,7 @@ import { type ConnectionOptions, connectionOptions } from '../connection/options
 export interface RegionOptions extends ConnectionOptions {
   /** The prefixes of the keys that only this region's cluster stores. */
   readonly prefixes: readonly string[];
-  /** The endpoints of the region's standby cluster. The client moves to it for good once it has been promoted. */
+  /** The endpoints of the region's standby cluster. The client follows promotions and switchovers between the two. */
   readonly standby?: readonly string[];
 }
 

@@ -8,10 +8,16 @@ import type { NodeId } from '../../raft/raft-types.js';
 /** etcd's member ID for an alarm that is about the whole cluster. */
 export const WHOLE_CLUSTER = 0n;
 
+/** The member ID of the CORRUPT alarm with which a standby marks its source for a switchover. */
+export const SWITCHED_OVER = 2n ** 64n - 1n;
+
 export const hasCorruptAlarm = (alarms: readonly AlarmMember[], member: NodeId): boolean =>
   alarms.length > 0 && alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && memberID === member);
 
 type Alarms = Versioned & { readonly alarms: readonly AlarmMember[] };
+
+export const isSwitchedOver = (state: Alarms): boolean =>
+  hasCorruptAlarm(state.alarms, SWITCHED_OVER) && isEnabled(state, features.switchover);
 
 /** Whether every member refuses writes. An alarm for one member stops only that member, once the cluster supports that. */
 export function corruptionStopsWrites(state: Alarms): boolean {

@@ -26,6 +26,7 @@ import { type Command, CommandKind } from '../state-machine-types.js';
 import { AbandonedRevisions } from './abandoned-revisions.js';
 import { LimitTable } from './limit-table.js';
 import { MemberTable } from './member-table.js';
+import { Followed } from './observable-record.js';
 import { checkRecoveryStep } from './recovery-step.js';
 import { checkMemberChange, mayHold } from './region-checks.js';
 import { type KeyOwnershipOf, RoutingRecord } from './routing-record.js';
@@ -62,9 +63,11 @@ export interface PlacementView {
   readonly recovery?: Recovery | undefined;
   /** Increases whenever the placement may have changed. Restarts from 0 with the process. */
   readonly version: number;
+  /** `fn` is called when a recovery has been counted. */
+  onChange(fn: () => void): void;
 }
 
-export class PlacementTable implements PlacementView {
+export class PlacementTable extends Followed implements PlacementView {
   replicationFactor = 0;
   factorSource: FactorSource = FactorSource.UNRECORDED;
   founders = new Map<number, readonly NodeId[]>();
@@ -80,7 +83,7 @@ export class PlacementTable implements PlacementView {
     this.version++;
     this.replicationFactor = table.replicationFactor;
     this.factorSource = table.factorSource;
-    this.recovery = table.recovery;
+    this.#setRecovery(table.recovery);
     this.sequencerRegion = table.sequencerRegion ?? '';
     this.regions = new Map(table.regions.map((one) => [one.partition, one]));
     this.founders = new Map(table.created.map((c) => [c.partition, c.founders]));
@@ -88,11 +91,17 @@ export class PlacementTable implements PlacementView {
     this.pinned = new Set(table.partitions.filter((p) => p.pinned).map((p) => p.partition));
   }
 
+  #setRecovery(recovery: Recovery | undefined): void {
+    const before = this.recovery?.count ?? 0;
+    this.recovery = recovery;
+    if ((recovery?.count ?? 0) !== before) this.changed();
+  }
+
   change(batch: StateBatch, change: Placement): void {
     this.version++;
     if (change.replicationFactor > 0) this.replicationFactor = change.replicationFactor;
     if (change.factorSource !== FactorSource.UNRECORDED) this.factorSource = change.factorSource;
-    if (change.recovery !== undefined) this.recovery = { ...change.recovery, plannedOn: undefined };
+    if (change.recovery !== undefined) this.#setRecovery({ ...change.recovery, plannedOn: undefined });
     this.sequencerRegion = change.sequencerRegion ?? this.sequencerRegion;
     for (const creation of change.created) this.#create(creation);
     for (const one of change.regions) {

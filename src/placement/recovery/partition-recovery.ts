@@ -21,7 +21,7 @@ import { RoutingFollow, RoutingTable } from '../../../proto/gen/routing.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
-import { features, requireFeature } from '../../features.js';
+import { features, isEnabled, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import type { Jobs } from '../../multiraft/jobs.js';
@@ -221,6 +221,7 @@ export class PartitionRecovery {
       partitions,
       term: Math.max(last?.term ?? 0, ...terms) + TERM_GAP,
       revision: 0,
+      count: isEnabled(system.store, features.recoveryCount) ? (last?.count ?? 0) + 1 : undefined,
       plannedOn: stampOf(table, term.number),
     };
   }

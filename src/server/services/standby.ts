@@ -22,11 +22,16 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
     interceptor.unary(StandbyService.status, async () => {
       if (!(await wasStandby())) return { state: 'none' };
       const status = StandbyStatus.decode(await first.callLeader(PeerMethod.standby, StandbyCall.encode({})));
-      return { ...status, canFenceSource: isEnabled(system.store, features.writeFence) };
+      return {
+        ...status,
+        canFenceSource: isEnabled(system.store, features.writeFence),
+        canSwitchOver: isEnabled(system.store, features.switchover),
+      };
     }),
     interceptor.unary(StandbyService.promote, async (promote) => {
       if (!(await wasStandby())) throw errors.standbyRejected('this cluster was not started with --standby-of');
       if (promote.fenceSource) requireFeature(system.store, features.writeFence);
+      if (promote.switchover) requireFeature(system.store, features.switchover);
       const timeoutMs = promotionTimeoutMs(promote) + limits.requestTimeoutMs;
       const response = await first.callLeader(PeerMethod.standby, StandbyCall.encode({ promote }), timeoutMs);
       return StandbyPromoteResponse.decode(response);

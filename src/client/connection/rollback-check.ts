@@ -1,0 +1,143 @@
+// Notices a cluster that has lost writes but kept its identity, as after a rollback of its volumes
+// (docs/design/membership.md). Members restart for that, so the client checks after each new connection that the cluster
+// still has the newest revision and the newest put that it has seen. This uses only reads, and so works with etcd too.
+
+import { EventType } from '../../../proto/gen/kv.js';
+import {
+  KVService,
+  type PutRequestInit,
+  type RangeRequestInit,
+  type ResponseHeader,
+  type TxnRequestInit,
+  type TxnResponse,
+  type WatchRequestInit,
+  type WatchResponse,
+  WatchService,
+} from '../../../proto/gen/rpc.js';
+import { Code, errors, type RpcError } from '../../errors.js';
+import type { Connection } from './connection.js';
+import type { Endpoint } from './endpoints.js';
+import type { Incarnation } from './incarnation.js';
+import { pause } from './timing.js';
+
+const RETRY_MS = 1_000;
+const TRANSIENT: ReadonlySet<Code> = new Set([Code.unavailable, Code.deadlineExceeded, Code.resourceExhausted]);
+
+/** A read that must succeed. With `isPut`, it must find that the key was written at that revision. */
+interface Probe {
+  readonly key: Uint8Array;
+  readonly revision: number;
+  readonly isPut: boolean;
+}
+
+/** Belongs to one incarnation, and works only while that has sessions or watches. */
+export class RollbackCheck {
+  readonly #connection: Connection;
+  readonly #incarnation: Incarnation;
+  readonly #closing: AbortSignal;
+  readonly #onLoss: (endpoint: Endpoint | undefined) => Promise<void>;
+  /** The value of `Endpoint.changes` at the endpoint's last response. */
+  #connections = new WeakMap<Endpoint, number>();
+  #revision = 0;
+  #put: Probe | undefined;
+  /** A key that the client has read or watched, so that it is permitted to probe it. */
+  #readable: Uint8Array | undefined;
+  /** What the client had seen before the earliest new connection whose check has not begun. */
+  #due: readonly Probe[] | undefined;
+  #isChecking = false;
+
+  /** `onLoss` is called with the endpoint that lacks something. */
+  constructor(
+    connection: Connection,
+    incarnation: Incarnation,
+    closing: AbortSignal,
+    onLoss: (endpoint: Endpoint | undefined) => Promise<void>,
+  ) {
+    this.#connection = connection;
+    this.#incarnation = incarnation;
+    this.#closing = closing;
+    this.#onLoss = onLoss;
+  }
+
+  /** Call when a stream has failed. Behind a proxy, that is the only sign of a restart. */
+  interrupted(): void {
+    this.#connections = new WeakMap();
+  }
+
+  /** Call for each message that is sent on a stream. */
+  sent(message: unknown): void {
+    const key = (message as WatchRequestInit).createRequest?.key;
+    if (key !== undefined) this.#readable = Buffer.from(key);
+  }
+
+  /** Call for each response. A stream's response has no `request`. */
+  received(endpoint: Endpoint | undefined, path: string, response: unknown, request?: unknown): void {
+    const isNew = endpoint !== undefined && this.#connections.get(endpoint) !== endpoint.changes;
+    if (isNew) this.#connections.set(endpoint, endpoint.changes);
+    if (!this.#incarnation.hasDependents) {
+      this.#revision = 0;
+      this.#put = undefined;
+      return;
+    }
+    // The response may be from after the rollback, so it must not be a part of what is checked.
+    if (isNew) this.#schedule();
+    const revision = (response as { header?: ResponseHeader }).header?.revision ?? 0;
+    if (path === WatchService.watch.path) {
+      const kv = (response as WatchResponse).events.findLast(({ type }) => type === EventType.PUT)?.kv;
+      this.#sawPut(kv?.key, kv?.modRevision ?? 0);
+    } else if (path === KVService.put.path) {
+      this.#sawPut((request as PutRequestInit).key, revision);
+    } else if (path === KVService.txn.path) {
+      const { success, failure } = request as TxnRequestInit;
+      const ops = (response as TxnResponse).succeeded ? success : failure;
+      this.#sawPut(ops?.find(({ requestPut }) => requestPut !== undefined)?.requestPut?.key, revision);
+    } else if (path === KVService.range.path) {
+      this.#readable ??= Buffer.from((request as RangeRequestInit).key ?? []);
+    } else if (path !== KVService.deleteRange.path) return;
+    this.#revision = Math.max(this.#revision, revision);
+  }
+
+  /** The key is copied, because the caller may use its buffer again. */
+  #sawPut(key: Uint8Array | undefined, revision: number): void {
+    if (key !== undefined && revision > (this.#put?.revision ?? 0))
+      this.#put = { key: Buffer.from(key), revision, isPut: true };
+  }
+
+  #schedule(): void {
+    const key = this.#readable ?? this.#put?.key;
+    if (key === undefined || this.#revision === 0) return;
+    const newest = { key, revision: this.#revision, isPut: false };
+    this.#due ??= this.#put === undefined ? [newest] : [newest, this.#put];
+    if (!this.#isChecking) void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    this.#isChecking = true;
+    while (this.#due !== undefined) {
+      const probes = this.#due;
+      this.#due = undefined;
+      await Promise.all(probes.map((probe) => this.#check(probe)));
+    }
+    this.#isChecking = false;
+  }
+
+  /** A read that is refused, or whose revision is compacted, proves nothing. */
+  async #check({ key, revision, isPut }: Probe): Promise<void> {
+    const signal = this.#closing;
+    while (this.#incarnation.hasDependents && !signal.aborted) {
+      const route: { endpoint?: Endpoint } = {};
+      try {
+        const request = { key, revision, keysOnly: true };
+        const { kvs } = await this.#connection.unary(KVService.range, request, 'read', { signal, route });
+        if (!isPut || kvs[0]?.modRevision === revision) return;
+      } catch (error) {
+        if (TRANSIENT.has((error as RpcError).code)) {
+          await pause(this.#connection.environment, RETRY_MS, signal).catch(() => {});
+          continue;
+        }
+        if (!errors.futureRevision.is(error)) return;
+      }
+      return this.#onLoss(route.endpoint);
+    }
+  }
+}
