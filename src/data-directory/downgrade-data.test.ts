@@ -5,6 +5,7 @@ import { OnceWrite } from '../../proto/gen/answers.js';
 import { LimitTable } from '../../proto/gen/limits.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { TxnRequest } from '../../proto/gen/rpc.js';
+import { TxnStaged } from '../../proto/gen/txn.js';
 import { User, UserChange, UserTable } from '../../proto/gen/users.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { putDeferredDeletions } from '../mvcc/format/deferred-deletions.js';
@@ -12,6 +13,7 @@ import { encodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { putFirstLimits } from '../mvcc/tables/limit-table.js';
 import { putFirstTable } from '../mvcc/tables/routing-record.js';
+import { nameIn, TxnTable } from '../mvcc/tables/txn-table.js';
 import { putFirstUsers } from '../mvcc/tables/user-table.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -86,6 +88,20 @@ const DELETION = { revision: 2, id: 0, sub: 0, start: 'a', end: 'b', leases: [] 
 const BCRYPT = { password: `$2a$10$${'a'.repeat(53)}` };
 const bcryptUsers = { ...users, users: [{ ...User.empty(), name: 'root', ...BCRYPT }] };
 
+const STAGED: TxnStaged = { ...TxnStaged.empty(), name: { term: 1, number: 1 }, contents: Buffer.of(1) };
+
+/** A partition that has stored its staged changes. If `hasEnded`, it has stored the transaction's outcome after that. */
+const withStagedChanges = (hasEnded: boolean): Contents => ({
+  state: (batch) => {
+    const txns = new TxnTable();
+    txns.prepare(batch, nameIn(STAGED), 1);
+    txns.stage(STAGED);
+    txns.write(batch);
+    if (hasEnded) txns.end(batch, nameIn(STAGED));
+    txns.write(batch);
+  },
+});
+
 describe.each([2, 4])('a downgrade to format %i', (format) => {
   it.each<[what: string, contents: Contents, reason: string, formats: readonly number[]]>([
     ['fixed partitions', {}, '', []],
@@ -119,6 +135,10 @@ describe.each([2, 4])('a downgrade to format %i', (format) => {
       'interrupted',
       [2, 4],
     ],
+    ['staged changes', withStagedChanges(false), 'across partitions was interrupted', [2, 4]],
+    ['staged changes whose transaction has ended', withStagedChanges(true), '', []],
+    ['candidates in the log', { command: [CommandKind.txnPrepareStaged] }, 'across partitions was interrupted', [2, 4]],
+    ['final changes in the log', { command: [CommandKind.txnStage] }, 'across partitions was interrupted', [2, 4]],
     ['a cleared checkpoint', { command: [CommandKind.leaseCheckpoint, CLEARING] }, 'unapplied lease renewal', [2, 4]],
     ['the end of the upgrade in the log', { command: [CommandKind.raiseClusterVersion] }, 'let it catch up', [2, 4]],
     ['a newer command', { command: [63] }, 'command of kind 63', [2, 4]],
