@@ -12,10 +12,34 @@ import type { WaitingTxn, Work } from './batch-types.js';
 import { highestRequestedRevision } from './evaluation.js';
 
 interface Item extends WaitingTxn {
+  /** The request, until `decode` sets `request` and `isAlone`. */
+  encoded: Uint8Array | undefined;
+  request: TxnRequest;
+  /** The transaction needs a batch of its own. */
+  isAlone: boolean;
   readonly bytes: number;
   readonly deadlineMs: number;
-  /** The transaction needs a batch of its own. */
-  readonly isAlone: boolean;
+}
+
+const NO_REQUEST = TxnRequest.empty();
+
+/**
+ * Decodes a request once it can run. A decoded request consists of dozens of objects, which each garbage collection would
+ * copy while it waits. Fails a malformed one, and returns false.
+ */
+function decode(item: Item): boolean {
+  if (item.encoded === undefined) return true;
+  try {
+    item.request = TxnRequest.decode(item.encoded);
+  } catch (error) {
+    item.fail(error as Error);
+    return false;
+  }
+  item.encoded = undefined;
+  // A read at an explicit revision runs alone: that revision could belong to a transaction in the same batch, which is
+  // not in the history yet.
+  item.isAlone = highestRequestedRevision(item.request) > 0;
+  return true;
 }
 
 export class WaitingTxns {
@@ -38,10 +62,11 @@ export class WaitingTxns {
     if (this.#items.length >= limits.txnsWaitingMax || this.#bytes + bytes > limits.txnsWaitingBytesMax) {
       return Promise.reject(errors.tooManyRequests());
     }
-    const decoded = TxnRequest.decode(request);
     return new Promise((answer, fail) => {
       this.#put({
-        request: decoded,
+        encoded: request,
+        request: NO_REQUEST,
+        isAlone: false,
         leases,
         once: id && { id, fingerprint: fingerprintOf(CommandKind.txn, request), request, hasCommitted },
         groups,
@@ -51,9 +76,6 @@ export class WaitingTxns {
         fail,
         bytes,
         deadlineMs: this.#clock.monotonicMs() + waitMs,
-        // A read at an explicit revision runs alone: that revision could belong to a transaction in the same batch,
-        // which is not in the history yet.
-        isAlone: highestRequestedRevision(decoded) > 0,
       });
     });
   }
@@ -64,7 +86,7 @@ export class WaitingTxns {
   addWork(groups: readonly number[], work: Work, waitMs: number): Promise<TxnAnswer> {
     return new Promise((answer, fail) => {
       const deadlineMs = this.#clock.monotonicMs() + waitMs;
-      const nothing = { request: TxnRequest.empty(), leases: Buffer.alloc(0), once: undefined, bytes: 0 };
+      const nothing = { encoded: undefined, request: NO_REQUEST, leases: Buffer.alloc(0), once: undefined, bytes: 0 };
       this.#items.unshift({ ...nothing, work, groups, answer, fail, deadlineMs, isAlone: true });
     });
   }
@@ -82,21 +104,23 @@ export class WaitingTxns {
     const now = this.#clock.monotonicMs();
     const waiting = this.#items;
     const ready: Item[] = [];
+    const removed = new Set<Item>();
     // A blocked transaction reserves its other partitions, or later ones could keep one of them busy forever.
     const reserved = new Set(busy);
     for (const item of waiting) {
       if (item.deadlineMs <= now || item.groups.some(isExcluded)) continue;
       if (item.groups.some((group) => reserved.has(group))) for (const group of item.groups) reserved.add(group);
-      else ready.push(item);
+      else if (decode(item)) ready.push(item);
+      else removed.add(item);
     }
     const taken = linkedToFirst(ready);
-    const isTaken = new Set(taken);
+    for (const item of taken) removed.add(item);
     this.#items = [];
     this.#bytes = 0;
     for (const item of waiting) {
       // The caller has already timed out.
       if (item.deadlineMs <= now) item.fail(errors.timeout());
-      else if (!isTaken.has(item)) this.#put(item);
+      else if (!removed.has(item)) this.#put(item);
     }
     return taken;
   }
