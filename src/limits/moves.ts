@@ -10,15 +10,20 @@ export const moveLimits = {
   /** Bytes moved, and keys scanned, for one page (batch) of a key migration. */
   movePageBytes: local(MiB, [1, 500]),
   movePageScanKeys: local(4_000, [1, 10]),
+  /** The smallest limit for the bytes of a page, which the first page has. A page can always hold one key. */
+  movePageBytesMin: local(8 * KiB, [1, 200]),
+  /** A page without keys takes at least as long as this many writes: it prepares, stages, decides and commits. */
+  movePageRounds: fixed(4, NO_BRANCH),
   /**
-   * Writes wait while a page moves. Pages grow until they take longer than the fastest one by this many times the
+   * Writes wait while a page moves. Pages grow until they take longer than one without keys by this many times the
    * latency of a write, but by at most `movePageExtraMsMax`, or by that page's duration if it is longer. A migration
    * that is behind uses that maximum.
    */
-  movePageExtraWrites: fixed(4, NO_BRANCH),
+  movePageExtraWrites: fixed(2, NO_BRANCH),
   movePageExtraMsMax: local(250, [0, 5]),
-  /** A page's limit in bytes is this multiple of its limit in keys, so that larger values do not make it much slower. */
-  movePageBytesPerKey: local(256, [1, 50]),
+  /** The base size is reached with either of these. Pages stay smaller only if they would exceed that maximum time. */
+  movePageBaseKeys: local(100, [1, 4]),
+  movePageBaseBytes: local(256 * KiB, [1, 500]),
   /** The largest factor between the limits of two consecutive pages. */
   movePageStepMax: fixed(2, NO_BRANCH),
   /**
@@ -34,6 +39,11 @@ export const moveLimits = {
    */
   movePauseFactor: fixed(2, NO_BRANCH),
   movePauseMsMax: local(500, [1, 20]),
+  /**
+   * The longest pause after a page of the base size or less. It grows in proportion for larger pages. This keeps the
+   * pauses from taking most of the time where every page is slow.
+   */
+  movePauseBaseMs: local(80, [1, 20]),
   /** The delay before retrying a failed batch of a key migration. */
   moveRetryMs: local(100, [10, 90]),
   /**

@@ -176,7 +176,10 @@ class Coordinator {
     this.#attempts = new Attempts(parts.system.store.answers);
     this.#delivery = new Delivery(term, parts);
     this.#partitions = new BatchPartitions(parts.runtime, this.#delivery, () => this.#start());
-    this.moves = new KeyMoves(parts, term.number, (groups, work) => this.carryOut(groups, work));
+    this.moves = new KeyMoves(parts, term.number, {
+      carryOut: (groups, work) => this.carryOut(groups, work),
+      whenDelivered: (name) => this.#delivery.whenDelivered(name),
+    });
     // Waiting transactions have not started, so they can safely be retried on the new leader.
     term.onEnd(() => this.#waiting.clear(errors.notLeader()));
   }

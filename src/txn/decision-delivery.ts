@@ -23,10 +23,10 @@ export class Delivery {
   readonly #term: LeaderTerm;
   readonly #parts: DeliveryParts;
   /**
-   * IDs of the batches being delivered. At most one per partition, since a partition is prepared for one batch at a
-   * time.
+   * The decisions that are being delivered and are not forgotten yet, by batch ID. Each promise resolves when the
+   * participants' leaders have applied the decision, or the term has ended.
    */
-  readonly #delivering = new Set<string>();
+  readonly #delivering = new Map<string, Promise<unknown>>();
 
   constructor(term: LeaderTerm, parts: DeliveryParts) {
     this.#term = term;
@@ -37,11 +37,13 @@ export class Delivery {
   /** Starts delivering every decision that is not already being delivered. */
   deliver(): void {
     for (const decision of this.#parts.system.store.txns.decisions()) {
-      const id = txnId(nameIn(decision));
-      if (this.#delivering.has(id)) continue;
-      this.#delivering.add(id);
-      void this.#deliver(decision);
+      if (!this.#delivering.has(txnId(nameIn(decision)))) void this.#deliver(decision);
     }
+  }
+
+  /** Resolves when the participants' leaders have applied this decision, or the term has ended. */
+  async whenDelivered(name: TxnName): Promise<void> {
+    await this.#delivering.get(txnId(name));
   }
 
   async #deliver(decision: TxnDecision): Promise<void> {
@@ -49,10 +51,13 @@ export class Delivery {
     const name = nameIn(decision);
     const send = ({ group }: TxnPart) =>
       this.sendOutcome(this.#parts.groupOf(group), TxnOutcome.encode(outcomeFor(decision, group)));
-    await Promise.all(decision.parts.map(send));
+    const sent = Promise.all(decision.parts.map(send));
+    this.#delivering.set(txnId(name), sent);
+    await sent;
     await this.#retry(() =>
       system.propose(CommandKind.txnForget, TxnName.encode(name), UNTIL_LEADERSHIP_ENDS, this.#term.number),
     );
+    this.#delivering.delete(txnId(name));
   }
 
   /** Sends `outcome` to the leader of `group`, retrying until it responds or the term ends. */

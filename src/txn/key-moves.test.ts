@@ -101,7 +101,23 @@ describe('a split', () => {
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.advance(LONG_MS);
     expect(cluster.partition(3).store.keyCount).toBe(600);
-    expect(Math.max(...moved)).toBe(2 * limits.movePageKeysMin);
+    expect(Math.max(...moved)).toBe(limits.movePageBaseKeys);
+  });
+
+  it('reads no keys to learn that a page is applied, because finding one that leaves may take a long scan', async () => {
+    await start(600);
+    const group = cluster.partition(1);
+    const callLeader = group.callLeader.bind(group);
+    let requests = 0;
+    group.callLeader = (method, ...rest) => {
+      if (method === PeerMethod.txnMove) requests++;
+      return callLeader(method, ...rest);
+    };
+    const moved = pagesMoved();
+    cluster.edit({ slots: { from: 1, to: 3, all: true } });
+    await cluster.scheduler.advance(LONG_MS);
+    // For each page, one request reads ahead and one fetches the keys.
+    expect(requests).toBe(2 * (moved.length + 1));
   });
 
   it('reports whether anything else was written between two pages', async () => {

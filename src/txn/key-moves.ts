@@ -30,6 +30,7 @@ import {
 } from '../placement/migration/key-move.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
 import type { Runtime } from '../runtime/ports.js';
+import { within } from '../runtime/within.js';
 import type { Decided, Work } from './batch-types.js';
 import { MoveBacklog, weightOf } from './move-backlog.js';
 import { withoutPlacedValues } from './placed-values.js';
@@ -43,8 +44,15 @@ export interface DestinationLeases {
 interface KeyMovesParts {
   readonly groups: readonly GroupHandle[];
   readonly system: Pick<GroupHandle, 'store'>;
-  readonly runtime: Pick<Runtime, 'clock'>;
+  readonly runtime: Pick<Runtime, 'clock' | 'timers'>;
   groupOf(id: number): GroupHandle;
+}
+
+/** The coordinator's two-phase commit. */
+interface Batches {
+  /** Runs `work` in a batch of its own, once `groups` are prepared. */
+  carryOut(groups: readonly number[], work: Work): Promise<void>;
+  whenDelivered(name: TxnName): Promise<void>;
 }
 
 /** One batch of keys that move in a single transaction, from all source partitions. */
@@ -94,16 +102,15 @@ interface Leaving extends TxnLeaving {
 export class KeyMoves {
   readonly #parts: KeyMovesParts;
   readonly #term: number;
-  readonly #carryOut: (groups: readonly number[], work: Work) => Promise<void>;
+  readonly #batches: Batches;
   #progress: Progress | undefined;
   /** The revision of the previous page. */
   #revision = 0;
 
-  /** `carryOut` runs `work` in a batch of its own, once `groups` are prepared. */
-  constructor(parts: KeyMovesParts, term: number, carryOut: (groups: readonly number[], work: Work) => Promise<void>) {
+  constructor(parts: KeyMovesParts, term: number, batches: Batches) {
     this.#parts = parts;
     this.#term = term;
-    this.#carryOut = carryOut;
+    this.#batches = batches;
   }
 
   /** H9: returns the current routing. Throws stalePlan if the table or the term differs from the plan's. */
@@ -125,14 +132,14 @@ export class KeyMoves {
     const { table, slots, next } = this.#viewOf(plan);
     const progress = this.#progressOf(plan);
     const groups = partitionsOfMove(table, slots, next);
-    let planned: Planned | undefined;
-    const { clock } = this.#parts.runtime;
+    let planned: (Planned & { readonly name: TxnName }) | undefined;
+    const { clock, timers } = this.#parts.runtime;
     const beganMs = clock.monotonicMs();
     let prepareMs = 0;
     try {
-      await this.#carryOut(groups, async (name, revision) => {
+      await this.#batches.carryOut(groups, async (name, revision) => {
         prepareMs = clock.monotonicMs() - beganMs;
-        planned = await this.#move(groups, plan, name, revision);
+        planned = { ...(await this.#move(groups, plan, name, revision)), name };
         return planned.decided;
       });
     } catch (error) {
@@ -143,9 +150,10 @@ export class KeyMoves {
     }
     invariant(planned !== undefined, 'a page was executed without a plan');
     progress.positions = planned.positions;
-    const { decided, keys, outcome } = planned;
+    const { decided, keys, outcome, name } = planned;
     if (plan.onApplied === undefined || decided?.route?.moving !== true) return outcome;
-    await this.#whenApplied(groups, plan);
+    // Writes wait until the leaders have applied the page. If one never does, the next page reports the cause.
+    await within(this.#batches.whenDelivered(name), limits.txnPrepareTimeoutMsMin, timers).catch(() => {});
     plan.onApplied({
       keys: keys.length,
       bytes: keys.reduce((sum, { kv }) => sum + kv.key.length + kv.value.length, 0),
@@ -156,15 +164,6 @@ export class KeyMoves {
     });
     this.#revision = decided.revision;
     return outcome;
-  }
-
-  /**
-   * Waits briefly until the leaders have applied the page of `plan`, because writes wait for that too. A leader responds
-   * to a read-ahead only at its step, so this sends the smallest one. After a failure, the next page reports the cause.
-   */
-  async #whenApplied(groups: readonly number[], { stamp }: PagePlan): Promise<void> {
-    const look = { plannedOn: { ...stamp, step: stamp.step + 1 }, keysMax: 1 };
-    await Promise.allSettled(groups.map((id) => this.#request(id, look)));
   }
 
   async leases(plan: PagePlan): Promise<readonly DestinationLeases[]> {

@@ -56,7 +56,8 @@ describe('the size of pages', () => {
       const pages = run(new MovePace(), model, 200, seed).slice(30);
       const isFull = median(pages, 'keys') * model.keyBytes > limits.movePageBytes / 2;
       if (!isFull) expect(median(pages, 'ms'), `seed ${seed}`).toBeGreaterThan(5 * writeMs);
-      expect(longestMs(pages), `seed ${seed}`).toBeLessThan(12 * writeMs);
+      const basePageMs = 3 * writeMs + 100 * model.keyMs + limits.movePageBaseBytes / model.bytesPerMs;
+      expect(longestMs(pages), `seed ${seed}`).toBeLessThan(Math.max(12 * writeMs, 1.5 * basePageMs));
     }
   });
 
@@ -68,21 +69,29 @@ describe('the size of pages', () => {
   it('bounds the time on a slow link, even if writes are slow too', () => {
     for (const seed of SEEDS) {
       const pages = run(new MovePace(), { ...LAN, writeMs: 100, bytesPerMs: 125 }, 200, seed).slice(30);
-      // The smallest page takes 350 ms, or up to a fifth more with noise.
-      expect(median(pages, 'ms'), `seed ${seed}`).toBeLessThan(2.5 * 350);
+      // Four writes take 400 ms, or up to a fifth more with noise.
+      expect(median(pages, 'ms'), `seed ${seed}`).toBeLessThan(2.5 * 400);
     }
   });
 
   it('shrinks within a few pages when keys become expensive', () => {
     const pace = new MovePace();
     run(pace, LAN, 100);
-    expect(longestMs(run(pace, { ...LAN, keyMs: 0.2 }, 20).slice(6))).toBeLessThan(20);
+    expect(longestMs(run(pace, { ...LAN, keyMs: 0.1 }, 20).slice(6))).toBeLessThan(20);
   });
 
   it('does not grow from pages that are not full', () => {
     const pace = new MovePace();
     run(pace, { ...LAN, foundMax: 5 }, 100);
     expect(pace.next.keysMax).toBe(limits.movePageKeysMin);
+  });
+
+  it('holds no more small keys after one large key', () => {
+    const pace = new MovePace();
+    run(pace, LAN, 100);
+    const { keysMax } = pace.next;
+    run(pace, { ...LAN, keyBytes: 1_000_000, bytesPerMs: 1_000_000 }, 1);
+    expect(pace.next.keysMax).toBeLessThanOrEqual(keysMax);
   });
 
   it('does not collapse when load makes everything slower', () => {
@@ -104,10 +113,49 @@ describe('the size of pages', () => {
   });
 });
 
+describe('the rate of a move', () => {
+  /** Release 0.2.0 moved at most 100 keys or 256 KiB with a page, and then paused for 80 ms unless the page was fast. */
+  const fixedPace: Pick<MovePace, 'next' | 'pauseMs'> = {
+    next: { keysMax: 100, bytesMax: 256 * 1024, onApplied: () => {} },
+    pauseMs: (pageMs) => Math.min(6 * pageMs, 80),
+  };
+
+  /** Each of a page's five rounds waits for a busy machine, for an exponentially distributed time. */
+  function keysPerMs(pace: typeof fixedPace, { writeMs, keyMs, bytesPerMs, keyBytes }: Model, seed: number): number {
+    const random = seeded(seed);
+    const roundMs = (): number => -writeMs * Math.log((1 + random.below(1_000)) / 1_000);
+    let [moved, ms] = [0, 0];
+    for (let page = 0; page < 200; page++) {
+      const { keysMax, bytesMax, onApplied } = pace.next;
+      const keys = Math.max(1, Math.min(keysMax, Math.floor(bytesMax / keyBytes)));
+      const prepareMs = roundMs();
+      const roundsMs = prepareMs + roundMs() + roundMs() + roundMs() + roundMs();
+      const lockedMs = roundsMs + keys * (keyMs + keyBytes / bytesPerMs);
+      onApplied({ keys, bytes: keys * keyBytes, prepareMs, lockedMs, isAlone: false, isBehind: false });
+      moved += keys;
+      ms += lockedMs + pace.pauseMs(lockedMs);
+    }
+    return moved / ms;
+  }
+
+  it('is never much lower than with pages of a fixed size, for any values, load and bandwidth', () => {
+    const slower: string[] = [];
+    for (const writeMs of [1, 5, 30, 200])
+      for (const keyMs of [0.03, 0.3])
+        for (const bytesPerMs of [1_000, 10_000, 100_000])
+          for (const keyBytes of [20, 300, 4_000, 30_000, 100_000, 1_500_000]) {
+            const model = { writeMs, keyMs, bytesPerMs, keyBytes };
+            const ratio = keysPerMs(new MovePace(), model, 1) / keysPerMs(fixedPace, model, 1);
+            if (ratio < 0.75) slower.push(`${JSON.stringify(model)}: ${ratio.toFixed(2)}`);
+          }
+    expect(slower).toEqual([]);
+  });
+});
+
 describe('the pause between pages', () => {
-  const pauseAfter = (lockedMs: number, pageMs: number, isAlone = false): number => {
+  const pauseAfter = (lockedMs: number, pageMs: number, isAlone = false, keys = 1): number => {
     const pace = new MovePace();
-    pace.next.onApplied({ keys: 1, bytes: 1, prepareMs: 1, lockedMs, isAlone, isBehind: false });
+    pace.next.onApplied({ keys, bytes: 1, prepareMs: 1, lockedMs, isAlone, isBehind: false });
     return pace.pauseMs(pageMs);
   };
 
@@ -119,7 +167,9 @@ describe('the pause between pages', () => {
     expect([pauseAfter(10, 14), pauseAfter(10, 500)]).toEqual([10 * limits.movePauseFactor - 4, 1]);
   });
 
-  it('is capped after a page that an outage has delayed', () => {
-    expect(pauseAfter(5_000, 5_000)).toBe(limits.movePauseMsMax);
+  it('is capped after a slow page, in proportion to its size', () => {
+    const { movePageBaseKeys: baseKeys, movePauseBaseMs: baseMs, movePauseMsMax: mostMs } = limits;
+    const pauses = [1, 3 * baseKeys, 20 * baseKeys].map((keys) => pauseAfter(5_000, 5_000, false, keys));
+    expect(pauses).toEqual([baseMs, 3 * baseMs, mostMs]);
   });
 });

@@ -4,16 +4,29 @@
 import { limits } from '../../limits.js';
 import type { PageCost, PagePlan } from './key-move.js';
 
-/** The usual duration of a write is the median of this many. */
-const WRITES_KEPT = 9;
+/** The latency of a write is estimated from this many. */
+const WRITES_KEPT = 15;
+/** On a busy machine, this quantile is close to the mean. Unlike the mean, it ignores an outage. */
+const WRITES_QUANTILE = 2 / 3;
 
 const clamp = (value: number, least: number, most: number): number => Math.max(least, Math.min(most, value));
 
+/** A page's size as a multiple of the base size. One key counts as one base page at most. */
+const inBasePages = ({ keys, bytes }: Pick<PageCost, 'keys' | 'bytes'>): number =>
+  Math.max(keys / limits.movePageBaseKeys, Math.min(keys, bytes / limits.movePageBaseBytes));
+
+/** Multiplies one of a page's limits by `step`. `used` is what the last page had, which one large key can exceed. */
+function stepped(limit: number, used: number, step: number): number {
+  if (step <= 1) return step * limit;
+  // A page that was not even half full does not show that a larger one would be fast.
+  return used < limit / 2 ? limit : step * Math.max(limit, used);
+}
+
 /** The pacing state of one key move. */
 export class MovePace {
-  /** In keys. A larger key counts once for each `movePageBytesPerKey`. */
-  #size: number = limits.movePageKeysMin;
-  /** The fastest page since the last one of minimum size. It estimates the duration of a page without keys. */
+  #keysMax: number = limits.movePageKeysMin;
+  #bytesMax: number = limits.movePageBytesMin;
+  /** The fastest page since the last one with the smallest limits. */
   #fastestMs = 0;
   readonly #writesMs: number[] = [];
   #last: PageCost | undefined;
@@ -21,34 +34,33 @@ export class MovePace {
   /** The limits of the next page, and the listener for its cost. */
   get next(): Required<Omit<PagePlan, 'stamp'>> {
     return {
-      keysMax: Math.min(limits.movePageKeys, Math.round(this.#size)),
-      bytesMax: Math.min(
-        limits.movePageBytes,
-        limits.txnChangesBytesMax,
-        Math.round(this.#size * limits.movePageBytesPerKey),
-      ),
+      keysMax: Math.min(limits.movePageKeys, Math.round(this.#keysMax)),
+      bytesMax: Math.min(limits.movePageBytes, limits.txnChangesBytesMax, Math.round(this.#bytesMax)),
       onApplied: (cost) => this.#adapt(cost),
     };
   }
 
-  /** Adapts the size, so that a page's keys add as much to its duration as `movePageExtraWrites` writes take. */
+  /** Adapts the limits, so that a page's keys add as much to its duration as `movePageExtraWrites` writes take. */
   #adapt(cost: PageCost): void {
     const { keys, bytes, prepareMs, lockedMs, isBehind } = cost;
+    const { movePageKeysMin: keysMin, movePageBytesMin: bytesMin, movePageStepMax: stepMax } = limits;
     this.#last = cost;
-    this.#fastestMs = this.#size <= limits.movePageKeysMin ? lockedMs : Math.min(this.#fastestMs, lockedMs);
+    const isSmallest = this.#keysMax <= keysMin && this.#bytesMax <= bytesMin;
+    this.#fastestMs = isSmallest ? lockedMs : Math.min(this.#fastestMs, lockedMs);
     if (this.#writesMs.push(prepareMs) > WRITES_KEPT) this.#writesMs.shift();
-    const writeMs = this.#writesMs.toSorted((a, b) => a - b)[(this.#writesMs.length - 1) >> 1] as number;
-    const { movePageStepMax: stepMax, movePageBytesPerKey: keyBytes } = limits;
-    // On a narrow link, large pages also slow down writes, which alone would allow ever larger pages.
-    const extraMsMax = Math.max(limits.movePageExtraMsMax, this.#fastestMs);
+    const sorted = this.#writesMs.toSorted((a, b) => a - b);
+    const writeMs = sorted[Math.floor(WRITES_QUANTILE * (sorted.length - 1))] as number;
+    // On a busy machine, most pages are much slower than the fastest one whatever their size, and so are writes. If that
+    // delay were attributed to the keys, pages would shrink to their minimum and become no faster.
+    const emptyMs = Math.max(this.#fastestMs, limits.movePageRounds * writeMs);
+    const extraMsMax = Math.max(limits.movePageExtraMsMax, emptyMs);
     const extraMs = isBehind ? extraMsMax : Math.min(limits.movePageExtraWrites * writeMs, extraMsMax);
-    const keysMs = lockedMs - this.#fastestMs;
-    // The root damps the response, because a garbage collection or a slow fsync also delays single pages.
-    const step = keysMs === 0 ? stepMax : clamp(Math.sqrt(extraMs / keysMs), 1 / stepMax, stepMax);
-    // A page that was not even half full does not show that a larger one would be fast.
-    if (step > 1 && Math.max(keys, bytes / keyBytes) < this.#size / 2) return;
-    const sizeMax = Math.max(limits.movePageKeys, limits.movePageBytes / keyBytes);
-    this.#size = clamp(step * this.#size, limits.movePageKeysMin, sizeMax);
+    const stepFor = (allowedMs: number): number => (lockedMs > 0 ? (emptyMs + allowedMs) / lockedMs : stepMax);
+    // Pages below the base size would spend most of their time on rounds of consensus, so they may take the longest time.
+    const towardsBase = Math.min(stepFor(extraMsMax), 1 / inBasePages(cost));
+    const step = clamp(Math.max(stepFor(extraMs), towardsBase), 1 / stepMax, stepMax);
+    this.#keysMax = clamp(stepped(this.#keysMax, keys, step), keysMin, limits.movePageKeys);
+    this.#bytesMax = clamp(stepped(this.#bytesMax, bytes, step), bytesMin, limits.movePageBytes);
   }
 
   /**
@@ -56,8 +68,12 @@ export class MovePace {
    * leases counts as a pause, because the next page will again lock nothing for that long.
    */
   pauseMs(pageMs: number): number {
-    const { lockedMs = pageMs, isAlone = false } = this.#last ?? {};
-    const unlockedMs = Math.min((isAlone ? 1 : limits.movePauseFactor) * lockedMs, limits.movePauseMsMax);
+    const { lockedMs = pageMs, isAlone = false, keys = 0, bytes = 0 } = this.#last ?? {};
+    const unlockedMs = Math.min(
+      (isAlone ? 1 : limits.movePauseFactor) * lockedMs,
+      Math.max(1, inBasePages({ keys, bytes })) * limits.movePauseBaseMs,
+      limits.movePauseMsMax,
+    );
     return Math.max(1, unlockedMs - (pageMs - lockedMs));
   }
 }

@@ -43,3 +43,25 @@ it.each([
     cluster.closeClients();
   },
 );
+
+it('a split moves large values at a steady rate while the latency of writes is high and erratic', async () => {
+  const splitting = await SplittingCluster.start(3);
+  const { cluster } = splitting;
+  const { world } = cluster;
+  const { kv } = cluster.client('writer');
+  const dice = new Dice(1);
+  const value = Buffer.alloc(100_000).map(() => dice.below(256));
+  for (let i = 0; i < 60; i++) await splitting.wait(kv.put(`stored${i}/x`, value));
+  await splitting.wait(splitting.begin({ slots: { from: 1, to: 2 } }));
+  await splitting.until('the first page has moved', () => splitting.table.step > 0);
+  const disturb = async (): Promise<void> => {
+    for (; splitting.table.pending; await sleep(world, 50)) {
+      for (const name of cluster.names) cluster.machine(name).disk.slowness = 5 + dice.below(15) ** 2;
+      void kv.put(KEYS.find((key) => !leavesInSplit(key)) as string, 'new').catch(() => {});
+    }
+  };
+  const beganMs = world.nowMs;
+  await splitting.wait(disturb());
+  expect(world.nowMs - beganMs).toBeLessThan(5_400);
+  cluster.closeClients();
+});
