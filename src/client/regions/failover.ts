@@ -19,7 +19,7 @@ const RESEND_MS = 100;
 const CALL_TIMEOUT_MS_DEFAULT = 10_000;
 
 /** The request had no effect, and the other cluster is probably about to take over. */
-const isFenced = (error: unknown): boolean => errors.switchedOver.is(error) || errors.corrupt.is(error);
+export const isFenced = (error: unknown): boolean => errors.switchedOver.is(error) || errors.corrupt.is(error);
 
 /**
  * States: at the primary; at the standby. It leaves the standby only for a cluster that is known to be newer, because the
@@ -29,6 +29,7 @@ export class FailoverConnection implements OwnConnection {
   readonly #region: string;
   readonly #options: ConnectionOptions;
   readonly #standby: readonly string[] | undefined;
+  readonly #onMove: (isForced: boolean) => void;
   readonly #closing = new AbortController();
   /** Each ends one open stream to the current cluster. */
   readonly #streams = new Set<() => void>();
@@ -44,8 +45,16 @@ export class FailoverConnection implements OwnConnection {
   #firstPoll: Promise<void> | undefined;
   #query: Promise<void> | undefined;
 
-  /** Throws TypeError for an invalid endpoint or option. */
-  constructor(region: string, { prefixes: _, standby, ...options }: RegionOptions) {
+  /**
+   * `onMove` is called once requests go to the other cluster. After a forced promotion, that may lack the latest writes.
+   * Throws TypeError for an invalid endpoint or option.
+   */
+  constructor(
+    region: string,
+    { prefixes: _, standby, ...options }: RegionOptions,
+    onMove: (isForced: boolean) => void = () => {},
+  ) {
+    this.#onMove = onMove;
     this.#region = region;
     this.#options = options;
     this.#standby = standby;
@@ -124,12 +133,15 @@ export class FailoverConnection implements OwnConnection {
     });
   }
 
+  /** Resolves when `hasFailedOver` accounts for an earlier promotion, or the standby has failed to respond. */
+  locate(): Promise<void> {
+    this.#firstPoll ??= this.#poll();
+    return this.#firstPoll;
+  }
+
   async #use<T>(send: (connection: OwnConnection) => Promise<T>): Promise<T> {
     // A process that starts after a failover must not use a primary that has come back.
-    if (this.#other !== undefined) {
-      this.#firstPoll ??= this.#poll();
-      await this.#firstPoll;
-    }
+    if (this.#other !== undefined) await this.locate();
     const connection = this.#current;
     try {
       return await send(connection);
@@ -184,8 +196,10 @@ export class FailoverConnection implements OwnConnection {
     for (const interrupt of [...this.#streams]) interrupt();
     const close = (): void => former.close();
     // After a switchover, the requests in flight are about to be refused, which lets them be sent again.
-    if (described.sourceClusterId === 0n) close();
+    const isForced = described.sourceClusterId === 0n;
+    if (isForced) close();
     else pause(this.environment, POLL_MS, this.#closing.signal).then(close, close);
+    this.#onMove(isForced);
   }
 
   forgetCapabilities(): void {
