@@ -22,7 +22,10 @@ export const growthLimits = {
   growthSampleMs: fixed(5_000, POLICY),
   growthSamplesToSplit: fixed(3, POLICY),
   growthSamplesToMerge: fixed(120, POLICY),
-  /** The wait for a merge doubles whenever a split undoes one, up to this factor. At the defaults that is 21 hours. */
+  /**
+   * The wait for a merge doubles whenever a split undoes one, up to this factor. At the defaults that is 21 hours. The
+   * wait before NOSPACE is disarmed again grows likewise, to 32 minutes.
+   */
   growthMergeDelayFactorMax: fixed(128, POLICY),
   /** A partition whose keys a split would not divide is not considered for splitting again for this long. */
   growthIndivisibleMs: fixed(10 * 60_000, POLICY),

@@ -76,6 +76,11 @@ export class Growth {
   /** Doubles whenever a split undoes a merge, so that a load that comes and goes moves keys ever more rarely. */
   #mergeDelayFactor = 1;
   #hasMerged = false;
+  /**
+   * Doubles with each disarming, until NOSPACE is raised for a reason that this member sees. It does not see that
+   * another member has a smaller quota.
+   */
+  #disarmDelayFactor = 1;
   /** The second cut of the latest split, and the routing that the first cut leads to. */
   #second: { readonly cut: Cut; readonly routing: string } | undefined;
   /** The term of the last sample. */
@@ -112,6 +117,7 @@ export class Growth {
     const step = nextGrowth(load);
     if (!hasPrevious && goalOf(step) !== 'space') return this.#want(undefined);
     this.#want(step);
+    if (load.hasSpaceAlarm && step?.kind !== 'disarm') this.#disarmDelayFactor = 1;
     if (goalOf(step) !== this.#continues) this.#continues = undefined;
     if (step === undefined || this.#samples < this.#samplesNeeded(step)) return;
     this.#want(undefined);
@@ -133,6 +139,7 @@ export class Growth {
   /** Sizes do not fluctuate like write rates, so a further move for space needs fewer samples. */
   #samplesNeeded(step: GrowthStep): number {
     const { growthSamplesToSplit, growthSamplesToMerge } = limits;
+    if (step.kind === 'disarm') return growthSamplesToSplit * this.#disarmDelayFactor;
     if (step.kind !== 'merge') return this.#continues === 'space' ? growthSamplesToSplit / 3 : growthSamplesToSplit;
     return this.#continues === 'merge' ? growthSamplesToSplit : growthSamplesToMerge * this.#mergeDelayFactor;
   }
@@ -254,6 +261,7 @@ export class Growth {
       const request = AlarmRequest.encode({ action: AlarmAction.DEACTIVATE, memberID, alarm });
       await term.log(CommandKind.alarm, request, limits.requestTimeoutMs);
     }
+    this.#disarmDelayFactor = Math.min(2 * this.#disarmDelayFactor, limits.growthMergeDelayFactorMax);
     runtime.logger.warn({}, 'every member is below its space quota again: disarmed the NOSPACE alarm');
   }
 }

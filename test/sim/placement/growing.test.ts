@@ -190,3 +190,30 @@ it('a leaderless member serves all its keys, while a partition gets its first ke
     expect(cluster.failures).toEqual([]);
   });
 });
+
+it('disarms NOSPACE ever more rarely if a member with a smaller quota raises it again', () =>
+  withLimits({ partitionsGrownMax: 4, growthSampleMs: 100 }, async () => {
+    const config = { partitions: 0, grows: true, replicationFactor: 3, strictReconfigCheck: false };
+    const cluster = new SimCluster(1, 3, { ...config, quotaBytes: 200_000 });
+    await cluster.startAll();
+    const { world } = cluster;
+    let disarmed = 0;
+    cluster.onLog = (message) => {
+      if (message.endsWith('disarmed the NOSPACE alarm')) disarmed++;
+    };
+    const client = cluster.client('c', { callTimeoutMs: CALL_MS });
+    for (let i = 0; i < 40; i++) await world.wait(client.kv.put(`key${i}`, Buffer.alloc(4_000)), CALL_MS);
+    await world.wait(client.cluster.add(['http://n4:2380']), CALL_MS);
+    cluster.reconfigure({ quotaBytes: 50_000 });
+    cluster.addNode('n4');
+    await world.wait(cluster.start('n4'), CALL_MS);
+    await world.advance(3_000);
+    const { kv } = cluster.client('d', { endpoints: ['n4:2379'] });
+    for (let i = 0; i < 100; i++) {
+      await expect(world.wait(kv.put('more', ''), CALL_MS)).rejects.toThrow(errors.noSpace().message);
+      await world.advance(100);
+    }
+    // The waits are 0.3, 0.6, 1.2, 2.4 and 4.8 seconds.
+    expect([disarmed, cluster.failures]).toEqual([5, []]);
+    cluster.closeClients();
+  }));
