@@ -67,6 +67,15 @@ describe('a split', () => {
     expect(moved.length).toBeLessThanOrEqual(pagesMax);
   });
 
+  it('doubles its pages for a new rule too, although only one of the sources has keys to move', async () => {
+    await start(0);
+    for (let i = 0; i < 300; i++) await cluster.put(even.partitionOf(bytes('cells/')), `cells/${i}/x`);
+    const moved = pagesMoved();
+    cluster.edit({ add: parseRule('cells/ +1') });
+    await cluster.scheduler.advance(LONG_MS);
+    expect(moved.slice(0, 3)).toEqual([32, 64, 128].map((keys) => Math.ceil(keys / PARTITIONS)));
+  });
+
   it('moves half of the slots to another partition, with their keys unchanged', async () => {
     const keys = await start(1_200);
     const before = keys.map((key) => cluster.partition(1).store.current(key)?.kv);

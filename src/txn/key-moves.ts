@@ -20,6 +20,7 @@ import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { checkStamp, isSameTable, stampForLog } from '../mvcc/tables/routing-stamp.js';
 import {
+  type PageCost,
   type PageOutcome,
   type PagePlan,
   partitionsOfMove,
@@ -155,8 +156,7 @@ export class KeyMoves {
     // Writes wait until the leaders have applied the page. If one never does, the next page reports the cause.
     await within(this.#batches.whenDelivered(name), limits.txnPrepareTimeoutMsMin, timers).catch(() => {});
     plan.onApplied({
-      keys: keys.length,
-      bytes: keys.reduce((sum, { kv }) => sum + kv.key.length + kv.value.length, 0),
+      ...usedOfLimits(keys, sourcePartitions(table, slots, next)),
       prepareMs,
       lockedMs: clock.monotonicMs() - beganMs,
       isAlone: decided.revision === this.#revision + 1,
@@ -293,6 +293,14 @@ const shareOf = ({ keysMax, bytesMax = limits.movePageBytes }: PagePlan, sources
   keysMax: Math.ceil(keysMax / sources),
   bytesMax: Math.ceil(bytesMax / sources),
 });
+
+/** A page is full once one source has used its share, so it counts as if all had sent as much as that one. */
+function usedOfLimits(keys: readonly Leaving[], sources: readonly number[]): Pick<PageCost, 'keys' | 'bytes'> {
+  const parts = sources.map((id) => keys.filter(({ from }) => from === id));
+  const sizes = parts.map((part) => part.reduce((sum, { kv }) => sum + kv.key.length + kv.value.length, 0));
+  const counts = parts.map(({ length }) => length);
+  return { keys: sources.length * Math.max(0, ...counts), bytes: sources.length * Math.max(0, ...sizes) };
+}
 
 const NO_CHANGE = TxnChange.empty();
 

@@ -31,6 +31,7 @@ export interface PagePlan {
 
 /** What one page carried, and how long it delayed writers. */
 export interface PageCost {
+  /** How much of its limits the page has used, judged by the source that used most of its share. */
   readonly keys: number;
   readonly bytes: number;
   /** The time to lock the partitions. That takes one log entry in each, so it is about the latency of a write. */
