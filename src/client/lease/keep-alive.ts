@@ -14,8 +14,8 @@ const RENEWAL_INTERVAL_OF_TTL = 1 / 3;
 const RENEWAL_TIMEOUT_OF_TTL = 1 / 4;
 const REOPEN_MS_MIN = 20;
 const REOPEN_MS_MAX = 500;
-/** A member ends the stream itself at a shutdown or a password change, and does not start the grace period. */
-const DELIBERATE_ENDS = [errors.stopped, errors.permissionsChanged];
+/** A member ends the stream itself at a shutdown, a password change or a switchover, and does not start the grace period. */
+const DELIBERATE_ENDS = [errors.stopped, errors.permissionsChanged, errors.switchingOver, errors.standbyKeepAlive];
 
 /** A lease that is kept alive, and the callbacks of its holder. Times are the environment's monotonic milliseconds. */
 export interface KeptLease {
