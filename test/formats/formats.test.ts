@@ -8,8 +8,10 @@
 // - `stored-version`: format 6, with a stored cluster version and an idempotency record that omits a large read.
 // - `segments`, `segments-encrypted`: format 7. They have several segments, values with and without a copy in LevelDB,
 //   anchors, compacted changes that are not collected yet, and a mass deletion whose sweep is unfinished.
-// Each comes from a single-member cluster that was killed, except `given-a-snapshot`, which comes from one of three
-// members after it received a snapshot from the leader.
+// - `staged`, `staged-flushed`: format 8, after a split. A transaction is decided, but its changes are only staged in
+//   the two partitions: in their logs, or in their state.
+// Each comes from a single-member cluster that was killed. The exceptions are `staged-flushed`, which was stopped, and
+// `given-a-snapshot`, which comes from one of three members after it received a snapshot from the leader.
 
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -182,6 +184,32 @@ it.each(['segments', 'segments-encrypted'])(
     expect(member.log).not.toContain('converting');
   },
 );
+
+it.each(['staged', 'staged-flushed'])('%s: a member completes a decided transaction exactly once', async (name) => {
+  const member = await started(name, []);
+  using client = new Client({ endpoints: [member.endpoint] });
+  const shown = async (revision: number): Promise<string[]> =>
+    (await client.kv.from('\0', { revision })).kvs.map(
+      ({ key, value, version }) => `${Buffer.from(key)} ${Buffer.from(value)} ${version}`,
+    );
+  const written = [...'bcdef'].map((folder) => `${folder}/1`);
+  expect(await shown(0)).toEqual(written.map((key) => `${key} second 2`));
+  expect(await shown(17)).toEqual(['a/1', ...written].map((key) => `${key} first 1`));
+  const retry = client.kv.txn().do(...written.map((key) => op.put(key, 'second')), op.delete('a/1'));
+  expect((await retry.commit({ idempotencyKey: 'staged' })).header?.revision).toBe(18);
+  expect(await shown(0)).toEqual(written.map((key) => `${key} second 2`));
+  expect(await member.stop()).toBe(0);
+});
+
+it('staged-flushed: the state of both partitions has the staged changes', async () => {
+  const states = await openStateStore({ disk: new RealDisk() }, `${unpacked('staged-flushed')}/member/state`);
+  for (const group of [1, 2]) {
+    const store = await openMvcc({ self: 1n, state: await states.openGroup(group), quotaBytes: 0, sequenced: true });
+    expect(store.txns.staged).toMatchObject({ isFinal: false });
+    await store.close();
+  }
+  await states.close();
+});
 
 it('a member of an unfinished upgrade refuses a root password that it could never set', async () => {
   const file = join(folder, 'password');
