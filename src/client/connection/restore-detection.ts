@@ -15,8 +15,9 @@ import { type Connection, type OwnConnection, STANDING_STREAMS } from './connect
 import type { Endpoint } from './endpoints.js';
 import type { ClientEnvironment } from './environment.js';
 import { Incarnation, type Sighting } from './incarnation.js';
-import type { CallKind, ConnectionOptions, UnaryOptions } from './options.js';
+import type { CallKind, CallOptions, ConnectionOptions, UnaryOptions } from './options.js';
 import { RollbackCheck } from './rollback-check.js';
+import { sharingTimeout, waitForShared } from './serial.js';
 import type { ClientStream, StreamHandlers } from './stream.js';
 
 const DESCRIBE_TIMEOUT_MS = 5_000;
@@ -94,7 +95,7 @@ class RestoreDetection implements Connection {
     const names = named.flatMap(({ name }) => name ?? []).join();
     const metadata = names === '' ? options.metadata : { ...options.metadata, [INCARNATION]: names };
     const route: { endpoint?: Endpoint } = {};
-    const startedMs = this.environment.nowMs();
+    const remaining = sharingTimeout(this.environment, options);
     let response: Res;
     try {
       const sent = failing(({ isOver }) => isOver);
@@ -102,17 +103,26 @@ class RestoreDetection implements Connection {
     } catch (error) {
       // If the refusal is only the cause, an earlier attempt may be part of the restored state, and must not be repeated.
       if (!isRefusal(error) && !isRefusal((error as Error).cause)) throw error;
-      if (named.includes(asked)) await this.#investigate(asked, route.endpoint, undefined);
+      if (named.includes(asked))
+        await this.#within(remaining(), kind, this.#investigate(asked, route.endpoint, undefined));
       if (!isRefusal(error)) throw error;
-      const elapsedMs = this.environment.nowMs() - startedMs;
-      const left = options.timeoutMs === undefined ? {} : { timeoutMs: Math.max(1, options.timeoutMs - elapsedMs) };
       const unguarded = failing(() => true);
-      response = await this.#base.unary(method, unguarded, kind, { ...options, ...left, route }, onUncertain);
+      response = await this.#base.unary(method, unguarded, kind, { ...options, ...remaining(), route }, onUncertain);
     }
     const foreignId = foreignIdOf(response, asked);
-    if (foreignId !== undefined) await this.#investigate(asked, route.endpoint, foreignId);
+    if (foreignId !== undefined)
+      await this.#within(remaining(), kind, this.#investigate(asked, route.endpoint, foreignId));
     rollbacks.received(route.endpoint, method.path, response, request);
     return response;
+  }
+
+  /** Waits for `work` within the limits of a call whose request has been sent. */
+  async #within(options: CallOptions, kind: CallKind, work: Promise<void>): Promise<void> {
+    await waitForShared(this.environment, work, options, 'the cluster has not identified itself yet').catch(
+      (error: RpcError) => {
+        throw kind === 'read' ? error : clientErrors.unknownOutcome(error);
+      },
+    );
   }
 
   /** A watch or keep-alive stream that reaches another cluster ends with UNAVAILABLE, and its owner opens a new one. */

@@ -8,6 +8,7 @@ import { errors } from '../../errors.js';
 import { EndpointsConnection, type OwnConnection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
 import type { CallKind, ConnectionOptions, StreamOptions, UnaryOptions } from '../connection/options.js';
+import { waitForShared } from '../connection/serial.js';
 import type { ClientStream, StreamHandlers } from '../connection/stream.js';
 import { pause } from '../connection/timing.js';
 import type { RegionOptions } from './options.js';
@@ -43,6 +44,7 @@ export class FailoverConnection implements OwnConnection {
   #hasFollowed = false;
   /** Resolves after the first query of the standby, which the first request starts. */
   #firstPoll: Promise<void> | undefined;
+  #hasPolled = false;
   #query: Promise<void> | undefined;
 
   /**
@@ -90,7 +92,13 @@ export class FailoverConnection implements OwnConnection {
     const { environment } = this;
     const deadlineMs =
       environment.nowMs() + (given.timeoutMs ?? this.#options.callTimeoutMs ?? CALL_TIMEOUT_MS_DEFAULT);
-    for (let options = given; ; ) {
+    const remaining = (): number => Math.max(1, deadlineMs - environment.nowMs());
+    let options = given;
+    if (!this.#hasPolled) {
+      await this.#awaitFirstPoll(given);
+      if (given.timeoutMs !== undefined) options = { ...given, timeoutMs: remaining() };
+    }
+    for (;;) {
       try {
         return await this.#use((connection) => connection.unary(method, request, kind, options, onUncertain));
       } catch (error) {
@@ -99,16 +107,17 @@ export class FailoverConnection implements OwnConnection {
       }
       void this.#ask();
       await pause(environment, RESEND_MS, given.signal);
-      options = { ...given, endpoint: undefined, timeoutMs: Math.max(1, deadlineMs - environment.nowMs()) };
+      options = { ...given, endpoint: undefined, timeoutMs: remaining() };
     }
   }
 
-  stream<Req, ReqInit, Res, ResInit>(
+  async stream<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     handlers: StreamHandlers<Res>,
     signal?: AbortSignal,
     options?: StreamOptions,
   ): Promise<ClientStream<ReqInit>> {
+    if (!this.#hasPolled) await this.#awaitFirstPoll(signal === undefined ? {} : { signal });
     return this.#use(async (connection) => {
       const onEnd: typeof handlers.onEnd = (error) => {
         this.#streams.delete(interrupt);
@@ -139,9 +148,14 @@ export class FailoverConnection implements OwnConnection {
     return this.#firstPoll;
   }
 
+  /** A process that starts after a failover must not use a primary that has come back. */
+  async #awaitFirstPoll(options: UnaryOptions): Promise<void> {
+    if (this.#other !== undefined)
+      await waitForShared(this.environment, this.locate(), options, 'the standby has not responded yet');
+    this.#hasPolled = true;
+  }
+
   async #use<T>(send: (connection: OwnConnection) => Promise<T>): Promise<T> {
-    // A process that starts after a failover must not use a primary that has come back.
-    if (this.#other !== undefined) await this.locate();
     const connection = this.#current;
     try {
       return await send(connection);

@@ -148,6 +148,14 @@ test('mirrors and counters catch up after a cut, whatever was compacted, with tw
   await scene.becomes(configOf(us), ['config/b=1', 'config/c=1']);
 });
 
+test('a timeout covers the wait for the first response of the standby', async (scene, eu) => {
+  scene.cut(['in-eu'], STANDBYS);
+  const { world } = scene.source;
+  const startMs = world.nowMs;
+  const failed = eu.kv.get('vienna/a', { timeoutMs: 100 }).catch(({ code }) => [code, world.nowMs - startMs < 200]);
+  expect(await scene.wait(failed)).toEqual([Code.deadlineExceeded, true]);
+});
+
 test('a region fails over to its standby, and no token goes back', async (scene, eu, us) => {
   await scene.startAll();
   eu.link();
