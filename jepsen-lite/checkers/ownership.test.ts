@@ -32,6 +32,7 @@ const CASES: readonly [shows: string, steps: readonly Step[], found: [string, nu
   ['a lookup of another address', [acquire(0, 5), lookup(5, 'y:80')], [['wrong-route', [1]]]],
   ['a worker at its cap', [seen('count', 0, { owned: 3, resourcesMax: 3 })], []],
   ['a worker above its cap', [seen('count', 0, { owned: 4, resourcesMax: 3 })], [['above-cap', [0]]]],
+  ['a wasted preparation', [seen('waste', 0, { resource: 'a', why: 'was discarded' })], [['wasted-preparation', [0]]]],
   ['a drained worker', [final({ a: 'x', b: 'x' }, { x: ['a', 'b'], y: [] }, { drained: ['y'] })], []],
   ['a drained owner', [final({ a: 'y' }, { x: [], y: ['a'] }, { drained: ['y'] })], [['not-drained', [0]]]],
   [

@@ -20,7 +20,7 @@ export type GroupState = {
   readonly tokens?: { readonly [resource: string]: { readonly [source: string]: number | null } };
 };
 
-const FUNCTIONS = new Set(['acquire', 'release', 'lost', 'write', 'lookup', 'count', 'final']);
+const FUNCTIONS = new Set(['acquire', 'release', 'lost', 'write', 'lookup', 'count', 'waste', 'final']);
 
 /** Returns the anomalies of a group that should be at rest. */
 export function problemsOf({
@@ -54,7 +54,7 @@ export function problemsOf({
  * Operations: `acquire` (a handler starts), `release` (it returns) and `lost` (its session ends) are observations of
  * {resource, token}. `write` {resource, token} is guarded, and returns its revision. `final` observes a `GroupState`.
  * `lookup` observes a directory's {resource, token, address}, which an `acquire` must have had as well. `count` observes
- * a worker's {owned, resourcesMax}.
+ * a worker's {owned, resourcesMax}, and `waste` a preparation {resource, why} that the library should have avoided.
  *
  * `exclusion` also checks that two handlers never overlap, which holds unless processes pause or clocks drift too far.
  */
@@ -73,6 +73,10 @@ export function checkOwnership({ exclusion }: { readonly exclusion: boolean }): 
     for (const count of operations.filter(({ f }) => f === 'count')) {
       const [owned, cap] = [inputOf(count).number('owned'), inputOf(count).number('resourcesMax')];
       if (owned > cap) findings.add('above-cap', `a worker with a cap of ${cap} owns ${owned} resources`, [count]);
+    }
+    for (const waste of operations.filter(({ f }) => f === 'waste')) {
+      const [resource, why] = [inputOf(waste).name('resource'), inputOf(waste).text('why')];
+      findings.add('wasted-preparation', `a preparation for ${resource} ${why}`, [waste]);
     }
     if (exclusion) {
       const ends = operations.filter(({ f }) => f === 'release' || f === 'lost');

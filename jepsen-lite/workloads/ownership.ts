@@ -10,6 +10,7 @@ import { STEADY_MS } from '../../src/client/recipes/ownership/crash-loops.js';
 import type { UpcomingResource } from '../../src/client/recipes/ownership/owned.js';
 import type { OwnerRouter } from '../../src/client/recipes/ownership/router.js';
 import type { Owner } from '../../src/client/recipes/ownership/status.js';
+import { ownershipErrors } from '../../src/errors/ownership.js';
 import { checkOwnership, type GroupState, problemsOf } from '../checkers/ownership.js';
 import { NoEffect, observed, operate, settled, workload } from './operate.js';
 import { learnsOfLossesInTime } from './turns.js';
@@ -44,6 +45,7 @@ const REST_MS = 15_000;
 const REST_AFTER_FAILURES_MS = 50_000;
 const POLL_MS = 500;
 const OBSERVING = 20_000;
+const NOT_ACQUIRED = ownershipErrors.notAcquired().message;
 
 /** One process of the application, which joins and leaves the group. */
 class Participant {
@@ -95,8 +97,13 @@ class Participant {
     this.joined = undefined;
   }
 
-  async #prepare({ id }: UpcomingResource): Promise<void> {
-    const world = this.#world;
+  async #prepare({ id, signal }: UpcomingResource): Promise<void> {
+    const [world, session] = [this.#world, this.#session as Session];
+    const waste = (why: string): void => observed(world, OBSERVING, 'waste', { resource: id, why });
+    if (signal.aborted) waste('began after it was called off');
+    signal.addEventListener('abort', () => {
+      if (signal.reason.message === NOT_ACQUIRED && session.alive) waste('was discarded after a failed claim');
+    });
     if (world.nowMs() < this.brokenUntilMs && world.random.below(2) === 0) throw new Error(`${id} cannot be loaded`);
     await world.machineSleep(this.name, world.random.below(PREPARE_MS_MAX));
   }

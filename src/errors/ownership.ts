@@ -26,10 +26,10 @@ export const ownershipErrors = {
     ),
   ownerReplaced: (resource: string, owner: string): RpcError =>
     new RpcError(Code.aborted, `${JSON.stringify(resource)} got a new owner before ${JSON.stringify(owner)} responded`),
-  tooManyRequests: (resource: string, requestsMax: number): RpcError =>
+  tooManyRequests: (resource: string, requests: number, toSameOwner: number): RpcError =>
     new RpcError(
       Code.resourceExhausted,
-      `the request for ${JSON.stringify(resource)} was not sent, because ${requestsMax} others are in progress`,
+      `the request for ${JSON.stringify(resource)} was not sent, because ${requests} others are in progress, ${toSameOwner} of them for the same owner`,
     ),
   prepareTimedOut: (resource: string, timeoutMs: number): RpcError =>
     new RpcError(Code.deadlineExceeded, `preparing for ${JSON.stringify(resource)} took longer than ${timeoutMs} ms`),

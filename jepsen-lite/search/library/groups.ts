@@ -51,6 +51,7 @@ export function ownership(scene: Scene): Activity {
   const ids = ['a', 'b', 'c', 'd'];
   const owners = new Map<string, OwnedResource>();
   const prepare = async ({ signal }: UpcomingResource): Promise<AbortSignal> => {
+    scene.expect(!signal.aborted, 'a preparation began after it was called off');
     await scene.delay();
     if (scene.chance(0.1)) throw new Error('the preparation has failed');
     return signal;

@@ -1,7 +1,9 @@
 // Moves that callers do not notice: the next owner prepares, and a router holds and repeats requests.
 
-import { afterEach, describe, expect, it } from 'vitest';
-import { Code, type OwnedResource, type Owner } from '../../../src/client/index.js';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { KVService, type TxnRequestInit } from '../../../proto/gen/rpc.js';
+import { EndpointsConnection } from '../../../src/client/connection/connection.js';
+import { Code, type OwnedResource, type Owner, RpcError } from '../../../src/client/index.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import { ids, start, stop } from './ownership-scene.js';
 
@@ -91,6 +93,23 @@ describe('a prepared move', () => {
     await world.wait(Promise.all(others.map((worker) => worker.leave())), 200);
   });
 
+  it('keeps its preparation while the store refuses its claims', async () => {
+    const { world, join, owns, errors } = await start(2);
+    const a = await join('a');
+    await owns([a], [2]);
+    const { unary } = EndpointsConnection.prototype;
+    const spy = vi.spyOn(EndpointsConnection.prototype, 'unary');
+    spy.mockImplementation(function (this: EndpointsConnection, ...args) {
+      const isClaim = (args[1] as TxnRequestInit).success?.[0]?.requestTxn?.failure !== undefined;
+      return args[0].path === KVService.txn.path && isClaim && a.owned.length === 1 && errors.length < 2
+        ? Promise.reject(new RpcError(Code.resourceExhausted, 'overloaded'))
+        : unary.apply(this, args);
+    });
+    const b = await join('b', undefined, { prepare: () => sleep(world, PREPARE_MS) });
+    await owns([a, b], [1, 1], PREPARE_MS + 500).finally(() => spy.mockRestore());
+    expect(errors).toEqual(['overloaded', 'overloaded']);
+  });
+
   it('does not let its source exceed its cap', async () => {
     const { world, group, wait, join, owns } = await start(2);
     const a = await join('a', undefined, { resourcesMax: 2 });
@@ -129,6 +148,22 @@ describe('a router', () => {
     a.client.close();
     expect([await wait(sent), await wait(once)]).toMatchObject(['b', { code: Code.aborted }]);
     expect(signals.map(({ aborted }) => aborted)).toEqual([true, true, false]);
+  });
+
+  it('keeps space for other workers while one does not respond', async () => {
+    const { group, wait, join, owns } = await start(2);
+    const [a, b] = [await join('a'), await join('b')];
+    await owns([a, b], [1, 1]);
+    const router = await wait(group.router({ requestsMax: 10 }));
+    await wait(Promise.all(ids(2).map((id) => router.directory.waitFor(id))));
+    for (let round = 0; round < 2; round++) {
+      const stuck = Promise.allSettled(ids(10).map(() => router.send(a.owned[0] as string, never, { timeoutMs: 100 })));
+      expect(await router.send(b.owned[0] as string, ({ name }) => name)).toBe('b');
+      expect((await wait(stuck)).map((one) => one.status === 'rejected' && one.reason.code)).toEqual([
+        ...Array(5).fill(Code.deadlineExceeded),
+        ...Array(5).fill(Code.resourceExhausted),
+      ]);
+    }
   });
 
   it('bounds the time and the number of requests, and rejects them when it closes', async () => {

@@ -85,14 +85,15 @@ interface Worker extends Traits {
   /** Invariant: the sum of the weights in `classes`. */
   load: number;
   /** The resources that the worker still serves although they count for their next workers. They use up its cap. */
-  outgoing: number;
+  readonly outgoing: Set<string>;
   /** The IDs that are assigned to the worker, including those that are no longer resources. */
   readonly assigned: Set<string>;
   /** The assigned resources by class. No set is empty. */
   readonly classes: Map<string, Set<Resource>>;
 }
 
-const hasRoom = ({ assigned, outgoing, resourcesMax }: Worker): boolean => assigned.size + outgoing < resourcesMax;
+const roomOf = ({ assigned, outgoing, resourcesMax }: Worker): number => resourcesMax - assigned.size - outgoing.size;
+const hasRoom = (worker: Worker): boolean => roomOf(worker) > 0;
 const isHealthy = ({ intake }: Worker): boolean => intake === 'all' || intake === 'displaced';
 const evensOut = ({ intake, assigned }: Worker): boolean =>
   intake === 'all' || (intake === 'trial' && assigned.size === 0);
@@ -128,7 +129,8 @@ export class Balancer {
     this.#workerWeight += (traits?.weight ?? 0) - (old?.weight ?? 0);
     if (traits === undefined) return;
     const { weight, zone, resourcesMax = Number.POSITIVE_INFINITY, intake = 'all' } = traits;
-    const counts = { load: 0, outgoing: old?.outgoing ?? 0, assigned: new Set<string>(), classes: new Map() };
+    const outgoing = old?.outgoing ?? new Set<string>();
+    const counts = { load: 0, outgoing, assigned: new Set<string>(), classes: new Map() };
     this.#workers.set(id, { id, weight, zone, resourcesMax, intake, ...counts });
     for (const resource of assigned) this.setAssigned(id, resource, true);
   }
@@ -171,9 +173,8 @@ export class Balancer {
     this.#review(id);
   }
 
-  countOutgoing(workerId: string | undefined, change: number): void {
-    const worker = this.#workers.get(workerId ?? '');
-    if (worker !== undefined) worker.outgoing += change;
+  setOutgoing(workerId: string | undefined, id: string, isOutgoing: boolean): void {
+    this.#workers.get(workerId ?? '')?.outgoing[isOutgoing ? 'add' : 'delete'](id);
   }
 
   /** The worker that a resource is assigned to. */
@@ -183,6 +184,11 @@ export class Balancer {
 
   assignedTo(worker: string): ReadonlySet<string> {
     return this.#workers.get(worker)?.assigned ?? new Set();
+  }
+
+  /** Like `assignedTo`, but with the resources that the worker serves until their next workers have prepared. */
+  heldBy(worker: string): string[] {
+    return [...this.assignedTo(worker), ...(this.#workers.get(worker)?.outgoing ?? [])];
   }
 
   #count(worker: Worker, id: string, isAssigned: boolean): void {
@@ -237,6 +243,7 @@ export class Balancer {
       if (from !== undefined && to !== undefined && to.id !== from) yield { resource: id, from, to: to.id };
     }
     for (const worker of this.#workers.values()) yield* this.#evict(worker);
+    for (const worker of this.#workers.values()) yield* this.#takeBack(worker, policy);
     while (!policy.isBusy) {
       const move = this.#bestMove(policy) ?? (policy.isMeasured ? this.#makeRoom(policy) : undefined);
       if (move === undefined) return;
@@ -249,7 +256,7 @@ export class Balancer {
     if (to === undefined) return;
     this.setAssigned(to, resource, isForward);
     // The move may be a prepared one, so the same batch must not fill the space that it frees.
-    this.countOutgoing(from, isForward ? 1 : -1);
+    this.setOutgoing(from, resource, isForward);
   }
 
   /** Removes surplus assignments, and places the unassigned: the heaviest first, so that the light ones even out the loads. */
@@ -287,6 +294,16 @@ export class Balancer {
       const to = this.#cheapest(resource, isHealthy);
       if (!isAboveCap() && (from.intake !== 'none' || to === undefined)) return;
       yield { resource: resource.id, from: from.id, ...(to && { to: to.id }) };
+    }
+  }
+
+  /** A worker at its cap still has room for what it is serving, if the next worker drains or fails before it is ready. */
+  *#takeBack(to: Worker, { failed }: Policy): Generator<Move> {
+    if (roomOf(to) !== 0 || !isHealthy(to)) return;
+    for (const id of to.outgoing) {
+      const [from] = this.#assignees.get(id) ?? [];
+      if (from !== undefined && (from.intake === 'none' || failed.has(id)))
+        yield { resource: id, from: from.id, to: to.id };
     }
   }
 

@@ -12,7 +12,7 @@ import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { type CacheChange, type CacheOptions, NearCache } from '../../watch/near-cache.js';
 import type { GroupAccess } from './context.js';
 import { LegacyTokens } from './legacy-tokens.js';
-import { decodeProgress, decodeWorker, type WorkerRecord } from './records.js';
+import { decodeProgress, decodeWorker, type Progress, type WorkerRecord } from './records.js';
 import type { Owner } from './status.js';
 
 export interface OwnerWaitOptions extends CallOptions {
@@ -31,6 +31,8 @@ export class OwnerDirectory implements Disposable {
   readonly #workers = new Map<string, WorkerRecord>();
   /** For each assigned resource, its workers and their published tokens. No inner map is empty. */
   readonly #assignments = new Map<string, Map<string, number | undefined>>();
+  /** Invariant: the same pairs as in `#assignments`, by worker. No set is empty. */
+  readonly #assigned = new Map<string, Set<string>>();
   readonly #owners = new Map<string, Owner>();
   readonly #listeners = new Set<(ids: readonly string[]) => void>();
 
@@ -134,17 +136,23 @@ export class OwnerDirectory implements Disposable {
         else this.#workers.set(key.worker, decodeWorker(kv.value));
       } else if (key?.kind === 'assignment') {
         resources.add(key.resource);
-        const tokens = this.#assignments.get(key.resource) ?? new Map<string, number | undefined>();
-        if (kv !== undefined)
-          this.#assignments.set(key.resource, tokens.set(key.worker, decodeProgress(kv.value).token));
-        else if (tokens.delete(key.worker) && tokens.size === 0) this.#assignments.delete(key.resource);
+        this.#setAssignment(key.worker, key.resource, kv && decodeProgress(kv.value));
       }
     }
-    if (workers.size > 0) {
-      for (const [id, tokens] of this.#assignments)
-        for (const worker of tokens.keys()) if (workers.has(worker)) resources.add(id);
-    }
+    for (const worker of workers) for (const id of this.#assigned.get(worker) ?? []) resources.add(id);
     this.#review([...resources]);
+  }
+
+  #setAssignment(worker: string, id: string, progress: Progress | undefined): void {
+    const tokens = this.#assignments.get(id) ?? new Map<string, number | undefined>();
+    const ids = this.#assigned.get(worker) ?? new Set<string>();
+    if (progress === undefined) {
+      if (tokens.delete(worker) && tokens.size === 0) this.#assignments.delete(id);
+      if (ids.delete(id) && ids.size === 0) this.#assigned.delete(worker);
+    } else {
+      this.#assignments.set(id, tokens.set(worker, progress.token));
+      this.#assigned.set(worker, ids.add(id));
+    }
   }
 
   #review(ids: readonly string[]): void {

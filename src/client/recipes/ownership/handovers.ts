@@ -26,7 +26,10 @@ export class Handovers {
   readonly #assignments = new Map<string, readonly Assignment[]>();
   /** Invariant: the worker of the oldest assignment of each resource that has several. */
   readonly #sources = new Map<string, string>();
-  /** Invariant: the part of `#sources` whose target is ready, or which no longer serves. */
+  /**
+   * Invariant: the part of `#sources` whose target is ready, or whose handler keeps failing. A source that only restarts
+   * its handler stays, because the target may never become ready.
+   */
   readonly #due = new Map<string, string>();
 
   constructor(balancer: Balancer) {
@@ -51,12 +54,6 @@ export class Handovers {
     return this.#assignments.get(resource)?.some(serves) === true;
   }
 
-  /** All resources that are assigned to a worker, including those that it is the source of. */
-  resourcesOf(worker: string): string[] {
-    const outgoing = [...this.#sources].filter(([, source]) => source === worker).map(([resource]) => resource);
-    return [...this.#balancer.assignedTo(worker), ...outgoing];
-  }
-
   /** Adds, changes or removes the assignment of a worker that the balancer knows. */
   set(worker: string, resource: string, assignment: Assignment | undefined): void {
     const all = (this.#assignments.get(resource) ?? []).filter((other) => other.worker !== worker);
@@ -67,11 +64,12 @@ export class Handovers {
     else this.#assignments.delete(resource);
     const source = all.length > 1 ? all[0] : undefined;
     for (const one of all) this.#balancer.setAssigned(one.worker, resource, one !== source);
-    this.#balancer.countOutgoing(this.#sources.get(resource), -1);
-    this.#balancer.countOutgoing(source?.worker, 1);
+    this.#balancer.setOutgoing(this.#sources.get(resource), resource, false);
+    this.#balancer.setOutgoing(source?.worker, resource, true);
     if (source === undefined) this.#sources.delete(resource);
     else this.#sources.set(resource, source.worker);
-    if (source !== undefined && (!serves(source) || all.slice(1).some(isReady))) this.#due.set(resource, source.worker);
+    if (source !== undefined && (source.error !== undefined || all.slice(1).some(isReady)))
+      this.#due.set(resource, source.worker);
     else this.#due.delete(resource);
   }
 }

@@ -147,11 +147,10 @@ export class Holdings {
     this.#slots.set(id, slot);
     for (let failures = 0; !this.#isStopped && (slot.isAssigned || slot.isUncertain); ) {
       const beganMs = connection.environment.nowMs();
-      const isAlone = failures > 0 && !slot.hasFailed;
       slot.hasFailed = false;
       slot.step = new AbortController();
       try {
-        await (slot.isAssigned ? this.#acquire(slot, isAlone) : this.#removeLateClaim(slot));
+        await (slot.isAssigned ? this.#acquire(slot) : this.#removeLateClaim(slot));
         failures = 0;
       } catch (error) {
         if (this.#context.session.signal.aborted) break;
@@ -168,14 +167,12 @@ export class Holdings {
   }
 
   /** Prepares, claims the key, runs the handler and releases the key. */
-  async #acquire(slot: Slot, isAlone: boolean): Promise<void> {
+  async #acquire(slot: Slot): Promise<void> {
     const { id, step } = slot;
     const { session } = this.#context;
     try {
       const prepared = this.#handling.prepare && (await this.#prepare(slot, this.#handling.prepare));
-      let token: number | undefined;
-      while (token === undefined && !step.signal.aborted && !session.signal.aborted)
-        token = await this.#claim(slot, isAlone);
+      const token = await this.#claimUntilInterrupted(slot);
       if (token === undefined) return;
       try {
         if (!step.signal.aborted && session.alive) await this.#run(slot, token, prepared);
@@ -199,7 +196,10 @@ export class Holdings {
       timer = this.#context.connection.environment.after(prepareTimeoutMs, () =>
         reject(ownershipErrors.prepareTimedOut(id, prepareTimeoutMs)),
       );
-      Promise.resolve({ id, signal: step.signal }).then(prepare).then(resolve, reject);
+      // A listener that is added to an aborted signal never runs, so what the preparation opens would stay open.
+      Promise.resolve()
+        .then(() => step.signal.aborted || prepare({ id, signal: step.signal }))
+        .then(resolve, reject);
     });
     try {
       return await unlessAborted(prepared, step.signal);
@@ -210,6 +210,23 @@ export class Holdings {
     } finally {
       timer?.cancel();
     }
+  }
+
+  /** A failed request must not end the step: the previous owner may already have stopped, relying on the preparation. */
+  async #claimUntilInterrupted(slot: Slot): Promise<number | undefined> {
+    const { connection, session, report } = this.#context;
+    const { signal } = slot.step;
+    for (let failures = 0; !signal.aborted && !session.signal.aborted; ) {
+      try {
+        const token = await this.#claim(slot, failures > 0);
+        if (token !== undefined) return token;
+      } catch (error) {
+        if (session.signal.aborted) break;
+        report(error);
+        if (!signal.aborted) await backOff(connection, failures++, signal);
+      }
+    }
+    return undefined;
   }
 
   /** Resolves to the token. If another worker has the key, it waits for a change and resolves to undefined. */

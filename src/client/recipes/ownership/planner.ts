@@ -147,7 +147,7 @@ export class Planner {
   #setWorker(id: string, kv: KeyValue | undefined): void {
     const [old, nowMs] = [this.#workers.get(id), this.#clock.nowMs()];
     if (kv === undefined) {
-      for (const resource of this.#handovers.resourcesOf(id)) this.#setAssignment(id, resource, undefined);
+      for (const resource of this.#balancer.heldBy(id)) this.#setAssignment(id, resource, undefined);
       this.#workers.delete(id);
       this.#balancer.setWorker(id, undefined);
       if (old === undefined || old.restartDelayMs === 0) return;

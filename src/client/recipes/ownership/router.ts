@@ -14,7 +14,10 @@ import { OwnerDirectory } from './directory.js';
 import type { Owner } from './status.js';
 
 export interface RouterOptions extends CacheOptions {
-  /** The most calls of `send` in progress. Further ones reject with RESOURCE_EXHAUSTED. Default: 10,000. */
+  /**
+   * The most calls of `send` in progress. Those for one worker, or for resources without an owner, may take half of what
+   * the others leave. Further ones reject with RESOURCE_EXHAUSTED. Default: 10,000.
+   */
   readonly requestsMax?: number;
 }
 
@@ -54,6 +57,8 @@ export class OwnerRouter implements Disposable {
   readonly #requestsMax: number;
   readonly #closing = new AbortController();
   readonly #pending = new Map<string, Pending>();
+  /** Invariant: `#requests` by the worker that owned the resource when `send` was called. No count is 0. */
+  readonly #requestsTo = new Map<string, number>();
   #requests = 0;
 
   private constructor(environment: ClientEnvironment, directory: OwnerDirectory, requestsMax: number) {
@@ -90,13 +95,12 @@ export class OwnerRouter implements Disposable {
     check('id', id, text);
     check('deliver', deliver, callback);
     checkOptions(options, sendOptions);
-    if (this.#requests >= this.#requestsMax) throw ownershipErrors.tooManyRequests(id, this.#requestsMax);
+    const leave = this.#admit(id);
     const { timeoutMs = TIMEOUT_MS_DEFAULT, shouldRepeat = () => true } = options;
     const environment = this.#environment;
     const pending = this.#pending.get(id) ?? { requests: 0, listeners: new Set() };
     this.#pending.set(id, pending);
     pending.requests++;
-    this.#requests++;
     let [owner, lastError]: [Owner | undefined, unknown] = [undefined, undefined];
     const timedOut = (ms: number) =>
       owner === undefined
@@ -127,9 +131,25 @@ export class OwnerRouter implements Disposable {
     try {
       return await withCancellation(environment, [this.#closing.signal, options.signal], timeoutMs, timedOut, repeat);
     } finally {
-      this.#requests--;
+      leave();
       if (--pending.requests === 0) this.#pending.delete(id);
     }
+  }
+
+  /** Counts a request until the result is called. The requests that wait for a crashed worker must leave space for others. */
+  #admit(id: string): () => void {
+    const owner = this.directory.lookup(id);
+    const worker = owner === undefined ? '' : `${owner.name} ${owner.address}`;
+    const own = this.#requestsTo.get(worker) ?? 0;
+    if (own >= this.#requestsMax - this.#requests) throw ownershipErrors.tooManyRequests(id, this.#requests, own);
+    const count = (change: number): void => {
+      const requests = (this.#requestsTo.get(worker) ?? 0) + change;
+      if (requests > 0) this.#requestsTo.set(worker, requests);
+      else this.#requestsTo.delete(worker);
+      this.#requests += change;
+    };
+    count(1);
+    return () => count(-1);
   }
 
   /** An owner that is handing over still finishes its requests, so only its successor ends the attempt. */

@@ -53,7 +53,7 @@ export class Weights {
   setReport(worker: string, report: LoadReport | undefined): void {
     if (report === undefined) return void this.#noise.delete(worker);
     this.#noise.set(worker, report.noise);
-    for (const id of this.#balancer.assignedTo(worker)) {
+    for (const id of this.#balancer.heldBy(worker)) {
       const load = report.loads.get(id) ?? report.rest;
       if (load !== undefined && this.has(id)) this.#loads.set(id, load);
     }
