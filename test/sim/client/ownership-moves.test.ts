@@ -5,7 +5,7 @@ import { KVService, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { EndpointsConnection } from '../../../src/client/connection/connection.js';
 import { Code, type OwnedResource, type Owner, RpcError } from '../../../src/client/index.js';
 import { sleep } from '../../../src/runtime/sleep.js';
-import { ids, start, stop } from './ownership-scene.js';
+import { aborted, ids, start, stop } from './ownership-scene.js';
 
 afterEach(stop);
 
@@ -37,6 +37,20 @@ describe('a prepared move', () => {
     await owns([b, c], [0, 30], PREPARE_MS + 200);
     expect([gaps.length, errors]).toEqual([45, []]);
     expect(Math.max(...gaps)).toBeLessThan(50);
+  });
+
+  it('finishes with few others at a time, but does not wait for slow handlers', async () => {
+    const { world, join, owns } = await start(40);
+    const endedMs: number[] = [];
+    const a = await join('a', async (cell) => {
+      await aborted(cell);
+      endedMs.push(world.nowMs);
+      await sleep(world, 1_000);
+    });
+    await owns([a], [40]);
+    const b = await join('b', undefined, { prepare: () => sleep(world, PREPARE_MS) });
+    await owns([a, b], [20, 20], PREPARE_MS + 1_500);
+    expect(new Set(endedMs).size).toBe(5);
   });
 
   it('passes its result and its signal to the handler, also without a previous owner', async () => {

@@ -5,15 +5,16 @@ import { expect, it } from 'vitest';
 import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { CacheChange } from '../../watch/near-cache.js';
+import { ROUND_MS_MAX } from './handovers.js';
 import { Layout } from './layout.js';
 import { Planner } from './planner.js';
 import { decodeProgress, encodeProgress, encodeWorker, type Offer, type Phase, type Progress } from './records.js';
 
-const SEEDS = 150;
+const SEEDS = 100;
 const STEPS = 80;
 /** Longer than the wait before any move of a failing resource. */
 const STEP_MS = 61_000;
-const IDS = ['a', 'b', 'c', 'd', 'e', 'f'];
+const IDS = [...'abcdefghijkl'];
 const layout = new Layout('cells');
 
 interface Worker extends Offer {
@@ -84,8 +85,9 @@ class Group {
   settle(): string[] {
     const broken: string[] = [];
     for (let batches = 0; batches < 100; batches++) {
-      const [before, { writes }] = [this.assignments, this.#planner.plan()];
-      if (writes.length === 0) return [...broken, ...this.#brokenAtRest()];
+      const [before, { writes, againInMs }] = [this.assignments, this.#planner.plan()];
+      if (writes.length === 0 && againInMs > ROUND_MS_MAX) return [...broken, ...this.#brokenAtRest()];
+      if (writes.length === 0) this.nowMs += againInMs;
       for (const { requestPut: put, requestDeleteRange: removal } of writes) {
         const name = Buffer.from(put?.key ?? removal?.key ?? '').toString();
         this.write(name, put && Buffer.from(put.value ?? '').toString(), put?.lease);
@@ -140,7 +142,8 @@ function disturb(group: Group, random: SimRandom, step: number): void {
     const { name, prepares = false } = assignment.worker;
     const change = pick([{ token: step }, { token: step }, { isPrepared: prepares }, {}, { error: 'failed' }]);
     const value = encodeProgress({ token: undefined, error: undefined, ...change });
-    group.write(layout.assignment(name, assignment.resource), value, BigInt(name));
+    const all = random.float() < 0.3 ? group.assignments.filter(({ worker }) => worker.name === name) : [assignment];
+    for (const { resource } of all) group.write(layout.assignment(name, resource), value, BigInt(name));
   }
 }
 

@@ -214,9 +214,7 @@ export class Planner {
       if (untilMs <= nowMs) this.#pinnedUntilMs.delete(resource);
       else wakeAt(untilMs);
     }
-    const finished: Move[] = [];
-    for (const [resource, from] of this.#handovers.due)
-      if (finished.push({ resource, from }) === WRITES_PER_TXN_MAX) break;
+    const finished = this.#handovers.due(nowMs, wakeAt);
     // These get a batch of their own, because the balancer might call off a move whose source is being removed.
     if (finished.length > 0) return finished;
     this.#endCrashLoops(nowMs, wakeAt);
