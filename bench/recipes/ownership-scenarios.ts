@@ -21,7 +21,7 @@ const DELAY_MS = 30_000;
 const RESTART_MS = 5_000;
 
 /** A cell's rank is its distance after the peak, which is given as a fraction of the cells. */
-function zipf({ cells, skew, rate }: Setup, peak: number): Float64Array {
+export function zipf({ cells, skew, rate }: Pick<Setup, 'cells' | 'skew' | 'rate'>, peak: number): Float64Array {
   const first = Math.floor(peak * cells);
   const shares = Float64Array.from({ length: cells }, (_, cell) => (((cell - first + cells) % cells) + 1) ** -skew);
   const total = shares.reduce((sum, share) => sum + share);

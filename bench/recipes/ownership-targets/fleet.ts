@@ -1,0 +1,122 @@
+// One group as the benchmark sees it: the processes of its workers, and a router that sends them requests over HTTP.
+
+import { type ChildProcess, fork } from 'node:child_process';
+import { Agent, get } from 'node:http';
+import { fileURLToPath } from 'node:url';
+import { Client, type Owner, type OwnerRouter, type OwnershipGroup } from '../../../src/client/index.js';
+import { track } from '../../../test/support/harness/cleanup.js';
+import { sleep, until } from '../../../test/support/harness/wait.js';
+import type { Command, Term, WorkerSetup } from './host.js';
+
+const HOST = fileURLToPath(new URL('./host.js', import.meta.url));
+const WAIT_MS = 600_000;
+
+/** The results of one run, by row title. */
+export type Figures = Record<string, number>;
+
+export const cellIds = (count: number): string[] => Array.from({ length: count }, (_, i) => `cell-${i}`);
+
+export class Host {
+  readonly process: ChildProcess;
+
+  constructor(endpoints: readonly string[], group: string) {
+    this.process = fork(HOST, [endpoints.join(','), group]);
+    track(this.process);
+  }
+
+  /** Runs one command at a time. */
+  run(command: Command): Promise<Term[]> {
+    return new Promise((resolve, reject) => {
+      const exited = (): void => reject(new Error(`a worker process exited during the command ${command.kind}`));
+      this.process.once('exit', exited).once('message', (terms: Term[]) => {
+        this.process.off('exit', exited);
+        resolve(terms);
+      });
+      this.process.send(command);
+    });
+  }
+
+  async join(...workers: readonly WorkerSetup[]): Promise<this> {
+    await this.run({ kind: 'join', workers });
+    return this;
+  }
+}
+
+export class Fleet {
+  readonly client: Client;
+  readonly group: OwnershipGroup;
+  readonly router: OwnerRouter;
+  readonly hosts: Host[] = [];
+  readonly #endpoints: readonly string[];
+  readonly #name: string;
+  readonly #agent = new Agent({ keepAlive: true });
+  /** When the directory last changed. */
+  #changedMs = 0;
+
+  private constructor(endpoints: readonly string[], name: string, client: Client, router: OwnerRouter) {
+    this.#endpoints = endpoints;
+    this.#name = name;
+    this.client = client;
+    this.group = client.ownership.group(name);
+    this.router = router;
+    router.directory.onChange(() => {
+      this.#changedMs = performance.now();
+    });
+  }
+
+  static async open(endpoints: string[], name: string): Promise<Fleet> {
+    const client = new Client({ endpoints });
+    return new Fleet(endpoints, name, client, await client.ownership.group(name).router());
+  }
+
+  host(): Host {
+    const host = new Host(this.#endpoints, this.#name);
+    this.hosts.push(host);
+    return host;
+  }
+
+  /** Waits until `cells` have owners, and none has changed for `quietMs` since this call. */
+  async rest(cells: number, quietMs: number): Promise<void> {
+    const beganMs = performance.now();
+    const isQuiet = (): boolean => performance.now() - Math.max(beganMs, this.#changedMs) > quietMs;
+    await until('every cell has an owner', () => this.router.directory.size === cells && isQuiet(), WAIT_MS);
+  }
+
+  /** Sends requests as a Poisson process until `signal` aborts, and resolves when they are done. Rejects if one has failed. */
+  async load(
+    perSecond: number,
+    pick: () => string,
+    signal: AbortSignal,
+    onServed: (owner: Owner, ms: number) => void,
+  ): Promise<void> {
+    const errors: unknown[] = [];
+    let inFlight = 0;
+    for (let dueMs = performance.now(); !signal.aborted; dueMs -= (1_000 * Math.log(1 - Math.random())) / perSecond) {
+      if (dueMs > performance.now()) await sleep(dueMs - performance.now());
+      const [id, beganMs] = [pick(), performance.now()];
+      inFlight++;
+      void this.router
+        .send(id, (owner, attempt) => this.#deliver(id, owner, attempt))
+        .then((owner) => onServed(owner, performance.now() - beganMs))
+        .catch((error: unknown) => errors.push(error))
+        .finally(() => inFlight--);
+    }
+    await until('all requests are done', () => inFlight === 0, WAIT_MS);
+    if (errors.length > 0) throw new Error(`${errors.length} requests failed`, { cause: errors[0] });
+  }
+
+  #deliver(id: string, owner: Owner, signal: AbortSignal): Promise<Owner> {
+    return new Promise((resolve, reject) => {
+      get(`http://${owner.address}/${id}`, { agent: this.#agent, signal }, (response) => {
+        if (response.resume().statusCode === 204) resolve(owner);
+        else reject(new Error(`${owner.name} does not own ${id}`));
+      }).on('error', reject);
+    });
+  }
+
+  close(): void {
+    this.client.close();
+    this.#agent.destroy();
+    for (const { process } of this.hosts) process.kill('SIGKILL');
+  }
+}
