@@ -448,6 +448,7 @@ export class EndpointsConnection implements OwnConnection {
   /** Cancels all requests in flight and closes the channels. */
   close(): void {
     this.#closed = true;
+    this.#login?.close();
     for (const call of [...this.#calls]) call.cancel();
     for (const wake of [...this.#pausing]) wake();
     this.#endpoints.close();

@@ -46,7 +46,10 @@ const token: Kind = {
 
 /** These errors mean that the token has expired or permissions have changed. The request had no effect. */
 const OUTDATED = [errors.invalidAuthToken, errors.authRevisionOld, errors.permissionsChanged];
-export const isTokenOutdated = (error: unknown): boolean => OUTDATED.some((kind) => kind.is(error));
+/** Early releases of etcd 3.4 and 3.5 report an outdated JWT with this text and the code UNKNOWN. */
+const OLD_REVISION_TEXT = 'auth: revision in header is old';
+export const isTokenOutdated = (error: unknown): boolean =>
+  OUTDATED.some((kind) => kind.is(error)) || (error as Error | undefined)?.message === OLD_REVISION_TEXT;
 /** How often one call logs in again. A login may be overtaken by the next change of a password or permission. */
 export const RENEWALS_MAX = 3;
 /**
@@ -77,6 +80,7 @@ export class Login {
   readonly #source: Credentials | CredentialsSource;
   readonly #connection: Pick<Connection, 'environment' | 'unary'>;
   readonly #timeoutMs: number;
+  readonly #closing = new AbortController();
   #known: { readonly metadata: CallMetadata; readonly sinceMs: number } | undefined;
   #loggingIn: Promise<CallMetadata> | undefined;
   /** Until then, wrong credentials fail at once. */
@@ -131,6 +135,11 @@ export class Login {
     return true;
   }
 
+  /** Ends the wait for a source. */
+  close(): void {
+    this.#closing.abort();
+  }
+
   #renewed(): Promise<CallMetadata> {
     this.#loggingIn ??= this.#logIn().finally(() => {
       this.#loggingIn = undefined;
@@ -149,6 +158,7 @@ export class Login {
 
   async #fromSource(source: CredentialsSource): Promise<CallMetadata> {
     const { environment } = this.#connection;
+    if (this.#closing.signal.aborted) throw clientErrors.closed();
     if (this.#refusal !== undefined && environment.nowMs() - this.#sourceCalledMs < SOURCE_PAUSE_MS)
       throw this.#errorOf(this.#refusal);
     this.#sourceCalledMs = environment.nowMs();
@@ -175,14 +185,16 @@ export class Login {
   async #call(source: CredentialsSource): Promise<Secret> {
     try {
       const { environment } = this.#connection;
-      const options = { timeoutMs: this.#timeoutMs };
+      const options = { timeoutMs: this.#timeoutMs, signal: this.#closing.signal };
       const given = await waitForShared(environment, Promise.resolve(source()), options, 'it did not return in time');
       check('its result', given, { ...record, isSecret: true });
       if ('token' in given) check('token', given.token, token);
       else checkCredentials(given, 'credentials');
       return given;
     } catch (error) {
-      throw clientErrors.credentialsFailed(messageOf(error), error);
+      throw this.#closing.signal.aborted
+        ? clientErrors.closed()
+        : clientErrors.credentialsFailed(messageOf(error), error);
     }
   }
 

@@ -99,12 +99,14 @@ it('wrong credentials and a failing source are reported at once if no login has 
     expect((await failure(cluster.client('app', { credentials }).kv.get('a'), 500))?.message).toMatch(message);
 });
 
-it('a timeout and a signal end the wait for a source that hangs', async () => {
+it('a timeout, a signal and closing the client end the wait for a source that hangs', async () => {
   const client = cluster.client('app', { credentials: () => new Promise(() => {}) });
   expect(await failure(client.kv.get('a', { timeoutMs: 100 }), 150)).toMatchObject({ code: Code.deadlineExceeded });
   const abort = new AbortController();
   cluster.world.after(100, () => abort.abort());
   expect(await failure(client.kv.get('a', { signal: abort.signal }), 150)).toMatchObject({ code: Code.canceled });
+  cluster.world.after(100, () => client.close());
+  expect(await failure(client.kv.get('a'), 150)).toMatchObject({ message: 'the client is closed' });
 });
 
 it('calls and closed objects leave no listener on a long-lived signal', async () => {
