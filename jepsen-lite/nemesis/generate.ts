@@ -3,6 +3,7 @@
 import { SimRandom } from '../runtime/random.js';
 import {
   CLOCK_FAULTS,
+  CREDENTIAL_FAULTS,
   DISK_FAULTS,
   FAULTS,
   type Fault,
@@ -68,6 +69,7 @@ const SHAPES: Readonly<Record<FaultKind, Shape>> = {
   misdirect: { weight: 2, forMs: [500, 4_000] },
   moveLeader: { weight: 4, forMs: [0, 0] },
   compact: { weight: 5, forMs: [0, 0] },
+  changePassword: { weight: 5, forMs: [1, 1_500] },
   replaceMember: { weight: 3, forMs: [0, 0] },
   loseMember: { weight: 2, forMs: [0, 0] },
   extraMember: { weight: 3, forMs: [500, 4_000] },
@@ -92,6 +94,7 @@ export const FAULT_KINDS = Object.keys(FAULTS) as readonly FaultKind[];
 /** Fault kinds that have their own random streams, and so are excluded from the default mix. */
 const DRAWN_SEPARATELY: readonly FaultKind[] = [
   ...CLOCK_FAULTS,
+  ...CREDENTIAL_FAULTS,
   ...DISK_FAULTS,
   ...PARTIAL_FAULTS,
   ...VOLUME_FAULTS,

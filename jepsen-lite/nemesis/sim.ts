@@ -14,6 +14,7 @@ import { type Mangling, mangler } from './mangle.js';
 import { moveBoth } from './move-both.js';
 import { startPartialFault } from './partial.js';
 import { type Pair, partition, shuffled } from './partitions.js';
+import { PasswordChanges } from './passwords.js';
 import { changeRules, moveSlots, settle } from './rules.js';
 import { SimMembers } from './sim-members.js';
 import { type Fault, type FaultKind, MANUAL_FAULTS, REPLICA_MOVED_WITH_KEYS, STARTED_ON_EMPTY_DISK } from './types.js';
@@ -47,6 +48,7 @@ export class SimNemesis {
   readonly #open = new Set<() => void>();
   readonly members: SimMembers;
   readonly #joining: SimJoining | undefined;
+  readonly #passwords: PasswordChanges;
   #healed = false;
   /** Set by the fault `emptyMajority`, which is deferred until `finish`. */
   #lastFault: SimRandom | undefined;
@@ -55,6 +57,7 @@ export class SimNemesis {
     this.#joining = joining;
     this.#cluster = cluster;
     this.#onFault = onFault;
+    this.#passwords = new PasswordChanges(cluster);
     this.#beginMs = cluster.world.nowMs;
     this.members = new SimMembers(cluster, (name) => this.#note(STARTED_ON_EMPTY_DISK, name));
     const isNode = (name: string): boolean => cluster.nodes.has(name);
@@ -87,9 +90,10 @@ export class SimNemesis {
     world.after(fault.forMs, finish);
   }
 
-  /** True if no membership change is in progress, and no member still acts on a hung or full disk. */
+  /** True if no change of members or of a password is in progress, and no member still acts on a hung or full disk. */
   get idle(): boolean {
-    return this.members.idle && this.#joining?.idle !== false && disksHaveRecovered(this.#cluster);
+    const areChangesDone = this.members.idle && this.#joining?.idle !== false && this.#passwords.idle;
+    return areChangesDone && disksHaveRecovered(this.#cluster);
   }
 
   /** Ends all faults, prevents new ones, and restarts the nodes that are down. */
@@ -196,6 +200,8 @@ export class SimNemesis {
         return this.#moveLeader(random, victim);
       case 'compact':
         return this.#compact(random);
+      case 'changePassword':
+        return this.#passwords.begin(random);
       case 'replaceMember':
       case 'loseMember':
       case 'extraMember':

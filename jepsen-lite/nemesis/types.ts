@@ -43,6 +43,7 @@ export const FAULTS = {
   misdirect: 'a disk read returns the wrong record',
   moveLeader: 'leadership is transferred on request',
   compact: 'history is compacted',
+  changePassword: "with authentication, the workloads' password changes; their clients get it earlier or later",
   replaceMember: 'a member is removed and replaced',
   loseMember: 'a process crashes permanently; its member is removed and replaced',
   extraMember: 'a member is added, as a voter or a learner, and removed again',
@@ -112,6 +113,9 @@ const PARTIAL = [
 /** Drawn only by the `partial` feature. */
 export const PARTIAL_FAULTS: readonly FaultKind[] = PARTIAL;
 export type PartialFault = (typeof PARTIAL)[number];
+
+/** Drawn only for the workloads of the recipes, with authentication. */
+export const CREDENTIAL_FAULTS: readonly FaultKind[] = ['changePassword'];
 
 /** Drawn only by the `volumes` feature. */
 export const VOLUME_FAULTS: readonly FaultKind[] = ['rollBackVolume', 'cloneVolume'];

@@ -1,6 +1,7 @@
 // Authentication in a simulated run: its users, and the check that wrong clocks leave no trace in the handling of JWTs.
 
 import { createHmac } from 'node:crypto';
+import type { ConnectionOptions } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { errors } from '../../src/errors.js';
 import { backup } from '../workloads/backup.js';
@@ -48,9 +49,21 @@ export async function enableAuthentication(cluster: SimCluster): Promise<void> {
   await cluster.world.wait(setUp(), ENABLE_MS).finally(() => client.close());
 }
 
+const distributed = new WeakMap<SimCluster, string>();
+
+/** Gives the workloads a new password of APPLICATION. */
+export const distribute = (cluster: SimCluster, password: string): void => void distributed.set(cluster, password);
+
 /** The connection options with which a workload logs in. Empty if authentication is disabled. */
-export const loginOf = (cluster: SimCluster, workload: string): { readonly credentials?: typeof ROOT } =>
-  cluster.credentials === undefined || ADMINISTRATIVE.includes(workload) ? {} : { credentials: APPLICATION };
+export function loginOf(
+  cluster: SimCluster,
+  workload: string,
+  isRenewable: boolean,
+): Pick<ConnectionOptions, 'credentials'> {
+  if (cluster.credentials === undefined || ADMINISTRATIVE.includes(workload)) return {};
+  const current = () => ({ ...APPLICATION, password: distributed.get(cluster) ?? APPLICATION.password });
+  return { credentials: isRenewable ? current : APPLICATION };
+}
 
 /** Whether a member accepts a token of another issuer, whose clock is correct, that expires in `leftSeconds`. */
 export function acceptsJwt(cluster: SimCluster, name: string, leftSeconds: number): boolean {

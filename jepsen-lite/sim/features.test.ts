@@ -26,6 +26,15 @@ describe('random features', () => {
     }
   });
 
+  it('give most runs of the recipes a compaction, and with authentication a password change', () => {
+    const plans = plansOf({ profile: 'recipes' });
+    const shareOf = (some: typeof plans, kind: string): number =>
+      some.filter(({ faults }) => faults.some((fault) => fault.kind === kind)).length / some.length;
+    expect(shareOf(plans, 'compact')).toBeGreaterThan(0.8);
+    const withUsers = plans.filter(({ tokens }) => tokens !== undefined);
+    expect(shareOf(withUsers, 'changePassword')).toBeGreaterThan(0.8);
+  });
+
   it('override no option', () => {
     for (const plan of plansOf({ workloads: ['bank'] })) expect(plan.workloads).toEqual(['bank']);
     for (const plan of plansOf({ nodes: 3 })) expect(plan.nodes).toBe(3);

@@ -3,7 +3,9 @@
 import { generateFaults } from '../nemesis/generate.js';
 import {
   CLOCK_FAULTS,
+  CREDENTIAL_FAULTS,
   DISK_FAULTS,
+  type Fault,
   type FaultKind,
   JOIN_FAULTS,
   OPERATION_FAULTS,
@@ -27,6 +29,8 @@ const PARTIAL_SEED = 0x70617274;
 const PARTIAL_EVERY_MS = 1_500;
 const VOLUMES_SEED = 0x766f6c73;
 const VOLUMES_EVERY_MS = 1_500;
+const UPKEEP_SEED = 0x75706b70;
+const UPKEEP_EVERY_MS = 1_500;
 const UPGRADE_SEED = 0x75706772;
 const RECIPES_AT_ONCE = 2;
 /** 1 January 2026. Wall clocks start here, so that they stay positive after a step back. */
@@ -100,6 +104,8 @@ export function withFeatures(seed: number, options: PlanOptions, build: (options
   const kept = options.workloads ?? plan.workloads.slice(0, Math.max(1, plan.workloads.length - added.length));
   const faultsOf = (feature: Feature, salt: number, kinds: readonly FaultKind[], everyMs: number) =>
     on.has(feature) ? generateFaults({ seed: seed ^ salt, lengthMs: plan.safetyMs, kinds, everyMs }) : [];
+  const hasUsers = on.has('authentication') || on.has('jwt');
+  const needsUpkeep = options.faults === undefined && hasRecipes(kept);
   return {
     ...plan,
     workloads: [...new Set([...kept, ...added])],
@@ -108,10 +114,20 @@ export function withFeatures(seed: number, options: PlanOptions, build: (options
       ...faultsOf('clocks', CLOCKS_SEED, CLOCK_FAULTS, CLOCKS_EVERY_MS),
       ...faultsOf('disks', DISKS_SEED, DISK_FAULTS, DISKS_EVERY_MS),
       ...faultsOf('partial', PARTIAL_SEED, PARTIAL_FAULTS, PARTIAL_EVERY_MS),
+      ...(needsUpkeep ? upkeepFaults(plan, hasUsers) : []),
     ],
     epochMs: EPOCH_MS,
-    ...((on.has('authentication') || on.has('jwt')) && { tokens: on.has('jwt') ? 'jwt' : 'simple' }),
+    ...(hasUsers && { tokens: on.has('jwt') ? 'jwt' : 'simple' }),
   };
+}
+
+const hasRecipes = (workloads: readonly string[]): boolean =>
+  RECIPE_WORKLOADS.some((workload) => workload !== regions && workloads.includes(workload.name));
+
+/** The long-lived objects of the recipes must outlast what operators do routinely. */
+function upkeepFaults({ seed, safetyMs }: Plan, hasUsers: boolean): Fault[] {
+  const kinds: FaultKind[] = ['compact', ...(hasUsers ? CREDENTIAL_FAULTS : [])];
+  return generateFaults({ seed: seed ^ UPKEEP_SEED, lengthMs: safetyMs, kinds, everyMs: UPKEEP_EVERY_MS });
 }
 
 /** The upgrade ends in the middle half of the faults, so that there is data to convert, and faults that hit the conversion. */
@@ -145,7 +161,7 @@ export function featuresOf(plan: Plan): string[] {
     backup: plan.workloads.includes(restore.name),
     join: hasFault(plan, JOIN_FAULTS),
     clocks: hasFault(plan, CLOCK_FAULTS),
-    recipes: RECIPE_WORKLOADS.some((workload) => workload !== regions && plan.workloads.includes(workload.name)),
+    recipes: hasRecipes(plan.workloads),
     operations: hasFault(plan, OPERATION_FAULTS),
     disks: hasFault(plan, DISK_FAULTS),
     volumes: hasFault(plan, VOLUME_FAULTS),

@@ -34,7 +34,7 @@ describe('plans', () => {
     // The extra workload is the one for routing changes.
     expect(new Set(plans.flatMap((p) => p.workloads)).size).toBe(WORKLOADS.length + 1);
     const ofFeatures = [...JOIN_FAULTS, ...CLOCK_FAULTS, ...DISK_FAULTS, ...VOLUME_FAULTS, ...PARTIAL_FAULTS];
-    const drawn = GENERAL_KINDS.filter((kind) => !ofFeatures.includes(kind));
+    const drawn = GENERAL_KINDS.filter((kind) => !ofFeatures.includes(kind) && kind !== 'changePassword');
     expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind)))).toEqual(new Set(drawn));
     expect(new Set(plans.map((p) => p.nodes))).toEqual(new Set([3, 5]));
     expect(new Set(plans.map((p) => p.partitions))).toEqual(new Set([1, 2, 4, 8]));
@@ -294,7 +294,7 @@ describe('a simulated run', () => {
     const cluster = MEMBER_FAULTS.includes(kind) ? { nodes: 5, partitions: 2 } : { nodes: 3, grows };
     const plan = makePlan(1, { workloads: ['register', 'watch'], ...cluster, safetyMs: 5_000 });
     const faults = [fault(kind, 500, 1), fault(kind, 2_000, 2), fault(kind, 3_500, 3)];
-    const result = await runPlan({ ...plan, faults });
+    const result = await runPlan({ ...plan, faults, ...(kind === 'changePassword' && { tokens: 'simple' }) });
     expect(summarize(result).anomalies).toEqual([]);
     expect(result.faults.filter((f) => f.kind === kind).length).toBeGreaterThan(0);
   });

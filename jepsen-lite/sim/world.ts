@@ -19,7 +19,7 @@ export function simWorld(
   const random: SimRandom = world.randomOf(`workload ${workload}`);
   const beginMs = world.nowMs;
   const nameOf = (machine: string): string => `${workload}-${machine}`;
-  const login = loginOf(cluster, workload);
+  const login = loginOf(cluster, workload, faults.has('changePassword'));
   return {
     random,
     nowMs: () => world.nowMs - beginMs,

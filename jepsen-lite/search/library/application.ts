@@ -30,6 +30,9 @@ interface CallTraits {
   readonly allows?: (error: RpcError) => boolean;
 }
 
+/** The issuer has had an outdated password, or the password has changed before the first use of its token. */
+const isRefusedToken = (error: RpcError): boolean => error.code === Code.unauthenticated;
+
 export class Application {
   readonly name: string;
   readonly client: Client;
@@ -58,7 +61,7 @@ export class Application {
       routing: scene.chance(0.5),
       nearest: scene.chance(0.5),
       watchProgressIntervalMs: scene.pick([20, 200, 5_000]),
-      ...(scene.hasUsers && { credentials: () => scene.credentials }),
+      ...(scene.hasUsers && { credentials: scene.chance(0.3) ? () => scene.token() : () => scene.credentials }),
       detectRestores: scene.chance(0.7),
     });
     const { client } = this;
@@ -137,7 +140,7 @@ export class Application {
       // A write has taken effect, but the history that its response needs has been compacted.
       if (error.code === Code.alreadyExists) return scene.compacted > floor;
       // A client that starts during a password change has never logged in, so it cannot tell that from a wrong password.
-      if (errors.authFailed.is(error)) return scene.hasFaults;
+      if (errors.authFailed.is(error) || isRefusedToken(error)) return scene.hasFaults;
       if (error.code === Code.canceled) return this.isClosed || abort?.signal.aborted === true;
       if (error.code === Code.deadlineExceeded) return scene.hasFaults || timeoutMs !== undefined;
       return error.code === Code.unavailable && (scene.hasFaults || this.isClosed || isImpatient);

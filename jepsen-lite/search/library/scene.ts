@@ -1,5 +1,6 @@
 // What the activities of one seed share: random choices, the model, and the anomalies.
 
+import { AuthService } from '../../../proto/gen/auth.js';
 import type { Client, Credentials } from '../../../src/client/index.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import type { SimRandom } from '../../runtime/random.js';
@@ -59,6 +60,12 @@ export class Scene {
   get observer(): Client {
     this.#observer ??= this.cluster.client('observer', { retryWrites: true, callTimeoutMs: 30_000 });
     return this.#observer;
+  }
+
+  /** Issues a token, as a service does that knows the password. */
+  async token(): Promise<{ readonly token: string }> {
+    const { username: name, password } = this.credentials;
+    return { token: (await this.observer.call(AuthService.authenticate, { name, password }, 'read')).token };
   }
 
   enter(phase: string): void {
