@@ -71,7 +71,9 @@ export class CityRun {
     this.#keys = this.prefix === '' ? client : client.namespace(this.prefix);
     // If the watch fails, the observer stops counting, and the waits time out and end the run.
     observer.follow(this.#keys, from).catch((error: Error) => say(`watch: ${error.message}`));
-    this.#router = new RideRouter(await this.#keys.ownership.group(GROUP).directory());
+    // `isOverloaded` limits the rides in progress.
+    const router = await this.#keys.ownership.group(GROUP).router({ requestsMax: Number.MAX_SAFE_INTEGER });
+    this.#router = new RideRouter(router);
     await fleet.start();
     this.#positionTimer = setInterval(() => fleet.tell(drivers.positions(performance.now())), POSITIONS_EVERY_MS);
     say(`${cells.length} cells of ${this.area.name}, ${fleet.names.length} dispatchers, ${drivers.count} drivers`);

@@ -62,7 +62,14 @@ class Dispatcher {
   /** Retries until the dispatcher has joined and added its cells. From then on, the worker recovers from errors by itself. */
   async join(): Promise<void> {
     const address = await serveRides((routed) => this.#received(routed));
-    const options = { name: this.#start.name, address, session: () => this.#session(), onError: this.#onError };
+    const options = {
+      name: this.#start.name,
+      address,
+      session: () => this.#session(),
+      // A new process knows no drivers yet, so the previous leader of a cell keeps assigning its rides until it does.
+      prepare: () => this.#nearby.loaded,
+      onError: this.#onError,
+    };
     const group = this.#city.ownership.group(GROUP);
     while (!(await group.join(options, (cell) => this.#serve(cell)).catch(this.#onError))) await pause(RETRY_MS);
     while (!(await group.add(this.#start.cells.map(resourceOf)).then(() => true, this.#onError))) await pause(RETRY_MS);

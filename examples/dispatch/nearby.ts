@@ -9,8 +9,14 @@ const BORDER_DEGREES = 0.018;
 
 export class Nearby {
   readonly #free = new Map<string, Place>();
+  #onLoaded = (): void => {};
+  /** Resolves after the first update. */
+  readonly loaded = new Promise<void>((resolve) => {
+    this.#onLoaded = resolve;
+  });
 
   update(free: Positions['free']): void {
+    this.#onLoaded();
     this.#free.clear();
     for (const [id, latitude, longitude] of free) this.#free.set(id, { latitude, longitude });
   }

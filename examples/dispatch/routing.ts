@@ -1,20 +1,19 @@
-// Sends each ride to the leader of its cell over HTTP. The sender finds the leader in its local directory, and repeats the
+// Sends each ride to the leader of its cell over HTTP. The library's router finds the leader, and repeats the
 // ride until a leader has assigned it.
 
 import { once } from 'node:events';
 import { Agent, createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import type { OwnerDirectory } from '../../src/client/index.js';
-import { pause } from '../../src/timer.js';
+import type { Owner, OwnerRouter } from '../../src/client/index.js';
 import { resourceOf } from './keys.js';
 import type { Ride } from './rides.js';
 
 const ASSIGNED = 204;
 const BAD_REQUEST = 400;
 const MISDIRECTED = 421;
-/** After a failure, the same leader is tried again this much later, unless the directory shows another one before. */
-const RETRY_MS = 100;
+/** The demo's own waits end a run that has stalled long before this. */
+const RIDE_TIMEOUT_MS = 3_600_000;
 
 export interface RoutedRide {
   readonly ride: Ride;
@@ -39,39 +38,32 @@ export async function serveRides(assign: (routed: RoutedRide) => Promise<boolean
 }
 
 export class RideRouter {
-  readonly #directory: Pick<OwnerDirectory, 'waitFor' | 'close'>;
+  readonly #router: Pick<OwnerRouter, 'send' | 'close'>;
   readonly #agent = new Agent({ keepAlive: true });
 
-  constructor(directory: Pick<OwnerDirectory, 'waitFor' | 'close'>) {
-    this.#directory = directory;
+  constructor(router: Pick<OwnerRouter, 'send' | 'close'>) {
+    this.#router = router;
   }
 
-  /** Resolves when the ride is assigned. Rejects only if the router is closed first. */
-  async send(ride: Ride): Promise<void> {
-    const resource = resourceOf(ride.cell);
-    for (let isAssigned = false; !isAssigned; ) {
-      const { address, token } = await this.#directory.waitFor(resource);
-      const attempt = new AbortController();
-      // A leader that is paused or cut off does not respond, so a new leader gets the ride without waiting for it.
-      const replaced = this.#directory.waitFor(resource, { afterToken: token, signal: attempt.signal });
-      const responded = this.#post(address, { ride, token }).then(async (isDone) => isDone || pause(RETRY_MS));
-      isAssigned = (await Promise.race([responded, replaced])) === true;
-      attempt.abort();
-    }
+  /** Resolves when the ride is assigned. */
+  send(ride: Ride): Promise<void> {
+    const post = ({ address, token }: Owner, signal: AbortSignal) => this.#post(address, { ride, token }, signal);
+    return this.#router.send(resourceOf(ride.cell), post, { timeoutMs: RIDE_TIMEOUT_MS });
   }
 
-  #post(address: string, routed: RoutedRide): Promise<boolean> {
-    return new Promise((resolve) => {
-      request(address, { method: 'POST', agent: this.#agent }, (response) =>
-        resolve(response.resume().statusCode === ASSIGNED),
-      )
-        .on('error', () => resolve(false))
+  #post(address: string, routed: RoutedRide, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      request(address, { method: 'POST', agent: this.#agent, signal }, (response) => {
+        if (response.resume().statusCode === ASSIGNED) resolve();
+        else reject(new Error(`the leader responded with status ${response.statusCode}`));
+      })
+        .on('error', reject)
         .end(JSON.stringify(routed));
     });
   }
 
   close(): void {
-    this.#directory.close();
+    this.#router.close();
     this.#agent.destroy();
   }
 }
