@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { compilation, flagsFor } from './v8-flags.js';
+import { compilation, flagsFor, unlessGiven } from './v8-flags.js';
 
 it('V8 recognises every flag', () => {
   const { v8 } = process.versions;
@@ -12,6 +12,11 @@ it('V8 recognises every flag', () => {
 
 it('the optimisation threshold is an integer for every version of V8', () => {
   expect(['11.3', '12.4'].map((v8) => flagsFor(v8, 1, 8)[0]?.split('=')[1])).toEqual(['16896', '750']);
+});
+
+it("a flag on Node's command line takes precedence", () => {
+  const flags = ['--interrupt-budget=1', '--no-parallel-scavenge', '--heap-growing-percent=150'];
+  expect(unlessGiven(flags, ['--interrupt_budget=9', '--parallel-scavenge', '--heap-prof'])).toEqual([flags[2]]);
 });
 
 it('helper threads take part in garbage collection pauses only with many cores and no CPU limit', () => {

@@ -51,15 +51,25 @@ export const flagsFor = (v8: string, share: number, cores: number): readonly str
   ...(share < 1 ? NO_CONCURRENT_SWEEPING : []),
 ];
 
+const nameOf = (flag: string): string => flag.replace(/^--(no[-_]?)?|=.*/g, '').replaceAll('_', '-');
+
+/** Leaves out the flags for which Node's command line has a value. */
+export const unlessGiven = (flags: readonly string[], execArgv: readonly string[]): string[] =>
+  flags.filter((flag) => !execArgv.map(nameOf).includes(nameOf(flag)));
+
+function set(flags: readonly string[]): void {
+  for (const flag of unlessGiven(flags, process.execArgv)) setFlagsFromString(flag);
+}
+
 /** Applies the settings to this process. None of them needs an option on Node's command line. */
 export function setV8Flags(): void {
   const [share, cores] = [processorShare(), availableParallelism()];
-  for (const flag of flagsFor(process.versions.v8, share, cores)) setFlagsFromString(flag);
+  set(flagsFor(process.versions.v8, share, cores));
   if (!isPoolSizeSet(process.execArgv, process.env['NODE_OPTIONS'])) lowerHelperPriority(cores);
   if (share === 1) return;
   const timer = setInterval(() => {
     if (process.cpuUsage().user < WARM_AFTER_US) return;
     clearInterval(timer);
-    setFlagsFromString(compilation(process.versions.v8));
+    set([compilation(process.versions.v8)]);
   }, WARM_POLL_MS).unref();
 }

@@ -94,6 +94,8 @@ export class LocalCluster {
   readonly #record: Record;
   /** Returns extra environment variables for a member. Applies to members started from now on. */
   environmentOf: (member: LocalMember) => NodeJS.ProcessEnv = () => ({});
+  /** Options for Node itself. They apply to members started from now on. */
+  execArgv: readonly string[] = [];
   /** Returns a count of work that the cluster has done. A wait for healthy members goes on while it rises. */
   otherProgress: () => number = () => 0;
   #closing = false;
@@ -209,6 +211,7 @@ export class LocalCluster {
     if (this.#closing) throw new ConfigError('the cluster is being stopped');
     const initial = this.members.map((m) => `${m.name}=${m.peerUrl}`).join(',');
     const args = [
+      ...this.execArgv,
       kvdPath(),
       `--name=${member.name}`,
       `--data-dir=${member.dataDir}`,
