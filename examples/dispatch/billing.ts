@@ -1,14 +1,26 @@
-// Bills completed rides with a saga: the rider is charged, and then the driver is paid. If the payout is refused, the
-// rider gets a refund. Each district has its own sagas, which another dispatcher resumes after a crash.
+// Bills completed rides with sagas: the riders are charged, and then the drivers are paid. If a payout is refused, that
+// rider gets a refund. A saga takes about ten requests, so each one bills a batch of rides. Each district has its own
+// sagas, which another dispatcher resumes after a crash.
 
-import type { Keys, Saga, SagaContext, Session } from '../../src/client/index.js';
+import {
+  jsonOf,
+  type Keys,
+  op,
+  type Saga,
+  type SagaContext,
+  type Session,
+  textOf,
+  when,
+} from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
 import { tagged } from './districts.js';
-import { BILLING, type Entry, ledgerKey } from './keys.js';
+import { BILLING, DUE, type Entry, ledgerKey } from './keys.js';
 import type { Arrival } from './messages.js';
 
-/** The number of sagas of one district that run at once. */
-const SAGAS_AT_ONCE = 2;
+/** The mean time between the batches of a district. */
+const BATCH_EVERY_MS = 4_000;
+/** A transaction has at most 128 operations. */
+const BATCH_RIDES_MAX = 50;
 const RETRY_MS = 100;
 /** A lost session counts as an attempt, and the demo causes many. */
 const ATTEMPTS_MAX = 100;
@@ -17,39 +29,81 @@ const REFUSED_EVERY = 20;
 
 export const isPayoutRefused = (ride: string): boolean => Number(ride.split('-')[1]) % REFUSED_EVERY === 0;
 
+type Fare = Pick<Arrival, 'ride' | 'fareCents'>;
+type Step = SagaContext<readonly Fare[]>;
+
+/** The fares whose drivers have not been paid. */
+const unpaid = ({ input, results }: Step): readonly Fare[] => (results['payout'] as Fare[] | undefined) ?? input;
+
 export class Billing {
-  readonly #saga: Saga<Arrival>;
+  readonly #city: Keys;
+  readonly #due: string;
+  readonly #saga: Saga<readonly Fare[]>;
   readonly #onError: (error: unknown) => void;
 
   constructor(city: Keys, onError: (error: unknown) => void, district = '') {
+    this.#city = city;
+    this.#due = tagged(district, DUE);
     this.#onError = onError;
     // `tx` commits with the saga's progress, so each entry is written exactly once.
-    const book = ({ tx, input }: SagaContext<Arrival>, entry: Entry): void =>
-      tx.put(tagged(district, ledgerKey(input.ride, entry)), String(input.fareCents));
-    this.#saga = city.saga.define<Arrival>(
+    const book = ({ tx }: Step, entry: Entry, fares: readonly Fare[]): void => {
+      for (const { ride, fareCents } of fares) tx.put(tagged(district, ledgerKey(ride, entry)), String(fareCents));
+    };
+    const payOut = (step: Step): Fare[] => {
+      const refused = step.input.filter(({ ride }) => isPayoutRefused(ride));
+      const accepted = step.input.filter((fare) => !refused.includes(fare));
+      book(step, 'payout', accepted);
+      return refused;
+    };
+    this.#saga = city.saga.define<readonly Fare[]>(
       tagged(district, BILLING),
       [
-        { name: 'charge', run: (step) => book(step, 'charge'), compensate: (step) => book(step, 'refund') },
         {
-          name: 'payout',
-          run: (step) => (isPayoutRefused(step.id) ? step.abort('the bank refused the payout') : book(step, 'payout')),
+          name: 'charge',
+          run: (step) => book(step, 'charge', step.input),
+          compensate: (step) => book(step, 'refund', unpaid(step)),
         },
+        { name: 'payout', run: payOut },
+        { name: 'reconcile', run: (step) => unpaid(step).length === 0 || step.abort('the bank refused a payout') },
       ],
       { attemptsMax: ATTEMPTS_MAX, retryDelayMs: RETRY_MS },
     );
   }
 
-  /** Returns the operation that starts the saga, for the transaction that completes the ride. */
-  startOp(arrival: Arrival): ReturnType<Saga['startOp']> {
-    return this.#saga.startOp(arrival.ride, arrival);
+  /** Returns the operation that makes a ride's fare due, for the transaction that completes the ride. */
+  startOp({ ride, fareCents }: Fare): ReturnType<typeof op.put> {
+    return op.put(this.#due + ride, JSON.stringify({ ride, fareCents }));
   }
 
-  /** Runs sagas in the background until `signal` aborts, which it must do when the session ends. */
+  /** Moves due fares into a new saga. Resolves to whether more are due. */
+  async startBatch(): Promise<boolean> {
+    const { kv } = this.#city;
+    const { kvs, more } = await kv.prefix(this.#due, { limit: BATCH_RIDES_MAX });
+    const fares = kvs.map(({ value }) => jsonOf<Fare>(value));
+    if (fares[0] === undefined) return false;
+    const keys = kvs.map(({ key }) => textOf(key));
+    const start = await this.#saga.startOp(fares[0].ride, fares);
+    // A former leader may be moving the same fares. Each ride gets into one batch, so the first can name the saga.
+    await kv
+      .txn()
+      .if(...keys.map((key) => when.exists(key)))
+      .do(...keys.map((key) => op.delete(key)), start)
+      .commit();
+    return more;
+  }
+
+  /** Starts and runs sagas in the background until `signal` aborts, which it must do when the session ends. */
   work(session: Session, signal = session.signal): void {
-    const loop = async (): Promise<void> => {
-      for (; !signal.aborted; await pause(RETRY_MS))
-        await this.#saga.work(session, { signal, onError: this.#onError }).catch(this.#onError);
+    const onError = this.#onError;
+    const start = async (): Promise<void> => {
+      // The random pause keeps the districts from billing at the same moment.
+      while (!signal.aborted)
+        if (!(await this.startBatch().catch(onError))) await pause(BATCH_EVERY_MS * (0.5 + Math.random()));
     };
-    for (let i = 0; i < SAGAS_AT_ONCE; i++) void loop();
+    const run = async (): Promise<void> => {
+      for (; !signal.aborted; await pause(RETRY_MS)) await this.#saga.work(session, { signal, onError }).catch(onError);
+    };
+    void start();
+    void run();
   }
 }

@@ -5,7 +5,7 @@ import { pause } from '../../src/timer.js';
 import { type Area, cityCells } from './city.js';
 import { Drivers } from './drivers.js';
 import { Fleet } from './fleet.js';
-import { GROUP, rideKey } from './keys.js';
+import { GROUP, rideKey, watchedPrefixes } from './keys.js';
 import { audit } from './ledger.js';
 import type { CityLines } from './lines.js';
 import { Observer } from './observer.js';
@@ -70,7 +70,7 @@ export class CityRun {
     this.#client = client;
     this.#keys = this.prefix === '' ? client : client.namespace(this.prefix);
     // If the watch fails, the observer stops counting, and the waits time out and end the run.
-    observer.follow(this.#keys, from).catch((error: Error) => say(`watch: ${error.message}`));
+    observer.follow(this.#keys, from, watchedPrefixes(cells)).catch((error: Error) => say(`watch: ${error.message}`));
     // `isOverloaded` limits the rides in progress.
     const router = await this.#keys.ownership.group(GROUP).router({ requestsMax: Number.MAX_SAFE_INTEGER });
     this.#router = new RideRouter(router);
@@ -123,6 +123,7 @@ export class CityRun {
     // An overloaded cluster may be busy with other rides.
     await retried('storing a ride', store, { progress: () => this.progress });
     this.#stored.add(`${ride.cell}/${ride.id}`);
+    this.observer.requested(ride);
     // `settle` waits for the assignment.
     this.#router?.send(ride).catch(() => {});
   }

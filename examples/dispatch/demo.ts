@@ -21,6 +21,7 @@ import { Regions } from './regions.js';
 import { demandAt, generator } from './rides.js';
 import { ringOf, ringTable } from './ring.js';
 import { Screen } from './screen.js';
+import { V8_FLAGS } from './v8-flags.js';
 import { retried, settles } from './waiting.js';
 
 /** The pause between faults, which keeps their effects apart. */
@@ -158,6 +159,7 @@ export class Demo {
       ...this.#lines.environment(name),
       ETCD_REGION: this.#regions?.regionOf(name),
     });
+    cluster.execArgv = V8_FLAGS;
     // A node fails its health checks while the cluster works off a backlog.
     cluster.otherProgress = () => this.#sum(({ progress }) => progress);
     this.#cluster = cluster;

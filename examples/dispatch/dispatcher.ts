@@ -164,7 +164,7 @@ class Dispatcher {
     this.#ending.add(ride);
     try {
       const signature = JSON.stringify({ dispatcher: this.#start.name, token: cell.token });
-      const bill = await this.#billingOf(arrival.cell).startOp(arrival);
+      const bill = this.#billingOf(arrival.cell).startOp(arrival);
       const { succeeded, responses } = await this.#city.kv
         .txn()
         .if(cell.guard(), when.value(driverKey(driver), '=', ride))

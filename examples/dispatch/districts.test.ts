@@ -1,6 +1,6 @@
 import { cellToParent } from 'h3-js';
 import { expect, it } from 'vitest';
-import { SlotMap } from '../../proto/slots.js';
+import { prefixEnd, SlotMap } from '../../proto/slots.js';
 import { AREAS, cityCells, VIENNA } from './city.js';
 import { districtOf, isFrom, oneCellPerDistrict, tagged } from './districts.js';
 import { Drivers } from './drivers.js';
@@ -14,11 +14,16 @@ import {
   placeOf,
   ROUTING_RULES,
   rideKey,
+  watchedPrefixes,
 } from './keys.js';
 import { Nearby } from './nearby.js';
 import { rideStream } from './rides.js';
 
 const cells = cityCells(80);
+const map = new SlotMap(
+  1,
+  ROUTING_RULES.map((rule) => ({ prefix: Buffer.from(rule.replace(' +1', '')), segments: 1 })),
+);
 
 it('groups cells of every size by their H3 ancestor', () => {
   const all = AREAS.flatMap((area) => [...cityCells(200, area), ...cityCells(1_000, area)]);
@@ -27,11 +32,24 @@ it('groups cells of every size by their H3 ancestor', () => {
   for (const cell of all) expect(districtOf(cell)).toBe(districtOf(cellToParent(cell, 6)));
 });
 
+it('watches only ranges that no split can divide', () => {
+  for (const prefix of watchedPrefixes(cells).map((text) => Buffer.from(text)))
+    expect(map.slotOfRange(prefix, prefixEnd(prefix) as Buffer)).toBeDefined();
+});
+
+it("keeps a driver's next ride if the end of the previous one is seen later", () => {
+  const drivers = new Drivers(1, 1, 0, VIENNA, cells);
+  const id = drivers.positions(0).free[0]?.[0] as string;
+  const rides = rideStream(2, new Set(cells));
+  const [first, second] = [rides.next().value, rides.next().value];
+  for (const ride of [first, second]) drivers.assigned(id, ride, 0);
+  drivers.finished(id, first.id);
+  expect(drivers.busy).toBe(1);
+  drivers.finished(id, second.id);
+  expect(drivers.busy).toBe(0);
+});
+
 it('gives each district one slot for all keys of its rides', () => {
-  const map = new SlotMap(
-    1,
-    ROUTING_RULES.map((rule) => ({ prefix: Buffer.from(rule.replace(' +1', '')), segments: 1 })),
-  );
   const slots = cells.map((cell) => {
     const local = (name: string): string => tagged(districtOf(cell), name);
     const ofCell = [ownerKey, rideKey, assignedKey, finishedKey].map((keyOf) => Buffer.from(keyOf(cell, 'r')));

@@ -111,10 +111,10 @@ export class Drivers {
     driver.drive(ride.dropOff, nowMs, ride.pickup);
   }
 
-  /** Called when a dispatcher has recorded the completion of a driver's ride. */
-  finished(id: string): void {
+  /** Called when a dispatcher has recorded the completion of a ride. Its driver may already have the next one. */
+  finished(id: string, ride = this.#drivers.get(id)?.ride?.id): void {
     const driver = this.#drivers.get(id);
-    if (driver !== undefined) driver.ride = undefined;
+    if (driver !== undefined && driver.ride?.id === ride) driver.ride = undefined;
   }
 
   /** Returns the current reports of all drivers. An arrival is repeated until a dispatcher has recorded it. */

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { oneCellPerDistrict } from './districts.js';
 import type { FromDispatcher, Positions, SessionTimes, ToDispatcher } from './messages.js';
+import { V8_FLAGS } from './v8-flags.js';
 
 const RESTART_MS = 3_000;
 const ERRORS_MAX = 20;
@@ -83,8 +84,9 @@ export class Fleet {
   #launch(name: string): Promise<void> {
     const program = join(dirname(fileURLToPath(import.meta.url)), 'dispatcher.js');
     const env = { ...process.env, ...this.#environmentOf(name) };
+    const execArgv = [...process.execArgv, ...V8_FLAGS];
     // Linux divides CPU time among sessions first. Without `detached`, all dispatchers would share the demo's portion.
-    const child = fork(program, [], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'], env, detached: true });
+    const child = fork(program, [], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'], env, execArgv, detached: true });
     const member: Member = { child, unread: 0, lease: undefined };
     child.on('message', (message: FromDispatcher) => {
       if (message.type === 'ready') return;

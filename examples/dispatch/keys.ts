@@ -5,6 +5,7 @@
 //   cells/{D}CELL/finished/RIDE   the completion of a ride, written in the same way, possibly by a later leader
 //   rides/{D}CELL/RIDE            a ride request
 //   drivers/{D}DRIVER             the current ride of a busy driver, whose ID has the tag of its home district
+//   {D}billing/due/RIDE           the fare of a completed ride that is not in a saga yet
 //   {D}billing/sagas/...          the billing sagas
 //   {D}billing/ledger/RIDE/ENTRY  the charge, payout or refund of a ride
 // With two cities, each has these keys under its own prefix, such as `vienna/`.
@@ -17,19 +18,32 @@ export const ROUTING_RULES = ['cells/ +1', 'rides/ +1', 'drivers/ +1'];
 
 export const GROUP = 'cells';
 export const BILLING = 'billing/sagas';
+export const DUE = 'billing/due/';
+const LEDGER = 'billing/ledger/';
 
 export type Entry = 'charge' | 'payout' | 'refund';
 
 /** The ID of a cell in the ownership group. */
 export const resourceOf = (cell: string): string => tagged(districtOf(cell), cell);
 
-export const ownerKey = (cell: string): string => `${GROUP}/${resourceOf(cell)}/owner`;
+const cellPrefix = (cell: string): string => `${GROUP}/${resourceOf(cell)}/`;
+
+export const ownerKey = (cell: string): string => `${cellPrefix(cell)}owner`;
 /** Like `BILLING`, this needs the tag of the ride's district. */
-export const ledgerKey = (ride: string, entry: Entry): string => `billing/ledger/${ride}/${entry}`;
+export const ledgerKey = (ride: string, entry: Entry): string => `${LEDGER}${ride}/${entry}`;
 export const rideKey = (cell: string, ride: string): string => `rides/${resourceOf(cell)}/${ride}`;
-export const assignedKey = (cell: string, ride: string): string => `${GROUP}/${resourceOf(cell)}/assigned/${ride}`;
-export const finishedKey = (cell: string, ride: string): string => `${GROUP}/${resourceOf(cell)}/finished/${ride}`;
+export const assignedKey = (cell: string, ride: string): string => `${cellPrefix(cell)}assigned/${ride}`;
+export const finishedKey = (cell: string, ride: string): string => `${cellPrefix(cell)}finished/${ride}`;
 export const driverKey = (driver: string): string => `drivers/${driver}`;
+
+/**
+ * The prefixes of the cells and of their districts' ledgers. Each is in one partition. A watch of a wider prefix would
+ * ask all partitions to confirm each event's place in the order, which costs more than the write itself.
+ */
+export const watchedPrefixes = (cells: readonly string[]): string[] => [
+  ...cells.map(cellPrefix),
+  ...new Set(cells.map((cell) => tagged(districtOf(cell), LEDGER))),
+];
 
 /** Identifies the leader that wrote a change to a ride. */
 export interface Signature {

@@ -27,6 +27,8 @@ export class Observer {
   readonly #outages = new Map<string, Outage>();
   /** The unassigned rides and the times of their requests. */
   readonly #requested = new Map<string, { readonly ride: Ride; readonly sinceMs: number }>();
+  /** The driver of each ride in progress. */
+  readonly #driverOf = new Map<string, string>();
   #nodeFault: Fault | undefined;
   #lastAssignedMs = 0;
   /** The milliseconds from a fault until each affected cell had a working leader, by kind of fault. */
@@ -49,32 +51,40 @@ export class Observer {
     this.#led = led;
   }
 
-  /** Watches all keys from revision `from` until the client is closed. */
-  async follow(client: Keys, from: number): Promise<void> {
-    for await (const batch of client.watch.prefix('', { startRevision: from })) {
-      for (const event of batch.events) this.#apply(event);
-    }
+  /** Watches `prefixes` from revision `from` until the client is closed. Events of different prefixes come in any order. */
+  async follow(client: Keys, from: number, prefixes: readonly string[] = ['']): Promise<void> {
+    const follow = async (prefix: string): Promise<void> => {
+      for await (const { events } of client.watch.prefix(prefix, { startRevision: from }))
+        for (const event of events) this.#apply(event);
+    };
+    await Promise.all(prefixes.map(follow));
   }
 
   #apply(event: Event): void {
     if (event.kv === undefined) return;
     const place = placeOf(event.kv.key);
     if (place?.kind === 'leader') this.#ownership(place.cell, event);
-    else if (place?.kind === 'ride') this.#ride(place, parse(event.kv.value));
     else if (place?.kind === 'assigned') this.#assignment(place, parse(event.kv.value));
-    else if (place?.kind === 'finished') this.finished++;
+    else if (place?.kind === 'finished') this.#completion(place);
     else if (place?.kind === 'payout' || place?.kind === 'refund') this.billed++;
-    else if (place?.kind === 'driver' && event.type === EventType.DELETE) this.#drivers.finished(place.id);
   }
 
-  #ride({ id }: Place, ride: Ride): void {
+  /** Call it when the request has been stored, before it is sent to a dispatcher. */
+  requested(ride: Ride): void {
     this.rides++;
-    this.#requested.set(id, { ride, sinceMs: performance.now() });
+    this.#requested.set(ride.id, { ride, sinceMs: performance.now() });
+  }
+
+  #completion({ id }: Place): void {
+    this.finished++;
+    this.#drivers.finished(this.#driverOf.get(id) ?? '', id);
+    this.#driverOf.delete(id);
   }
 
   #assignment({ id }: Place, { driver }: Assignment): void {
     const now = performance.now();
     this.assigned++;
+    this.#driverOf.set(id, driver);
     const request = this.#requested.get(id);
     if (request !== undefined) {
       this.waits.push(now - request.sinceMs);
