@@ -20,6 +20,7 @@ export type { Permission } from '../../proto/gen/permission.js';
 export { Code, RpcError } from '../errors.js';
 export { type Bytes, FROM_KEY, jsonOf, prefixEnd, prefixRange, textOf } from './bytes.js';
 export { Cluster } from './cluster.js';
+export type { Credentials, CredentialsSource } from './connection/credentials.js';
 export type {
   CallMetadata,
   CancellableCall,
@@ -32,7 +33,6 @@ export type {
   ClientTimer,
   TlsOptions,
 } from './connection/environment.js';
-export type { Credentials, CredentialsSource } from './connection/login.js';
 export type {
   Attempt,
   CallKind,

@@ -13,13 +13,14 @@ import { Code, clientErrors, RpcError, recognise } from '../../errors.js';
 import { check, checkOptions, texts } from '../arguments.js';
 import { withCallerStack } from '../caller-stack.js';
 import { messageWithToJson } from '../json.js';
+import { checkCredentials } from './credentials.js';
 import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
 import type { Incarnation } from './incarnation.js';
 import { isSerializable, keyOf, Routes } from './leader-cache.js';
-import { checkCredentials, Login, needsToken, RENEWALS_MAX } from './login.js';
+import { Login, needsToken, RENEWALS_MAX } from './login.js';
 import { Nearest } from './nearest.js';
 import {
   type CallKind,

@@ -4,38 +4,15 @@ import { AuthService } from '../../../proto/gen/auth.js';
 import { ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService } from '../../../proto/gen/rpc.js';
 import { Code, clientErrors, errors, type RpcError } from '../../errors.js';
-import { check, checkOptions, type Kind, record, secret, text } from '../arguments.js';
+import { check, type Kind, record } from '../arguments.js';
 import { messageOf } from '../callbacks.js';
 import type { Connection } from './connection.js';
+import { type Credentials, type CredentialsSource, checkCredentials } from './credentials.js';
 import type { CallMetadata } from './environment.js';
 import { waitForShared } from './serial.js';
 import { isRefused } from './timing.js';
 
-export interface Credentials {
-  readonly username: string;
-  readonly password: string;
-}
-
-/** Returns the current password, or a token that was issued elsewhere, such as a JWT. */
-export type CredentialsSource = () =>
-  | Credentials
-  | { readonly token: string }
-  | Promise<Credentials | { readonly token: string }>;
-
 type Secret = Awaited<ReturnType<CredentialsSource>>;
-
-export const credentialsKind: Kind = {
-  takes: 'an object or a function',
-  accepts: (value) => record.accepts(value) || typeof value === 'function',
-  isSecret: true,
-};
-
-/** Throws TypeError for invalid credentials. */
-export function checkCredentials(credentials: Credentials, name = 'options.credentials'): void {
-  checkOptions(credentials, { username: text, password: secret }, name);
-  check(`${name}.username`, credentials.username, text);
-  check(`${name}.password`, credentials.password, secret);
-}
 
 /** Other characters are not allowed in gRPC metadata. */
 const token: Kind = {

@@ -14,9 +14,9 @@ import {
   texts,
   wholeNumber,
 } from '../arguments.js';
+import { type Credentials, type CredentialsSource, credentialsKind } from './credentials.js';
 import type { Endpoint } from './endpoints.js';
 import type { CallMetadata, ClientEnvironment, TlsOptions } from './environment.js';
-import { type Credentials, type CredentialsSource, credentialsKind } from './login.js';
 import type { ClientTracer } from './tracing.js';
 
 export interface ConnectionOptions {
