@@ -1,7 +1,7 @@
-// One group as the benchmark sees it: the processes of its workers, and a router that sends them requests over HTTP.
+// One group as the benchmark sees it: the processes of its workers, and a router that sends them requests over TCP.
 
 import { type ChildProcess, fork } from 'node:child_process';
-import { Agent, get } from 'node:http';
+import { connect, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { Client, type Owner, type OwnerRouter, type OwnershipGroup } from '../../../src/client/index.js';
 import { track } from '../../../test/support/harness/cleanup.js';
@@ -42,6 +42,30 @@ export class Host {
   }
 }
 
+/** A connection to one worker, which responds in order. HTTP would use more CPU time than the recipe itself. */
+class Link {
+  readonly socket: Socket;
+  readonly #waiting: ((isServed: boolean) => void)[] = [];
+
+  constructor(address: string) {
+    const [host, port] = address.split(':') as [string, string];
+    this.socket = connect({ host, port: Number(port), noDelay: true });
+    this.socket.on('data', (responses: Buffer) => {
+      for (const response of responses) this.#waiting.shift()?.(response === 1);
+    });
+    this.socket.on('error', () => this.socket.destroy());
+    this.socket.on('close', () => {
+      for (const resolve of this.#waiting.splice(0)) resolve(false);
+    });
+  }
+
+  async isServed(id: string): Promise<boolean> {
+    if (this.socket.destroyed) return false;
+    this.socket.write(`${id}\n`);
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+}
+
 export class Fleet {
   readonly client: Client;
   readonly group: OwnershipGroup;
@@ -49,7 +73,7 @@ export class Fleet {
   readonly hosts: Host[] = [];
   readonly #endpoints: readonly string[];
   readonly #name: string;
-  readonly #agent = new Agent({ keepAlive: true });
+  readonly #links = new Map<string, Link>();
   /** When the directory last changed. */
   #changedMs = 0;
 
@@ -96,7 +120,7 @@ export class Fleet {
       const [id, beganMs] = [pick(), performance.now()];
       inFlight++;
       void this.router
-        .send(id, (owner, attempt) => this.#deliver(id, owner, attempt))
+        .send(id, (owner) => this.#deliver(id, owner))
         .then((owner) => onServed(owner, performance.now() - beganMs))
         .catch((error: unknown) => errors.push(error))
         .finally(() => inFlight--);
@@ -105,18 +129,16 @@ export class Fleet {
     if (errors.length > 0) throw new Error(`${errors.length} requests failed`, { cause: errors[0] });
   }
 
-  #deliver(id: string, owner: Owner, signal: AbortSignal): Promise<Owner> {
-    return new Promise((resolve, reject) => {
-      get(`http://${owner.address}/${id}`, { agent: this.#agent, signal }, (response) => {
-        if (response.resume().statusCode === 204) resolve(owner);
-        else reject(new Error(`${owner.name} does not own ${id}`));
-      }).on('error', reject);
-    });
+  async #deliver(id: string, owner: Owner): Promise<Owner> {
+    const link = this.#links.get(owner.address) ?? new Link(owner.address);
+    this.#links.set(owner.address, link);
+    if (await link.isServed(id)) return owner;
+    throw new Error(`${owner.name} does not own ${id}`);
   }
 
   close(): void {
     this.client.close();
-    this.#agent.destroy();
+    for (const { socket } of this.#links.values()) socket.destroy();
     for (const { process } of this.hosts) process.kill('SIGKILL');
   }
 }

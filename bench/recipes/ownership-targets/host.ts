@@ -1,8 +1,9 @@
-// A child process that runs workers, each with its own client and HTTP listener. A request's path names its cell.
+// A child process that runs workers, each with its own client and TCP listener. A request is a line with the ID of a
+// cell, and its response is one byte: 1 if the worker has served it, and 0 if it is not the owner.
 
 import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
+import { createInterface } from 'node:readline';
 import { Client, type JoinOptions, type OwnedResource, type OwnershipWorker } from '../../../src/client/index.js';
 import { sleep } from '../../../test/support/harness/wait.js';
 
@@ -39,10 +40,13 @@ function record({ id, signal }: OwnedResource): void {
 
 async function join({ prepareMs, ...options }: WorkerSetup): Promise<void> {
   let worker: OwnershipWorker | undefined;
-  const server = createServer(({ url = '' }, response) => {
-    const cell = worker?.get(url.slice(1));
-    cell?.countLoad();
-    response.writeHead(cell === undefined ? 421 : 204).end();
+  const server = createServer({ noDelay: true }, (socket) => {
+    const requests = createInterface({ input: socket }).on('error', () => socket.destroy());
+    requests.on('line', (id) => {
+      const cell = worker?.get(id);
+      cell?.countLoad();
+      socket.write(Uint8Array.of(cell === undefined ? 0 : 1));
+    });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -6,7 +6,7 @@ import { cellIds, type Figures, type Fleet } from './fleet.js';
 
 /** The hottest cell has 1.15 times a worker's mean load, so the target applies to every worker, and leaves little margin. */
 const LOAD = { cells: 600, skew: 1, rate: 200 };
-const [HOSTS, WORKERS_PER_HOST] = [4, 2];
+const [HOSTS, WORKERS_PER_HOST] = [2, 4];
 const MEAN_RATE = LOAD.rate / (HOSTS * WORKERS_PER_HOST);
 const MINUTE_MS = 60_000;
 const SAMPLE_MS = 1_000;
