@@ -10,6 +10,7 @@ import type { Command, Term, WorkerSetup } from './host.js';
 
 const HOST = fileURLToPath(new URL('./host.js', import.meta.url));
 const WAIT_MS = 600_000;
+const BEHIND_MS_MAX = 1_000;
 
 /** The results of one run, by row title. */
 export type Figures = Record<string, number>;
@@ -116,7 +117,9 @@ export class Fleet {
     const errors: unknown[] = [];
     let inFlight = 0;
     for (let dueMs = performance.now(); !signal.aborted; dueMs -= (1_000 * Math.log(1 - Math.random())) / perSecond) {
-      if (dueMs > performance.now()) await sleep(dueMs - performance.now());
+      // A generator that is behind must still let responses in. On a machine that is too busy, the rate falls instead.
+      await sleep(Math.max(0, dueMs - performance.now()));
+      dueMs = Math.max(dueMs, performance.now() - BEHIND_MS_MAX);
       const [id, beganMs] = [pick(), performance.now()];
       inFlight++;
       void this.router

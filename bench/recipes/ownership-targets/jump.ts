@@ -67,6 +67,7 @@ export async function measureJump(fleet: Fleet): Promise<Figures> {
   done.abort();
   await load;
   return {
+    'requests per second in the second minute': served.sum / (MINUTE_MS / 1_000),
     'busiest worker / mean, worst second of the first minute after a jump': first,
     'busiest worker / mean, worst second of the second minute': second,
     'busiest worker / mean, by the requests served in the second minute':
