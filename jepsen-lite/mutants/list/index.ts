@@ -4,6 +4,7 @@ import { clientsMutants } from './clients.js';
 import { consensusMutants } from './consensus.js';
 import { countersMutants } from './counters.js';
 import { disksMutants } from './disks.js';
+import { growthMutants } from './growth.js';
 import { joiningMutants } from './joining.js';
 import { linksMutants } from './links.js';
 import { ownershipMutants } from './ownership.js';
@@ -26,6 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...transportMutants,
   ...linksMutants,
   ...partitionsMutants,
+  ...growthMutants,
   ...joiningMutants,
   ...regionsMutants,
   ...usersMutants,

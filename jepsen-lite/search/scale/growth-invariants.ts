@@ -9,7 +9,7 @@ import { nominalQuota, sumOf } from '../../../src/placement/splits/cluster-load.
 import type { MemberChanges } from '../../nemesis/members.js';
 import type { Scene } from '../cluster/scene.js';
 
-/** The layout has settled if it stays the same for more samples than any step needs. */
+/** The layout has settled if it stays the same for this many samples, which is more than most steps need. */
 const SAMPLES_AT_REST = 8;
 
 /** The router of the system group's leader. */
