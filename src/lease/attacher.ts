@@ -54,17 +54,22 @@ export class Attacher {
     return this.attempt([{ group, leases }], timeoutMs, propose);
   };
 
-  /** Like `propose`, for a write to several groups, each with its own leases. `write` may be called more than once. */
+  /**
+   * Like `propose`, for a write to several groups, each with its own leases. `write` may be called more than once. Set
+   * `asksAgain` if it does not fail with leaseNotFound when a remembered stub is gone.
+   */
   readonly attempt = <T extends Attempted>(
     wanted: readonly Attachment[],
     timeoutMs: number,
     write: (timeoutMs: number) => Promise<T>,
+    asksAgain = false,
   ): Promise<T> => {
     if (wanted.every(({ leases }) => leases.length === 0)) return write(timeoutMs);
+    if (asksAgain) this.#forget(wanted);
     const deadlineMs = this.#nowMs() + timeoutMs;
     const timedWrite = carried(write);
     const settle = async (result: T): Promise<T | typeof AGAIN> => {
-      for (const { group, leases } of wanted) for (const id of leases) this.#accepted.get(group)?.delete(id);
+      this.#forget(wanted);
       // F5: the write was rejected because a lease is being revoked. Report "not found" only once the home partition
       // has deleted the lease.
       const atHome = wanted.flatMap(({ group, leases }) => leases.map((id) => this.#isGoneAtHome(group, id)));
@@ -89,6 +94,10 @@ export class Attacher {
   #accepts(group: GroupHandle, id: bigint): boolean {
     const isKnown = group.isHere ? group.store.acceptsLease(id) : this.#accepted.get(group)?.has(id) === true;
     return isKnown || this.#router.forLease(id) === group;
+  }
+
+  #forget(wanted: readonly Attachment[]): void {
+    for (const { group, leases } of wanted) for (const id of leases) this.#accepted.get(group)?.delete(id);
   }
 
   #remember(group: GroupHandle, id: bigint): void {

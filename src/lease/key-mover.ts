@@ -19,7 +19,7 @@ export const createKeyMover = ({ transactions, lessor }: KeyMoverParts): KeyMove
     const ahead = await transactions.leasesToMove(plan);
     // Attaching fails for a lease that is being revoked. That is ignored: this batch of moved keys then ends before
     // that lease's keys, which will soon be deleted.
-    if (ahead.length > 0) await lessor.attempt(ahead, limits.moveLeasesMs, done).catch(() => {});
+    if (ahead.length > 0) await lessor.attempt(ahead, limits.moveLeasesMs, done, true).catch(() => {});
     return transactions.movePage(plan);
   },
 });

@@ -130,7 +130,8 @@ export class LeasePermissions {
   async #closeStub(group: GroupHandle, id: bigint, check: Uint8Array, fence: number): Promise<ApplyResult> {
     const result = await group.propose(CommandKind.leaseCloseStub, check, undefined, 0, { fence });
     if (errors.leaseNotFound.is(result.error)) {
-      await this.#parts.attempt([{ group, leases: [id] }], limits.requestTimeoutMs, async () => ({ error: undefined }));
+      const done = async () => ({ error: undefined });
+      await this.#parts.attempt([{ group, leases: [id] }], limits.requestTimeoutMs, done, true);
     }
     return result;
   }
