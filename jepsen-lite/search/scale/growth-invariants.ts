@@ -7,6 +7,7 @@ import { isSettled } from '../../../src/placement/replicas/planner.js';
 import type { Router } from '../../../src/placement/routing/router-types.js';
 import { nominalQuota, sumOf } from '../../../src/placement/splits/cluster-load.js';
 import type { MemberChanges } from '../../nemesis/members.js';
+import { restoreCheckpointInterval } from '../../sim/tight-limits.js';
 import type { Scene } from '../cluster/scene.js';
 
 /** The layout has settled if it stays the same for this many samples, which is more than most steps need. */
@@ -74,6 +75,8 @@ export async function untilSettled(scene: Scene, changes: MemberChanges): Promis
 /** An idle cluster with little data returns to one partition, unless it waits for an operator to disarm NOSPACE. */
 export function untilMerged(scene: Scene): Promise<void> {
   const { world } = scene.cluster;
+  // At their tight interval, the checkpoints of leases alone write too much for a merge.
+  restoreCheckpointInterval();
   // A compaction frees the space in the background.
   const freedMs = world.nowMs + SAMPLES_AT_REST * limits.growthSampleMs;
   const isExcused = (): boolean => hasSpaceAlarm(scene) || storedShares(scene).total > 0.25;
