@@ -25,6 +25,15 @@ it('shares the metadata of calls that differ only in their timeout, also between
   expect(Object.fromEntries(third?.metadata ?? [])).toEqual({ 'content-type': 'application/grpc', token: 'a' });
 });
 
+it.each([
+  ['token', 'a'],
+  ['authorization', 'a'],
+  ['tracestate', 'a, b'],
+])('reads a repeated %s as "%s"', (name, value) => {
+  const head = new HeadReader(new Map()).read(indexing(call('/a', [name, 'a'], [name, 'b'])));
+  expect(head?.metadata.get(name)).toBe(value);
+});
+
 it('parses every block as if it were the first', () => {
   const random = new SimRandom(1);
   const pick = (...texts: string[]): string => texts[random.below(texts.length)] as string;

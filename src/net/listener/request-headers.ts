@@ -156,7 +156,9 @@ function readMetadata(headers: readonly Header[]): ReadonlyMap<string, string> {
   for (const [name, value] of headers) {
     if (name.startsWith(':') || name === 'te' || name === 'grpc-timeout') continue;
     const before = metadata.get(name);
-    metadata.set(name, before === undefined ? value : `${before}, ${value}`);
+    if (before === undefined) metadata.set(name, value);
+    // etcd reads only the first token. Python's etcd3 sends its token twice over TLS.
+    else if (name !== 'token' && name !== 'authorization') metadata.set(name, `${before}, ${value}`);
   }
   return metadata;
 }
