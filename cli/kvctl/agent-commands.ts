@@ -1,7 +1,7 @@
 // Help and flags of the agents through which programs in any language use the recipes.
 
 import type { CommandSpec, GroupSpec } from './command-spec.js';
-import { Flag } from './flag.js';
+import { Flag, switchFlag } from './flag.js';
 
 export const AGENT_GROUP: GroupSpec = {
   path: 'agent',
@@ -9,6 +9,9 @@ export const AGENT_GROUP: GroupSpec = {
   flags: [
     new Flag('ttl', 'count', '10', 'seconds after which an unresponsive program or agent loses its work'),
     new Flag('grace', 'duration', '0s', 'how soon a crashed agent loses its work; 0 waits for --ttl; needs Hexkeep'),
+    new Flag('standby-endpoints', 'list', '', 'members of the standby cluster, whose promotion the agent follows'),
+    new Flag('password-file', 'string', '', 'file with the password of --user; it is read again for each login'),
+    new Flag('auth-jwt-token-file', 'string', '', 'file with a token; it is read again when the token is refused'),
   ],
 };
 
@@ -34,6 +37,8 @@ export const AGENT_COMMANDS: readonly CommandSpec[] = [
       new Flag('restart-delay', 'duration', '0s', 'how long its resources wait for a worker of the same name'),
       new Flag('join-delay', 'duration', '0s', 'how long the worker waits before it takes resources from others'),
       new Flag('handover-timeout', 'duration', '10s', 'how long the program may take from "stop" to "done"'),
+      switchFlag('prepare', 'send "prepare" before each "start", while the previous owner still serves'),
+      new Flag('prepare-timeout', 'duration', '1m', 'how long the program may take from "prepare" to "prepared"'),
     ],
     load: async () => (await import('./agent/own.js')).own,
   },

@@ -96,6 +96,13 @@ export class Context {
     return this.#client(this.global.commandTimeout, options);
   }
 
+  /** Creates another kind of client from the options that the flags give. It is closed with the context. Throws ExitError. */
+  async open<T extends { close(): void }>(create: (settings: ConnectionOptions) => T): Promise<T> {
+    await this.#check();
+    const settings = await this.#settings(await this.endpoints(), this.global.commandTimeout);
+    return this.#keep(() => create(settings));
+  }
+
   /** Creates a client whose requests do not time out. */
   async clientWithoutTimeout(): Promise<Client> {
     await this.#check();

@@ -18,14 +18,15 @@ export function tlsOptions(options: GlobalOptions, endpoints: readonly string[])
   const isWanted = [cacert, cert, key].some((file) => file !== '') || !insecureTransport || isSkipped;
   if (!isWanted) return undefined;
   return {
-    ...(cacert !== '' && { ca: read('cacert', cacert) }),
-    ...(cert !== '' && { cert: read('cert', cert) }),
-    ...(key !== '' && { key: read('key', key) }),
+    ...(cacert !== '' && { ca: readFlagFile('cacert', cacert) }),
+    ...(cert !== '' && { cert: readFlagFile('cert', cert) }),
+    ...(key !== '' && { key: readFlagFile('key', key) }),
     insecureSkipVerify: insecureSkipTlsVerify,
   };
 }
 
-function read(flag: string, file: string): Buffer {
+/** Throws ExitError, which names the flag. */
+export function readFlagFile(flag: string, file: string): Buffer {
   try {
     return readFileSync(toUtf8(file));
   } catch (error) {

@@ -1,17 +1,20 @@
 """A worker of the queue "receipts", which stores the text of each job.
 
-Usage: python3 consumer.py HOST:PORT [FLAGS OF THE AGENT]. It needs kvctl and Debian's python3-etcd3.
+Usage: python3 consumer.py ENDPOINTS [FLAGS OF THE AGENT]. It needs kvctl and Debian's python3-etcd3.
+For TLS and a login, add --cacert=FILE [--cert=FILE --key=FILE] --user=NAME --password-file=FILE.
 """
 
 import json
 import subprocess
 import sys
 
-import etcd3
+from store import Store, describe
 
-endpoint, *flags = sys.argv[1:]
-etcd = etcd3.client(*endpoint.split(":"), timeout=5)
-command = ["kvctl", f"--endpoints={endpoint}", "agent", "work", "receipts", *flags]
+if len(sys.argv) < 2:
+    sys.exit(__doc__)
+endpoints, *flags = sys.argv[1:]
+store = Store(flags)
+command = ["kvctl", f"--endpoints={endpoints}", "agent", "work", "receipts", *flags]
 agent = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
 
 
@@ -20,10 +23,7 @@ def send(**message):
 
 
 def handle(job):
-    guard = etcd.transactions.create(job["key"]) == job["token"]
-    put = etcd.transactions.put(f"printed/{job['id']}", job["value"]["text"])
-    succeeded, _ = etcd.transaction(compare=[guard], success=[put], failure=[])
-    if not succeeded:
+    if not store.guarded_put(job, f"printed/{job['id']}", job["value"]["text"]):
         raise RuntimeError("the claim has ended")
 
 
@@ -32,11 +32,13 @@ for line in agent.stdout:
     message = json.loads(line)
     if message["type"] == "ping":
         send(type="pong")
+    elif message["type"] == "cluster":
+        store.endpoints = message["endpoints"]
     elif message["type"] == "start":
         error = None
         try:
             handle(message)
         except Exception as failure:
-            error = repr(failure)
+            error = describe(failure)
         send(type="done", id=message["id"], token=message["token"], error=error)
 sys.exit(agent.wait())

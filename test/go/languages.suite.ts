@@ -2,18 +2,20 @@
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { checkOwnership, type GroupState, problemsOf } from '../../jepsen-lite/checkers/ownership.js';
 import { Recorder } from '../../jepsen-lite/history/recorder.js';
 import type { Json } from '../../jepsen-lite/history/types.js';
 import { Client, textOf } from '../../src/client/index.js';
 import { KVCTL, run } from '../kvctl/run.js';
+import { TestAuthority } from '../support/fakes/certificates.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
+import type { Member } from '../support/harness/member.js';
 import { ROOT } from '../support/harness/paths.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
 import { until } from '../support/harness/wait.js';
@@ -27,9 +29,10 @@ const WAIT_MS = 30_000;
 const folder = temporaryFolder('languages');
 const COMMANDS = {
   typescript: [process.execPath, join(ROOT, 'dist', 'examples', 'languages', 'worker.js')],
-  python: [PYTHON, join(EXAMPLES, 'worker.py')],
+  python: [PYTHON, '-B', join(EXAMPLES, 'worker.py')],
   go: [join(folder, 'worker')],
 } as const;
+const CONSUMER = [PYTHON, '-B', join(EXAMPLES, 'consumer.py')];
 type Language = keyof typeof COMMANDS;
 
 let cluster: Cluster;
@@ -180,7 +183,7 @@ it('passes the ownership checker with a worker in each language, under kills and
 it('shares a queue with a Python worker, which loses its job while it is paused', async () => {
   const queue = client.queue.open('receipts');
   const printed = (id: string) => until(`${id} is printed`, () => client.kv.getText(`printed/${id}`), WAIT_MS);
-  const python = new Example([PYTHON, join(EXAMPLES, 'consumer.py'), endpoint, '--ttl=3', '--retry-delay=10ms']);
+  const python = new Example([...CONSUMER, endpoint, '--ttl=3', '--retry-delay=10ms']);
   expect(await printed(await queue.enqueue({ text: 'für Ada' }))).toBe('für Ada');
 
   await queue.enqueue({}, { attemptsMax: 2 });
@@ -200,6 +203,119 @@ it('shares a queue with a Python worker, which loses its job while it is paused'
   python.child.kill('SIGCONT');
   await printed(await queue.enqueue({ text: 'next' }));
   expect(await client.kv.get(`printed/${id}`)).toBeUndefined();
+});
+
+it('runs the examples with TLS and a login through a rotation, a switchover, a failback and a forced promotion', async () => {
+  const authority = new TestAuthority();
+  onTestFinished(() => authority.remove());
+  const [member, first] = [authority.issue('member'), authority.issue('program')];
+  const tlsFlags = (prefix: string): string[] => [
+    `--${prefix}cert-file=${member.certFile}`,
+    `--${prefix}key-file=${member.keyFile}`,
+    `--${prefix}trusted-ca-file=${authority.caFile}`,
+  ];
+  const serving = [...tlsFlags(''), ...tlsFlags('peer-'), `--client-crl-file=${authority.revoke([])}`];
+  await using a = await Cluster.start({ kind: 'hexkeep', size: 1, scheme: 'https', flags: serving });
+  await using b = await Cluster.create({ kind: 'hexkeep', size: 1, scheme: 'https', flags: serving });
+  const tls = { ca: authority.ca.cert, cert: member.cert, key: member.key };
+  const credentials = { username: 'root', password: 'secret' };
+  using atA = new Client({ endpoints: a.endpoints, tls, credentials });
+  using atB = new Client({ endpoints: b.endpoints, tls, credentials });
+  await atA.users.add('root', 'secret');
+  await atA.users.grantRole('root', 'root');
+  await atA.roles.add('worker');
+  for (const prefix of ['cells/', 'work/', 'receipts/', 'printed/'])
+    await atA.roles.grant('worker', 'readwrite', { prefix });
+  await atA.users.add('anna', 'first');
+  await atA.users.grantRole('anna', 'worker');
+  await atA.users.enable();
+  await atA.ownership.group('cells').add(CELLS);
+
+  const asRoot = [
+    `--cacert=${authority.caFile}`,
+    `--cert=${member.certFile}`,
+    `--key=${member.keyFile}`,
+    '--user=root:secret',
+  ];
+  const standby = (at: Cluster, ...args: string[]) =>
+    run('kvctl', [`--endpoints=${at.endpoints}`, ...asRoot, 'standby', ...args]);
+  const startStandby = async (at: Cluster, of: Cluster): Promise<void> => {
+    const [only] = at.members as [Member];
+    await only.kill();
+    rmSync(only.options.dataDir, { recursive: true, force: true });
+    only.environment = {
+      ETCD_STANDBY_OF: `https://${of.endpoints[0]}`,
+      ETCD_STANDBY_TRUSTED_CA_FILE: authority.caFile,
+      ETCD_STANDBY_CERT_FILE: member.certFile,
+      ETCD_STANDBY_KEY_FILE: member.keyFile,
+      ETCD_STANDBY_USER: 'root',
+      ETCD_STANDBY_PASSWORD_FILE: authority.write('root-password', 'secret'),
+    };
+    await at.startAll();
+    await until('it follows', async () => (await standby(at, 'status')).stdout.includes('following'), WAIT_MS);
+  };
+  await startStandby(b, a);
+
+  const flags = [
+    `--cacert=${authority.caFile}`,
+    `--cert=${first.certFile}`,
+    `--key=${first.keyFile}`,
+    '--user=anna',
+    `--password-file=${authority.write('password', 'first\n')}`,
+    `--standby-endpoints=${b.endpoints}`,
+  ];
+  const workers = (['python', 'go'] as const).map(
+    (name) => new Example([...COMMANDS[name], `${a.endpoints}`, name, ...flags]),
+  );
+  new Example([...CONSUMER, `https://${a.endpoints[0]}`, ...flags]);
+  /** Waits until both workers write to half of the cells, and the consumer has done a job. Resolves to the tokens. */
+  const working = async (at: Client, when: string): Promise<number[]> => {
+    const id = await at.queue.open('receipts').enqueue({ text: when });
+    await until(`a job is done ${when}`, () => at.kv.getText(`printed/${id}`), WAIT_MS);
+    const { revision } = await at.kv.put('work/mark', when);
+    const written = async (): Promise<number[] | false> => {
+      const { kvs } = await at.kv.prefix('work/c');
+      const tokens = kvs.filter(({ modRevision }) => modRevision > revision).map(({ value }) => Number(textOf(value)));
+      const running = workers.flatMap(({ running }) => (running.size === CELLS.length / 2 ? [...running] : []));
+      return CELLS.every((cell, i) => running.includes(`${cell} ${tokens[i]}`)) && tokens;
+    };
+    return until(`all cells are written ${when}`, written, WAIT_MS, 200);
+  };
+  const tokens = await working(atA, 'at the start');
+
+  // Unlike the examples, a program that leaves etcd3's call credentials in place sends its token twice.
+  const stock = `import etcd3, sys; print(etcd3.client(*sys.argv[1:6], 5, "anna", "first").get("work/mark")[0])`;
+  const address = (a.endpoints[0] as string).split(':');
+  const read = await promisify(execFile)(PYTHON, [
+    '-c',
+    stock,
+    ...address,
+    authority.caFile,
+    first.keyFile,
+    first.certFile,
+  ]);
+  expect(read.stdout).toBe("b'at the start'\n");
+
+  await atA.users.changePassword('anna', 'second');
+  authority.write('password', 'second\n');
+  expect(await working(atA, 'with a new password')).toEqual(tokens);
+
+  authority.issue('program');
+  authority.revoke([first]);
+  await until('the member has closed the old connections', () => /revoked/.test(a.logs()), WAIT_MS);
+  expect(await working(atA, 'with a new certificate')).toEqual(tokens);
+
+  expect(await standby(b, 'switchover')).toMatchObject({ code: 0 });
+  expect(await working(atB, 'after the switchover')).toEqual(tokens);
+  await startStandby(a, b);
+  expect(await standby(a, 'switchover')).toMatchObject({ code: 0 });
+  expect(await working(atA, 'after the failback')).toEqual(tokens);
+  expect(workers.flatMap(({ lines }) => lines.filter((line) => line.startsWith('refused')))).toEqual([]);
+
+  await startStandby(b, a);
+  await a.close();
+  expect(await standby(b, 'promote', '--force', '--mark-compacted')).toMatchObject({ code: 0 });
+  expect(Math.min(...(await working(atB, 'after the promotion')))).toBeGreaterThan(Math.max(...tokens));
 });
 
 it('adds and removes resources for a program, and hands over the rest when it leaves', async () => {

@@ -1,7 +1,6 @@
 // `agent directory`: tells a program who owns the resources of a group.
 
-import { unlessAborted } from '../../../src/client/connection/timing.js';
-import type { OwnerDirectory, OwnerWaitOptions, SyncStatus } from '../../../src/client/index.js';
+import type { OwnerDirectory, OwnerWaitOptions } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument } from '../exit.js';
 import { anyAbort } from '../signals.js';
@@ -12,24 +11,27 @@ const LOOKUP_TIMEOUT_MS_DEFAULT = 30_000;
 
 export const directory: Run = async (context, args) => {
   const name = toUtf8(onlyArgument(args, 'agent directory needs one argument: the name of the group'));
-  await Agent.run(context, (agent) => {
+  await Agent.run(context, name, (agent) => {
     const { program } = agent;
-    // The agent finishes its requests before it exits, so lookups must not keep waiting.
+    // The agent finishes its requests before it exits, so from then on lookups get only the owners that are known.
     const signal = AbortSignal.any([agent.leaving, program.ended]);
     const opening: Promise<OwnerDirectory> = agent.client.ownership.group(name).directory({ onError: agent.report });
+    // The work reports the failure, but may begin later.
+    opening.catch(() => {});
     // The library checks the arguments.
     program.onRequest('lookup', async ({ id, afterToken, timeoutMs = LOOKUP_TIMEOUT_MS_DEFAULT }) => {
-      const owners = await unlessAborted(opening, signal);
-      return owners.waitFor(id as string, { afterToken, timeoutMs, signal } as OwnerWaitOptions);
+      const owners = await opening;
+      return owners.waitFor(id as string, { afterToken, timeoutMs, signal } as OwnerWaitOptions).catch((error) => {
+        const known = error === signal.reason ? owners.lookup(id as string) : undefined;
+        if (known === undefined || known.token <= Number(afterToken ?? 0)) throw error;
+        return known;
+      });
     });
     return async () => {
       const owners = await opening;
-      const sendSync = ({ state, error }: SyncStatus): void =>
-        program.send({ type: 'sync', state, error: error?.message });
-      owners.sync.onChange(sendSync);
-      sendSync(owners.sync);
+      agent.follow(owners.sync);
       owners.onChange((ids) => {
-        for (const id of ids) program.send({ type: 'owner', id, owner: owners.lookup(id) ?? null });
+        for (const id of ids) program.sendLatest(id, { type: 'owner', id, owner: owners.lookup(id) ?? null });
       });
       await anyAbort(agent.leaving);
     };

@@ -6,6 +6,7 @@ import {
   type OwnershipWorker,
   type ResourceSpec,
   textOf,
+  type UpcomingResource,
 } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
@@ -23,6 +24,8 @@ interface Options {
   readonly restartDelay: number;
   readonly joinDelay: number;
   readonly handoverTimeout: number;
+  readonly prepare: boolean;
+  readonly prepareTimeout: number;
 }
 
 const traitsOf = (options: Options): Omit<JoinOptions, 'session'> => ({
@@ -38,9 +41,10 @@ const traitsOf = (options: Options): Omit<JoinOptions, 'session'> => ({
 
 export const own: Run = async (context, args) => {
   const name = toUtf8(onlyArgument(args, 'agent own needs one argument: the name of the group'));
-  const traits = traitsOf(context.options<Options>());
+  const options = context.options<Options>();
+  const traits = traitsOf(options);
   if (traits.name === '') refuse('--name is missing: give the worker a name');
-  await Agent.run(context, (agent) => {
+  await Agent.run(context, name, (agent) => {
     const { program } = agent;
     const group = agent.client.ownership.group(name);
     let worker: OwnershipWorker | undefined;
@@ -54,6 +58,7 @@ export const own: Run = async (context, args) => {
     });
     const serve = async ({ id, key, token, signal }: OwnedResource): Promise<void> => {
       const lost = agent.sessionSignal;
+      agent.announce();
       await program.run({ id, key: textOf(key), token }, signal, lost).catch((error: unknown) => {
         if (!lost.aborted) throw error;
       });
@@ -61,8 +66,14 @@ export const own: Run = async (context, args) => {
       if (!signal.aborted && !lost.aborted)
         throw new Error(`the program sent "done" for ${JSON.stringify(id)} before it got "stop"`);
     };
+    const prepare = ({ id, signal }: UpcomingResource): Promise<void> => {
+      agent.announce();
+      return program.prepare(id, signal);
+    };
+    const preparing = options.prepare && { prepare, prepareTimeoutMs: options.prepareTimeout };
     return async () => {
-      worker = await group.join({ ...traits, session: agent.openSession, onError: agent.report }, serve);
+      worker = await group.join({ ...traits, ...preparing, session: agent.openSession, onError: agent.report }, serve);
+      agent.follow(worker.sync);
       await anyAbort(agent.leaving);
       await worker.leave();
     };

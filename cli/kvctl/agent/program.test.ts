@@ -1,3 +1,4 @@
+import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { type Message, Program } from './program.js';
@@ -70,6 +71,49 @@ it('fails a task that the program fails, or that is lost', async () => {
   expect(sent.filter(({ type }) => type === 'stop')).toHaveLength(1);
 });
 
+it('follows each "prepare" with one "start" or one "cancel", and ignores a late "prepared"', async () => {
+  const [first, second, third] = [new AbortController(), new AbortController(), new AbortController()];
+  const cancelled = expect(program.prepare('c1', first.signal)).rejects.toThrow('moved');
+  first.abort(new Error('moved'));
+  await cancelled;
+  await expect(program.prepare('c1', first.signal)).rejects.toThrow('moved');
+  const prepared = vi.fn();
+  void program.prepare('c1', second.signal).then(prepared);
+  await receive('{"type":"prepared","id":"c1","preparation":1}\n');
+  expect(prepared).not.toHaveBeenCalled();
+  await receive('{"type":"prepared","id":"c1","preparation":2}\n');
+  expect(prepared).toHaveBeenCalled();
+  void program.run(TASK, second.signal, never);
+  second.abort(new Error('moved'));
+  const failed = expect(program.prepare('c2', third.signal)).rejects.toThrow('no database');
+  await receive('{"type":"prepared","id":"c2","preparation":3,"error":"no database"}\n');
+  await failed;
+  third.abort(new Error('failed'));
+  // The session has ended between the claim and the handler.
+  await program.run({ ...TASK, id: 'c2' }, third.signal, never);
+  await receive('\n');
+  expect(sent.slice(1).map(({ type, id }) => `${type} ${id}`)).toEqual([
+    'prepare c1',
+    'cancel c1',
+    'prepare c1',
+    'start c1',
+    'stop c1',
+    'prepare c2',
+    'cancel c2',
+  ]);
+});
+
+it('keeps only the latest message of a subject while the program does not read', async () => {
+  const output = new PassThrough({ highWaterMark: 100 });
+  const slow = new Program(output, TIMEOUT_MS);
+  for (let token = 1; token <= 1_000; token++) for (const id of ['a', 'b']) slow.sendLatest(id, { id, token });
+  const read: Message[] = [];
+  createInterface({ input: output }).on('line', (line) => read.push(JSON.parse(line)));
+  await vi.advanceTimersByTimeAsync(0);
+  expect(read.length).toBeLessThan(20);
+  expect(Object.fromEntries(read.map(({ id, token }) => [id, token]))).toEqual({ a: 1_000, b: 1_000 });
+});
+
 it('responds to a request with its value or its error', async () => {
   program.onRequest('half', async ({ of }) => (of === 4 ? 2 : Promise.reject(new Error('odd'))));
   await receive('{"type":"half","request":"a","of":4}\n{"type":"half","request":2,"of":3}\n');
@@ -97,6 +141,7 @@ it.each([
   ['null', 'its type must be one of pong, done'],
   ['{"type":"toString"}', 'its type must be one of'],
   ['{"type":"done","id":"c1","token":"7"}', '"done" needs the id and the token'],
+  ['{"type":"prepared","id":"c1"}', '"prepared" needs the id and the preparation'],
 ])('ends at the message %s', async (line, problem) => {
   await receive(`${line}\n`);
   expect([program.ended.aborted, program.problem]).toEqual([true, expect.stringContaining(problem)]);

@@ -15,6 +15,14 @@ export interface Task extends Message {
   readonly token: number;
 }
 
+/** A resource between its "prepare" and its "start" or "cancel". */
+interface Preparation {
+  /** Tells a late "prepared" from that of the resource's next preparation. */
+  readonly number: number;
+  readonly settle: (error: string | undefined) => void;
+  readonly stopListening: () => void;
+}
+
 /** Above the largest value that a server accepts by default, even with every character escaped. */
 const LINE_CHARS_MAX = 16 * 1024 * 1024;
 const REQUESTS_IN_FLIGHT_MAX = 1_000;
@@ -34,6 +42,11 @@ export class Program {
   readonly #handlers = new Map<unknown, (message: Message) => void>();
   /** Each ends a task, with the error of its "done". */
   readonly #tasks = new Map<string, (error: string | undefined) => void>();
+  /** By resource. Invariant: each "prepare" is followed by one "start" or one "cancel", before the resource's next one. */
+  readonly #preparations = new Map<string, Preparation>();
+  #preparationCount = 0;
+  /** The messages of `sendLatest` that wait for the program to read, by subject. */
+  readonly #unsent = new Map<string, Message>();
   readonly #waiting: (() => void)[] = [];
   #responsive = new AbortController();
   #timer: { cancel(): void } | undefined;
@@ -53,6 +66,13 @@ export class Program {
       // The task is unknown if it was lost meanwhile.
       this.#tasks.get(nameOf(message))?.(error ?? undefined);
     });
+    this.on('prepared', ({ id, preparation, error = null }) => {
+      if (typeof id !== 'string' || typeof preparation !== 'number' || (error !== null && typeof error !== 'string'))
+        throw new Error('"prepared" needs the id and the preparation of "prepare", and its error must be a string');
+      const pending = this.#preparations.get(id);
+      if (pending?.number === preparation) pending.settle(error ?? undefined);
+    });
+    output.on('drain', () => this.#flush());
   }
 
   /** Aborts when the program has closed its side, or has sent an invalid message. */
@@ -126,6 +146,20 @@ export class Program {
     if (!this.ended.aborted) this.#write(message);
   }
 
+  /** Like `send`, but keeps only the latest message of each subject while the program does not read. */
+  sendLatest(subject: string, message: Message): void {
+    this.#unsent.set(subject, message);
+    this.#flush();
+  }
+
+  #flush(): void {
+    for (const [subject, message] of this.#unsent) {
+      if (this.#output.writableNeedDrain) return;
+      this.#unsent.delete(subject);
+      this.send(message);
+    }
+  }
+
   #write(message: Message): void {
     this.#output.write(`${JSON.stringify(message)}\n`);
   }
@@ -149,6 +183,25 @@ export class Program {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
     return this.#responsive.signal;
+  }
+
+  /**
+   * Sends "prepare", and "cancel" if `signal` aborts before the resource's "start". Resolves at the program's "prepared",
+   * and rejects if that has an error or `signal` aborts.
+   */
+  prepare(id: string, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (signal.aborted) return reject(signal.reason);
+      const number = ++this.#preparationCount;
+      const stopListening = whenAborted(signal, () => {
+        this.#preparations.delete(id);
+        this.send({ type: 'cancel', id, preparation: number, reason: messageOf(signal.reason) });
+        reject(signal.reason);
+      });
+      const settle = (error: string | undefined): void => (error === undefined ? resolve() : reject(new Error(error)));
+      this.#preparations.set(id, { number, settle, stopListening });
+      this.send({ type: 'prepare', id, preparation: number });
+    });
   }
 
   /**
@@ -178,6 +231,8 @@ export class Program {
         }),
       ];
       this.#tasks.set(nameOf(task), (error) => finish(error === undefined ? undefined : new Error(error)));
+      this.#preparations.get(task.id)?.stopListening();
+      this.#preparations.delete(task.id);
       this.send({ type: 'start', ...task });
     });
   }

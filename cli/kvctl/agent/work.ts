@@ -2,6 +2,7 @@
 
 import { isTransient } from '../../../src/client/connection/timing.js';
 import { type EnqueueOptions, type Job, type Queue, textOf } from '../../../src/client/index.js';
+import { isFenced } from '../../../src/client/regions/failover.js';
 import { pause } from '../../../src/timer.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
@@ -18,21 +19,28 @@ interface Options {
 const CONCURRENCY_MAX = 1_000;
 const REOPEN_MS = 500;
 
+function interrupted(agent: Agent, error: unknown): void {
+  agent.sendSync({ state: 'stale', error });
+  agent.report(error);
+}
+
 /** Handles jobs until the agent leaves or one session ends. Rejects if the server refuses a request. */
 async function workInSession(agent: Agent, queue: Queue, { concurrency, retryDelay }: Options): Promise<void> {
   const session = await agent.openSession();
   const handle = (job: Job): Promise<void> => {
     const { id, token, value, attempt, lastError, signal } = job;
     const key = textOf(job.guard().key as Uint8Array);
+    agent.announce();
     return agent.program.run({ id, key, token, value, attempt, lastError }, signal, signal);
   };
   // The program has reported the errors of its jobs itself.
-  const options = { signal: agent.leaving, retryDelayMs: retryDelay, onError: () => {} };
+  const options = { signal: agent.leaving, retryDelayMs: retryDelay, onError: () => {}, onSync: agent.sendSync };
+  agent.sendSync({ state: 'current' });
   try {
     await Promise.all(Array.from({ length: concurrency }, () => queue.work(session, handle, options)));
   } catch (error) {
     if (session.alive) throw error;
-    agent.report(error);
+    interrupted(agent, error);
   } finally {
     await session.close().catch(agent.report);
   }
@@ -42,7 +50,7 @@ export const work: Run = async (context, args) => {
   const name = toUtf8(onlyArgument(args, 'agent work needs one argument: the name of the queue'));
   const options = context.options<Options>();
   if (options.concurrency > CONCURRENCY_MAX) refuse(`--concurrency must be at most ${CONCURRENCY_MAX}`);
-  await Agent.run(context, (agent) => {
+  await Agent.run(context, name, (agent) => {
     const queue = agent.client.queue.open(name);
     // The library checks the arguments.
     agent.program.onRequest('enqueue', ({ value, delayMs, attemptsMax }) =>
@@ -53,8 +61,8 @@ export const work: Run = async (context, args) => {
       while (!agent.leaving.aborted) {
         await workInSession(agent, queue, options).catch(async (error: unknown) => {
           if (error === agent.leaving.reason) return;
-          if (!isTransient(error)) throw error;
-          agent.report(error);
+          if (!isTransient(error) && !(agent.hasStandby && isFenced(error))) throw error;
+          interrupted(agent, error);
           await pause(REOPEN_MS);
         });
       }

@@ -1,0 +1,71 @@
+// The agent's password, token and certificates. Their files are read again for each login or connection.
+
+import { readFileSync, statSync } from 'node:fs';
+import { messageOf } from '../../../src/client/callbacks.js';
+import type { CredentialsSource } from '../../../src/client/connection/login.js';
+import type { TlsOptions } from '../../../src/client/index.js';
+import { detectEncoding } from '../../../src/text-file.js';
+import { refuse } from '../exit.js';
+import type { GlobalOptions } from '../flag.js';
+import { readFlagFile } from '../identity.js';
+import { fromUtf8, toUtf8, warn } from '../text.js';
+
+export interface SecretFiles {
+  readonly passwordFile: string;
+  readonly authJwtTokenFile: string;
+}
+
+/** Returns a function that reads the file again. It keeps the last contents of a pipe, or of a file that is being replaced. */
+function rereading(flag: string, file: string, first: string | Uint8Array): () => string | Uint8Array {
+  let last = first;
+  let isFailing = false;
+  return () => {
+    try {
+      const contents = statSync(toUtf8(file)).isFile() ? readFileSync(toUtf8(file)) : last;
+      if (contents.length === 0) throw new Error('the file is empty');
+      [last, isFailing] = [contents, false];
+    } catch (error) {
+      if (!isFailing) warn(fromUtf8(`--${flag}: ${messageOf(error)}; using its previous contents`));
+      isFailing = true;
+    }
+    return last;
+  };
+}
+
+function firstLineOf(flag: string, file: string): () => string {
+  const first = readFlagFile(flag, file);
+  if (first.length === 0) refuse(`--${flag}: ${file} is empty`);
+  const read = rereading(flag, file, first);
+  return () => {
+    const bytes = Buffer.from(read());
+    return new TextDecoder(detectEncoding(bytes)).decode(bytes).split(/\r?\n/, 1)[0] ?? '';
+  };
+}
+
+/** Undefined unless a flag names a file. Throws ExitError. */
+export function credentialsFromFile(global: GlobalOptions, files: SecretFiles): CredentialsSource | undefined {
+  const { user, password, authJwtToken } = global;
+  const { passwordFile, authJwtTokenFile } = files;
+  const given = [passwordFile, authJwtTokenFile, password, authJwtToken].filter((secret) => secret !== '');
+  // Standard input belongs to the program, so nobody can type a password.
+  if (given.length === 0 && user !== '' && !user.includes(':') && !process.stdin.isTTY)
+    refuse('--user: give its password with --password-file or --password');
+  if (passwordFile === '' && authJwtTokenFile === '') return undefined;
+  if (given.length > 1)
+    refuse('give only one of --password, --password-file, --auth-jwt-token and --auth-jwt-token-file');
+  if (passwordFile === '') {
+    const token = firstLineOf('auth-jwt-token-file', authJwtTokenFile);
+    return () => ({ token: token() });
+  }
+  if (user === '' || user.includes(':')) refuse('--password-file needs --user, with a name and no password');
+  const current = firstLineOf('password-file', passwordFile);
+  return () => ({ username: toUtf8(user), password: current() });
+}
+
+/** `tls` has the first contents of the files. */
+export function withRenewal(tls: TlsOptions, global: GlobalOptions): TlsOptions {
+  const ca = tls.ca && rereading('cacert', global.cacert, tls.ca);
+  const cert = tls.cert && rereading('cert', global.cert, tls.cert);
+  const key = tls.key && rereading('key', global.key, tls.key);
+  return { ...tls, load: () => ({ ...(ca && { ca: ca() }), ...(cert && key && { cert: cert(), key: key() }) }) };
+}
