@@ -2,7 +2,7 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { messageOf } from '../../../src/client/callbacks.js';
-import type { CredentialsSource } from '../../../src/client/connection/login.js';
+import type { CredentialsSource } from '../../../src/client/connection/credentials.js';
 import type { TlsOptions } from '../../../src/client/index.js';
 import { detectEncoding } from '../../../src/text-file.js';
 import { refuse } from '../exit.js';
