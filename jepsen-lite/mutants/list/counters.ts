@@ -67,7 +67,7 @@ export const countersMutants: readonly Mutant[] = [
       {
         file: 'src/client/recipes/registry/registration.ts',
         find: 'if (this.#session?.alive === true) return this.#session;',
-        replace: 'if (this.#session !== undefined) return this.#session;',
+        replace: 'if (this.#session?.alive !== undefined) return this.#session;',
       },
     ],
     hint: { workloads: ['registry'], faults: ['clientsCut'] },
