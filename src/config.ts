@@ -231,7 +231,7 @@ export interface NodeConfig {
   readonly forceNewCluster?: boolean;
   /** With `forceNewCluster`: skips this many revisions, which then count as compacted. Default 0. */
   readonly forceBumpRevision?: number | undefined;
-  /** With `forceBumpRevision`: also skips the revisions that earlier restores and forced clusters may have issued. */
+  /** With `forceBumpRevision`: skips all revisions that may have been issued instead, also by earlier recoveries. */
   readonly forceBumpsByClock?: boolean | undefined;
   /** Acknowledges writes without fsync. Acknowledged writes can be lost if the machine crashes. */
   readonly unsafeNoFsync: boolean;

@@ -16,7 +16,7 @@ import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { Code, errors, type RpcError } from '../../src/errors.js';
 import { features, isEnabled } from '../../src/features.js';
-import { SWITCHED_OVER, WHOLE_CLUSTER } from '../../src/mvcc/apply/corrupt-alarm.js';
+import { isSwitchoverMark, switchoverMarkOf, WHOLE_CLUSTER } from '../../src/mvcc/apply/corrupt-alarm.js';
 import { EtcdClient, mapConcurrently, ZERO } from './etcd-client.js';
 
 /** The only alarm under which etcd refuses deletions too. */
@@ -35,6 +35,14 @@ function unlessUnimplemented(error: unknown): undefined {
 export function sourceControl(options: ConnectionOptions, clusterId: bigint): SourceControl {
   const connection = new EndpointsConnection({ ...options, pipelining: false, routing: false });
   const client = new EtcdClient(connection, '', clusterId);
+  /** Two standbys of one source would both accept writes. */
+  const checkNoOtherStandby = async (standbyId: bigint, signal: AbortSignal): Promise<void> => {
+    const { alarms } = await client.read(MaintenanceService.alarm, { ...FENCE, action: AlarmAction.GET }, signal);
+    if (alarms.some(({ memberID }) => isSwitchoverMark(memberID) && memberID !== switchoverMarkOf(standbyId)))
+      throw new Error(
+        'another standby has begun to take over from the source: follow that cluster instead. Only if it has never been promoted, stop it and run "kvctl alarm disarm" at the source',
+      );
+  };
   return {
     async leaseTimes(ids, signal) {
       const times = new Map<bigint, LeaseTimes>();
@@ -57,17 +65,22 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
         throw error;
       }
     },
-    async checkSwitchover(signal) {
+    async checkSwitchover(standbyId, signal) {
       const status = await connection.unary(UpgradeService.status, {}, 'read', { signal }).catch(unlessUnimplemented);
       if (status === undefined || !isEnabled(status, features.switchover))
         throw new Error(
           `a switchover needs Hexkeep with cluster version ${features.switchover.since} as the source: finish its upgrade, or stop its clients and use "kvctl standby promote --fence-source"`,
         );
+      if ((await connection.unary(ServerService.describe, {}, 'read', { signal })).isStandby)
+        throw new Error('the source is itself a standby, so the cluster that it follows would go on serving');
+      await checkNoOtherStandby(standbyId, signal);
     },
-    async switchOver(signal) {
+    async switchOver(standbyId, signal) {
       await client.read(MaintenanceService.status, {}, signal);
+      await client.read(MaintenanceService.alarm, { ...FENCE, memberID: switchoverMarkOf(standbyId) }, signal);
+      // Of two standbys that mark the source at once, at least one sees the other's mark.
+      await checkNoOtherStandby(standbyId, signal);
       // The fence comes last: a partition that has logged it renews no lease until it has seen the mark.
-      await client.read(MaintenanceService.alarm, { ...FENCE, memberID: SWITCHED_OVER }, signal);
       await client.read(MaintenanceService.alarm, FENCE, signal);
     },
     async incarnationId(signal) {

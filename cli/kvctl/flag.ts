@@ -2,7 +2,7 @@
 
 import { durationMs, parseBool, parseInt64, SyntaxProblem } from './go-format.js';
 
-export type FlagKind = 'string' | 'bool' | 'count' | 'int' | 'int or auto' | 'duration' | 'list';
+export type FlagKind = 'string' | 'bool' | 'count' | 'count or auto' | 'int' | 'int or auto' | 'duration' | 'list';
 
 function parseCount(text: string): number {
   const value = Number(text);
@@ -14,6 +14,7 @@ const PARSERS: Readonly<Record<FlagKind, (text: string) => unknown>> = {
   string: (text) => text,
   bool: parseBool,
   count: parseCount,
+  'count or auto': (text) => (text.toLowerCase() === 'auto' ? 'auto' : parseCount(text)),
   int: (text) => Number(parseInt64(text, 0)),
   'int or auto': (text) => (text.toLowerCase() === 'auto' ? 'auto' : Number(parseInt64(text, 0))),
   duration: durationMs,

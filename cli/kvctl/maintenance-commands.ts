@@ -197,7 +197,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
       'The new cluster may differ from the old one in its members and its number of partitions.',
       'By default, revisions and fencing tokens that were issued after the snapshot are issued again, and watches that',
       'saw them miss changes. Unless all clients are restarted, add --continue-at=auto. It continues above every earlier',
-      'restore too, and records that in <file>.restored. For several members, it only prints the revision to give to each.',
+      'restore too, and records that in hexkeep-restores beside the file. For several members, it only prints the revision for all.',
       'The file may also be a snapshot of etcd 3.4 to 3.7. If a restore is interrupted, run it again.',
     ].join('\n'),
     examples: ['kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep --continue-at=auto'],

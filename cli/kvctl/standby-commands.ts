@@ -23,7 +23,7 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
     flags: [
       new Flag(
         'bump-revision',
-        'int or auto',
+        'count or auto',
         'auto',
         "with --force: skip this many revisions; auto skips all that the source's clients may have seen",
       ),

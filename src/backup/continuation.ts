@@ -1,10 +1,11 @@
 // Chooses the revision at which a cluster continues after it has gone back in time (docs/design/backup.md).
 //
-// A cluster that is restored from a continuous backup may issue revisions that the backup never sees. Each restore of a member therefore leaves an empty
-// object `restored-REVISION-PLAN-MEMBER` in the target. It is not in a folder of its own, because a folder that the
-// operator's account has created could be unreadable for the backup's writer.
+// A cluster that is restored from a continuous backup may issue revisions that the backup never sees. Each restore of a
+// member therefore leaves an empty object `restored-REVISION-PLAN-MEMBER` in the target. It is not in a folder of its
+// own, because a folder that the operator's account has created could be unreadable for the backup's writer.
 
 import { createHash } from 'node:crypto';
+import { ConfigError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Catalog } from './repository/catalog.js';
 import type { Repository } from './repository/repository.js';
@@ -12,18 +13,50 @@ import type { Repository } from './repository/repository.js';
 /** More revisions than a backup can have missed: over a day of 10,000 writes per second. */
 export const REVISION_MARGIN = 1_000_000_000;
 
-/**
- * A revision above all that were issued before this time, also by clusters of which nothing is left. It is only ever a
- * second lower bound: what the data and the records of earlier restores require applies whatever the clock says.
- */
-export function revisionOfTime(wallMs: number): number {
-  const revision = Math.floor(wallMs - limits.clockEpochMs) * limits.clockRevisionsPerMs;
-  return revision > 0 && revision <= limits.clockRevisionMax ? revision : 0;
+/** What the surviving data and the records of earlier recoveries say about a cluster. */
+export interface KnownHistory {
+  /** The highest revision that is known to have been used. */
+  readonly revision: number;
+  /** When the data was written or saved, by the clocks of that time. 0 if unknown. */
+  readonly timeMs: number;
 }
 
-/** The revision that `auto` stands for, if `highest` is the highest one that is known to have been used. */
-export const automaticContinuation = (highest: number, wallMs: number): number =>
-  Math.max(highest + REVISION_MARGIN, revisionOfTime(wallMs));
+export interface AutomaticContinuation {
+  readonly revision: number;
+  /** Set if the clock could not be used. */
+  readonly warning?: string;
+}
+
+const revisionsIn = (ms: number): number => Math.floor(ms) * limits.clockRevisionsPerMs;
+
+/**
+ * The revision that `auto` stands for. Throws ConfigError if the data's time contradicts the clock; `flagFor` gives the
+ * flag with which the operator can confirm the result.
+ *
+ * Invariant: with correct clocks, no cluster passes the revision of the current time, so that revision is above all that
+ * were issued, also by clusters of which nothing is left. A margin on top of it would break this.
+ */
+export function automaticContinuation(
+  known: KnownHistory,
+  wallMs: number,
+  flagFor: (revision: number) => string,
+): AutomaticContinuation {
+  const ageMs = known.timeMs > 0 ? wallMs - known.timeMs : 0;
+  const byClock = revisionsIn(wallMs - limits.clockEpochMs);
+  const isUsable = byClock > Math.max(known.revision, REVISION_MARGIN) && byClock <= limits.clockRevisionMax;
+  const isPlausible = ageMs >= -limits.clockBehindMsMax && ageMs <= limits.clockAheadMsMax;
+  // The data's age makes a later recovery from the same data continue higher.
+  const aged = known.timeMs > 0 && isPlausible ? revisionsIn(ageMs + limits.clockBehindMsMax) : 0;
+  const revision = isUsable ? byClock : known.revision + REVISION_MARGIN + aged;
+  const now = new Date(wallMs).toISOString();
+  if (!isPlausible)
+    throw new ConfigError(
+      `the revision to continue at depends on the clock, which shows ${now}, but the data is from ${new Date(known.timeMs).toISOString()}. Nothing was changed. Correct the clock or, if it is right, use ${flagFor(revision)}`,
+    );
+  if (isUsable) return { revision };
+  const warning = `the clock (${now}) gives no usable revision above ${known.revision}, so the cluster continues at ${revision}. Fencing tokens repeat if an unrecorded recovery has continued higher. Make sure that the next recovery continues above this one`;
+  return { revision, warning };
+}
 
 const RECORD = /^restored-(\d{1,16})-([0-9a-f]{16})-([0-9a-f]{16})$/;
 
@@ -61,6 +94,8 @@ export class Continuation {
   readonly revision: number;
   /** The revision of the newest restore, if that had the same plan and has included this member. */
   readonly repeated: number | undefined;
+  /** The highest revision that the backup holds, or at which any restore has continued. */
+  readonly highest: number;
   readonly #repository: Repository;
   readonly #own: MemberRestore;
   /** The highest revision that the backup holds. */
@@ -77,6 +112,7 @@ export class Continuation {
     const isRepeated = isSamePlan && restored.some(({ member }) => member === own.member);
     const joins = isSamePlan && !isRepeated;
     const others = joins ? records.filter(({ revision }) => revision < newest) : records;
+    this.highest = Math.max(backedUp, newest);
     this.#backedUp = backedUp;
     this.#restored = highestOf(others);
     this.revision = Math.max(continuationAfter(Math.max(backedUp, this.#restored)), newest);

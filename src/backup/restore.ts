@@ -220,7 +220,8 @@ async function fill(
     const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
     const figures = await loader.finish(head, users);
     const origin = originOf(file, head, options, rootHash);
-    const identity = { ...foundingIdentity(options, origin), restoredFormat: features.segments.since };
+    const continued = given.continueAt === undefined ? {} : { continuedAt: given.continueAt };
+    const identity = { ...foundingIdentity(options, origin), restoredFormat: features.segments.since, ...continued };
     const conf = firstConf(identity.members.map(({ memberId }) => memberId));
     await loader.foundCreatedGroups(conf);
     for (const group of loader.groups) await beginLog(log, group, loader.beginningOf(group), conf);

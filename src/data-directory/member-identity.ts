@@ -60,8 +60,10 @@ export interface Identity {
   readonly forcing?: 'applying' | 'installing' | 'cleaning' | 'done' | undefined;
   /** The revisions that it skips. Recorded, because a start without the flags completes an interrupted run. */
   readonly forcingBump?: number | undefined;
-  /** The lowest revision at which it continues. */
+  /** With `auto`: the revision at which it continues, if that is above the data. */
   readonly forcingFloor?: number | undefined;
+  /** The revision at which a restore or a forced cluster has continued, for later restores. Earlier releases drop it. */
+  readonly continuedAt?: number | undefined;
 }
 
 /** The settings that bootstrap a cluster. */
@@ -446,5 +448,6 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     ...(record.forcing === undefined ? {} : { forcing: record.forcing }),
     ...(record.forcingBump === undefined ? {} : { forcingBump: record.forcingBump }),
     ...(record.forcingFloor === undefined ? {} : { forcingFloor: record.forcingFloor }),
+    ...(record.continuedAt === undefined ? {} : { continuedAt: record.continuedAt }),
   };
 }

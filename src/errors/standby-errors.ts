@@ -20,7 +20,7 @@ export const standbyErrors = {
     'hexkeep: this cluster has been switched over to its standby; use that cluster',
   ),
   /** Unavailable, so that watches and keep-alives try again, and reach the standby. */
-  switchingOver: define(Code.unavailable, 'hexkeep: the stream has ended for a switchover to the standby cluster'),
+  switchingOver: define(Code.unavailable, 'hexkeep: the call has ended for a switchover to the standby cluster'),
   standbyHasData: define(
     Code.failedPrecondition,
     'hexkeep: this cluster has data of its own; a standby must be a new, empty cluster',

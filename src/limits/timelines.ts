@@ -14,10 +14,15 @@ export const timelineLimits = {
   trailSegmentsAtOnce: local(8, [1, 3]),
   /** Keys whose versions `backup verify` follows. Of a larger cluster it follows a sample. */
   verifiedKeysMax: fixed(500_000, SAFETY),
+  /** A switchover stops the source once the standby is at most this far behind it. */
+  switchoverLagMsMax: local(2_000, [100, 2_000]),
   /** The start of 2026 in UTC. */
   clockEpochMs: fixed(1_767_225_600_000, SAFETY),
   /** The revisions that a recovery skips for each millisecond since 2026: more than any cluster issues. */
   clockRevisionsPerMs: fixed(1_000, SAFETY),
-  /** The clock reaches this in 2097. A later time is ignored, so that a wrong clock leaves three quarters of all revisions. */
+  /** The clock reaches this in 2097. A later time is ignored, which bounds the loss if the data has no time. */
   clockRevisionMax: fixed(2 ** 51, SAFETY),
+  /** How far a recovery's clock may be behind the data's time, and ahead of it. A year is 0.35% of all revisions. */
+  clockBehindMsMax: fixed(3_600_000, SAFETY),
+  clockAheadMsMax: fixed(366 * 86_400_000, SAFETY),
 } as const;

@@ -29,7 +29,7 @@ import { type MethodInfo, methodInfo, routeInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
 import { RecordedStream } from './recorded-stream.js';
 import type { RequestObserver } from './request-observer.js';
-import { checkNotSwitchedOver, onSwitchover } from './switchover.js';
+import { checkMayEndWait, checkNotSwitchedOver, onSwitchover } from './switchover.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
@@ -228,6 +228,10 @@ export class Interceptor {
     // Enabling authentication waits for calls in flight. Auth RPCs are exempt, or AuthEnable would wait for itself.
     const isAwaited = method.callers !== 'everybody' && method.verb !== 'auth';
     const trackAnonymous = isAwaited ? this.#access.trackAnonymousCall : <Res>(result: Res): Res => result;
+    const unlessWithheld = <Res>(response: Res): Res => {
+      checkMayEndWait(this.#services.router.system, method);
+      return this.#unlessQuarantined(response);
+    };
     const run: Unary = (message, context) => onBehalfOf(context.record, handler, message, context);
     return (message, context) => {
       const { record } = context;
@@ -239,7 +243,7 @@ export class Interceptor {
       }
       if (who === undefined && !method.waits) return trackAnonymous(run(message, context));
       const result = this.#access.run(method, message, context, who, run);
-      return method.waits && result instanceof Promise ? result.then(this.#unlessQuarantined) : result;
+      return method.waits && result instanceof Promise ? result.then(unlessWithheld) : result;
     };
   }
 

@@ -13,14 +13,20 @@ export function checkNotSwitchedOver<Req>({ store }: GroupHandle, method: Method
     throw method.isStream ? errors.switchingOver() : errors.switchedOver();
 }
 
-export function onSwitchover(system: GroupHandle, listener: () => void): void {
-  let was = isSwitchedOver(system.store);
-  const compare = (): void => {
-    if (was === isSwitchedOver(system.store)) return;
-    was = !was;
-    if (was) listener();
+/**
+ * Throws RpcError instead of the response of a call that has waited across the mark. Leases still expire here, so a
+ * waiter would get a lock whose holder lives on at the standby.
+ */
+export function checkMayEndWait({ store }: GroupHandle, method: MethodInfo<never>): void {
+  if (method.callers === 'users' && isSwitchedOver(store)) throw errors.switchingOver();
+}
+
+/** `listener` may be called several times for one switchover. */
+export function onSwitchover({ store }: GroupHandle, listener: () => void): void {
+  const check = (): void => {
+    if (isSwitchedOver(store)) listener();
   };
   // The fence that follows the mark changes the user table.
-  system.store.users.onChange(compare);
-  system.store.onReset(compare);
+  store.users.onChange(check);
+  store.onReset(check);
 }

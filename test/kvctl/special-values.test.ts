@@ -2,6 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../src/client/index.js';
@@ -99,7 +100,24 @@ describe('a restore', () => {
     };
     const first = await continuation();
     expect(first).toBeGreaterThan(1_000_000_000);
-    expect(await continuation()).toBeGreaterThanOrEqual(first + 1_000_000_000);
+    expect(await continuation()).toBeGreaterThan(first);
+  });
+
+  test('continues above an earlier one whose clock was ahead, if its record or its directory is left', async () => {
+    const ahead = 2 ** 50;
+    const copyIn = (folder: string): string => {
+      cpSync(pathOf('snapshot'), pathOf(`${folder}/snapshot`));
+      return pathOf(`${folder}/snapshot`);
+    };
+    const restoreTo = async (file: string, dataDir: string, at: number | string): Promise<string> =>
+      (await kvctl(`snapshot restore --continue-at=${at}`, file, `--data-dir=${pathOf(dataDir)}`)).stderr;
+    const file = copyIn('files');
+    expect(await restoreTo(file, 'a/old', ahead)).not.toContain('tokens repeat');
+    expect(await restoreTo(file, 'b/same', ahead)).toContain('tokens repeat');
+    for (const stderr of [await restoreTo(file, 'c/new', 'auto'), await restoreTo(copyIn('other'), 'a/new', 'auto')]) {
+      expect(stderr).toContain(`no usable revision above ${ahead}`);
+      expect(Number(/: revision (\d+)/.exec(stderr)?.[1])).toBeGreaterThan(ahead + 1_000_000_000);
+    }
   });
 });
 

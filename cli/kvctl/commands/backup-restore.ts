@@ -1,11 +1,6 @@
 // `backup restore`: creates a member's data directory from a continuous backup.
 
-import {
-  Continuation,
-  continuationAfter,
-  type MemberRestore,
-  revisionOfTime,
-} from '../../../src/backup/continuation.js';
+import { Continuation, continuationAfter, type MemberRestore } from '../../../src/backup/continuation.js';
 import { fullId } from '../../../src/backup/repository/names.js';
 import { type BackupTarget, type OpenedBackup, openBackup } from '../../../src/backup/repository/restore-point.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
@@ -15,6 +10,7 @@ import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime, timeFlag } from '../point-in-time.js';
+import { automaticRestorePoint } from '../restore-record.js';
 import { warn, write, writeError } from '../text.js';
 import { hasSeveralMembers, type Opened, type RestoreFlags, restoreFrom } from './snapshot-restore.js';
 
@@ -58,8 +54,13 @@ function checkRepeatable(
 }
 
 /** The revision at which the cluster continues. Undefined if --bump-revision decides it. */
-function continuationOf({ continueAt, bumpRevision }: Flags, { revision }: Continuation): number | undefined {
-  if (continueAt === 'auto') return Math.max(revision, revisionOfTime(Date.now()));
+async function continuationOf(
+  { continueAt, bumpRevision }: Flags,
+  { revision, highest }: Continuation,
+  { range }: OpenedBackup,
+  dataDir: string,
+): Promise<number | undefined> {
+  if (continueAt === 'auto') return automaticRestorePoint({ revision: highest, timeMs: range.end.timeMs }, dataDir);
   return bumpRevision > 0 ? undefined : continueAt || revision;
 }
 
@@ -95,12 +96,12 @@ export const restore: Run = async (context, args) => {
   const target = targetOf(flags);
   const reached = { history: '', snapshot: '', time: '', revision: 0 };
   let continuation: Continuation | undefined;
-  const open = async (): Promise<Opened> => {
+  const open = async (dataDir: string): Promise<Opened> => {
     const { signal } = new AbortController();
     const repository = await openRepository(context, location);
     const opened = await openBackup(repository, target, signal);
     continuation = await Continuation.read(repository, memberRestoreOf(flags, target, opened.history), signal);
-    const continueAt = continuationOf(flags, continuation);
+    const continueAt = await continuationOf(flags, continuation, opened, dataDir);
     checkRepeatable(flags, target, opened, continueAt);
     const { history, range } = opened;
     const source: SnapshotSource = {

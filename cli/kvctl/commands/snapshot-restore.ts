@@ -1,8 +1,7 @@
 // `snapshot restore`: creates the data directory for a member of a new cluster.
 
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
-import { automaticContinuation } from '../../../src/backup/continuation.js';
 import { placementText } from '../../../src/backup/first-layout.js';
 import { type Restored, restore as restoreInto } from '../../../src/backup/restore.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
@@ -15,7 +14,7 @@ import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { warnOfMissing } from '../missing-partitions.js';
 import { withProgress } from '../progress.js';
-import { RestoreRecord } from '../restore-record.js';
+import { automaticRestorePoint, RestoreRecord } from '../restore-record.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
@@ -101,7 +100,7 @@ function reportPlacement({ placement }: Restored, { dropPlacementRules }: Restor
  * Restores any source as the flags say, with a progress bar, and reports the result on standard error. `open` is called
  * once the flags are known to be valid. Throws ExitError.
  */
-export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opened>): Promise<Restored> {
+export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) => Promise<Opened>): Promise<Restored> {
   check(flags);
   let signal: AbortSignal | undefined;
   try {
@@ -126,7 +125,7 @@ export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opene
       dropsPlacement: flags.dropPlacementRules,
     };
     const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr' });
-    const { source, continueAt } = await open();
+    const { source, continueAt } = await open(config.dataDir);
     signal = untilInterrupted();
     const restored = await withProgress('Restoring', 'revisions', ({ update }) =>
       restoreInto(source, { ...options, continueAt, signal, onProgress: update }, runtime),
@@ -172,21 +171,27 @@ export const restore: Run = async (context, args) => {
   const [name] = args;
   if (name === undefined || args.length !== 1) refuse('snapshot restore requires exactly one argument');
   const record = new RestoreRecord(toUtf8(name));
-  const open = async (): Promise<Opened> => {
+  const open = async (dataDir: string): Promise<Opened> => {
     const source = await openSnapshot(name, flags);
     if (flags.continueAt !== 'auto') return { source, continueAt: flags.continueAt || undefined };
     const blocks = source.blocks();
     const first = await blocks.next();
-    const highest = Math.max(first.value?.head?.revision ?? 0, await record.read());
-    const continueAt = automaticContinuation(highest, Date.now());
-    if (hasSeveralMembers(flags)) {
+    try {
+      const { revision = 0, timeMs = 0 } = first.value?.head ?? {};
+      // etcd's snapshots have no time.
+      const savedMs = timeMs || ((await stat(toUtf8(name)).catch(() => undefined))?.mtimeMs ?? 0);
+      const known = { revision: Math.max(revision, await record.highest()), timeMs: savedMs };
+      const continueAt = await automaticRestorePoint(known, dataDir);
+      if (hasSeveralMembers(flags))
+        refuse(`all members must continue at the same revision: restore each of them with --continue-at=${continueAt}`);
+      return { source: resumed(source, first.value ?? undefined, blocks), continueAt };
+    } catch (error) {
       await blocks.return();
-      refuse(`all members must continue at the same revision: restore each of them with --continue-at=${continueAt}`);
+      throw error;
     }
-    return { source: resumed(source, first.value ?? undefined, blocks), continueAt };
   };
   const { revision } = await restoreFrom(flags, open);
-  if (flags.continueAt !== 0) return record.raiseTo(revision);
+  if (flags.continueAt !== 0) return record.add(revision, toUtf8(flags.name));
   if (flags.bumpRevision > 0) return;
   warn(
     `revisions after ${revision} and their fencing tokens will be issued again, and watches that saw them will miss changes. Restart all clients, or restore with --continue-at=auto`,

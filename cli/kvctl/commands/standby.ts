@@ -55,7 +55,6 @@ export const promote: Run = async (context, args) => {
   const { force, fenceSource, bumpRevision, markCompacted, quietPeriod, timeout } = context.options<PromoteOptions>();
   checkTimeout(timeout);
   if (quietPeriod < 0 || quietPeriod > DURATION_MS_MAX) refuse('--quiet-period must be between 0s and 1h');
-  if (bumpRevision !== 'auto' && bumpRevision < 0) refuse('--bump-revision must be auto, 0 or more');
   const bumpByClock = force && bumpRevision === 'auto';
   const request = {
     force,

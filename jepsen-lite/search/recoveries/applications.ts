@@ -17,6 +17,7 @@ export class Applications {
   readonly rides = { written: [] as string[], failures: [] as string[] };
   readonly #scene: Scene;
   readonly #standby: readonly string[] | undefined;
+  readonly #hasGrace: boolean;
   readonly #clients: RegionalClient[] = [];
   readonly #caches: NearCache[] = [];
   /** The newest holder of each cell and of the lock, as an external system that checks tokens sees it. */
@@ -25,7 +26,8 @@ export class Applications {
   #writes = 0;
   #isClosed = false;
 
-  constructor(scene: Scene, standby?: readonly string[]) {
+  constructor(scene: Scene, standby?: readonly string[], hasGrace = false) {
+    this.#hasGrace = hasGrace;
     this.#scene = scene;
     this.#standby = standby;
   }
@@ -48,7 +50,8 @@ export class Applications {
   async start(name: string): Promise<void> {
     const { local } = this.connect(name);
     const guarded = this.#scene.chance(0.5);
-    const session = () => local.lease.session(TTL_SECONDS, { guarded });
+    const grace = this.#hasGrace ? { graceMs: 250 } : {};
+    const session = () => local.lease.session(TTL_SECONDS, { guarded, ...grace });
     this.#caches.push(await local.cache(RIDES, { onError: () => {} }));
     await local.ownership.group(GROUP).join({ name, session, onError: () => {} }, (cell) => this.#admit(cell.id, cell));
     void this.#repeat(async () => {

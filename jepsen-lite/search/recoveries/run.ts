@@ -27,7 +27,8 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   cluster.world.epochMs = EPOCH_MS;
   const standby = kind === 'standby' ? new SimCluster(cluster, size()) : undefined;
   const scene = new Scene(cluster, true, trace);
-  const apps = new Applications(scene, standby?.connectionOptions('operator').endpoints);
+  const hasGrace = standby !== undefined && scene.chance(0.3);
+  const apps = new Applications(scene, standby?.connectionOptions('operator').endpoints, hasGrace);
   const step = async <T>(name: string, action: () => Promise<T>): Promise<T> => {
     scene.trace?.(name);
     return cluster.world.wait(action(), STEP_MS_MAX).catch((error: unknown) => {
@@ -63,12 +64,17 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
     if (kind === 'partitions') await go(partitionRecovery(scene));
     else if (standby === undefined) {
       const ways = await step('saving', () => waysBack(scene));
-      for (let i = 0; i < 3; i++) await go(scene.pick(ways));
+      for (let i = 0; i < 3; i++) {
+        await go(scene.pick(ways));
+        // A copy of a recovered cluster has revisions that are close to the clock's.
+        if (scene.chance(0.5)) ways.push(...(await step('saving', () => waysBack(scene))));
+      }
     } else {
       const sites = new Sites(scene, standby);
       for (let i = 0; i < 3; i++) {
         await step('preparing the standby', () => sites.prepare());
-        await go(scene.pick(sites.ways));
+        // A crash may end a session with a grace period.
+        await go(scene.pick(sites.ways.filter(({ loses }) => !hasGrace || loses !== 'nothing')));
       }
     }
   } catch (error) {

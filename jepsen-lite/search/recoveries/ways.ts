@@ -33,6 +33,8 @@ export async function waysBack(scene: Scene): Promise<Way[]> {
   const { cluster } = scene;
   const file = await buffer(operatorOf(cluster).maintenance.snapshot());
   const { revision } = await operatorOf(cluster).kv.put('saved', '');
+  const wallMs = (): number => cluster.machine('operator').runtime().clock.wallMs();
+  const timeMs = wallMs();
   const volumes = cluster.names.map((name) => [name, cluster.machine(name).disk.snapshot()] as const);
   const rollBack = async (forceNewCluster: boolean): Promise<void> => {
     for (const name of cluster.names) cluster.crash(name);
@@ -46,7 +48,7 @@ export async function waysBack(scene: Scene): Promise<Way[]> {
   }
   const restore = async (): Promise<void> => {
     // The record of earlier restores is lost with the machines.
-    const continueAt = automaticContinuation(revision, cluster.machine('operator').runtime().clock.wallMs());
+    const { revision: continueAt } = automaticContinuation({ revision, timeMs }, wallMs(), String);
     await restoreInPlace(cluster, () => new SnapshotReader('file', pieces()), { continueAt });
     await startAll(scene, cluster);
   };
@@ -76,6 +78,26 @@ export function partitionRecovery(scene: Scene): Way {
   return { name: 'a partition recovery', loses: 'writes', run };
 }
 
+/** Empties `cluster`, and starts it as a standby of `source`. */
+export async function startStandby(scene: Scene, cluster: SimCluster, source: SimCluster): Promise<void> {
+  const { startNode } = cluster;
+  cluster.reconfigure({ partitions: 1 });
+  cluster.startNode = (config, runtime, deps) => {
+    const environment = simEnvironment(cluster.machine(config.name).runtime());
+    const options = { ...source.connectionOptions('operator'), environment };
+    const control = async (id: bigint) => sourceControl(options, id);
+    const standbyOf = { urls: [], open: async () => remoteSource(options), control };
+    return startNode(config, runtime, { ...deps, standbyOf });
+  };
+  for (const name of cluster.names) {
+    cluster.crash(name);
+    cluster.machine(name).disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
+  }
+  await startAll(scene, cluster);
+  const operator = operatorOf(cluster);
+  await scene.until(async () => (await operator.call(StandbyService.status, {}, 'read')).state === 'following');
+}
+
 /** Two clusters that take turns in being the standby of the other. */
 export class Sites {
   readonly #scene: Scene;
@@ -90,23 +112,7 @@ export class Sites {
 
   /** Empties the cluster that is not in use, and starts it as a standby. */
   async prepare(): Promise<void> {
-    const [source, cluster] = [this.#active, this.#standby];
-    const { startNode } = cluster;
-    cluster.reconfigure({ partitions: 1 });
-    cluster.startNode = (config, runtime, deps) => {
-      const environment = simEnvironment(cluster.machine(config.name).runtime());
-      const options = { ...source.connectionOptions('operator'), environment };
-      const control = async (id: bigint) => sourceControl(options, id);
-      const standbyOf = { urls: [], open: async () => remoteSource(options), control };
-      return startNode(config, runtime, { ...deps, standbyOf });
-    };
-    for (const name of cluster.names) {
-      cluster.crash(name);
-      cluster.machine(name).disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
-    }
-    await startAll(this.#scene, cluster);
-    const operator = operatorOf(cluster);
-    await this.#scene.until(async () => (await operator.call(StandbyService.status, {}, 'read')).state === 'following');
+    await startStandby(this.#scene, this.#standby, this.#active);
     // Clients reconnect to it meanwhile.
     await this.#scene.sleep(3_000);
   }

@@ -9,15 +9,17 @@ import { formatOf, type Identity, layoutFor, writeIdentity } from '../../data-di
 import { ConfigError, invariant } from '../../errors.js';
 import { giveUp } from '../../multiraft/replica/reconcile.js';
 import { EARLIER_RELEASE, LEGACY_DIRECTORY, versionWith } from '../../multiraft/transport/lineage.js';
+import { getCounters } from '../../mvcc/format/state-records.js';
 import { copyState } from '../../mvcc/state-transfer.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
 import { StandbyPhase, StandbyTable, type StandbyView } from '../../mvcc/tables/standby-table.js';
+import { TimeTable } from '../../mvcc/tables/time-table.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { NO_NODE } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { GroupState } from '../../storage/storage-types.js';
 import { openStores, type Stores } from '../../storage/stores.js';
-import { revisionOfTime } from '../continuation.js';
+import { automaticContinuation } from '../continuation.js';
 import { SnapshotLoader } from '../restore.js';
 import { skipRevisions } from './skip-revisions.js';
 import { makeSoleMember } from './sole-member.js';
@@ -88,7 +90,8 @@ class Forcing {
       // waits for that deletion and syncs it.
       await this.#clearStaged();
     }
-    await this.#record({ forcing: 'done', forcingBump: undefined, forcingFloor: undefined });
+    const continuedAt = this.#identity.forcingFloor ?? this.#identity.continuedAt;
+    await this.#record({ forcing: 'done', forcingBump: undefined, forcingFloor: undefined, continuedAt });
     this.#runtime.logger.warn(
       {},
       'forced a new cluster with this member alone; add the others with "kvctl member add"',
@@ -128,8 +131,22 @@ class Forcing {
     const lineage = { ...known, incarnation, clusterVersion, formerIncarnation: 0n };
     const members = [{ memberId, peerUrls: this.#config.advertisePeerUrls }];
     const forcingBump = this.#config.forceBumpRevision || undefined;
-    const forcingFloor = this.#config.forceBumpsByClock ? revisionOfTime(this.#runtime.clock.wallMs()) : undefined;
+    const forcingFloor = this.#config.forceBumpsByClock ? this.#automaticFloor(found) : undefined;
     await this.#record({ forcing: 'applying', forcingBump, forcingFloor, lineage, members, changed: true });
+  }
+
+  /** Reads only the stored states, because applying the logs would change them before a refusal. */
+  #automaticFloor(found: ReadonlyMap<number, StoppedReplica>): number {
+    const times = new TimeTable();
+    times.load((found.get(systemGroupOf(this.#identity)) as StoppedReplica).state);
+    const stored = Math.max(...[...found.values()].map(({ state }) => getCounters(state).revision));
+    const { revision, warning } = automaticContinuation(
+      { revision: stored, timeMs: times.last?.latestMs ?? 0 },
+      this.#runtime.clock.wallMs(),
+      (at) => `--force-new-cluster-bump-revision=${at - stored}`,
+    );
+    if (warning !== undefined) this.#runtime.logger.warn({}, warning);
+    return revision;
   }
 
   async #apply(replicas: readonly StoppedReplica[]): Promise<void> {
@@ -165,7 +182,8 @@ class Forcing {
   /** The revisions that the new cluster skips. A standby skips none, because its source's next changes need them. */
   #skippedIn({ revision, system }: SurvivingData): AbandonedRange {
     if (system.standby.isReadOnly) return { after: revision, until: revision };
-    const until = Math.max(revision + (this.#identity.forcingBump ?? 0), this.#identity.forcingFloor ?? 0);
+    const { forcingBump = 0, forcingFloor = 0 } = this.#identity;
+    const until = forcingFloor > revision ? forcingFloor : revision + forcingBump;
     const message =
       until > revision
         ? 'the skipped revisions count as compacted, so running clients read their keys again'

@@ -5,11 +5,12 @@ import { EventType } from '../../../proto/gen/kv.js';
 import type { StandbyPromoteRequest, StandbyPromoteResponseInit } from '../../../proto/gen/standby.js';
 import { toName } from '../../bytes.js';
 import { errors, messageOf } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
-import { revisionOfTime } from '../continuation.js';
+import { type AutomaticContinuation, automaticContinuation } from '../continuation.js';
 import type { Follower, StandbySource } from './follower.js';
 import { LeaseSample } from './lease-sample.js';
 import type { SourceControl } from './source-control.js';
@@ -42,6 +43,17 @@ function possibleLoss({ copier, sourceRevision, lag }: Follower): string {
   return `loses any changes at the source after revision ${revision}, from up to ${Math.ceil(lag.ms / 1_000)} s ago.${known}`;
 }
 
+/** Throws RpcError if the source's last time contradicts the clock. */
+function continuationOf({ copier, sourceRevision }: Follower, wallMs: number): AutomaticContinuation {
+  const { revision, standby } = copier.partition.store;
+  const known = { revision: Math.max(revision, sourceRevision), timeMs: standby.timeMs };
+  try {
+    return automaticContinuation(known, wallMs, (at) => `--bump-revision=${at - revision}`);
+  } catch (error) {
+    throw errors.standbyRejected(`not promoted: ${messageOf(error)}`);
+  }
+}
+
 /** The follower must be stopped. */
 export async function promoteByForce(
   follower: Follower,
@@ -51,15 +63,21 @@ export async function promoteByForce(
   const { copier } = follower;
   await copier.idle();
   const loss = possibleLoss(follower);
-  const revision = Math.max(copier.partition.store.revision + bumpRevision, bumpByClock ? revisionOfTime(wallMs) : 0);
+  const { revision, warning }: AutomaticContinuation = bumpByClock
+    ? continuationOf(follower, wallMs)
+    : { revision: copier.partition.store.revision + bumpRevision };
   await copier.promote(revision, markCompacted ? revision : 0);
   const advice =
-    bumpRevision === 0
+    bumpRevision === 0 && !bumpByClock
       ? ' Later revisions and their fencing tokens may be issued again, and watches that saw them may miss changes, so restart those clients. Promoting with --bump-revision=auto --mark-compacted prevents this.'
       : markCompacted
         ? ''
         : ` Watches of etcd clients that saw later revisions may miss changes: run "kvctl compact ${revision}", and restart those clients.`;
-  return { revision, warning: `The forced promotion ${loss}${advice} Make sure that no client uses the source again.` };
+  const note = warning === undefined ? '' : ` Note that ${warning}.`;
+  return {
+    revision,
+    warning: `The forced promotion ${loss}${advice}${note} Make sure that no client uses the source again.`,
+  };
 }
 
 /**
@@ -210,16 +228,29 @@ class CatchUp {
   /** Resolves to the source's revision once it refuses its clients. */
   async #switchOver(source: ChangeSource, control: SourceControl | undefined, signal: AbortSignal): Promise<number> {
     if (control?.switchOver === undefined) throw errors.standbyRejected('this source cannot be switched over');
-    await control.checkSwitchover?.(signal);
-    // Clients wait from the fence until the promotion, so any backlog is copied before that.
-    for await (const batch of this.#follower.changes(source, signal)) {
-      await this.#follower.copy(batch);
-      if (batch.revision >= batch.sourceRevision) break;
-    }
+    const standbyId = this.#follower.copier.system.store.memberTable.incarnation;
+    await control.checkSwitchover?.(standbyId, signal);
+    await this.#copyBacklog(source, signal);
     this.#fence = 'requested';
-    await control.switchOver(signal);
+    await control.switchOver(standbyId, signal);
     this.#fence = 'complete';
     return (await source.status(signal)).revision;
+  }
+
+  /**
+   * Clients wait from the fence until the promotion, so the backlog is copied before that. A busy source is always a
+   * little ahead, so this ends once the standby has reached a revision that the source had a moment ago.
+   */
+  async #copyBacklog(source: ChangeSource, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#runtime;
+    let goal = { revision: this.#follower.sourceRevision, sinceMs: clock.monotonicMs() };
+    for await (const batch of this.#follower.changes(source, signal)) {
+      await this.#follower.copy(batch);
+      if (batch.revision < goal.revision) continue;
+      if (clock.monotonicMs() - goal.sinceMs <= limits.switchoverLagMsMax) return;
+      goal = { revision: (await source.status(signal)).revision, sinceMs: clock.monotonicMs() };
+      if (batch.revision >= goal.revision) return;
+    }
   }
 
   /** Resolves to a lease that a client has renewed, if there is one. */

@@ -14,10 +14,10 @@ export interface SourceControl {
    * deletions, as Hexkeep does below cluster version 6.
    */
   fence(signal: AbortSignal): Promise<boolean>;
-  /** Rejects, without changing anything, if `switchOver` would not stop the source's clients. */
-  checkSwitchover?(signal: AbortSignal): Promise<void>;
-  /** Like `fence`, but the source also refuses reads, watches and keep-alives. */
-  switchOver?(signal: AbortSignal): Promise<void>;
+  /** Rejects, without changing anything, if `switchOver` would not make this standby the only cluster that serves. */
+  checkSwitchover?(standbyId: bigint, signal: AbortSignal): Promise<void>;
+  /** Like `fence`, but the source also refuses reads, watches and keep-alives. `standbyId` is an incarnation ID. */
+  switchOver?(standbyId: bigint, signal: AbortSignal): Promise<void>;
   /** The incarnation ID that the source's clients see. Undefined for etcd. */
   incarnationId?(signal: AbortSignal): Promise<bigint | undefined>;
   close(): void;

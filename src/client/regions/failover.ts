@@ -19,8 +19,9 @@ const POLL_MS = 1_000;
 const RESEND_MS = 100;
 const CALL_TIMEOUT_MS_DEFAULT = 10_000;
 
-/** The request had no effect, and the other cluster is probably about to take over. */
-export const isFenced = (error: unknown): boolean => errors.switchedOver.is(error) || errors.corrupt.is(error);
+/** The request had no effect, and one of the two clusters is probably about to take over. */
+export const isFenced = (error: unknown): boolean =>
+  errors.switchedOver.is(error) || errors.corrupt.is(error) || errors.standbyReadOnly.is(error);
 
 /**
  * States: at the primary; at the standby. It leaves the standby only for a cluster that is known to be newer, because the

@@ -8,8 +8,13 @@ import type { NodeId } from '../../raft/raft-types.js';
 /** etcd's member ID for an alarm that is about the whole cluster. */
 export const WHOLE_CLUSTER = 0n;
 
+const MARKS = 2n ** 24n;
+const FIRST_MARK = 2n ** 64n - MARKS;
+
 /** The member ID of the CORRUPT alarm with which a standby marks its source for a switchover. */
-export const SWITCHED_OVER = 2n ** 64n - 1n;
+export const switchoverMarkOf = (standbyId: bigint): bigint => FIRST_MARK + (standbyId % MARKS);
+
+export const isSwitchoverMark = (member: NodeId): boolean => member >= FIRST_MARK;
 
 export const hasCorruptAlarm = (alarms: readonly AlarmMember[], member: NodeId): boolean =>
   alarms.length > 0 && alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && memberID === member);
@@ -17,7 +22,9 @@ export const hasCorruptAlarm = (alarms: readonly AlarmMember[], member: NodeId):
 type Alarms = Versioned & { readonly alarms: readonly AlarmMember[] };
 
 export const isSwitchedOver = (state: Alarms): boolean =>
-  hasCorruptAlarm(state.alarms, SWITCHED_OVER) && isEnabled(state, features.switchover);
+  state.alarms.length > 0 &&
+  state.alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && isSwitchoverMark(memberID)) &&
+  isEnabled(state, features.switchover);
 
 /** Whether every member refuses writes. An alarm for one member stops only that member, once the cluster supports that. */
 export function corruptionStopsWrites(state: Alarms): boolean {

@@ -1,7 +1,7 @@
 // Checks of what runs out or grows old: the quota, disk space, history, backups and certificates.
 
 import { type MemberReport, Severity, type StoreReport } from '../../../proto/gen/diagnostics.js';
-import { WHOLE_CLUSTER } from '../../mvcc/apply/corrupt-alarm.js';
+import { isSwitchoverMark, WHOLE_CLUSTER } from '../../mvcc/apply/corrupt-alarm.js';
 import {
   type Check,
   type Evidence,
@@ -131,6 +131,15 @@ export const alarms: Check = (evidence) => {
         summary: 'The NOSPACE alarm is active: writes that add data are refused.',
         cause: 'The store has reached its quota. The alarm stays until it is cleared.',
         action: 'Free space, then run "kvctl alarm disarm".',
+      };
+    }
+    if (active.some((each) => each.alarm === alarm && isSwitchoverMark(each.memberId))) {
+      return {
+        severity: Severity.CRITICAL,
+        summary: 'This cluster has been switched over to its standby, and refuses its clients.',
+        cause: '"kvctl standby switchover" has raised its CORRUPT alarms. No data is damaged.',
+        action:
+          'If "kvctl standby status" at the standby shows "promoted", stop this cluster and do not disarm the alarms. Otherwise run the switchover again.',
       };
     }
     if (active.some((each) => each.alarm === alarm && each.memberId === WHOLE_CLUSTER)) {

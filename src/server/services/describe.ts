@@ -3,6 +3,7 @@
 import { type DescribeResponseInit, type RoutesResponseInit, ServerService } from '../../../proto/gen/hexkeep.js';
 import { IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY } from '../../../proto/metadata.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { isSwitchedOver } from '../../mvcc/apply/corrupt-alarm.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { VERSION } from '../../version.js';
@@ -17,7 +18,8 @@ export function createDescribeMethods({ interceptor, services }: Api): RpcMethod
     version: VERSION,
     capabilities,
     region: services.config.region,
-    promoted: router.system.store.standby.phase === StandbyPhase.promoted,
+    // After a failback, a client that starts must not move here.
+    promoted: router.system.store.standby.phase === StandbyPhase.promoted && !isSwitchedOver(router.system.store),
     ...describeHistory(services),
   });
   const routes = (_request: unknown, context: CallContext): RoutesResponseInit => {

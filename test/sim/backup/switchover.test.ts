@@ -1,0 +1,117 @@
+// Operator mistakes around a switchover, and clients that it must stop. The search world `recoveries` has the rest.
+
+import { expect, it } from 'vitest';
+import { Scene } from '../../../jepsen-lite/search/library/scene.js';
+import { startStandby } from '../../../jepsen-lite/search/recoveries/ways.js';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { ServerService } from '../../../proto/gen/hexkeep.js';
+import { AlarmAction, AlarmType, LeaseService, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { type StandbyPromoteRequestInit, StandbyService } from '../../../proto/gen/standby.js';
+import { LockService } from '../../../proto/gen/v3lock.js';
+import { type Client, RegionalClient } from '../../../src/client/index.js';
+
+const operatorOf = (cluster: SimCluster): Client => cluster.client('operator', { callTimeoutMs: 60_000 });
+const promote = (cluster: SimCluster, request: StandbyPromoteRequestInit = { switchover: true }) =>
+  operatorOf(cluster).call(StandbyService.promote, request, 'read');
+
+async function withStandby(
+  test: (scene: Scene, source: SimCluster, standby: SimCluster) => Promise<void>,
+  partitions = 1,
+): Promise<void> {
+  const source = new SimCluster(1, 1, { partitions });
+  source.world.epochMs = Date.UTC(2027, 0);
+  const standby = new SimCluster(source, 1);
+  const scene = new Scene(source, true);
+  await source.startAll();
+  try {
+    await source.world.wait(startStandby(scene, standby, source), 60_000);
+    await source.world.wait(test(scene, source, standby), 120_000);
+  } finally {
+    for (const cluster of [source, standby]) cluster.closeClients();
+  }
+  expect([...source.failures, ...standby.failures]).toEqual([]);
+}
+
+it('does not give a waiter the lock when the lease of its holder expires at the former source', () =>
+  withStandby(async (scene, source, standby) => {
+    const client = operatorOf(source);
+    const lock = async (TTL: number) => {
+      const { ID } = await client.call(LeaseService.leaseGrant, { TTL }, 'write');
+      return client.call(LockService.lock, { name: Buffer.from('lock'), lease: ID }, 'write');
+    };
+    await lock(5);
+    const waiter = lock(60).catch(String);
+    await scene.sleep(200);
+    await promote(standby);
+    expect(await waiter).toMatch(/switchover/);
+  }));
+
+it('ends the watches at the source also at a second attempt, after the first was given up', () =>
+  withStandby(async (scene, source, standby) => {
+    const alarm = (action: AlarmAction, memberID: bigint) =>
+      operatorOf(source).call(MaintenanceService.alarm, { action, memberID, alarm: AlarmType.CORRUPT }, 'write');
+    for (const id of [2n ** 64n - 1n, 0n]) await alarm(AlarmAction.ACTIVATE, id);
+    await alarm(AlarmAction.DEACTIVATE, 0n);
+    const cache = await operatorOf(source).cache('rides/', { onError: () => {} });
+    const isCurrent = (): boolean => cache.sync.state === 'current';
+    await scene.until(isCurrent);
+    await promote(standby);
+    await scene.sleep(3_000);
+    expect(isCurrent()).toBe(false);
+  }));
+
+it('refuses a second standby of a source that has been switched over', () =>
+  withStandby(async (scene, source, standby) => {
+    await promote(standby);
+    await startStandby(scene, standby, source);
+    await expect(promote(standby)).rejects.toThrow(/another standby.*has not changed the source/);
+  }));
+
+it('refuses a source that is itself a standby', () =>
+  withStandby(async (scene, source, standby) => {
+    await startStandby(scene, source, standby);
+    await expect(promote(source)).rejects.toThrow(/itself a standby.*has not changed the source/);
+  }));
+
+it('switches over while the source is written without a pause, and loses nothing', () =>
+  withStandby(async (scene, source, standby) => {
+    const client = operatorOf(source);
+    let written = 0;
+    const write = async (): Promise<void> => {
+      for (;;) await client.kv.put(`${scene.nextId()}/ride`, '').then(() => written++);
+    };
+    const writers = Array.from({ length: 8 }, () => write().catch(String));
+    await scene.sleep(100);
+    await promote(standby, { switchover: true, timeoutMs: 3_000 });
+    for (const error of await Promise.all(writers)) expect(error).toMatch(/switched over|corrupt/);
+    expect((await operatorOf(standby).kv.prefix('')).count).toBe(written);
+  }, 2));
+
+it('keeps a client that starts after a failback away from the former standby', () =>
+  withStandby(async (scene, source, standby) => {
+    await promote(standby);
+    await startStandby(scene, source, standby);
+    await promote(source);
+    expect((await operatorOf(standby).call(ServerService.describe, {}, 'read')).promoted).toBe(false);
+    await expect(promote(standby)).rejects.toThrow(/has been switched over/);
+    const { endpoints } = standby.connectionOptions('app');
+    const eu = { ...source.connectionOptions('app'), standby: endpoints, prefixes: ['eu/'] };
+    using regions = new RegionalClient({ local: 'eu', regions: { eu } });
+    await regions.kv.put('eu/ride', '');
+    expect(regions.local.hasFailedOver).toBe(false);
+  }));
+
+it("refuses a forced promotion by a clock that contradicts the source's, and names the flag that confirms it", () =>
+  withStandby(async (scene, source, standby) => {
+    await operatorOf(source).kv.put('ride', '');
+    await scene.sleep(1_000);
+    for (const name of source.names) source.crash(name);
+    const [name] = standby.names as [string];
+    standby.crash(name);
+    standby.world.epochMs = Date.UTC(2080, 0);
+    void standby.start(name);
+    await scene.until(() => standby.isReady(name));
+    const request = { force: true, bumpRevision: 1_000_000_000, bumpByClock: true };
+    await expect(promote(standby, request)).rejects.toThrow(/shows 2080.*from 2027.*--bump-revision=\d+/);
+    expect(await promote(standby, { force: true, bumpRevision: 10 })).toMatchObject({ revision: 12 });
+  }));
