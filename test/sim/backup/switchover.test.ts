@@ -115,3 +115,16 @@ it("refuses a forced promotion by a clock that contradicts the source's, and nam
     await expect(promote(standby, request)).rejects.toThrow(/shows 2080.*from 2027.*--bump-revision=\d+/);
     expect(await promote(standby, { force: true, bumpRevision: 10 })).toMatchObject({ revision: 12 });
   }));
+
+it('changes nothing while the source is unreachable, and switches over when it is back', () =>
+  withStandby(async (scene, source, standby) => {
+    const [name] = source.names as [string];
+    source.crash(name);
+    await expect(promote(standby)).rejects.toThrow(/not switched over.*has not changed the source/);
+    await expect(operatorOf(standby).kv.put('ride', '')).rejects.toThrow(/read-only/);
+    void source.start(name);
+    await scene.until(() => source.isReady(name));
+    await operatorOf(source).kv.put('ride', '');
+    await promote(standby);
+    expect((await operatorOf(standby).kv.prefix('ride')).count).toBe(1);
+  }));
