@@ -56,7 +56,7 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
       'To fail back, start the former source with empty directories and --standby-of, and run this command there.',
       'If it fails or is interrupted, run it again: that is always safe. Until then the source may refuse its clients.',
     ].join('\n'),
-    examples: ['kvctl --endpoints=standby-1:2379 standby switchover'],
+    examples: ['kvctl standby switchover --endpoints=standby-1:2379'],
     flags: [new Flag('timeout', 'duration', '30s', 'how long the standby may take to catch up')],
     refusesProtobuf: true,
     load: async () => (await import('./commands/standby.js')).switchover,

@@ -9,6 +9,7 @@ import { ConfigError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Catalog } from './repository/catalog.js';
 import type { Repository } from './repository/repository.js';
+import { timeText } from './time-text.js';
 
 /** More revisions than a backup can have missed: over a day of 10,000 writes per second. */
 export const REVISION_MARGIN = 1_000_000_000;
@@ -48,12 +49,12 @@ export function automaticContinuation(
   // The data's age makes a later recovery from the same data continue higher.
   const aged = known.timeMs > 0 && isPlausible ? revisionsIn(ageMs + limits.clockBehindMsMax) : 0;
   const revision = isUsable ? byClock : known.revision + REVISION_MARGIN + aged;
-  const now = new Date(wallMs).toISOString();
+  if (isUsable && isPlausible) return { revision };
+  const now = timeText(wallMs);
   if (!isPlausible)
     throw new ConfigError(
-      `the revision to continue at depends on the clock, which shows ${now}, but the data is from ${new Date(known.timeMs).toISOString()}. Nothing was changed. Correct the clock or, if it is right, use ${flagFor(revision)}`,
+      `the revision to continue at depends on the clock, which shows ${now}, but the data is from ${timeText(known.timeMs)}. Nothing was changed. Correct the clock or, if it is right, use ${flagFor(revision)}`,
     );
-  if (isUsable) return { revision };
   const warning = `the clock (${now}) gives no usable revision above ${known.revision}, so the cluster continues at ${revision}. Fencing tokens repeat if an unrecorded recovery has continued higher. Make sure that the next recovery continues above this one`;
   return { revision, warning };
 }

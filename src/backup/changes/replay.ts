@@ -7,6 +7,7 @@ import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { unlessEmpty } from '../head-tables.js';
 import type { SnapshotSource } from '../snapshot-source.js';
+import { timeText } from '../time-text.js';
 import { joinMissing } from './missing.js';
 
 /** With `timeMs`, the result has no write that was made after that time. */
@@ -75,8 +76,6 @@ async function* replayed(
 }
 
 const revisionOf = ({ kv }: SnapshotChange): number => kv?.modRevision ?? 0;
-const UTC = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC', dateStyle: 'short', timeStyle: 'medium' });
-export const timeText = (ms: number): string => `${UTC.format(ms)} UTC`;
 
 /** Yields the batches that reach the revision `from` or a later one. Throws ReplayError for a gap or a bad batch. */
 async function* contiguous(batches: Batches, from: number): AsyncGenerator<ChangeBatch & { readonly done: number }> {

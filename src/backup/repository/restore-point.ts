@@ -3,8 +3,9 @@
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { ConfigError } from '../../errors.js';
 import { MissingObjectError } from '../../runtime/object-store.js';
-import { replay, timeText } from '../changes/replay.js';
+import { replay } from '../changes/replay.js';
 import type { SnapshotSource } from '../snapshot-source.js';
+import { timeText } from '../time-text.js';
 import { type Catalog, endOf, type Point, type Range, type Slice } from './catalog.js';
 import { fullId } from './names.js';
 import type { Repository } from './repository.js';

@@ -4,7 +4,7 @@ import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { ConfigError } from '../../errors.js';
 import { placesOf } from '../../kv/time/lookup.js';
 import { timeLimits } from '../../limits/time.js';
-import { timeText } from '../changes/replay.js';
+import { timeText } from '../time-text.js';
 import type { Slice } from './catalog.js';
 import { timesOf } from './log-times.js';
 
