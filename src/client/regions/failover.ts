@@ -4,7 +4,7 @@ import { type DescribeResponse, ServerService } from '../../../proto/gen/hexkeep
 import { type ClusterIdentity, isSameHistory } from '../../../proto/identity.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { regionalErrors } from '../../errors/regional-client.js';
-import { errors } from '../../errors.js';
+import { errors, type RpcError } from '../../errors.js';
 import { EndpointsConnection, type OwnConnection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
 import type { CallKind, ConnectionOptions, StreamOptions, UnaryOptions } from '../connection/options.js';
@@ -34,7 +34,7 @@ export class FailoverConnection implements OwnConnection {
   readonly #onMove: (isForced: boolean) => void;
   readonly #closing = new AbortController();
   /** Each ends one open stream to the current cluster. */
-  readonly #streams = new Set<() => void>();
+  readonly #streams = new Set<(reason: RpcError) => void>();
   #current: EndpointsConnection;
   /** Undefined without a standby. */
   #other: EndpointsConnection | undefined;
@@ -129,9 +129,9 @@ export class FailoverConnection implements OwnConnection {
         this.#streams.delete(interrupt);
         stream.close();
       };
-      const interrupt = (): void => {
+      const interrupt = (reason: RpcError): void => {
         close();
-        handlers.onEnd(regionalErrors.failedOver(this.#region));
+        handlers.onEnd(reason);
       };
       const stream = await connection.stream(method, { ...handlers, onEnd }, signal, options);
       if (connection !== this.#current) {
@@ -208,10 +208,12 @@ export class FailoverConnection implements OwnConnection {
     if (this.#isAtStandby) this.#promoted = described;
     this.#hasFollowed = false;
     this.#other = this.#connectOther();
-    for (const interrupt of [...this.#streams]) interrupt();
+    const isForced = described.sourceClusterId === 0n;
+    // A session with a grace period outlives only a deliberate end of its stream.
+    for (const interrupt of [...this.#streams])
+      interrupt(isForced ? regionalErrors.failedOver(this.#region) : errors.switchingOver());
     const close = (): void => former.close();
     // After a switchover, the requests in flight are about to be refused, which lets them be sent again.
-    const isForced = described.sourceClusterId === 0n;
     if (isForced) close();
     else pause(this.environment, POLL_MS, this.#closing.signal).then(close, close);
     this.#onMove(isForced);
