@@ -175,7 +175,7 @@ export interface GroupHandle {
    * twice. Rejects with RpcError (timeout, noLeader, tooManyRequests, stopped).
    *
    * With `onlyInTerm`, only this node appends the command, as leader of that term. It rejects with leaderChanged
-   * instead of forwarding or retrying in another term.
+   * instead of forwarding or retrying in another term, and only if the command will never be applied.
    */
   propose(
     kind: CommandKind,

@@ -256,8 +256,9 @@ class Coordinator {
       await this.#runBatch(batch, txns);
     } catch (error) {
       if (!batch.mayBeDecided) this.#abort(batch);
-      // A participant's local replica was removed during the evaluation. The retry reads from that partition's leader.
-      if (!batch.mayBeDecided && errors.replicaGone.is(error)) this.#putBack(txns);
+      // An undecided batch has had no effect, so a change of leader or the removal of a local replica only delays it.
+      const isInterrupted = this.#term.isOver || errors.leaderChanged.is(error) || errors.replicaGone.is(error);
+      if (!batch.mayBeDecided && isInterrupted) this.#putBack(txns);
       else for (const txn of txns) txn.fail(this.#term.isOver ? errors.timeout() : (error as Error));
     }
     this.#batches--;
@@ -355,7 +356,7 @@ class Coordinator {
    */
   async #confirmLeadership(): Promise<void> {
     await this.#parts.system.confirmLeadership();
-    if (this.#term.isOver) throw errors.timeout();
+    this.#term.check();
   }
 
   /** Resolves to false if a partition has failed to stage its changes. Nothing is decided then. */
@@ -373,8 +374,9 @@ class Coordinator {
     batch.mayBeDecided = true;
     await this.#term.log(CommandKind.txnDecide, payload, UNTIL_LEADERSHIP_ENDS).catch((error: Error) => {
       // While this node is still the leader, an error means that the commit did not take effect. That includes a key
-      // move step that was rejected on apply because its routing table was outdated (H9).
-      batch.mayBeDecided = this.#term.isOver;
+      // move step that was rejected on apply because its routing table was outdated (H9). After leaderChanged, the entry
+      // was never appended, or a later leader has replaced it.
+      batch.mayBeDecided = this.#term.isOver && !errors.leaderChanged.is(error);
       throw error;
     });
     this.#active.delete(txnId(name));

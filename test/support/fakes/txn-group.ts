@@ -94,7 +94,7 @@ export class FakeTxnGroup implements TxnGroup {
   depose(loses: boolean): void {
     if (loses) this.log.length = this.store.appliedIndex;
     this.#setLeadership({ term: this.leadership.term + 1, leader: 0n, isLeader: false, ready: false });
-    for (const { reject } of this.#waiting.values()) reject(errors.leaderChanged());
+    for (const { reject } of this.#waiting.values()) reject(errors.timeoutConnectionLost());
     this.#waiting.clear();
   }
 
