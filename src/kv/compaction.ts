@@ -61,6 +61,18 @@ async function follow(group: GroupHandle, payload: Uint8Array, timeoutMs?: numbe
   }
 }
 
+/** Applies the newest compaction to the partitions that report an older one. Resolves to whether there were any. */
+export async function completeCompaction(
+  system: GroupHandle,
+  reports: readonly { readonly group: GroupHandle; readonly compactRevision: number }[],
+): Promise<boolean> {
+  await system.readIndex();
+  const revision = system.store.compactRevision;
+  const behind = reports.filter(({ compactRevision }) => compactRevision < revision);
+  await Promise.all(behind.map(({ group }) => follow(group, CompactionRequest.encode({ revision }))));
+  return behind.length > 0;
+}
+
 type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime' | 'jobs'>;
 
 const FOLLOW_MS = 1_000;

@@ -17,6 +17,8 @@ export const hashCheckLimits = {
   /** How long a replica may take to apply the index of a hash request, and to respond to it. */
   hashApplyTimeoutMs: fixed(5_000, TIMEOUT),
   hashResponseTimeoutMs: fixed(3_600_000, TIMEOUT),
+  /** HashKV times out if compactions have interfered with this many attempts to hash the partitions. */
+  hashKvAttemptsMax: fixed(10, TIMEOUT),
   /** Hash requests that wait on one member. */
   hashRequestsPendingMax: local(1_024, [1, 4], 'rejects'),
   /** A replica's state is hashed in slices of about this size, each read from its own storage snapshot. */

@@ -14,7 +14,9 @@ import { crc32 } from '../../checksum.js';
 import { errors } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import { activeAlarms } from '../../kv/alarms.js';
+import { completeCompaction } from '../../kv/compaction.js';
 import type { NodeServices } from '../../kv/node-services.js';
+import { limits } from '../../limits.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../../mvcc/eval/request-checks.js';
@@ -35,14 +37,36 @@ async function hashKv(services: NodeServices, requestedRevision: number): Promis
   const { router, revisions } = services;
   router.system.store.abandoned.check(requestedRevision);
   if (revisions === undefined) return router.system.store.hashKv(requestedRevision);
-  const now = await revisions.current();
-  if (requestedRevision > now) throw errors.futureRevision();
-  const hashRevision = requestedRevision > 0 ? requestedRevision : now;
+  for (let attempt = 0; attempt < limits.hashKvAttemptsMax; attempt++) {
+    const now = await revisions.current();
+    if (requestedRevision > now) throw errors.futureRevision();
+    try {
+      const result = await hashPartitions(services, requestedRevision > 0 ? requestedRevision : now);
+      if (result !== undefined) return result;
+    } catch (error) {
+      // A request for the current revision does not fail because a compaction has overtaken it.
+      if (requestedRevision > 0 || !errors.compacted.is(error)) throw error;
+    }
+  }
+  throw errors.timeout();
+}
+
+/**
+ * A partition's hash depends on its compaction revision, and partitions apply a compaction at different times. Resolves
+ * to undefined if only some had applied it, because the result would not be comparable; all have applied it by then.
+ */
+async function hashPartitions(services: NodeServices, hashRevision: number): Promise<HashResult | undefined> {
   const parts = await withGroupsInUse(services, async (groups) => {
     await Promise.all(groups.map((group) => group.reader.closedRevision()));
-    return Promise.all(groups.map(async ({ id, reader }) => ({ id, ...(await reader.hashKv(hashRevision)) })));
+    return Promise.all(
+      groups.map(async (group) => ({ group, id: group.id, ...(await group.reader.hashKv(hashRevision)) })),
+    );
   });
-  return { hash: hashOfAll(parts), compactRevision: Math.max(...parts.map((p) => p.compactRevision)), hashRevision };
+  const compactRevision = Math.max(...parts.map((part) => part.compactRevision));
+  // A partition without data stays so in a compaction. A recovered partition may be ahead of the cluster's compaction.
+  const behind = parts.filter((part) => part.hash !== 0 && part.compactRevision < compactRevision);
+  if (behind.length > 0 && (await completeCompaction(services.router.system, behind))) return undefined;
+  return { hash: hashOfAll(parts), compactRevision, hashRevision };
 }
 
 /**
