@@ -66,7 +66,7 @@ describe('a split', () => {
     const moved = pagesMoved();
     cluster.edit({ add: parseRule('cells/ +1') });
     await cluster.scheduler.advance(LONG_MS);
-    expect(moved.slice(0, 3)).toEqual([32, 64, 128].map((keys) => Math.ceil(keys / PARTITIONS)));
+    expect(moved.slice(0, 3)).toEqual([1, 2, 4].map((factor) => factor * Math.ceil(32 / PARTITIONS)));
   });
 
   it('moves half of the slots to another partition, with their keys unchanged', async () => {
