@@ -5,18 +5,38 @@ import { Code, clientErrors, RpcError } from '../../errors.js';
 import type { ClientEnvironment } from './environment.js';
 
 /**
- * The signals whose listener limit has been lifted. Many requests may share a signal, and Node.js warns above ten
- * listeners.
+ * The callbacks of one signal, behind one listener. Thousands of requests may share a signal, and Node.js scans all its
+ * listeners to add or remove one. Invariant: the signal has that listener only while there are callbacks.
  */
-const unlimitedSignals = new WeakSet<AbortSignal>();
+interface Callbacks {
+  readonly all: Set<() => void>;
+  readonly listener: () => void;
+}
 
-/** Calls `fn` once when `signal` aborts. Returns a function that removes the listener. */
+const callbacksBySignal = new WeakMap<AbortSignal, Callbacks>();
+
+function createCallbacks(signal: AbortSignal): Callbacks {
+  // A handler may pass its signal to many requests of its own, and Node.js warns above ten listeners.
+  setMaxListeners(0, signal);
+  const all = new Set<() => void>();
+  const listener = (): void => {
+    for (const callback of all) callback();
+    all.clear();
+  };
+  const callbacks = { all, listener };
+  callbacksBySignal.set(signal, callbacks);
+  return callbacks;
+}
+
+/** Calls `fn`, which must not throw, once when `signal` aborts. Returns a function that cancels that. */
 export function whenAborted(signal: AbortSignal | undefined, fn: () => void): () => void {
-  if (signal === undefined) return () => {};
-  if (!unlimitedSignals.has(signal)) setMaxListeners(0, signal);
-  unlimitedSignals.add(signal);
-  signal.addEventListener('abort', fn, { once: true });
-  return () => signal.removeEventListener('abort', fn);
+  if (signal === undefined || signal.aborted) return () => {};
+  const { all, listener } = callbacksBySignal.get(signal) ?? createCallbacks(signal);
+  if (all.size === 0) signal.addEventListener('abort', listener, { once: true });
+  all.add(fn);
+  return () => {
+    if (all.delete(fn) && all.size === 0) signal.removeEventListener('abort', listener);
+  };
 }
 
 /** Exponential backoff up to `maxMs`, with jitter so that clients do not retry at the same time. */

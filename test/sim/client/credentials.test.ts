@@ -119,7 +119,7 @@ it('calls and closed objects leave no listener on a long-lived signal', async ()
     await root.atomically(async (attempt) => attempt.put('b', (await attempt.get('b', other)) ?? ''), { signal });
     await cache.caughtUp((await root.kv.put('b', '', { signal })).revision, { signal });
     await directory.waitFor('none', { signal, timeoutMs: 10 }).catch(() => {});
-    expect(getEventListeners(signal, 'abort')).toHaveLength(3);
+    expect(getEventListeners(signal, 'abort')).toHaveLength(1);
     for (const one of [cache, directory, watch]) one.close();
   };
   await wait(use());
