@@ -256,6 +256,23 @@ describe('with authentication enabled', () => {
     expect(await Promise.all(refusals)).toEqual([INVALID, '14 etcdserver: request timed out']);
   });
 
+  it('a password change does not let a client repeat a split whose outcome is unknown', async () => {
+    let fail = (): void => {};
+    const held = new Promise<never>((_, reject) => {
+      fail = () => reject(errors.timeout());
+    });
+    const metadata = await tokenOf('root');
+    vi.spyOn(node.group, 'callLeader').mockReturnValueOnce(held);
+    const refusal = call.refusal('/hexkeep.v1.Partitions/Split', { from: 1, to: 2 }, metadata);
+    await node.scheduler.settle();
+    const changed = node.services.auth.change(UserAction.changePassword, { user: 'root', password: 'x' });
+    await node.scheduler.settle();
+    fail();
+    await node.scheduler.settle();
+    await changed;
+    expect(await refusal).toMatch(/^14 /);
+  });
+
   it('users may read their own user record and roles', async () => {
     const mine = await tokenOf('reader');
     const auth = '/etcdserverpb.Auth';

@@ -216,10 +216,11 @@ export class Access implements OpenCalls {
       (error: unknown) => {
         this.#calls.delete(id);
         call.ended();
-        // If the call lost its permission meanwhile, report that instead of its error. But a call that is not long-running
-        // (`waits`) may be a write that took effect while it was still permitted, and clients repeat a request after
-        // invalidAuthToken. So UNAVAILABLE is kept, and a write that was not rejected reports an unknown outcome.
-        if (method.waits) call.check();
+        // If the call lost its permission meanwhile, report that instead of its error. But it may be a write that took
+        // effect while it was still permitted, and clients repeat a request after invalidAuthToken. So UNAVAILABLE is
+        // kept, and a write that was not rejected reports an unknown outcome. Of the long-running calls (`waits`), that
+        // applies only to administrative writes, such as a split: a wait for a lock is safe to repeat.
+        if (method.waits && !(method.callers === 'root' && method.isWrite(request))) call.check();
         else if (statusOfError(error).code !== Code.unavailable) {
           if (call.hasLostPermission && method.isWrite(request) && !isAccessError(error)) throw errors.timeout();
           call.check();
