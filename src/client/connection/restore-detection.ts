@@ -96,6 +96,7 @@ class RestoreDetection implements Connection {
     const metadata = names === '' ? options.metadata : { ...options.metadata, [INCARNATION]: names };
     const route: { endpoint?: Endpoint } = {};
     const remaining = sharingTimeout(this.environment, options);
+    const keys = rollbacks.keysOf(method.path, request);
     let response: Res;
     try {
       const sent = failing(({ isOver }) => isOver);
@@ -112,7 +113,7 @@ class RestoreDetection implements Connection {
     const foreignId = foreignIdOf(response, asked);
     if (foreignId !== undefined)
       await this.#within(remaining(), kind, this.#investigate(asked, route.endpoint, foreignId));
-    rollbacks.received(route.endpoint, method.path, response, request);
+    rollbacks.received(route.endpoint, method.path, response, keys);
     return response;
   }
 

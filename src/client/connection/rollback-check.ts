@@ -7,6 +7,7 @@ import {
   KVService,
   type PutRequestInit,
   type RangeRequestInit,
+  type RequestOpInit,
   type ResponseHeader,
   type TxnRequestInit,
   type TxnResponse,
@@ -29,6 +30,16 @@ interface Probe {
   readonly revision: number;
   readonly isPut: boolean;
 }
+
+/** The key that a request reads or puts. For a transaction, it is the first put of each branch. */
+interface RequestKeys {
+  readonly key: Uint8Array | undefined;
+  readonly onFailure?: Uint8Array | undefined;
+}
+
+const copyOf = (key: Uint8Array | undefined): Uint8Array | undefined => key && Buffer.from(key);
+const firstPutOf = (ops: readonly RequestOpInit[] | undefined): Uint8Array | undefined =>
+  copyOf(ops?.find(({ requestPut }) => requestPut !== undefined)?.requestPut?.key);
 
 /** Belongs to one incarnation, and works only while that has sessions or watches. */
 export class RollbackCheck {
@@ -70,8 +81,18 @@ export class RollbackCheck {
     if (key !== undefined) this.#readable = Buffer.from(key);
   }
 
-  /** Call for each response. A stream's response has no `request`. */
-  received(endpoint: Endpoint | undefined, path: string, response: unknown, request?: unknown): void {
+  /** Call before a unary request is sent. The keys are copied, because the caller may use its buffers again at once. */
+  keysOf(path: string, request: unknown): RequestKeys | undefined {
+    if (!this.#incarnation.hasDependents) return undefined;
+    if (path === KVService.put.path || (path === KVService.range.path && this.#readable === undefined))
+      return { key: copyOf((request as PutRequestInit | RangeRequestInit).key) };
+    if (path !== KVService.txn.path) return undefined;
+    const { success, failure } = request as TxnRequestInit;
+    return { key: firstPutOf(success), onFailure: firstPutOf(failure) };
+  }
+
+  /** Call for each response. A stream's response has no `keys`. */
+  received(endpoint: Endpoint | undefined, path: string, response: unknown, keys?: RequestKeys): void {
     const isNew = endpoint !== undefined && this.#connections.get(endpoint) !== endpoint.changes;
     if (isNew) this.#connections.set(endpoint, endpoint.changes);
     if (!this.#incarnation.hasDependents) {
@@ -84,23 +105,19 @@ export class RollbackCheck {
     const revision = (response as { header?: ResponseHeader }).header?.revision ?? 0;
     if (path === WatchService.watch.path) {
       const kv = (response as WatchResponse).events.findLast(({ type }) => type === EventType.PUT)?.kv;
-      this.#sawPut(kv?.key, kv?.modRevision ?? 0);
+      this.#sawPut(copyOf(kv?.key), kv?.modRevision ?? 0);
     } else if (path === KVService.put.path) {
-      this.#sawPut((request as PutRequestInit).key, revision);
+      this.#sawPut(keys?.key, revision);
     } else if (path === KVService.txn.path) {
-      const { success, failure } = request as TxnRequestInit;
-      const ops = (response as TxnResponse).succeeded ? success : failure;
-      this.#sawPut(ops?.find(({ requestPut }) => requestPut !== undefined)?.requestPut?.key, revision);
+      this.#sawPut((response as TxnResponse).succeeded ? keys?.key : keys?.onFailure, revision);
     } else if (path === KVService.range.path) {
-      this.#readable ??= Buffer.from((request as RangeRequestInit).key ?? []);
+      this.#readable ??= keys?.key;
     } else if (path !== KVService.deleteRange.path) return;
     this.#revision = Math.max(this.#revision, revision);
   }
 
-  /** The key is copied, because the caller may use its buffer again. */
   #sawPut(key: Uint8Array | undefined, revision: number): void {
-    if (key !== undefined && revision > (this.#put?.revision ?? 0))
-      this.#put = { key: Buffer.from(key), revision, isPut: true };
+    if (key !== undefined && revision > (this.#put?.revision ?? 0)) this.#put = { key, revision, isPut: true };
   }
 
   #schedule(): void {
