@@ -84,6 +84,10 @@ const hex = (id: bigint): string => id.toString(16);
 const idsOf = (members: readonly { readonly memberId: bigint }[]): string => members.map((m) => m.memberId).join();
 const responsesOf = (round: Round): JoinResponse[] => [...round.values()].filter((r) => typeof r !== 'string');
 
+/** Only the leader gives a reason why a candidate is not admitted. */
+const addressWithReason = (round: Round): string | undefined =>
+  [...round].find(([, r]) => typeof r !== 'string' && (r.member?.reason ?? '') !== '')?.[0];
+
 const withDetail = (reason: string, detail: string | undefined): string =>
   detail === undefined ? reason : `${reason} (${detail})`;
 
@@ -112,6 +116,8 @@ export class Candidate {
   /** Addresses besides the seeds, with the time when each was last mentioned. */
   readonly #learned = new Map<string, number>();
   #neighbourUrls: string[] = [];
+  /** The address of the leader that told this node to wait in the latest round. */
+  #leaderAddress: string | undefined;
   #reason = '';
   #loggedMs = 0;
 
@@ -171,9 +177,7 @@ export class Candidate {
     this.#forgetAddresses();
     const seeds = await settings.seeds();
     this.#learn(promise?.members[0]?.peerUrls ?? []);
-    const request = { candidate: this.#self(), proposal: this.#proposal };
-    const query = async (address: string) => [address, await this.#channel.request(address, request)] as const;
-    const round: Round = new Map(await Promise.all(this.#targets(seeds.addresses).map(query)));
+    const round = await this.#query(seeds.addresses);
     this.#absorb(round);
     // Only a request that was sent after the promise can show that its proposal was abandoned.
     if (promise !== undefined && isAbandoned(promise, round)) this.#store({ ...this.#record, promise: undefined });
@@ -191,6 +195,22 @@ export class Candidate {
     if (this.#knowsCluster || responsesOf(round).some((r) => r.knowsCluster))
       return withDetail(KNOWS_CLUSTER, obstacle);
     return obstacle ?? this.#found(round, seeds.addresses, proposal);
+  }
+
+  /**
+   * Queries all addresses, or only the leader for as long as it tells this node to wait. Each query opens a connection, so
+   * N waiting nodes would otherwise cause N² TLS handshakes in every round.
+   */
+  async #query(seeds: readonly string[]): Promise<Round> {
+    const request = { candidate: this.#self(), proposal: this.#proposal };
+    const query = async (address: string) => [address, await this.#channel.request(address, request)] as const;
+    if (this.#leaderAddress !== undefined && this.#record.promise === undefined) {
+      const round: Round = new Map([await query(this.#leaderAddress)]);
+      if (addressWithReason(round) !== undefined) return round;
+    }
+    const round: Round = new Map(await Promise.all(this.#targets(seeds).map(query)));
+    this.#leaderAddress = addressWithReason(round);
+    return round;
   }
 
   #forgetAddresses(): void {
@@ -258,8 +278,10 @@ export class Candidate {
     if (this.#record.replaces !== true && urls.some((url) => config.advertisePeerUrls.includes(url)))
       this.#store({ ...this.#record, replaces: true });
     if (!isSurplus(config.name, settings.size?.())) this.#wanted = clusterId;
-    const noLeader = `waiting for the leader of cluster ${hex(clusterId)}, which needs a quorum of members with data: start them, or, if their data is lost, recover one that has data with --force-new-cluster (recoverFrom in the Helm chart)`;
-    return members.find((m) => m.reason !== '')?.reason ?? withDetail(noLeader, failure);
+    const waiting = members.some(({ hasLeader }) => hasLeader)
+      ? `waiting for the leader of cluster ${hex(clusterId)} to add this node`
+      : `waiting for the leader of cluster ${hex(clusterId)}, which needs a quorum of members with data: start them, or, if their data is lost, recover one that has data with --force-new-cluster (recoverFrom in the Helm chart)`;
+    return members.find((m) => m.reason !== '')?.reason ?? withDetail(waiting, failure);
   }
 
   /** Every address of the round has responded as empty. `proposal` is what this node proposed in that round. */
