@@ -1,4 +1,5 @@
-// Runs the dispatcher of docs/guide/recipes/ownership.md, unchanged, as processes of a project that depends on this package.
+// Runs the dispatcher of docs/guide/recipes/ownership.md as processes of a project that depends on this package. Only the
+// options for TLS and a login are added to it.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,13 +9,14 @@ import { createInterface } from 'node:readline';
 import { rolldown } from 'rolldown';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
+import type { Access } from './guide-cluster.js';
 
-async function compile(folder: string): Promise<string> {
+async function compile(folder: string, security: Omit<Access, 'endpoints'>): Promise<string> {
   const guide = readFileSync(join(ROOT, 'docs/guide/recipes/ownership.md'), 'utf8');
   const [, code] = /^```ts\n(.*?)^```$/ms.exec(guide) ?? [];
   if (code === undefined) throw new Error('the guide has no program');
   const [input, file] = [join(folder, 'dispatcher.mts'), join(folder, 'dispatcher.mjs')];
-  writeFileSync(input, code);
+  writeFileSync(input, code.replace('new Client({', `$& ...${JSON.stringify(security)},`));
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules', 'hexkeep'));
   await using build = await rolldown({ input, platform: 'node', external: 'hexkeep' });
@@ -30,8 +32,8 @@ export class GuideDispatchers {
   readonly #folder = temporaryFolder('dispatchers');
   readonly #children: ChildProcess[] = [];
 
-  async start(count: number, endpoints: readonly string[]): Promise<void> {
-    const file = await compile(this.#folder);
+  async start(count: number, { endpoints, ...security }: Access): Promise<void> {
+    const file = await compile(this.#folder, security);
     const env = { ...process.env, KVCTL_ENDPOINTS: endpoints.join(',') };
     for (let i = 0; i < count; i++) {
       const child = spawn(process.execPath, [file], { stdio: ['ignore', 'pipe', 'pipe'], env });

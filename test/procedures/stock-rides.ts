@@ -1,7 +1,8 @@
-// A user of the third-party client etcd3: it holds a lease, requests rides at a steady rate, and watches all cells.
+// A user of the third-party client etcd3: it holds leases, requests rides at a steady rate, and watches all cells.
 
 import { Etcd3, type IKeyValue } from 'etcd3';
 import { sleep } from '../support/harness/wait.js';
+import type { Access } from './guide-cluster.js';
 
 const LEASE_TTL_SECONDS = 10;
 const RIDERS = 4;
@@ -18,20 +19,39 @@ export class StockRides {
   readonly requested = new Map<string, number>();
   /** The events of the prefix `cells/`, in the order of their delivery. */
   readonly events: SeenEvent[] = [];
-  /** Failed requests, a lost lease, and interruptions of the watch. */
+  /** Failed requests, lost leases, and interruptions of the watch. */
   readonly problems: string[] = [];
   readonly #client: Etcd3;
   #riders: Promise<void>[] = [];
   #rides = 0;
   #isStopped = false;
 
-  constructor(endpoints: readonly string[]) {
-    this.#client = new Etcd3({ hosts: [...endpoints] });
+  constructor({ endpoints, tls, credentials }: Access) {
+    const files = tls && {
+      rootCertificate: Buffer.from(tls.ca),
+      certChain: Buffer.from(tls.cert),
+      privateKey: Buffer.from(tls.key),
+    };
+    this.#client = new Etcd3({
+      hosts: endpoints,
+      ...(files && { credentials: files }),
+      ...(credentials && { auth: credentials }),
+    });
+  }
+
+  /** Puts a key with a new lease, which is renewed until the end. */
+  async hold(key: string): Promise<void> {
+    const lease = this.#client.lease(LEASE_TTL_SECONDS).on('lost', this.#report(`the lease of ${key}`));
+    await lease.put(key).value('');
+  }
+
+  /** Writes all keys in one transaction. */
+  async putTogether(keys: readonly string[]): Promise<void> {
+    const success = keys.map((key) => ({ request_put: { key: Buffer.from(key), value: Buffer.alloc(0) } }));
+    await this.#client.kv.txn({ success });
   }
 
   async start(cells: readonly string[]): Promise<void> {
-    const lease = this.#client.lease(LEASE_TTL_SECONDS).on('lost', this.#report('the lease'));
-    await lease.put('riders/online').value('');
     const watcher = await this.#client.watch().prefix('cells/').create();
     watcher.on('error', this.#report('the watch')).on('disconnected', this.#report('the watch'));
     watcher.on('data', ({ events }) => {
