@@ -34,8 +34,6 @@ export class Deployment {
   kvd: string;
   /** Whether each new member gets a small file system of its own. */
   usesVolumes = false;
-  /** Further environment variables for new members. */
-  environment: Readonly<Record<string, string>> = {};
   readonly #volumes = new Map<Member, Volume>();
   readonly #folder: string;
   /** The client connection to each member, including removed members. */
@@ -207,7 +205,6 @@ export class Deployment {
       nodeOptions: [],
     });
     member.kvd = this.kvd;
-    member.environment = this.environment;
     if (this.usesVolumes) this.#volumes.set(member, new Volume(member.options.dataDir));
     this.#callers.set(member, new Caller(member.endpoint));
     return member;
