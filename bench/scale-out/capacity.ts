@@ -6,8 +6,10 @@ import { KVService } from '../../proto/gen/rpc.js';
 import { errors } from '../../src/errors.js';
 import { type LimitName, limits } from '../../src/limits.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
+import { until } from '../../test/support/harness/wait.js';
 import { clusterOptions, type Server } from '../clusters/servers.js';
 import { Keys, randomValue, scatter } from '../load/data.js';
+import { metricsOf, sum } from '../measure/member-metrics.js';
 import { type StockClient, stockClient } from './clients.js';
 import { START_MS, untilSettled } from './placement.js';
 import type { Sample } from './results.js';
@@ -21,10 +23,25 @@ const VALUE_BYTES = 4_096;
 /** One step follows each load sample. It is 1 % of a quota, which at full size would be 4 MB a second. */
 const KEYS_PER_STEP = 20;
 
+const LAST_SAMPLE_SECONDS = /^hexkeep_job_last_success_timestamp_seconds\{task="auto-split"\} (\S+)$/gm;
+
+/**
+ * Waits until the cluster has finished a load sample after `sinceMs`. Before a split, that includes reading the keys,
+ * which takes seconds: less than one step at full size, but a fifth of the quota at this pace.
+ */
+async function untilSampled(cluster: Cluster, sinceMs: number): Promise<void> {
+  const isSampled = async (): Promise<boolean> => {
+    const { endpoint } = await cluster.leader(START_MS);
+    return 1_000 * sum(await metricsOf([endpoint]), LAST_SAMPLE_SECONDS) > sinceMs;
+  };
+  await until('a load sample', isSampled, START_MS, SCALED_LIMITS.growthSampleMs);
+}
+
 /** Returns the number of keys that were written before the first one was refused for lack of space. */
-async function fillUp(client: StockClient): Promise<number> {
+async function fillUp(cluster: Cluster, client: StockClient): Promise<number> {
   for (let count = 0; ; count += KEYS_PER_STEP) {
     await untilSettled(client);
+    const startMs = Date.now();
     const puts = Array.from({ length: KEYS_PER_STEP }, (_, i) =>
       client.put(KEYS.at(scatter(count + i)), randomValue(VALUE_BYTES)),
     );
@@ -32,6 +49,7 @@ async function fillUp(client: StockClient): Promise<number> {
     const refusals = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason as Error] : []));
     for (const error of refusals) if (!error.message.includes(errors.noSpace().message)) throw error;
     if (refusals.length > 0) return count + KEYS_PER_STEP - refusals.length;
+    await untilSampled(cluster, startMs);
   }
 }
 
@@ -48,7 +66,7 @@ export async function measureCapacity(server: Server, members: number): Promise<
     for (const member of cluster.members) member.environment = { HEXKEEP_BENCH_LIMITS: JSON.stringify(SCALED_LIMITS) };
     await cluster.startAll(START_MS);
     client = stockClient(cluster.endpoints);
-    const written = await fillUp(client);
+    const written = await fillUp(cluster, client);
     const { count } = await client.unary(KVService.range, { ...KEYS.range, countOnly: true });
     if (count < written) throw new Error(`${written} keys were written, but the cluster has ${count}`);
     const { partitions } = await client.unary(PartitionsService.ring, {});

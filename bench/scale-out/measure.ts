@@ -96,13 +96,15 @@ async function measureThroughputs(setups: readonly Setup[], options: Options, on
   }
 }
 
-/** The runs of one size are concurrent, because they mostly wait. */
 async function measureCapacities(setups: readonly Setup[], options: Options, onPoints: OnPoints): Promise<void> {
   for (const setup of setups) {
-    const run = (): Promise<Sample> => measureCapacity(setup.server, setup.members).catch(failed);
-    const point = pointOf(setup, 'capacity', await Promise.all(Array.from({ length: options.runs }, run)), options);
-    progress(setup, 'quotas of one member', point);
-    onPoints([point]);
+    const samples: Sample[] = [];
+    for (let run = 0; run < options.runs; run++) {
+      const sample = await measureCapacity(setup.server, setup.members).catch(failed);
+      progress(setup, 'quotas of one member', sample);
+      samples.push(sample);
+    }
+    onPoints([pointOf(setup, 'capacity', samples, options)]);
   }
 }
 
