@@ -4,8 +4,10 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
+import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
 import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
 import { SNAPSHOT_MAGIC, SnapshotFormat, SnapshotReader } from '../../../src/backup/snapshot-file.js';
+import { EndpointsConnection } from '../../../src/client/connection/connection.js';
 import { errors } from '../../../src/errors.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 import { sleep } from '../../../src/runtime/sleep.js';
@@ -23,6 +25,16 @@ function loseReserve(cluster: SimCluster): void {
       Object.assign(group, { readIndex: lost, callLeader: lost, propose: lost });
     }
   }
+}
+
+/** What the doctor says about the limits of the cluster. */
+async function limitsOf(cluster: SimCluster): Promise<string[]> {
+  const connection = new EndpointsConnection(cluster.connectionOptions('operator', {}));
+  const { findings } = await cluster.world.wait(connection.unary(DiagnosticsService.doctor, {}, 'read'), CALL_MS);
+  connection.close();
+  return findings.flatMap(({ check, summary, cause, action }) =>
+    check === 'scale-limit' ? `${summary} ${cause} ${action}` : [],
+  );
 }
 
 it('splits under load and merges again, without affecting clients', { timeout: 120_000 }, async () => {
@@ -108,6 +120,7 @@ it.each([4, 6])('accepts writes again after a full cluster has grown to %i membe
         for (;;) await put();
       })(),
     ).rejects.toThrow(errors.noSpace().message);
+    expect(await limitsOf(cluster)).toEqual([expect.stringMatching(/^Space limits.* 3 times.* Add members: 6 would/)]);
     for (let n = 4; n <= size; n++) {
       await world.wait(client.cluster.add([`http://n${n}:2380`]), CALL_MS);
       cluster.addNode(`n${n}`);
@@ -138,6 +151,11 @@ it('does not split if that would not divide the load, and its revisions stay gap
       await world.advance(500);
     }
     expect(table()).toMatchObject({ version: 1, numbering: 1 });
+    expect(await limitsOf(cluster)).toEqual([
+      expect.stringMatching(
+        /^Partition 1 is busy, but cannot be divided.* "registry\/pods\/one" has 100% of its writes/,
+      ),
+    ]);
     cluster.closeClients();
     expect(cluster.failures).toEqual([]);
   });
