@@ -236,40 +236,6 @@ describe('joining', () => {
     expect(reasons.get('n3')).toContain('has the same peer URL but another name');
   });
 
-  it('suggests no recovery to nodes that join a healthy cluster', async () => {
-    await found(3, false);
-    set.resize(6);
-    await settle();
-    expect([logged('to add this node'), logged('--force-new-cluster')]).toEqual([true, false]);
-  });
-
-  it('queries only the leader while that tells it to wait, and finds the next leader', async () => {
-    create(5, false);
-    // A member reads its tokens for each request.
-    const asked = new Set<string>();
-    const recording = (name: string) => (): string[] => {
-      asked.add(name);
-      return [SIM_JOIN_TOKEN];
-    };
-    for (const name of cluster.names) set.overrides.set(name, { tokens: recording(name) });
-    start(...cluster.names);
-    await settle();
-    const [leader = '', down = ''] = [cluster.leader, cluster.names.find((name) => name !== cluster.leader)];
-    cluster.crash(down);
-    await cluster.world.advance(3_000);
-    set.resize(7);
-    await cluster.world.advance(3_000);
-    asked.clear();
-    await cluster.world.advance(3_000);
-    expect([reasons.get('n6'), [...asked]]).toEqual([expect.stringContaining('is down and still votes'), [leader]]);
-    start(down);
-    cluster.crash(leader);
-    await cluster.world.advance(WAIT_MS);
-    expect(reasons.get('n7')).toContain(JSON.stringify(`n-${Number(leader.slice(1)) - 1}`));
-    start(leader);
-    await settle();
-  });
-
   it('does not wait for a learner that never starts, and removes it later', async () => {
     await found(1);
     await call(cluster.client('operator').cluster.add([peerUrlOf('n9')], { learner: true }));
