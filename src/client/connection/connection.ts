@@ -23,6 +23,7 @@ import { isSerializable, keyOf, Routes } from './leader-cache.js';
 import { Login, needsToken, RENEWALS_MAX } from './login.js';
 import { Nearest } from './nearest.js';
 import {
+  CALL_TIMEOUT_MS_DEFAULT,
   type CallKind,
   type ConnectionOptions,
   connectionOptions,
@@ -157,7 +158,7 @@ export class EndpointsConnection implements OwnConnection {
     const addresses = options.endpoints.map((endpoint) => parseEndpoint(endpoint, options.tls));
     this.#endpoints = new Endpoints(environment, addresses, settings);
     const { all } = this.#endpoints;
-    this.#callTimeoutMs = options.callTimeoutMs ?? 10_000;
+    this.#callTimeoutMs = options.callTimeoutMs ?? CALL_TIMEOUT_MS_DEFAULT;
     this.#login = options.credentials && new Login(options.credentials, this, this.#callTimeoutMs);
     const identity = (): CallMetadata | undefined => (this.#login === undefined ? {} : this.#login.present);
     if (options.routing !== false && all.length > 1) this.#routes = new Routes(environment, all, identity);

@@ -84,6 +84,8 @@ export interface ConnectionOptions {
   readonly environment?: ClientEnvironment;
 }
 
+export const CALL_TIMEOUT_MS_DEFAULT = 10_000;
+
 export const connectionOptions: Fields<ConnectionOptions> = {
   endpoints: texts,
   tls: record,

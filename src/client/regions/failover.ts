@@ -7,7 +7,13 @@ import { regionalErrors } from '../../errors/regional-client.js';
 import { errors, type RpcError } from '../../errors.js';
 import { EndpointsConnection, type OwnConnection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
-import type { CallKind, ConnectionOptions, StreamOptions, UnaryOptions } from '../connection/options.js';
+import {
+  CALL_TIMEOUT_MS_DEFAULT,
+  type CallKind,
+  type ConnectionOptions,
+  type StreamOptions,
+  type UnaryOptions,
+} from '../connection/options.js';
 import { waitForShared } from '../connection/serial.js';
 import type { ClientStream, StreamHandlers } from '../connection/stream.js';
 import { pause } from '../connection/timing.js';
@@ -17,7 +23,6 @@ import type { RegionOptions } from './options.js';
 const POLL_MS = 1_000;
 /** The pause before a request that a switchover has refused is sent again. */
 const RESEND_MS = 100;
-const CALL_TIMEOUT_MS_DEFAULT = 10_000;
 
 /** The request had no effect, and one of the two clusters is probably about to take over. */
 export const isFenced = (error: unknown): boolean =>
