@@ -10,8 +10,9 @@ import { until } from '../../test/support/harness/wait.js';
 import { clusterOptions, type Server } from '../clusters/servers.js';
 import { Keys, randomValue, scatter } from '../load/data.js';
 import { metricsOf, sum } from '../measure/member-metrics.js';
+import { note } from '../note.js';
 import { type StockClient, stockClient } from './clients.js';
-import { START_MS, untilSettled } from './placement.js';
+import { START_MS, sequencerOf, untilSettled } from './placement.js';
 import type { Sample } from './results.js';
 
 export const SIZE_DIVISOR = 256;
@@ -29,10 +30,11 @@ const LAST_SAMPLE_SECONDS = /^hexkeep_job_last_success_timestamp_seconds\{task="
  * Waits until the cluster has finished a load sample after `sinceMs`. Before a split, that includes reading the keys,
  * which takes seconds: less than one step at full size, but a fifth of the quota at this pace.
  */
-async function untilSampled(cluster: Cluster, sinceMs: number): Promise<void> {
+async function untilSampled(cluster: Cluster, client: StockClient, sinceMs: number): Promise<void> {
   const isSampled = async (): Promise<boolean> => {
-    const { endpoint } = await cluster.leader(START_MS);
-    return 1_000 * sum(await metricsOf([endpoint]), LAST_SAMPLE_SECONDS) > sinceMs;
+    const sequencer = await sequencerOf(client);
+    const endpoints = cluster.members.filter(({ name }) => name === sequencer).map(({ endpoint }) => endpoint);
+    return 1_000 * sum(await metricsOf(endpoints), LAST_SAMPLE_SECONDS) > sinceMs;
   };
   await until('a load sample', isSampled, START_MS, SCALED_LIMITS.growthSampleMs);
 }
@@ -49,7 +51,7 @@ async function fillUp(cluster: Cluster, client: StockClient): Promise<number> {
     const refusals = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason as Error] : []));
     for (const error of refusals) if (!error.message.includes(errors.noSpace().message)) throw error;
     if (refusals.length > 0) return count + KEYS_PER_STEP - refusals.length;
-    await untilSampled(cluster, startMs);
+    await untilSampled(cluster, client, startMs);
   }
 }
 
@@ -74,6 +76,9 @@ export async function measureCapacity(server: Server, members: number): Promise<
       partitions: partitions.filter(({ slots }) => slots > 0).length,
       value: (written * (KEYS.at(0).length + VALUE_BYTES)) / QUOTA_BYTES,
     };
+  } catch (error) {
+    note(cluster.logs());
+    throw error;
   } finally {
     client?.close();
     await cluster.close();

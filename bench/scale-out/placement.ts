@@ -1,7 +1,6 @@
 // Reads where a cluster has its replicas and its leaders.
 
 import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
-import { MaintenanceService } from '../../proto/gen/rpc.js';
 import type { Cluster } from '../../test/support/harness/cluster.js';
 import { until } from '../../test/support/harness/wait.js';
 import type { StockClient } from './clients.js';
@@ -25,15 +24,24 @@ export async function untilSettled({ unary }: StockClient): Promise<void> {
   await until('keys and replicas to be in place', probe, START_MS, POLL_MS);
 }
 
-/** Returns the role of each member. */
-export async function rolesOf(cluster: Cluster, { unary }: StockClient): Promise<Role[]> {
-  const [{ members, partitions }, { leader }] = await Promise.all([
+/** The name of the system group's leader. `Status` cannot tell, because it prefers the first partition's leader. */
+export async function sequencerOf({ unary }: StockClient): Promise<string | undefined> {
+  const [{ members }, { partitions }] = await Promise.all([
     unary(PartitionsService.ring, {}),
-    unary(MaintenanceService.status, {}),
+    unary(PartitionsService.list, {}),
+  ]);
+  return members.find(({ memberId }) => memberId === partitions[0]?.leaderMemberId)?.name;
+}
+
+/** Returns the role of each member. */
+export async function rolesOf(cluster: Cluster, client: StockClient): Promise<Role[]> {
+  const [{ members, partitions }, sequencer] = await Promise.all([
+    client.unary(PartitionsService.ring, {}),
+    sequencerOf(client),
   ]);
   return cluster.members.map((member) => {
+    if (member.name === sequencer) return 'sequencer';
     const id = members.find(({ name }) => name === member.name)?.memberId;
-    if (id === leader) return 'sequencer';
     return partitions.some(({ slots, leaderMemberId }) => slots > 0 && leaderMemberId === id) ? 'leader' : 'follower';
   });
 }

@@ -132,7 +132,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       return { header: undefined, alarms: await alarm(request, context) };
     }),
     interceptor.unary(MaintenanceService.status, () => {
-      // A member without a replica of the first partition does not follow its leader, which also leads the system group.
+      // A member without a replica of the first partition does not follow its leader, so it reports the system group's.
       const main = router.main.isHere ? router.main : system;
       const raft = main.status();
       const dbSize = countedBytes(router.groups);
