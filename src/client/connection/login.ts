@@ -3,14 +3,26 @@
 import { AuthService } from '../../../proto/gen/auth.js';
 import { ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService } from '../../../proto/gen/rpc.js';
+import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, clientErrors, errors, type RpcError } from '../../errors.js';
 import { check, type Kind, record } from '../arguments.js';
 import { messageOf } from '../callbacks.js';
-import type { Connection } from './connection.js';
 import { type Credentials, type CredentialsSource, checkCredentials } from './credentials.js';
-import type { CallMetadata } from './environment.js';
+import type { CallMetadata, ClientEnvironment } from './environment.js';
+import type { CallKind, UnaryOptions } from './options.js';
 import { waitForShared } from './serial.js';
 import { isRefused } from './timing.js';
+
+/** The part of a connection that a login needs. */
+interface Sender {
+  readonly environment: ClientEnvironment;
+  unary<Req, ReqInit, Res, ResInit>(
+    method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
+    request: ReqInit,
+    kind: CallKind,
+    options?: UnaryOptions,
+  ): Promise<Res>;
+}
 
 type Secret = Awaited<ReturnType<CredentialsSource>>;
 
@@ -55,7 +67,7 @@ interface Refusal {
  */
 export class Login {
   readonly #source: Credentials | CredentialsSource;
-  readonly #connection: Pick<Connection, 'environment' | 'unary'>;
+  readonly #connection: Sender;
   readonly #timeoutMs: number;
   readonly #closing = new AbortController();
   #known: { readonly metadata: CallMetadata; readonly sinceMs: number } | undefined;
@@ -67,11 +79,7 @@ export class Login {
   #refusal: Refusal | undefined;
 
   /** `timeoutMs` limits each call of a source. */
-  constructor(
-    source: Credentials | CredentialsSource,
-    connection: Pick<Connection, 'environment' | 'unary'>,
-    timeoutMs: number,
-  ) {
+  constructor(source: Credentials | CredentialsSource, connection: Sender, timeoutMs: number) {
     this.#source = source;
     this.#connection = connection;
     this.#timeoutMs = timeoutMs;
