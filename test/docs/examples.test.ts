@@ -51,6 +51,15 @@ export const tracer = { startSpan: () => ({ spanContext, setAttribute() {}, setS
 const TAKEN =
   '{ client, session, lease, revision, seen, token, id, name, address, text, drivers, show, stop, standDown, tracer, endpoints }';
 
+/** The examples' certificates and passwords do not exist. */
+const FILES = `
+export function readFileSync(file: string): undefined;
+export function readFileSync(file: string, encoding: 'utf8'): string;
+export function readFileSync(file: string, encoding?: 'utf8'): string | undefined {
+  return encoding && file;
+}
+`;
+
 /** An example that never ends, such as a watch, passes if it runs for this long without an error. */
 const RUN_MS = 1_000;
 
@@ -102,7 +111,7 @@ beforeAll(async () => {
   const compilerOptions = { module: 'nodenext', target: 'es2022', lib: ['esnext'], types: ['node'], strict: true };
   write('tsconfig.json', JSON.stringify({ compilerOptions: { ...compilerOptions, outDir: 'out' } }));
   write('context.ts', CONTEXT);
-  write('files.ts', 'export const readFileSync = (file: string): undefined => void file;\n');
+  write('files.ts', FILES);
   write('main.ts', MAIN);
   for (const [i, example] of examples.entries()) write(`example-${i}.ts`, moduleOf(example));
   cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
