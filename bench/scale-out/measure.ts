@@ -96,6 +96,11 @@ async function measureThroughputs(setups: readonly Setup[], options: Options, on
   }
 }
 
+/** With real clocks, the heartbeats of the clusters that wait for their turn would disturb the one that is measured. */
+async function measureOneByOne(setups: readonly Setup[], options: Options, onPoints: OnPoints): Promise<void> {
+  for (const setup of setups) await measureThroughputs([setup], options, onPoints);
+}
+
 async function measureCapacities(setups: readonly Setup[], options: Options, onPoints: OnPoints): Promise<void> {
   for (const setup of setups) {
     const samples: Sample[] = [];
@@ -115,5 +120,6 @@ export function measurePart(part: Part, options: Options, onPoints: OnPoints): P
   const setups = (options.members ?? SIZES[part]).flatMap((members) =>
     compared.map((server) => ({ part, server, members })),
   );
-  return (part === 'capacity' ? measureCapacities : measureThroughputs)(setups, options, onPoints);
+  const measure = { emulated: measureThroughputs, quotas: measureOneByOne, capacity: measureCapacities }[part];
+  return measure(setups, options, onPoints);
 }
