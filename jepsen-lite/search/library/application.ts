@@ -140,7 +140,8 @@ export class Application {
       // A write has taken effect, but the history that its response needs has been compacted.
       if (error.code === Code.alreadyExists) return scene.compacted > floor;
       // A client that starts during a password change has never logged in, so it cannot tell that from a wrong password.
-      if (errors.authFailed.is(error) || isRefusedToken(error)) return scene.hasFaults;
+      if ([error, error.cause].some((one) => errors.authFailed.is(one)) || isRefusedToken(error))
+        return scene.hasFaults;
       if (error.code === Code.canceled) return this.isClosed || abort?.signal.aborted === true;
       if (error.code === Code.deadlineExceeded) return scene.hasFaults || timeoutMs !== undefined;
       return error.code === Code.unavailable && (scene.hasFaults || this.isClosed || isImpatient);
