@@ -4,6 +4,7 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
+import { limits } from '../../../src/limits.js';
 import type { Router } from '../../../src/placement/routing/router-types.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import type { SimNemesis } from '../../nemesis/sim.js';
@@ -142,6 +143,16 @@ export class Scene {
     return this.until('the short leases expire', async () =>
       (await this.leases(client)).every(({ grantedTTL }) => grantedTTL > SHORT_TTL_SECONDS_MAX),
     );
+  }
+
+  /**
+   * A write that has timed out may still be queued on a slow link, and take effect later. The model must see that before its
+   * history ends, so this waits until nothing has been written for a whole request timeout.
+   */
+  async untilLateWritesEnd(): Promise<void> {
+    if (this.#parts.workload.calls.every(({ end }) => Number.isFinite(end))) return;
+    for (let seen = 0; seen !== this.history.revision; await this.sleep(limits.requestTimeoutMs))
+      seen = this.history.revision;
   }
 
   /** The leases that a cluster reports, in the order of their IDs. */

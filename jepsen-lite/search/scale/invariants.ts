@@ -53,6 +53,7 @@ export function finalState(scene: Scene): Activity {
   const untilAll = (what: string, holds: (store: GroupHandle['store']) => boolean): Promise<void> =>
     scene.until(what, () => replicas().every(({ store }) => holds(store)));
   return {
+    settle: () => scene.untilLateWritesEnd(),
     async check() {
       await scene.untilMovesEnd();
       const client = scene.client();
