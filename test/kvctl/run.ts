@@ -78,6 +78,12 @@ export function run(tool: Tool, args: readonly string[], options: RunOptions = {
   });
 }
 
+/** Returns the standard output of a kvctl command. Throws if it has failed. */
+export function outputOf({ code, stdout, stderr }: Outcome): string {
+  if (code !== 0) throw new Error(`kvctl exited with ${code}: ${stderr}`);
+  return stdout;
+}
+
 /** etcdctl's own log lines, which kvctl does not write. */
 const LOG_LINE = /^(\{"level":"|WARNING: |INFO: )/;
 /** kvctl warns of input that etcdctl misreads silently; input.test.ts checks these warnings. */

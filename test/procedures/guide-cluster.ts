@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ClusterService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { type Outcome, ResidentKvctl } from '../kvctl/run.js';
+import { type Outcome, outputOf, ResidentKvctl } from '../kvctl/run.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Member, type MemberOptions } from '../support/harness/member.js';
 import { Caller } from '../support/harness/rpc.js';
@@ -195,9 +195,4 @@ export class GuideCluster {
     member.start();
     return member.ready(together * COMMAND_MS);
   }
-}
-
-function outputOf({ code, stdout, stderr }: Outcome): string {
-  if (code !== 0) throw new Error(`kvctl exited with ${code}: ${stderr}`);
-  return stdout;
 }

@@ -3,7 +3,7 @@
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../../src/net/free-ports.js';
-import { type Outcome, ResidentKvctl, run } from '../../kvctl/run.js';
+import { type Outcome, outputOf, ResidentKvctl, run } from '../../kvctl/run.js';
 import { removeFolder, temporaryFolder } from '../../support/harness/cleanup.js';
 import { Member } from '../../support/harness/member.js';
 import { until } from '../../support/harness/wait.js';
@@ -200,9 +200,4 @@ export class Region {
   #file(name: string): string {
     return join(this.folder, name);
   }
-}
-
-function outputOf({ code, stdout, stderr }: Outcome): string {
-  if (code !== 0) throw new Error(`kvctl exited with ${code}: ${stderr}`);
-  return stdout;
 }
