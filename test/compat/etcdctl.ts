@@ -1,7 +1,8 @@
-// Runs Debian's etcdctl against one of the two clusters of a session.
+// Runs etcdctl against one of the two clusters of a session.
 
 import { spawn } from 'node:child_process';
 import { track } from '../support/harness/cleanup.js';
+import { ETCDCTL_PROGRAM } from '../support/harness/paths.js';
 import { until } from '../support/harness/wait.js';
 import type { Session, Step } from './session.js';
 
@@ -29,7 +30,7 @@ export class Running {
 
   constructor(session: Session, args: readonly string[], options: RunOptions = {}) {
     const endpoints = options.all === true ? session.cluster.endpoints : [session.member(options.member ?? 0).endpoint];
-    const child = spawn('etcdctl', [`--endpoints=${endpoints.join(',')}`, ...args], {
+    const child = spawn(ETCDCTL_PROGRAM, [`--endpoints=${endpoints.join(',')}`, ...args], {
       stdio: ['pipe', 'pipe', 'pipe'],
       cwd: session.cluster.folder,
       env: { PATH: process.env['PATH'], HOME: session.cluster.folder, ETCDCTL_API: '3' },

@@ -22,3 +22,6 @@ export const KVD = process.env['HEXKEEP_KVD'] ?? join(ROOT, 'dist', 'cli', 'kvd.
 
 /** The etcd server that clusters run; HEXKEEP_ETCD selects another than the one on the PATH. */
 export const ETCD_PROGRAM = process.env['HEXKEEP_ETCD'] ?? 'etcd';
+
+/** The etcdctl that tests compare with; HEXKEEP_ETCDCTL selects another than the one on the PATH. */
+export const ETCDCTL_PROGRAM = process.env['HEXKEEP_ETCDCTL'] ?? 'etcdctl';

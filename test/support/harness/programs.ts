@@ -1,11 +1,11 @@
 // The reference programs, etcd and etcdctl, that tests compare Hexkeep with.
 
 import { spawnSync } from 'node:child_process';
-import { ETCD_PROGRAM } from './paths.js';
+import { ETCD_PROGRAM, ETCDCTL_PROGRAM } from './paths.js';
 
 /** Throws with installation instructions if the program is missing, so that tests fail instead of being skipped. */
 export function requireProgram(program: 'etcd' | 'etcdctl'): void {
-  if (spawnSync(program === 'etcd' ? ETCD_PROGRAM : program, ['--version']).error === undefined) return;
+  if (spawnSync(program === 'etcd' ? ETCD_PROGRAM : ETCDCTL_PROGRAM, ['--version']).error === undefined) return;
   const debianPackage = program === 'etcd' ? 'etcd-server' : 'etcd-client';
   throw new Error(`${program} is needed for this test: apt-get install ${debianPackage}`);
 }
