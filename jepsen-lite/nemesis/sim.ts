@@ -424,6 +424,7 @@ export class SimNemesis {
   #crashBetweenWrites(random: SimRandom): StartedFault {
     const name = this.#any(random);
     const { disk } = this.#cluster.machine(name);
+    const replicationFactor = this.#cluster.node(name)?.services.router.system.store.placement.replicationFactor ?? 0;
     const powerFails = random.float() < 0.5;
     const when = random.float() < 0.5 ? 'before' : 'after';
     let left = 1 + random.below(BETWEEN_WRITES_MAX);
@@ -439,7 +440,9 @@ export class SimNemesis {
     };
     const end = (): void => {
       disk.stop = undefined;
-      if (this.#cluster.names.includes(name) && !this.#cluster.runs(name)) this.#startAll([name]);
+      // With fewer than three replicas, a member that is being removed must return to hand its partitions over.
+      const isNeeded = this.#cluster.names.includes(name) || (replicationFactor > 0 && replicationFactor < 3);
+      if (isNeeded && !this.#cluster.runs(name)) this.#startAll([name]);
     };
     return [`${name}, ${when} a write${powerFails ? ', with a power failure' : ''}`, end];
   }
