@@ -1044,6 +1044,7 @@ export interface StoreReport {
   hasAutoCompaction: boolean;
   growthBytes: number;
   growthMs: number;
+  movedBytes: number;
 }
 
 /** StoreReport as input to the encoder: omitted fields have their zero value. */
@@ -1057,13 +1058,14 @@ export interface StoreReportInit {
   hasAutoCompaction?: boolean | undefined;
   growthBytes?: number | undefined;
   growthMs?: number | undefined;
+  movedBytes?: number | undefined;
 }
 
 export const StoreReport: Codec<StoreReport, StoreReportInit> = {
   name: 'hexkeep.diagnostics.v1.StoreReport',
-  fields: { sizeBytes: 'number', inUseBytes: 'number', quotaBytes: 'number', keys: 'number', revision: 'number', compactRevision: 'number', hasAutoCompaction: 'bool', growthBytes: 'number', growthMs: 'number' },
+  fields: { sizeBytes: 'number', inUseBytes: 'number', quotaBytes: 'number', keys: 'number', revision: 'number', compactRevision: 'number', hasAutoCompaction: 'bool', growthBytes: 'number', growthMs: 'number', movedBytes: 'number' },
   empty(): StoreReport {
-    return { sizeBytes: 0, inUseBytes: 0, quotaBytes: 0, keys: 0, revision: 0, compactRevision: 0, hasAutoCompaction: false, growthBytes: 0, growthMs: 0 };
+    return { sizeBytes: 0, inUseBytes: 0, quotaBytes: 0, keys: 0, revision: 0, compactRevision: 0, hasAutoCompaction: false, growthBytes: 0, growthMs: 0, movedBytes: 0 };
   },
   encodeTo(m: StoreReportInit, w: Writer): Writer {
     if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(8), m.sizeBytes);
@@ -1075,6 +1077,7 @@ export const StoreReport: Codec<StoreReport, StoreReportInit> = {
     if (m.hasAutoCompaction === true) w.uint32(56).bool(m.hasAutoCompaction);
     if (m.growthBytes !== undefined && m.growthBytes !== 0) writeNumber(w.uint32(64), m.growthBytes);
     if (m.growthMs !== undefined && m.growthMs !== 0) writeNumber(w.uint32(72), m.growthMs);
+    if (m.movedBytes !== undefined && m.movedBytes !== 0) writeNumber(w.uint32(80), m.movedBytes);
     return w;
   },
   encode(m: StoreReportInit): Uint8Array {
@@ -1116,8 +1119,11 @@ export const StoreReport: Codec<StoreReport, StoreReportInit> = {
         case 72:
           m.growthMs = readUint64(r);
           break;
+        case 80:
+          m.movedBytes = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.StoreReport');

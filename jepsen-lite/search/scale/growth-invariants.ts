@@ -48,6 +48,22 @@ function fitsIfSpread(scene: Scene): boolean {
   return share < 1 && total > 0.7 && share * (total - history) + history < 0.9;
 }
 
+/** Whether `kvctl doctor` would ask for a compaction, because earlier moves have left too many copies on a member. */
+function awaitsCompaction({ cluster, scenario }: Scene): boolean {
+  const bytesMax = (limits.movedCopiesQuotasMax - 0.25) * (scenario.config.quotaBytes ?? 0);
+  return cluster.names.some((name) => {
+    const groups = cluster.node(name)?.services.router.groups ?? [];
+    return sumOf(groups, ({ isHere, store }) => (isHere ? store.movedBytes : 0)) > bytesMax;
+  });
+}
+
+/** Compacts at the current revision, which key moves have raised above that of the last write. */
+export function compactAll(scene: Scene): Promise<boolean> {
+  const groups = scene.cluster.names.flatMap((name) => scene.cluster.node(name)?.services.router.groups ?? []);
+  const revision = Math.max(scene.history.revision, ...groups.map(({ store }) => store.revision));
+  return scene.send({ method: 'compact', request: { revision, physical: false } });
+}
+
 function areReplicasSettled(scene: Scene): boolean {
   const voters = leaderOf(scene)?.system.store.placement.voters ?? [];
   return [...voters].every(([partition, members]) => {
@@ -60,10 +76,12 @@ function areReplicasSettled(scene: Scene): boolean {
 export async function untilSettled(scene: Scene, changes: MemberChanges): Promise<void> {
   const { world } = scene.cluster;
   await scene.until('the members have joined', () => changes.idle);
-  await scene.until(
-    'NOSPACE ends in a cluster that has space',
-    () => layoutOf(scene) !== undefined && !(hasSpaceAlarm(scene) && fitsIfSpread(scene)),
-  );
+  await scene.until('NOSPACE ends in a cluster that has space', async () => {
+    if (layoutOf(scene) === undefined) return false;
+    if (!hasSpaceAlarm(scene) || !fitsIfSpread(scene)) return true;
+    if (awaitsCompaction(scene)) await compactAll(scene);
+    return false;
+  });
   let [last, sinceMs] = [layoutOf(scene), world.nowMs];
   await scene.until('keys and replicas stop moving', () => {
     const layout = areReplicasSettled(scene) ? layoutOf(scene) : undefined;

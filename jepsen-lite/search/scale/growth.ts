@@ -10,7 +10,7 @@ import type { Goal } from '../../../src/placement/splits/cluster-load.js';
 import type { MemberChanges } from '../../nemesis/members.js';
 import { setLimits } from '../../runtime/member-limits.js';
 import type { Activity, Scene } from '../cluster/scene.js';
-import { hasSpaceAlarm, layoutOf, leaderOf, untilMerged, untilSettled } from './growth-invariants.js';
+import { compactAll, hasSpaceAlarm, layoutOf, leaderOf, untilMerged, untilSettled } from './growth-invariants.js';
 import { VALUE_PREFIX } from './profile.js';
 import { MEMBERS_MAX } from './scenario.js';
 
@@ -134,7 +134,7 @@ class Stages {
     const request = { key, rangeEnd: prefixEnd(key) ?? EMPTY, prevKv: false };
     await scene.until('the keys are deleted', () => scene.send({ method: 'deleteRange', request }));
     await scene.until('the deletion is observed', () => scene.keysAt().every((kv) => kv.key[0] !== key[0]));
-    await scene.send({ method: 'compact', request: { revision: scene.history.revision, physical: false } });
+    await compactAll(scene);
   }
 }
 

@@ -107,6 +107,7 @@ export class Reporter {
         revision,
         compactRevision,
         hasAutoCompaction,
+        movedBytes: router.groups.reduce((sum, { isHere, store }) => sum + (isHere ? store.movedBytes : 0), 0),
         ...this.sampler.growth(),
       },
       alarms: alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmName(alarm) })),

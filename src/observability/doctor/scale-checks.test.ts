@@ -21,6 +21,8 @@ it.each<[string, number, MemberReportInit, RegExp[]]>([
   ['space', 3, storing(GiB / 2), [/^Space.* 3 times, so 3 members hold up to 1 GiB.* 10 would hold up to 2 GiB\.$/]],
   ['space with many members', 9, storing(GiB / 2), [/three replicas, the present members would hold up to 3 GiB/]],
   ['history', 6, storing(GiB / 8), []],
+  ['moved keys', 6, { store: { quotaBytes: GiB, movedBytes: 1.875 * GiB } }, [/1.9 GiB of history on n1.* 2 GiB/]],
+  ['nothing, despite some moved keys', 6, { store: { quotaBytes: GiB, movedBytes: 1.75 * GiB } }, []],
   ['a leader', 12, BUSY, [/n1 is 80% busy.* 15 would divide the writes over 3 partitions.* over 4 partitions/]],
   ['a leader that only reads', 6, { recent: { ...BUSY.recent, writes: 10 } }, []],
   ['a leader without splits', 6, { ...BUSY, growth: { replicationFactor: 5 } }, [/does not split partitions/]],

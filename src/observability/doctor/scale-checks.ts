@@ -9,6 +9,8 @@ import { bytesText, countText, percentText } from './wording.js';
 const QUOTA_SHARE_LIMITING = 0.8;
 const CROSS_PARTITION_SHARE_LIMITING = 0.05;
 const FEWER_REPLICAS = 3;
+/** Automatic moves become small, and then stop, once a member exempts less than this fraction of its quota in further copies. */
+const EXEMPT_SHARE_LIMITING = 0.25;
 
 interface Scale {
   readonly members: number;
@@ -49,6 +51,23 @@ function spaceLimit(reports: readonly MemberReport[], scale: Scale): Problem[] {
   const copies = Math.min(scale.members, scale.replicas);
   const cause = `Each key is stored ${countText(copies, 'time')}, so ${countText(scale.members, 'member')} ${holds(scale.members, scale.replicas)}.`;
   return [note('Space limits the cluster.', cause, growthAdvice(scale, holds))];
+}
+
+function copiesLimit(reports: readonly MemberReport[], { splitsAutomatically }: Scale): Problem[] {
+  const member = highest(reports, ({ store }) => store?.movedBytes ?? 0);
+  const { movedBytes = 0, quotaBytes = 0 } = member?.store ?? {};
+  const bytesMax = limits.movedCopiesQuotasMax * quotaBytes;
+  if (member === undefined || !splitsAutomatically || quotaBytes === 0) return [];
+  if (bytesMax - movedBytes >= EXEMPT_SHARE_LIMITING * quotaBytes) return [];
+  return [
+    {
+      severity: Severity.WARNING,
+      summary: 'The cluster cannot spread its data further until it is compacted.',
+      cause: `Keys that have moved left ${bytesText(movedBytes)} of history on ${member.name}, and automatic moves stop at ${bytesText(bytesMax)}.`,
+      action: 'Run "kvctl compaction <revision>" with the current revision. More members do not help until then.',
+      members: [member],
+    },
+  ];
 }
 
 function leaderLimit(reports: readonly MemberReport[], scale: Scale): Problem[] {
@@ -96,5 +115,10 @@ export const scaleLimit: Check = ({ reports, absent }) => {
   if (growth.replicationFactor === 0) return indivisible;
   const members = reports.filter(({ isLearner }) => !isLearner).length + absent.length;
   const scale = { members, replicas: growth.replicationFactor, splitsAutomatically: growth.splitsAutomatically };
-  return [...indivisible, ...spaceLimit(reports, scale), ...leaderLimit(reports, scale)];
+  return [
+    ...indivisible,
+    ...copiesLimit(reports, scale),
+    ...spaceLimit(reports, scale),
+    ...leaderLimit(reports, scale),
+  ];
 };
