@@ -1,7 +1,7 @@
-// `npm run bench:operations`: prints what one-shot operations, such as a range deletion, cost Hexkeep and etcd.
+// `npm run bench -- operations`: prints what one-shot operations, such as a range deletion, cost Hexkeep and etcd.
 
-import { Command } from 'commander';
 import { limits } from '../src/limits.js';
+import { benchmark } from './benchmarks.js';
 import { etcdCaption } from './clusters/etcd-version.js';
 import { servers } from './clusters/servers.js';
 import { OPERATIONS_PER_TXN } from './load/fill.js';
@@ -11,8 +11,7 @@ import { hasFailure, measureOperations, type Setup } from './operations/measure-
 import { type BenchOptions, peer, positive, serverIn, whole } from './options.js';
 import { costTable } from './report/tables.js';
 
-const options = new Command('bench:operations')
-  .description('Measures the CPU time, duration, peak memory and longest event-loop block of one-shot operations.')
+const options = benchmark('operations')
   .option('--operations <names>', `separated by commas: ${operationNames.join(', ')} (all)`, operationsNamed)
   .option('--keys <n>', 'number of keys', whole, 100_000)
   .option('--value-bytes <n>', 'size of the values that are filled, listed and saved', whole, 2_000)
@@ -21,7 +20,7 @@ const options = new Command('bench:operations')
   .option('--encrypted', 'also measure Hexkeep with encryption at rest', false)
   .option('--against <folder>', 'also measure the build in this folder, for comparison', serverIn)
   .option('--peer <name>', "'etcd' compares, 'none' measures only Hexkeep", peer, 'etcd')
-  .addHelpText('after', '\nExample:\n  npm run bench:operations -- --operations delete,revoke --members 1 --peer none')
+  .addHelpText('after', '\nExample:\n  npm run bench -- operations --operations delete,revoke --members 1 --peer none')
   .parse()
   .opts<Setup & Pick<BenchOptions, 'encrypted' | 'against' | 'peer'> & { operations?: readonly string[] }>();
 

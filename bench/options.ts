@@ -1,8 +1,9 @@
-// Command-line options of `npm run bench`.
+// Command-line options of `npm run bench -- rows`, and the parsers that the benchmarks share.
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { Command, InvalidArgumentError } from 'commander';
+import { InvalidArgumentError } from 'commander';
+import { benchmark } from './benchmarks.js';
 import { rows, rowsNamed } from './rows/all-rows.js';
 import type { Row } from './rows/row.js';
 
@@ -53,11 +54,25 @@ export function whole(text: string): number {
   return Number(text);
 }
 
+export const atLeast =
+  (least: number) =>
+  (text: string): number => {
+    if (!/^\d+$/.test(text) || Number(text) < least)
+      throw new InvalidArgumentError(`must be a whole number of at least ${least}`);
+    return Number(text);
+  };
+
 /** The rows need a key for each of 1,000 watchers. */
-export function keyCount(text: string): number {
-  if (whole(text) < 1_000) throw new InvalidArgumentError('must be at least 1000');
-  return Number(text);
-}
+export const keyCount = atLeast(1_000);
+
+/** Parses a list of some of `names`, separated by commas. */
+export const someOf =
+  <Name extends string>(names: readonly Name[]) =>
+  (text: string): Name[] => {
+    const given = text.split(',') as Name[];
+    if (given.some((name) => !names.includes(name))) throw new InvalidArgumentError(`choose from ${names.join(', ')}`);
+    return given;
+  };
 
 export function counts(text: string): number[] {
   const numbers = text.split(',').map(Number);
@@ -88,9 +103,19 @@ export function serverIn(folder: string): string {
   return built;
 }
 
+const HELP = `
+Each row runs on a new cluster of three members. The rows put, get, sget (serializable), newput, hotput, bigput and bigget
+are followed by 1, 64 or 1000 callers. An unknown name prints the list of all rows.
+
+Examples:
+  the cost of TLS, authentication and encryption   --rows put64,get64 --tls --guarded --encrypted
+  a small difference from another build            --against FOLDER --turns 6
+  the cost of several partitions                   --partitions 1,8,32
+  one program that uses the client library         --rows cput64,cput1000,clock64 --seconds 30
+  the takeover of a killed or paused lock holder   --rows crash,silent`;
+
 export function parseOptions(argv: readonly string[]): BenchOptions {
-  const options = new Command('bench')
-    .description('Measures three-node clusters of Hexkeep and etcd under the same load.')
+  const options = benchmark('rows')
     .option('--rows <names>', 'rows to measure, separated by commas (all)', rowsNamed)
     .option('--seconds <n>', 'length of a measurement', positive, 5)
     .option('--warm-up <seconds>', 'length of the load before the first measurement', positive, 4)
@@ -107,7 +132,8 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     .option('--peer-only', 'measure only etcd', false)
     .option('--out <file>', 'write the table into this file as well')
     .option('--profile', 'record and summarize CPU profiles of the Hexkeep servers', false)
-    .parse(['node', 'bench', ...argv])
+    .addHelpText('after', HELP)
+    .parse(argv, { from: 'user' })
     .opts<Omit<BenchOptions, 'rows' | 'out' | 'against'> & { rows?: readonly Row[]; out?: string; against?: string }>();
   return { ...options, rows: options.rows ?? rows, out: options.out, against: options.against };
 }

@@ -1,6 +1,7 @@
-// `npm run bench:report`: compares Hexkeep with etcd and a previous release, and writes the results, the tables and the chart.
+// `npm run bench -- report`: compares Hexkeep with etcd, and writes the results, the tables and the chart.
 
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
+import { benchmark } from './benchmarks.js';
 import { note } from './note.js';
 import { operationsNamed } from './operations/all-operations.js';
 import { keyCount, positive, serverIn, whole } from './options.js';
@@ -14,7 +15,7 @@ import {
   type ReportOptions,
   rowResults,
 } from './report/parts.js';
-import { outOption, publishComparison, saved } from './report/publish.js';
+import { checkRuns, outOption, publishComparison, saved } from './report/publish.js';
 import { type Comparison, MAIN_PARTS } from './report/results.js';
 import { comparisonSections } from './report/sections.js';
 import { FAILURE_PREFIX } from './report/tables.js';
@@ -23,7 +24,7 @@ import type { Row } from './rows/row.js';
 import { parseOptions } from './scale-out/options.js';
 import { runScaleOut } from './scale-out/run.js';
 
-/** This part is an alias for the puts of `npm run bench:scale-out`. */
+/** This part is an alias for the puts of `npm run bench -- scale-out`. */
 const SPLITS = 'splits';
 
 function partsNamed(text: string): (Part | typeof SPLITS)[] {
@@ -34,8 +35,7 @@ function partsNamed(text: string): (Part | typeof SPLITS)[] {
   });
 }
 
-const command = new Command('bench:report')
-  .description('Compares Hexkeep with etcd and with a previous release, and checks the targets.')
+const command = benchmark('report')
   .addOption(outOption(['rows', 'operations']))
   .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
   .addOption(
@@ -43,10 +43,14 @@ const command = new Command('bench:report')
       .argParser(partsNamed)
       .conflicts(['rows', 'operations']),
   )
-  .option('--against <folder>', 'a built checkout of the previous release', serverIn)
-  .option('--against-name <text>', 'the version or commit of that release, for the page', 'unnamed')
+  .option(
+    '--against <folder>',
+    'also measure the build in this folder; its figures are printed, but not saved',
+    serverIn,
+  )
+  .option('--against-name <text>', 'the version or commit of that build, for the tables')
   .option('--etcd-build <text>', 'how etcd was built, if that differs from its release; shown beside its version')
-  .option('--runs <n>', 'runs of each row, of which the table has the median', whole, 3)
+  .option('--runs <n>', 'runs of each measurement, of which the tables have the median and the range', whole, 3)
   .option(
     '--keys <n>',
     'number of keys; the part "deletion" has ten times as many, "disk" half and "production" a tenth',
@@ -64,18 +68,18 @@ const command = new Command('bench:report')
   .addHelpText(
     'after',
     `
-Parts ("main" selects the first four; the README shows these and "production"):
+Parts ("main" selects the first four):
 ${Object.entries(PARTS)
   .map(([name, { summary }]) => `  ${name.padEnd(12)}${summary}`)
   .join('\n')}
-  ${SPLITS.padEnd(12)}runs bench:scale-out --parts emulated --rows put
+  ${SPLITS.padEnd(12)}runs the benchmark scale-out with --parts emulated --rows put
 
 HEXKEEP_GO_LOAD selects a build of bench/go; by default it is built from Debian's packages.
 HEXKEEP_ETCD selects the etcd binary; the default is the one on the PATH. With --out, each part is saved when it ends.
-The exit code is 1 if a measurement fails. A missed target does not change it.
+The exit code is 1 if a measurement fails.
 
 Example:
-  HEXKEEP_ETCD=/opt/etcd/etcd npm run bench:report -- --out docs --against ../previous --parts large,variants`,
+  HEXKEEP_ETCD=/opt/etcd/etcd npm run bench -- report --out docs --parts large,variants`,
   );
 const options = command.parse().opts<
   ReportOptions & {
@@ -86,6 +90,8 @@ const options = command.parse().opts<
     operations?: readonly string[];
   }
 >();
+
+if (!options.render) checkRuns(options.out, options.runs);
 
 function publish(results: Comparison): void {
   if (options.out === undefined) return;

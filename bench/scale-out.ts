@@ -1,4 +1,4 @@
-// `npm run bench:scale-out`: measures how much more a cluster serves and holds when it has more members.
+// `npm run bench -- scale-out`: measures how much more a cluster serves and holds when it has more members.
 
 import { parseOptions } from './scale-out/options.js';
 import { runScaleOut } from './scale-out/run.js';

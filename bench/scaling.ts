@@ -1,16 +1,17 @@
-// `npm run bench:scaling`: prints how the cost of each operation grows with ten times the keys, and deletes many keys
+// `npm run bench -- scaling`: prints how the cost of each operation grows with ten times the keys, and deletes many keys
 // within a small heap.
 
-import { Command, Option } from 'commander';
+import { Option } from 'commander';
+import { benchmark } from './benchmarks.js';
 import { ENCRYPTED, HEXKEEP } from './clusters/servers.js';
 import { VALUE_BYTES } from './load/data.js';
 import { operationNames, operationsNamed, scenarios, smallHeapScenario } from './operations/all-operations.js';
 import { hasFailure, measureOperations } from './operations/measure-operations.js';
 import { positive, whole } from './options.js';
+import { GROWTH_MAX, growthOf, SCALING_FACTOR } from './report/growth.js';
 import { outOption, publishScaling, saved } from './report/publish.js';
 import { describeRun, type Scaling } from './report/results.js';
 import { scalingSections } from './report/sections.js';
-import { growthOf, SCALING_FACTOR } from './report/targets.js';
 
 const HEAP_MIB = 256;
 /** The deletion in a small heap has this many times the keys of the smaller size: two million by default. */
@@ -21,8 +22,7 @@ const HEAP_FACTOR = 20;
  */
 const RUNS = 3;
 
-const options = new Command('bench:scaling')
-  .description('Compares the cost of each operation at two sizes, and deletes many keys within a 256 MiB heap.')
+const options = benchmark('scaling')
   .option('--keys <n>', 'the smaller size; the larger has 10 times the keys, the heap test 20 times', whole, 100_000)
   .option('--operations <names>', 'only these operations, separated by commas, and no heap test', operationsNamed)
   .addOption(new Option('--heap-only', 'run only the heap test').default(false).conflicts('operations'))
@@ -38,10 +38,10 @@ const options = new Command('bench:scaling')
 Operations, in the order of the table:
   ${operationNames.join('\n  ')}
 
-The exit code is 1 if a measurement fails or misses the target.
+The exit code is 1 if a measurement fails or if a CPU time grows more than ${GROWTH_MAX} times.
 
 Example:
-  npm run bench:scaling -- --keys 10000 --operations list,compact --encrypted`,
+  npm run bench -- scaling --keys 10000 --operations list,compact --encrypted`,
   )
   .parse()
   .opts<{

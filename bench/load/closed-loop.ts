@@ -1,9 +1,9 @@
 // Keeps a fixed number of requests in flight. It uses callbacks, which cost less CPU than promises.
 
-import { percentiles } from '../measure/latencies.js';
 import type { Sample } from '../rows/row.js';
 import type { Receiver } from './call.js';
 import type { Connection } from './connection.js';
+import { sampleSince } from './loops.js';
 import type { Requests } from './requests.js';
 
 export interface Caller {
@@ -39,7 +39,5 @@ export async function closedLoop(callers: readonly Caller[], seconds: number): P
       connection.call(requests.path, requests.next(), receiver);
     });
   await Promise.all(callers.map(run));
-  const took = (performance.now() - start) / 1_000;
-  const { p50, p99 } = percentiles(Float64Array.from(latencies));
-  return { perSecond: latencies.length / took, p50Ms: p50, p99Ms: p99, operations: latencies.length };
+  return sampleSince(start, latencies);
 }

@@ -117,7 +117,7 @@ export class Connection {
   stream<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     onResponse: (response: Res) => void,
-    onEnd: (error: Error | undefined) => void,
+    onEnd: (error: Error | undefined) => void = () => {},
   ): Stream<ReqInit> {
     const onMessage = (message: Buffer): void => onResponse(method.response.decode(message));
     const call = new Call(method.path, { onMessage, onEnd }, !method.requestStream);

@@ -1,6 +1,13 @@
 import { percentiles } from '../measure/latencies.js';
 import type { Sample } from '../rows/row.js';
 
+/** The throughput and latency of the requests that have finished since `startMs`. */
+export function sampleSince(startMs: number, latencies: readonly number[]): Sample {
+  const took = (performance.now() - startMs) / 1_000;
+  const { p50, p99 } = percentiles(Float64Array.from(latencies));
+  return { perSecond: latencies.length / took, p50Ms: p50, p99Ms: p99, operations: latencies.length };
+}
+
 /** Runs each step in its own loop, concurrently, for `seconds`. */
 export async function runLoops(steps: readonly (() => Promise<unknown>)[], seconds: number): Promise<Sample> {
   const latencies: number[] = [];
@@ -16,7 +23,5 @@ export async function runLoops(steps: readonly (() => Promise<unknown>)[], secon
       }
     }),
   );
-  const took = (performance.now() - start) / 1_000;
-  const { p50, p99 } = percentiles(Float64Array.from(latencies));
-  return { perSecond: latencies.length / took, p50Ms: p50, p99Ms: p99, operations: latencies.length };
+  return sampleSince(start, latencies);
 }

@@ -1,8 +1,8 @@
 // Formats results as a Markdown table, for both the terminal and the documentation.
 
-import { median } from './latencies.js';
+import { medians, type Spread } from './medians.js';
 
-export interface Measurement {
+export interface Measurement extends Spread {
   readonly perSecond: number | undefined;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -18,8 +18,6 @@ export interface Measurement {
 export const OURS = 'hexkeep';
 export const PEER = 'etcd';
 export const OURS_ENCRYPTED = `${OURS}, encrypted disk`;
-/** The name under which `bench:report` saves the release that `--against` selects. */
-export const PREVIOUS = 'previous release';
 /** Table name of the Hexkeep build that `--against` selects. */
 export const OTHER_BUILD = 'the other build';
 
@@ -29,23 +27,11 @@ export interface RowResult {
   readonly results: ReadonlyMap<string, readonly Measurement[]>;
 }
 
-/** The median of several measurements, computed separately for each figure. */
-export function middle(all: readonly Measurement[]): Measurement {
-  const of = (pick: (m: Measurement) => number | undefined): number | undefined => {
-    const values = all.map(pick).filter((v) => v !== undefined);
-    return values.length === 0 ? undefined : median(values);
-  };
-  return {
-    perSecond: of((m) => m.perSecond),
-    p50Ms: of((m) => m.p50Ms) ?? Number.NaN,
-    p99Ms: of((m) => m.p99Ms) ?? Number.NaN,
-    cpuUs: of((m) => m.cpuUs),
-    memberUs: of((m) => m.memberUs),
-    threadUs: of((m) => m.threadUs),
-    generatorUs: of((m) => m.generatorUs),
-    otherCores: Math.max(...all.map((m) => m.otherCores)),
-  };
-}
+/** The medians of several measurements, and the worst disturbance among them. */
+export const middle = (all: readonly Measurement[]): Measurement => ({
+  ...medians(all),
+  otherCores: Math.max(...all.map((m) => m.otherCores)),
+});
 
 const NOISE = 0.3;
 

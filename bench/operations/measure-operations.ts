@@ -78,7 +78,7 @@ export interface Column {
 }
 
 /**
- * Runs each scenario `runs` times, on a new cluster each time, and returns the means. The columns take turns, so that a
+ * Runs each scenario `runs` times, on a new cluster each time, and combines the runs. The columns take turns, so that a
  * change in the machine's speed affects them alike.
  */
 export async function measureOperations(
@@ -86,6 +86,7 @@ export async function measureOperations(
   wanted: readonly string[],
   columns: readonly Column[],
   runs = 1,
+  combine = meanCost,
 ): Promise<OperationResult[]> {
   const results = new Map<string, OperationResult>();
   const measured = new Map<string, (Cost | Failure)[]>();
@@ -93,7 +94,7 @@ export async function measureOperations(
     const cell = `${name} ${column.name}`;
     const all = [...(measured.get(cell) ?? []), outcome];
     measured.set(cell, all);
-    results.set(name, { name, title, outcomes: { ...results.get(name)?.outcomes, [column.name]: meanCost(all) } });
+    results.set(name, { name, title, outcomes: { ...results.get(name)?.outcomes, [column.name]: combine(all) } });
     const text = isFailure(outcome)
       ? `FAILED: ${outcome.error}`
       : `${outcome.cpuSeconds.toFixed(2)} s CPU, ${outcome.wallSeconds.toFixed(2)} s`;

@@ -1,24 +1,19 @@
 // Measures many workers that increment one counter: the atomic add on Hexkeep, and compare-and-set loops on etcd. Every
 // worker has its own client and one increment in flight.
 
-import { parseArgs } from 'node:util';
 import { Client, type KeyValue, op, textOf, when } from '../../src/client/index.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
+import { benchmark } from '../benchmarks.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 import { percentiles } from '../measure/latencies.js';
+import { whole } from '../options.js';
 
-const { values } = parseArgs({
-  options: { workers: { type: 'string', default: '50' }, seconds: { type: 'string', default: '8' } },
-});
-
-function wholeNumber(name: keyof typeof values): number {
-  const value = Number(values[name]);
-  if (Number.isInteger(value) && value >= 1) return value;
-  throw new RangeError(`--${name} takes a whole number of at least 1`);
-}
-
-const [WORKERS, SECONDS] = [wholeNumber('workers'), wholeNumber('seconds')];
+const { workers: WORKERS, seconds: SECONDS } = benchmark('counter')
+  .option('--workers <n>', 'number of workers', whole, 50)
+  .option('--seconds <n>', 'length of a measurement', whole, 8)
+  .parse()
+  .opts<{ workers: number; seconds: number }>();
 const WARM_UP_SECONDS = Math.min(4, SECONDS);
 
 interface Method {

@@ -1,38 +1,25 @@
 // Prints how the ownership recipe balances a Zipf load whose peak moves, and what deploys move. It runs a deterministic
 // model, so it needs no cluster and gives the same figures on every machine.
 
-import { parseArgs } from 'node:util';
+import { benchmark } from '../benchmarks.js';
+import { atLeast, whole } from '../options.js';
 import { BOUND, coldStart, deploy, movingPeak, type Setup } from './ownership-scenarios.js';
 
 const STEADY_MS = 300_000;
 const SHIFT_MS = 600_000;
 const JOIN_DELAY_MS = 15_000;
 
-const { values } = parseArgs({
-  options: {
-    seed: { type: 'string', default: '1' },
-    cells: { type: 'string', default: '10000' },
-    workers: { type: 'string', default: '50' },
-    skew: { type: 'string', default: '1' },
-    rate: { type: 'string', default: '20000' },
-  },
-});
+const command = benchmark('ownership-balance')
+  .option('--seed <n>', 'seed of the model', atLeast(0), 1)
+  .option('--cells <n>', 'number of cells', whole, 10_000)
+  .option('--workers <n>', 'number of workers', atLeast(2), 50)
+  .option('--skew <n>', 'exponent of the Zipf distribution', Number, 1)
+  .option('--rate <n>', 'requests per second', whole, 20_000)
+  .parse();
+const setup = command.opts<Setup>();
+if (setup.cells < setup.workers) command.error('error: --cells must be at least --workers');
+if (!(Number.isFinite(setup.skew) && setup.skew >= 0)) command.error('error: --skew must be a number of at least 0');
 
-function numberOf(name: keyof Setup, least: number): number {
-  const value = Number(values[name]);
-  const isWhole = name !== 'skew';
-  if (value >= least && (isWhole ? Number.isInteger(value) : Number.isFinite(value))) return value;
-  throw new RangeError(`--${name} takes a ${isWhole ? 'whole ' : ''}number of at least ${least}`);
-}
-
-const workers = numberOf('workers', 2);
-const setup: Setup = {
-  seed: numberOf('seed', 0),
-  workers,
-  cells: numberOf('cells', workers),
-  skew: numberOf('skew', 0),
-  rate: numberOf('rate', 1),
-};
 const row = (...cells: readonly string[]): boolean => process.stdout.write(`| ${cells.join(' | ')} |\n`);
 
 row(

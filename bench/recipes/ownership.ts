@@ -3,13 +3,14 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
 import { Client, type OwnedResource, type OwnershipWorker } from '../../src/client/index.js';
 import { track } from '../../test/support/harness/cleanup.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Kind } from '../../test/support/harness/member.js';
 import { sleep, until } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
+import { atLeast, whole } from '../options.js';
 
 const WORKER = fileURLToPath(new URL('./ownership-worker.js', import.meta.url));
 const TTL_SECONDS = 30;
@@ -17,25 +18,19 @@ const TTL_SECONDS = 30;
 const QUIET_MS = 500;
 const WAIT_MS = 120_000;
 
-const { values } = parseArgs({
-  options: {
-    cells: { type: 'string', default: '10000' },
-    workers: { type: 'string', default: '50' },
-    rounds: { type: 'string', default: '3' },
-    'grace-ms': { type: 'string', default: '250' },
-  },
-});
-
-function wholeNumber(name: keyof typeof values, least: number): number {
-  const value = Number(values[name]);
-  if (Number.isInteger(value) && value >= least) return value;
-  throw new RangeError(`--${name} takes a whole number of at least ${least}`);
-}
-
-const WORKERS = wholeNumber('workers', 2);
-const CELLS = wholeNumber('cells', WORKERS);
-const ROUNDS = wholeNumber('rounds', 1);
-const GRACE_MS = wholeNumber('grace-ms', 50);
+const command = benchmark('ownership')
+  .option('--cells <n>', 'number of cells', whole, 10_000)
+  .option('--workers <n>', 'number of workers', atLeast(2), 50)
+  .option('--rounds <n>', 'how often a worker joins and is killed', whole, 3)
+  .option('--grace-ms <n>', "grace period of the workers' sessions", atLeast(50), 250)
+  .parse();
+const {
+  cells: CELLS,
+  workers: WORKERS,
+  rounds: ROUNDS,
+  graceMs: GRACE_MS,
+} = command.opts<Record<'cells' | 'workers' | 'rounds' | 'graceMs', number>>();
+if (CELLS < WORKERS) command.error('error: --cells must be at least --workers');
 
 class Group {
   /** How often a worker of this process has acquired a cell, and how often it has had to give one up. */

@@ -1,28 +1,24 @@
 // Measures many workers that empty one queue: the work queue on Hexkeep and on etcd, and compare-and-set loops on etcd.
 // Every worker has its own client and session. A job is claimed and then acknowledged, with no work in between.
 
-import { parseArgs } from 'node:util';
 import type { RequestOpInit } from '../../proto/gen/rpc.js';
 import { Client, op, type Session, Txn, when } from '../../src/client/index.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
+import { benchmark } from '../benchmarks.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
+import { whole } from '../options.js';
 
-const { values } = parseArgs({
-  options: {
-    workers: { type: 'string', default: '50' },
-    jobs: { type: 'string', default: '1000' },
-    seconds: { type: 'string', default: '7' },
-  },
-});
-
-function wholeNumber(name: keyof typeof values): number {
-  const value = Number(values[name]);
-  if (Number.isInteger(value) && value >= 1) return value;
-  throw new RangeError(`--${name} takes a whole number of at least 1`);
-}
-
-const [WORKERS, JOBS, SECONDS] = [wholeNumber('workers'), wholeNumber('jobs'), wholeNumber('seconds')];
+const {
+  workers: WORKERS,
+  jobs: JOBS,
+  seconds: SECONDS,
+} = benchmark('queue')
+  .option('--workers <n>', 'number of workers', whole, 50)
+  .option('--jobs <n>', 'number of jobs in the queue', whole, 1_000)
+  .option('--seconds <n>', 'length of a measurement', whole, 7)
+  .parse()
+  .opts<{ workers: number; jobs: number; seconds: number }>();
 const WARM_UP_SECONDS = Math.min(5, SECONDS);
 const BATCH_JOBS = 50;
 

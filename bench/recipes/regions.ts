@@ -4,17 +4,19 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
 import type { Client } from '../../src/client/index.js';
 import { track } from '../../test/support/harness/cleanup.js';
 import { sleep } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 import { latenciesOf, RegionalCluster, ROUND_TRIP_MS } from '../clusters/regions.js';
 import { clusterOptions, HEXKEEP } from '../clusters/servers.js';
 import { percentiles } from '../measure/latencies.js';
+import { whole } from '../options.js';
 
-const { values } = parseArgs({ options: { requests: { type: 'string', default: '200' } } });
-const REQUESTS = Number(values.requests);
-if (!Number.isInteger(REQUESTS) || REQUESTS < 1) throw new RangeError('--requests takes a whole number of at least 1');
+const { requests: REQUESTS } = benchmark('regions')
+  .option('--requests <n>', 'requests of each kind', whole, 200)
+  .parse()
+  .opts<{ requests: number }>();
 
 const HOLDER = fileURLToPath(new URL('./regions-holder.js', import.meta.url));
 const PREFIX = 'cells/vienna/';

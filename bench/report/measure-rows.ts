@@ -3,7 +3,7 @@
 import { Cluster } from '../../test/support/harness/cluster.js';
 import { clusterOptions, type Server } from '../clusters/servers.js';
 import { closeTarget, type Load, measure, type Target, warmUp } from '../measure/measure.js';
-import { describeMeasurement, type Measurement, middle, OURS_ENCRYPTED, PREVIOUS } from '../measure/result-table.js';
+import { describeMeasurement, type Measurement, middle } from '../measure/result-table.js';
 import { withinSeconds } from '../measure/time-limit.js';
 import { note } from '../note.js';
 import { type Failure, failureOf, isFailure } from '../operations/run-scenario.js';
@@ -21,17 +21,9 @@ export const GROUPS: Readonly<Record<RowPart, Groups>> = {
   kubernetes: [rowsNamed('kubernetes')],
   failover: [rowsNamed('gap')],
   production: [productionRows],
-  variants: ['get64,put64,watch', 'bigput64,compactput64', 'kubernetes'].map(rowsNamed),
+  variants: ['put64', 'bigput64,compactput64', 'kubernetes'].map(rowsNamed),
   more: ['get1000,get1,put1', 'put1000,hotput64', 'newput64,lock64,keepalive64', 'bigget64'].map(rowsNamed),
 };
-
-/** To save time, these servers run only the rows that the targets need. */
-const ROWS_OF: Readonly<Record<string, readonly string[]>> = {
-  [PREVIOUS]: ['get64', 'put64', 'watch', 'bigput64', 'compactput64', 'kubernetes'],
-  [OURS_ENCRYPTED]: ['put64', 'bigput64', 'kubernetes'],
-};
-
-const runsOn = (server: Server, row: Row): boolean => ROWS_OF[server.name]?.includes(row.name) ?? true;
 
 type Outcome = Measurement | Failure;
 
@@ -100,11 +92,7 @@ export async function measureRows(
   for (const group of groups)
     for (let run = 0; run < (group.every((row) => row.disruptive === true) ? 1 : runs); run++)
       for (const server of run % 2 === 0 ? servers : servers.toReversed())
-        await meter(
-          group.filter((row) => runsOn(server, row)),
-          server,
-          (row, outcome) => found.push({ row, server, outcome }),
-        );
+        await meter(group, server, (row, outcome) => found.push({ row, server, outcome }));
   const combined = (row: Row, server: Server): Outcome => {
     const all = found.filter((one) => one.row === row && one.server === server).map(({ outcome }) => outcome);
     return all.find(isFailure) ?? middle(all as Measurement[]);
@@ -114,8 +102,6 @@ export async function measureRows(
     .map((row) => ({
       name: row.name,
       title: row.title,
-      outcomes: Object.fromEntries(
-        servers.filter((server) => runsOn(server, row)).map((server) => [server.name, combined(row, server)]),
-      ),
+      outcomes: Object.fromEntries(servers.map((server) => [server.name, combined(row, server)])),
     }));
 }

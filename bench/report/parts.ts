@@ -1,31 +1,32 @@
 // The parts of the report, and how each is measured.
 
 import { TestAuthority } from '../../test/support/fakes/certificates.js';
-import { Cluster, type ClusterOptions } from '../../test/support/harness/cluster.js';
+import type { Cluster } from '../../test/support/harness/cluster.js';
 import { etcdVersion } from '../clusters/etcd-version.js';
+import { mediansOrFailure, onEach } from '../clusters/on-each.js';
 import { CONNECTIONS, startProduction } from '../clusters/production.js';
 import { clusterOptions, ENCRYPTED, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
 import { goProgram } from '../load/go-load.js';
 import type { Load } from '../measure/measure.js';
-import { PREVIOUS } from '../measure/result-table.js';
-import { withinSeconds } from '../measure/time-limit.js';
+import { OTHER_BUILD } from '../measure/result-table.js';
 import { note } from '../note.js';
 import { scenarios } from '../operations/all-operations.js';
 import { measureOperations } from '../operations/measure-operations.js';
-import { type Failure, failureOf } from '../operations/run-scenario.js';
-import { type BigMemberSize, bigMemberFlags, bigMemberKeys, measureBigMember } from '../parts/big-member.js';
+import { measureBigMembers } from '../parts/big-member.js';
 import { measureDiskUse } from '../parts/disk-use.js';
 import { measureDeletion } from '../parts/mass-deletion.js';
 import { LARGE_VALUE_BYTES } from '../rows/put-and-get.js';
 import type { Row } from '../rows/row.js';
 import { GROUPS, measureRows, onClusters } from './measure-rows.js';
 import { type Comparison, type Conditions, describeRun, type Parts, type RowResults } from './results.js';
-import { OPERATION_TARGETS } from './targets.js';
 
-export interface ReportOptions extends Load, BigMemberSize {
-  /** Path of the previous release's kvd. */
+export interface ReportOptions extends Load {
+  /** Path of another build's kvd. Its figures are printed, but not saved. */
   readonly against?: string;
-  readonly againstName: string;
+  readonly againstName?: string;
+  /** The data and the length of the updates of the part `big-member`. */
+  readonly gigabytes: number;
+  readonly minutes: number;
   readonly etcdBuild?: string;
   readonly runs: number;
   readonly timeout: number;
@@ -33,18 +34,19 @@ export interface ReportOptions extends Load, BigMemberSize {
 
 export type Part = keyof Parts;
 
-const serversOf = ({ against }: ReportOptions): Server[] => [
-  HEXKEEP,
-  ETCD,
-  ...(against === undefined ? [] : [{ ...HEXKEEP, name: PREVIOUS, kvd: against }]),
-];
+const OPERATIONS = ['fill', 'list', 'list-cold', 'delete', 'compact-range'];
 
-const conditions = ({ etcdBuild, against, againstName, keys }: ReportOptions): Conditions => ({
+function serversOf({ against, againstName }: ReportOptions): Server[] {
+  const name = againstName === undefined ? OTHER_BUILD : `${OTHER_BUILD} (${againstName})`;
+  return [HEXKEEP, ETCD, ...(against === undefined ? [] : [{ ...HEXKEEP, name, kvd: against }])];
+}
+
+const conditions = ({ etcdBuild, keys, runs }: ReportOptions): Conditions => ({
   run: describeRun(),
   etcd: etcdVersion(),
   etcdBuild,
-  previous: against === undefined ? undefined : againstName,
   keys,
+  runs,
 });
 
 /** The encrypted cluster runs next to the plain one, with which it is compared. */
@@ -57,9 +59,7 @@ export async function rowResults(
   meter = onClusters(options),
 ): Promise<RowResults> {
   const { seconds, warmUp, runs } = options;
-  const about = { ...conditions(options), seconds, warmUp, runs };
-  const rows = await measureRows(groups, servers, runs, meter);
-  return { ...about, ...(!rows.some(({ outcomes }) => PREVIOUS in outcomes) && { previous: undefined }), rows };
+  return { ...conditions(options), seconds, warmUp, rows: await measureRows(groups, servers, runs, meter) };
 }
 
 async function productionResults(given: ReportOptions): Promise<Parts['production']> {
@@ -79,31 +79,7 @@ export async function operationResults(names: readonly string[], options: Report
   const setup = { keys: options.keys, valueBytes: LARGE_VALUE_BYTES, members: 3, timeout: options.timeout };
   const columns = serversOf(options).map((server) => ({ name: server.name, server, setup }));
   const about = { ...conditions(options), valueBytes: LARGE_VALUE_BYTES };
-  return { ...about, operations: await measureOperations(scenarios, names, columns) };
-}
-
-/** Runs `work` on a new cluster of each server in turn, and deletes the cluster's data. */
-async function onEach<T>(
-  servers: readonly Server[],
-  setup: Pick<ClusterOptions, 'size' | 'flags'>,
-  seconds: number,
-  work: (cluster: Cluster) => Promise<T>,
-): Promise<Record<string, T | Failure>> {
-  const outcomes: Record<string, T | Failure> = {};
-  for (const server of servers) {
-    let cluster: Cluster | undefined;
-    try {
-      cluster = await Cluster.start({ ...clusterOptions(server), ...setup });
-      outcomes[server.name] = await withinSeconds(seconds, work(cluster));
-    } catch (error) {
-      note(cluster?.logs(1_500) ?? (error as Error).message);
-      outcomes[server.name] = failureOf(error);
-    } finally {
-      await cluster?.close();
-    }
-    note(`${server.name}: ${JSON.stringify(outcomes[server.name])}`);
-  }
-  return outcomes;
+  return { ...about, operations: await measureOperations(scenarios, names, columns, options.runs, mediansOrFailure) };
 }
 
 type PartTable = {
@@ -126,7 +102,7 @@ export const PARTS: PartTable = {
     measure: productionResults,
   },
   variants: {
-    summary: 'encryption at rest, the previous release, and puts during a compaction',
+    summary: 'encryption at rest, and puts during a compaction',
     measure: (o) => rowResults(GROUPS.variants, o, allServers(o)),
   },
   more: {
@@ -135,15 +111,16 @@ export const PARTS: PartTable = {
   },
   operations: {
     summary: 'bulk fill, lists, range delete and compaction',
-    measure: (options) => operationResults(Object.keys(OPERATION_TARGETS), options),
+    measure: (options) => operationResults(OPERATIONS, options),
   },
   deletion: {
     summary: 'the delay of writes during a mass deletion, for this build and etcd',
     measure: async (options) => {
-      const about = { ...conditions(options), previous: undefined, keys: 10 * options.keys };
+      const about = { ...conditions(options), keys: 10 * options.keys };
       const work = (cluster: Cluster) => measureDeletion(cluster, about.keys);
-      // The fill, the deletion and the compaction.
-      return { ...about, outcomes: await onEach([HEXKEEP, ETCD], { size: 3 }, 3 * options.timeout, work) };
+      // The time is for the fill, the deletion and the compaction.
+      const setup = { size: 3, runs: options.runs, seconds: 3 * options.timeout };
+      return { ...about, outcomes: await onEach([HEXKEEP, ETCD], setup, work) };
     },
   },
   disk: {
@@ -151,20 +128,17 @@ export const PARTS: PartTable = {
     measure: async (options) => {
       const about = { ...conditions(options), keys: Math.ceil(options.keys / 2) };
       const work = (cluster: Cluster) => measureDiskUse(cluster, about.keys);
-      return { ...about, outcomes: await onEach(serversOf(options), { size: 1 }, 3 * options.timeout, work) };
+      const setup = { size: 1, runs: options.runs, seconds: 3 * options.timeout };
+      return { ...about, outcomes: await onEach(serversOf(options), setup, work) };
     },
   },
   'big-member': {
     summary: 'start time, memory and disk use of one member; needs free space for three times its data',
     measure: async (options) => {
-      const { gigabytes, minutes, timeout } = options;
-      const about = { run: describeRun(), keys: bigMemberKeys(options), gigabytes, minutes };
+      const { gigabytes, minutes, timeout, runs } = options;
+      const data = { keys: Math.ceil((gigabytes * 1e9) / LARGE_VALUE_BYTES), valueBytes: LARGE_VALUE_BYTES, minutes };
       const seconds = 60 * minutes + (2 + gigabytes) * timeout;
-      const work = (cluster: Cluster) => measureBigMember(cluster, options);
-      return {
-        ...about,
-        outcomes: await onEach([HEXKEEP], { size: 1, flags: bigMemberFlags(options) }, seconds, work),
-      };
+      return { run: describeRun(), runs, ...data, outcomes: await measureBigMembers([HEXKEEP], data, runs, seconds) };
     },
   },
 };

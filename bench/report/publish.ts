@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
 import { ROOT } from '../../test/support/harness/paths.js';
+import { OTHER_BUILD, OURS, PEER } from '../measure/result-table.js';
 import { note } from '../note.js';
 import { scaleOutChart } from '../scale-out/chart.js';
 import { merge, type Point } from '../scale-out/results.js';
@@ -36,17 +37,31 @@ export const outOption = (partial: string[]): Option =>
     .argParser(outputFolder)
     .conflicts(partial);
 
+const PUBLISHED_RUNS_MIN = 3;
+
+/** Exits before a measurement whose figures would be published without enough runs. */
+export function checkRuns(folder: string | undefined, runs: number): void {
+  if (folder === undefined || resolve(folder) !== DOCS || runs >= PUBLISHED_RUNS_MIN) return;
+  note(
+    `error: published figures are medians of at least ${PUBLISHED_RUNS_MIN} runs: raise --runs, or choose another --out`,
+  );
+  process.exit(2);
+}
+
 function write(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);
 }
 
-const rounded = (_key: string, value: unknown): unknown =>
-  typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
+/** Rounds the figures, and leaves out those of the build that `--against` selects. */
+function published(key: string, value: unknown): unknown {
+  if (key.startsWith(OTHER_BUILD)) return undefined;
+  return typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
+}
 
 /** The results are written first, so that `--render` can repeat the rest if it fails. */
 const save = (folder: string, name: Name, results: object): void =>
-  write(resultsFile(folder, name), `${JSON.stringify(results, rounded, 2)}\n`);
+  write(resultsFile(folder, name), `${JSON.stringify(results, published, 2)}\n`);
 
 /** Writes the results, and beside them a page with their tables. */
 export function publishScaling(folder: string, name: Name, results: Scaling): void {
@@ -71,7 +86,8 @@ function updatePage(folder: string, sections: Record<string, string>): void {
 
 /** Replaces the given results of the scale-out benchmark, and keeps the others. */
 export function publishScaleOut(folder: string, points: readonly Point[]): void {
-  const results = update<Point[]>(folder, 'scale-out', (earlier) => merge(earlier, points));
+  const own = points.filter(({ server }) => server === OURS || server.startsWith(PEER));
+  const results = update<Point[]>(folder, 'scale-out', (earlier) => merge(earlier, own));
   updatePage(folder, scaleOutSections(results));
   write(join(folder, 'images', 'scale-out.svg'), scaleOutChart(results));
 }

@@ -3,21 +3,20 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
 import { ROOT } from '../../test/support/harness/paths.js';
+import { mediansOrFailure } from '../clusters/on-each.js';
 import { ETCD, HEXKEEP } from '../clusters/servers.js';
 import type { Cost } from '../measure/cost.js';
-import type { Measurement } from '../measure/result-table.js';
-import { operationNames } from '../operations/all-operations.js';
+import { type Measurement, middle, OTHER_BUILD } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import { rowsNamed } from '../rows/all-rows.js';
 import { scaleOutSections } from '../scale-out/tables.js';
 import { chart } from './chart.js';
-import { GROUPS, type GroupMeter, measureRows } from './measure-rows.js';
+import { type GroupMeter, measureRows } from './measure-rows.js';
 import { PARTS } from './parts.js';
 import { DOCS, publishComparison, publishScaling, saved } from './publish.js';
 import { type Comparison, MAIN_PARTS, type Parts, type RowOutcomes, type RowResults, type Scaling } from './results.js';
 import { comparisonSections, readmeSections, withSections } from './sections.js';
-import { coresTable, rowsTable, scalingTable, targetsTable } from './tables.js';
-import { OPERATION_TARGETS, ROW_TARGETS, verdicts } from './targets.js';
+import { coresTable, deletionTable, rowsTable, scalingTable } from './tables.js';
 
 const measured = (perSecond: number, cpuUs: number, otherCores = 0): Measurement => ({
   perSecond,
@@ -42,79 +41,31 @@ const rowResults = (rows: RowOutcomes[], etcd = '3.6.14'): RowResults => ({
 });
 const body = (table: string): string[] => table.split('\n').slice(2);
 
-const PREVIOUS = 'previous release';
-const ENCRYPTED = 'hexkeep, encrypted disk';
 const operations = (...all: OperationResult[]): Parts['operations'] => ({
   run,
   etcd: '3.6.14',
   keys: 100_000,
+  runs: 3,
   valueBytes: 2_000,
   operations: all,
-});
-const targetsOf = (comparison: Comparison): string[] => body(targetsTable(verdicts(comparison)));
-
-describe('the targets', () => {
-  it('compare a row with etcd and the previous release, and encryption with plain members', () => {
-    const outcomes = {
-      hexkeep: measured(2_000, 60),
-      etcd: measured(1_000, 100),
-      [PREVIOUS]: measured(1, 75),
-      [ENCRYPTED]: measured(1, 75),
-    };
-    expect(targetsOf({ variants: rowResults([row('put64', outcomes)]) })).toEqual([
-      '| put64 | at least 2× the throughput of etcd | 2.00× | met |',
-      '| put64 | at most 0.75× the CPU of the previous release | 0.80× | **missed** |',
-      '| put64 | encrypted: at most 1.25× the CPU of plain members | 1.25× | met |',
-    ]);
-  });
-
-  it('take both figures of a ratio from the same part', () => {
-    const small = rowResults([row('put64', { hexkeep: measured(3_000, 10), etcd: measured(1_000, 1) })]);
-    const variants = rowResults([
-      row('put64', { hexkeep: measured(1, 50), etcd: measured(1, 1), [PREVIOUS]: measured(1, 100) }),
-    ]);
-    expect(verdicts({ small, variants }).map((one) => one.measured)).toEqual([3, 0.5]);
-  });
-
-  it('are missed if Hexkeep fails, and unknown without a figure to compare with', () => {
-    const part = operations(
-      operation('fill', { hexkeep: FAILED, etcd: cost(1) }),
-      operation('delete', { hexkeep: cost(1), etcd: FAILED }),
-    );
-    expect(verdicts({ operations: part }).map(({ isMet }) => isMet)).toEqual([false, false, undefined, undefined]);
-  });
-
-  it.each([
-    [900, '0.90× | met'],
-    [890, '0.89× | **missed**'],
-  ])('compare %d puts/s during a compaction with 1,000 without', (perSecond, expected) => {
-    const rows = [
-      row('bigput64', { hexkeep: measured(1_000, 1) }),
-      row('compactput64', { hexkeep: measured(perSecond, 1) }),
-    ];
-    expect(targetsOf({ variants: rowResults(rows) }).at(-1)).toContain(expected);
-  });
-
-  it('judge the slower start of a big member, and do not count a short run as an hour', () => {
-    const disk = { liveBytes: 1e9, updatedBytes: 1, diskBytes: 1.5e9, peakDiskBytes: 3e9 };
-    const hexkeep = { ...disk, anonymousBytes: 601e6, startSeconds: 1, crashStartSeconds: 6 };
-    const lines = targetsOf({ 'big-member': { run, keys: 1, gigabytes: 1, minutes: 2, outcomes: { hexkeep } } });
-    expect(lines.map((line) => line.split(' | ').slice(2).join(' '))).toEqual([
-      '6.00 s **missed** |',
-      '601 MB **missed** |',
-      '1.50× unknown |',
-    ]);
-    expect(lines[0]).toContain('1 GB, after 2 min');
-  });
 });
 
 describe('the tables', () => {
   it('mark a noisy measurement, and give the reason for a failure', () => {
     expect(body(rowsTable([row('put64', { hexkeep: measured(2_000, 60, 0.5), etcd: FAILED })]))).toEqual([
-      '| put64 | hexkeep | 2,000 (noisy) | 2.00 | 4.00 | 60.0 | 5.00 |',
-      '|  | etcd | **failed** | – | – | – | – |',
+      '| put64 | hexkeep | 2,000 (noisy) | 2.00 | 4.00 | 60.0 |',
+      '|  | etcd | **failed** | – | – | – |',
       '',
       `- Failed: put64 (etcd): \`${FAILED.error}\``,
+    ]);
+  });
+
+  it('show the median and the range of each figure, unless a run has failed', () => {
+    const runs = [3, 1, 8].map((n) => ({ deleteMs: n, compactMs: 100 - n, otherMs: 5, insideMs: 6 }));
+    const outcomes = { hexkeep: mediansOrFailure(runs), etcd: mediansOrFailure([...runs, FAILED]) };
+    expect(body(deletionTable(outcomes)).slice(0, 2)).toEqual([
+      '| hexkeep | 3.00 (1.00–8.00) | 97.0 (92.0–99.0) | 5.00 | 6.00 |',
+      '| etcd | **failed** | – | – | – |',
     ]);
   });
 
@@ -133,15 +84,6 @@ describe('the tables', () => {
     [cost(1), FAILED, /1\.00 \/ failed.*missed/],
   ])('judge the growth from %j to %j', (small, large, expected) => {
     expect(body(scalingTable([operation('list', { small, large })]))[0]).toMatch(expected);
-  });
-
-  it('have targets only for what the report measures', () => {
-    expect(
-      Object.values(GROUPS)
-        .flat(2)
-        .map(({ name }) => name),
-    ).toEqual(expect.arrayContaining(Object.keys(ROW_TARGETS)));
-    expect(operationNames).toEqual(expect.arrayContaining(Object.keys(OPERATION_TARGETS)));
   });
 });
 
@@ -178,14 +120,15 @@ describe('the page', () => {
     const page = (): string => readFileSync(join(folder, 'benchmarks.md'), 'utf8');
     publishComparison(folder, comparison);
     const first = page();
-    for (const text of ['| fill | hexkeep | 1.00 |', '| 2.00× | met |', '## Method']) expect(first).toContain(text);
+    for (const text of ['| fill | hexkeep | 1.00 |', '| put64 | hexkeep | 2,000 |', '## Method'])
+      expect(first).toContain(text);
     publishComparison(folder, saved<Comparison>(folder, 'comparison'));
     expect(page()).toBe(first);
   });
 
   it('keeps the parts that were not measured', () => {
     const folder = emptyFolder();
-    const large = { ...rowResults([row('bigput64', {})], '3.7.1'), etcdBuild: 'from source', previous: '0.1' };
+    const large = { ...rowResults([row('bigput64', {})], '3.7.1'), etcdBuild: 'from source' };
     publishComparison(folder, comparison);
     publishComparison(folder, { large });
     expect(saved<Comparison>(folder, 'comparison')).toEqual({
@@ -193,14 +136,19 @@ describe('the page', () => {
       ...comparison,
       large,
     });
-    expect(readFileSync(join(folder, 'benchmarks.md'), 'utf8')).toContain(
-      'beside etcd 3.7.1 (from source) and the previous release (0.1), for: bigput64.',
-    );
+    expect(readFileSync(join(folder, 'benchmarks.md'), 'utf8')).toContain('etcd is 3.7.1 (from source): large.');
+  });
+
+  it('does not get the figures of another build', () => {
+    const folder = emptyFolder();
+    const outcomes = { hexkeep: measured(2, 1), [`${OTHER_BUILD} (0.2.0)`]: measured(1, 1) };
+    publishComparison(folder, { variants: rowResults([row('put64', outcomes)]) });
+    expect(saved<Comparison>(folder, 'comparison').variants?.rows).toEqual([row('put64', { hexkeep: measured(2, 1) })]);
   });
 
   it('has the markers of every part', () => {
     const names = [
-      'targets',
+      'conditions',
       'main',
       'cores',
       ...Object.keys(scaleOutSections([])),
@@ -242,8 +190,8 @@ describe('the runs of a row', () => {
 
   it('alternate, and give the median unless one fails', async () => {
     const outcomes = [measured(900, 2), measured(1, 1), FAILED, measured(100, 9), measured(200, 1), measured(1, 1)];
-    expect(await play('put64', outcomes)).toEqual([
-      { hexkeep: measured(200, 2), etcd: FAILED },
+    expect(await play('put64', outcomes)).toMatchObject([
+      { hexkeep: { ...measured(200, 2), ranges: { perSecond: [100, 900], cpuUs: [1, 9] } }, etcd: FAILED },
       'hexkeep etcd etcd hexkeep hexkeep etcd',
     ]);
   });
@@ -253,34 +201,24 @@ describe('the runs of a row', () => {
   });
 });
 
-describe('the README', () => {
-  const rows = [
-    row('get64', { hexkeep: measured(3_000, 20), etcd: measured(1_000, 60) }),
-    row('bigput64', { hexkeep: measured(500, 200), etcd: measured(1_000, 100) }),
-    row('kubernetes', { hexkeep: FAILED, etcd: measured(1_000, 100) }),
-  ];
-  it("has the Go client's rows, as do the page and its targets", () => {
-    const part = rowResults([row('go-get', { hexkeep: measured(3_000, 33), etcd: measured(1_000, 60) })]);
-    const comparison = { small: rowResults(rows), production: { ...part, client: '3.6.1', connections: 1_000 } };
-    expect(readmeSections(comparison)['performance']).toMatch(
-      /1,000 connections .* 3\.6\.1,.*go-get.*plaintext.*get64/s,
-    );
-    expect(comparisonSections(comparison)['production']).toContain('| go-get | hexkeep | 3,000 |');
-    expect(targetsOf(comparison)).toContain('| go-get | at most 0.5× the CPU of etcd | 0.55× | **missed** |');
-  });
-
-  it('has the method, and the rows that Hexkeep loses or fails', () => {
-    const text = readmeSections({ small: rowResults(rows) })['performance'];
-    expect(text).toContain('beside etcd 3.6.14.\nEach figure is the median of 3 alternating runs of 6 s after 4 s');
-    expect(text?.split('\n').slice(-3)).toEqual([
-      '| get64 | 3,000 / 1,000 | 3.00× | 2.00 / 2.00 | 4.00 / 4.00 | 20.0 / 60.0 |',
-      '| bigput64 | 500 / 1,000 | 0.50× | 2.00 / 2.00 | 4.00 / 4.00 | 200 / 100 |',
-      '| kubernetes | failed / 1,000 | – | failed / 2.00 | failed / 4.00 | failed / 100 |',
-    ]);
-  });
+it('gives the README its headlines, also those that Hexkeep loses or fails', () => {
+  const gap = { ...measured(1, 1), perSecond: undefined };
+  const small = rowResults([
+    row('gap', { hexkeep: gap, etcd: gap }),
+    row('bigput64', { hexkeep: measured(1, 1), etcd: measured(1, 1) }),
+    row('put64', { hexkeep: middle([500, 400, 700].map((n) => measured(n, 1))), etcd: measured(1_000, 1) }),
+    row('get64', { hexkeep: FAILED, etcd: measured(1_000, 1) }),
+  ]);
+  expect(body(readmeSections({ small })['performance'] ?? '')).toEqual([
+    '| puts/s | 500 (400–700) | 1,000 | 0.50× |',
+    '| linearizable gets/s | failed | 1,000 | – |',
+    '| time without writes after `kill -9` of the leader | 2.00 ms (worst 4.00) | 2.00 ms (worst 4.00) | – |',
+    '',
+    'Medians of 3 runs on 2 cores, beside etcd 3.6.14.',
+  ]);
 });
 
-describe('the saved results; if this fails, run `npm run bench:report -- --out docs --render`', () => {
+describe('the saved results; if this fails, run `npm run bench -- report --out docs --render`', () => {
   const results = saved<Comparison>(DOCS, 'comparison');
   const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 

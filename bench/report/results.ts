@@ -5,7 +5,7 @@ import type { Measurement } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import type { Size } from '../operations/operation.js';
 import { type Failure, isFailure } from '../operations/run-scenario.js';
-import type { BigMember, BigMemberSize } from '../parts/big-member.js';
+import type { BigMember, BigMemberData } from '../parts/big-member.js';
 import type { DiskUse } from '../parts/disk-use.js';
 import type { DeletionDelays } from '../parts/mass-deletion.js';
 
@@ -35,16 +35,14 @@ export interface Conditions {
   readonly etcd: string;
   /** How etcd was built, if that differs from its release. */
   readonly etcdBuild?: string | undefined;
-  /** The name of the previous release, if it was measured. */
-  readonly previous?: string | undefined;
   readonly keys: number;
+  /** The figures are the medians of this many runs. */
+  readonly runs: number;
 }
 
 export interface RowResults extends Conditions {
   readonly seconds: number;
   readonly warmUp: number;
-  /** The figures are the medians of this many runs. */
-  readonly runs: number;
   readonly rows: readonly RowOutcomes[];
 }
 
@@ -63,7 +61,7 @@ export interface ServerResults<T> extends Conditions {
   readonly outcomes: Record<string, T | Failure>;
 }
 
-/** The parts whose rows the README and the chart show. */
+/** The parts whose rows the chart shows. */
 export const MAIN_PARTS = ['small', 'large', 'kubernetes', 'failover'] as const;
 export const ROW_PARTS = [...MAIN_PARTS, 'production', 'variants', 'more'] as const;
 export type RowPart = (typeof ROW_PARTS)[number];
@@ -73,7 +71,7 @@ export interface Parts extends Record<RowPart, RowResults> {
   readonly operations: OperationResults;
   readonly deletion: ServerResults<DeletionDelays>;
   readonly disk: ServerResults<DiskUse>;
-  readonly 'big-member': Pick<ServerResults<BigMember>, 'run' | 'keys' | 'outcomes'> & BigMemberSize;
+  readonly 'big-member': Pick<ServerResults<BigMember>, 'run' | 'runs' | 'outcomes'> & BigMemberData;
 }
 
 /** The parts that have been measured. */
@@ -82,7 +80,7 @@ export type Comparison = Partial<Parts>;
 export const mainResults = (comparison: Comparison): RowResults[] =>
   MAIN_PARTS.flatMap((part) => comparison[part] ?? []);
 
-/** The rows of the README and the chart. */
+/** The rows of the chart. */
 export const headlineRows = (comparison: Comparison): RowOutcomes[] =>
   mainResults(comparison).flatMap(({ rows }) => rows);
 

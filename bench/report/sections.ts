@@ -1,12 +1,8 @@
 // The generated parts of docs/benchmarks.md and the README, by the names of their markers.
 
-import { formatNumber, PREVIOUS } from '../measure/result-table.js';
-import type { BigMember } from '../parts/big-member.js';
-import type { DiskUse } from '../parts/disk-use.js';
-import type { DeletionDelays } from '../parts/mass-deletion.js';
+import { GROWTH_MAX, SCALING_FACTOR } from './growth.js';
 import {
   type Comparison,
-  type Conditions,
   headlineRows,
   mainResults,
   type Parts,
@@ -15,136 +11,102 @@ import {
   type Scaling,
 } from './results.js';
 import {
+  bigMemberTable,
   coresTable,
   costTable,
+  deletionTable,
+  diskTable,
   headlineTable,
-  megabytes,
-  outcomesTable,
   rowsTable,
   scalingTable,
-  targetsTable,
 } from './tables.js';
-import { GROWTH_MAX, SCALING_FACTOR, verdicts } from './targets.js';
 
 export type Sections = Readonly<Record<string, string>>;
 
 const count = (n: number): string => n.toLocaleString('en-US');
 export const machine = ({ date, cores, node }: Run): string => `on ${date} with ${cores} cores and Node.js ${node}`;
 
-function measured({ run, etcd, etcdBuild, previous }: Conditions): string {
-  const others = [`etcd ${etcd}${etcdBuild === undefined ? '' : ` (${etcdBuild})`}`];
-  if (previous !== undefined) others.push(`the ${PREVIOUS} (${previous})`);
-  return `Measured ${machine(run)}, beside ${others.join(' and ')}.`;
-}
+const distinct = <T>(values: readonly T[]): T[] => [...new Set(values)];
 
-const method = ({ runs, seconds, warmUp, keys }: RowResults): string =>
-  `Each figure is ${runs === 1 ? 'one run' : `the median of ${runs} alternating runs`} of ${seconds} s after ${warmUp} s of warm-up, with ${count(keys)} keys.`;
-
-/** States the conditions of the parts once if they agree, and otherwise names the rows to which each applies. */
-function conditionsOf(parts: readonly RowResults[], describe: (part: RowResults) => string): string[] {
-  const texts = [...new Set(parts.map(describe))];
-  if (texts.length <= 1) return texts;
-  return texts.map((text) => {
-    const titles = parts
-      .filter((part) => describe(part) === text)
-      .flatMap(({ rows }) => rows.map(({ title }) => title));
-    return `${text.slice(0, -1)}, for: ${titles.join('; ')}.`;
-  });
-}
-
-/** The failover has rounds of its own, so the length and number of runs do not apply to it. */
-const introduction = (parts: readonly RowResults[], failover: RowResults | undefined, describe = measured): string =>
-  [
-    ...conditionsOf(parts, describe),
-    ...conditionsOf(
-      parts.filter((part) => part !== failover),
-      method,
+/** When, where and beside which etcd the parts were measured. Parts that differ from others are named. */
+function conditionsSection(comparison: Comparison): string {
+  const parts = Object.entries(comparison) as [string, Parts[keyof Parts]][];
+  const grouped = (describe: (part: Parts[keyof Parts]) => string | undefined): string[] => {
+    const texts = distinct(parts.flatMap(([, part]) => describe(part) ?? []));
+    const namesOf = (text: string): string[] => parts.flatMap(([name, part]) => (describe(part) === text ? name : []));
+    return texts.map((text) => (texts.length === 1 ? `${text}.` : `${text}: ${namesOf(text).join(', ')}.`));
+  };
+  return [
+    ...grouped(({ run }) => `Measured ${machine(run)}`),
+    ...grouped((part) =>
+      'etcd' in part ? `etcd is ${part.etcd}${part.etcdBuild === undefined ? '' : ` (${part.etcdBuild})`}` : undefined,
     ),
   ].join('\n');
+}
 
-const CELLS = 'Cells show Hexkeep / etcd.';
+const runsOf = ({ runs }: { readonly runs: number }): string => (runs === 1 ? 'One run' : `Medians of ${runs} runs`);
 
-const rowsSection = (parts: readonly RowResults[], failover?: RowResults): string =>
-  `${introduction(parts, failover)}\n\n${rowsTable(parts.flatMap(({ rows }) => rows))}`;
+const method = (part: RowResults): string =>
+  `${runsOf(part)} of ${part.seconds} s after ${part.warmUp} s of warm-up, with ${count(part.keys)} keys.`;
 
-const productionShape = ({ connections, client }: Parts['production']): string =>
-  `These rows use mutual TLS, authentication and ${count(connections)} connections of etcd's Go client ${client}, each with one caller.`;
+/** The failover has rounds of its own, so the length and number of runs do not apply to it. */
+function rowsSection(parts: readonly RowResults[], failover?: RowResults): string {
+  const methods = distinct(parts.filter((part) => part !== failover).map(method));
+  return `${methods.join('\n')}\n\n${rowsTable(parts.flatMap(({ rows }) => rows))}`;
+}
+
+const productionSection = (part: Parts['production']): string =>
+  `The client is ${part.client}, with ${count(part.connections)} connections.\n${rowsSection([part])}`;
 
 const operationsSection = (part: Parts['operations']): string =>
-  `${measured(part)}\nEach operation runs once on ${count(part.keys)} keys. The values have ${count(part.valueBytes)} B for the fill and the lists, and 256 B for the deletion.\n\n${costTable(part.operations)}`;
+  `${runsOf(part)} with ${count(part.keys)} keys. Values have ${count(part.valueBytes)} B, and 256 B for the deletion.\n\n${costTable(part.operations)}`;
 
-const deletionSection = (part: Parts['deletion']): string =>
-  `${measured(part)}\nOne run, which deletes ${count(part.keys)} keys.\n\n${outcomesTable<DeletionDelays>(
-    'server',
-    part.outcomes,
-    [
-      ['deletion ms', (d) => formatNumber(d.deleteMs)],
-      ['compaction ms', (d) => formatNumber(d.compactMs)],
-      ['longest put to another key, ms', (d) => formatNumber(d.otherMs)],
-      ['longest put into the deleted range, ms', (d) => formatNumber(d.insideMs)],
-    ],
-  )}`;
-
-const diskSection = (part: Parts['disk']): string =>
-  `${measured(part)}\nOne run with ${count(part.keys)} objects.\n\n${outcomesTable<DiskUse>('server', part.outcomes, [
-    ['keys and values MB', (d) => megabytes(d.liveBytes)],
-    ['disk after the fill MB', (d) => megabytes(d.filledBytes)],
-    ['after the updates MB', (d) => megabytes(d.updatedBytes)],
-    ['whole directory MB', (d) => megabytes(d.totalBytes)],
-  ])}`;
-
-const bigMemberSection = (part: Parts['big-member']): string =>
-  `Measured ${machine(part.run)}. One run with ${count(part.keys)} keys and ${part.minutes} min of updates.\n\n${outcomesTable<BigMember>(
-    'server',
-    part.outcomes,
-    [
-      ['live data MB', (m) => megabytes(m.liveBytes)],
-      ['updates MB', (m) => megabytes(m.updatedBytes)],
-      ['disk at the end MB', (m) => megabytes(m.diskBytes)],
-      ['peak disk MB', (m) => megabytes(m.peakDiskBytes)],
-      ['peak anonymous memory MB', (m) => megabytes(m.anonymousBytes)],
-      ['start s', (m) => formatNumber(m.startSeconds)],
-      ['start after kill -9 s', (m) => formatNumber(m.crashStartSeconds)],
-    ],
-  )}`;
+const keysSection = (part: { readonly runs: number; readonly keys: number }, table: string, more = ''): string =>
+  `${runsOf(part)} with ${count(part.keys)} keys${more}.\n\n${table}`;
 
 /** Has a section for each table of which `comparison` has a part. */
 export function comparisonSections(comparison: Comparison): Sections {
-  const { failover, production, variants, more, operations, deletion, disk, 'big-member': bigMember } = comparison;
-  const [main, all] = [mainResults(comparison), verdicts(comparison)];
+  const { failover, production, variants, more, operations, deletion, disk, 'big-member': big } = comparison;
+  const main = mainResults(comparison);
   // The watch row has a fixed rate, so most of its CPU time does not depend on the requests.
   const saturated = headlineRows(comparison).filter(
     ({ name, outcomes }) =>
       name !== 'watch' && Object.values(outcomes).some((m) => 'threadUs' in m && m.threadUs !== undefined),
   );
-  const score = `Hexkeep meets ${all.filter(({ isMet }) => isMet === true).length} of these ${all.length} targets.`;
   return {
+    conditions: conditionsSection(comparison),
     ...(main.length > 0 && { main: rowsSection(main, failover) }),
-    ...(saturated.length > 0 && { cores: `${CELLS}\n\n${coresTable(saturated)}` }),
-    ...(production !== undefined && { production: `${productionShape(production)}\n${rowsSection([production])}` }),
-    ...(variants !== undefined && { variants: rowsSection([variants]) }),
-    ...(more !== undefined && { more: rowsSection([more]) }),
-    ...(operations !== undefined && { operations: operationsSection(operations) }),
-    ...(deletion !== undefined && { deletion: deletionSection(deletion) }),
-    ...(disk !== undefined && { disk: diskSection(disk) }),
-    ...(bigMember !== undefined && { 'big-member': bigMemberSection(bigMember) }),
-    ...(all.length > 0 && { targets: `${score}\n\n${targetsTable(all)}` }),
+    ...(saturated.length > 0 && { cores: `Cells show Hexkeep / etcd.\n\n${coresTable(saturated)}` }),
+    ...(production && { production: productionSection(production) }),
+    ...(variants && { variants: rowsSection([variants]) }),
+    ...(more && { more: rowsSection([more]) }),
+    ...(operations && { operations: operationsSection(operations) }),
+    ...(deletion && { deletion: keysSection(deletion, deletionTable(deletion.outcomes)) }),
+    ...(disk && { disk: keysSection(disk, diskTable(disk.outcomes)) }),
+    ...(big && { 'big-member': keysSection(big, bigMemberTable(big.outcomes), ` and ${big.minutes} min of updates`) }),
   };
 }
 
+/** The rows of the README, with their titles there. */
+const HEADLINES: Readonly<Record<string, string>> = {
+  put64: 'puts/s',
+  get64: 'linearizable gets/s',
+  kubernetes: 'writes/s of a Kubernetes-shaped mix',
+  'go-put': "puts/s with TLS, authentication and etcd's Go client",
+  'go-first-puts': "the same in a new cluster's first seconds",
+  gap: 'time without writes after `kill -9` of the leader',
+};
+
 export function readmeSections(comparison: Comparison): Sections {
-  const briefly = (part: Conditions): string => measured({ ...part, etcdBuild: undefined, previous: undefined });
-  const { production, failover } = comparison;
-  const tableOf = (shape: string, parts: readonly RowResults[]): string =>
-    `${shape}\n${introduction(parts, failover, briefly)} ${CELLS}\n\n${headlineTable(parts.flatMap(({ rows }) => rows))}`;
-  const tables = [
-    ...(production === undefined ? [] : [tableOf(productionShape(production), [production])]),
-    tableOf(
-      "These rows use plaintext, and a few connections of the project's own load generator.",
-      mainResults(comparison),
-    ),
-  ];
-  return { performance: tables.join('\n\n') };
+  const parts = [...mainResults(comparison), ...(comparison.production ? [comparison.production] : [])];
+  const all = parts.flatMap(({ rows }) => rows);
+  const rows = Object.entries(HEADLINES).flatMap(([name, title]) =>
+    all.filter((row) => row.name === name).map((row) => ({ ...row, title })),
+  );
+  const captions = parts
+    .filter((part) => part !== comparison.failover)
+    .map((part) => `${runsOf(part)} on ${part.run.cores} cores, beside etcd ${part.etcd}.`);
+  return { performance: `${headlineTable(rows)}\n\n${distinct(captions).join('\n')}` };
 }
 
 export function scalingSections({ run, keys, members, isEncrypted, operations, heap }: Scaling): Sections {
@@ -153,7 +115,7 @@ export function scalingSections({ run, keys, members, isEncrypted, operations, h
   if (operations.length > 0)
     sections['scaling'] = [
       `Measured ${machine(run)}, on ${cluster}. Values have 256 B. Cells show ${count(keys)} / ${count(keys * SCALING_FACTOR)} keys.\n` +
-        `The target is at most ${GROWTH_MAX} times the CPU time.`,
+        `The limit is ${GROWTH_MAX} times the CPU time.`,
       scalingTable(operations),
     ].join('\n\n');
   if (heap.operations.length > 0)

@@ -2,11 +2,15 @@
 
 import { BLOCK_MS_MIN, type Cost } from '../measure/cost.js';
 import { OTHER_CORES_MAX } from '../measure/measure.js';
+import type { Spread } from '../measure/medians.js';
 import { formatNumber, type Measurement, OURS, PEER } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import { type Failure, isFailure } from '../operations/run-scenario.js';
+import type { BigMember } from '../parts/big-member.js';
+import type { DiskUse } from '../parts/disk-use.js';
+import type { DeletionDelays } from '../parts/mass-deletion.js';
+import { growthOf } from './growth.js';
 import { figuresOf, type RowOutcomes } from './results.js';
-import { growthOf, type Verdict } from './targets.js';
 
 const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
 
@@ -41,55 +45,42 @@ const pairOf =
 export const times = (ratio: number): string =>
   Number.isFinite(ratio) ? `${ratio.toFixed(ratio < 10 ? 2 : 1)}×` : '–';
 const seconds = (value: number): string => (value < 0.1 ? value.toFixed(3) : formatNumber(value));
-const cpu = (cost: Cost): string => seconds(cost.cpuSeconds);
-const wall = (cost: Cost): string => seconds(cost.wallSeconds);
-export const megabytes = (bytes: number): string => Math.round(bytes / 1e6).toLocaleString('en-US');
-const peak = (cost: Cost): string => megabytes(cost.peakBytes);
+const megabytes = (bytes: number): string => Math.round(bytes / 1e6).toLocaleString('en-US');
+const blockMs = (ms: number): string => (ms < BLOCK_MS_MIN ? `<${BLOCK_MS_MIN}` : ms.toLocaleString('en-US'));
 
-function block(cost: Cost | undefined): string {
-  if (cost?.blockMs === undefined) return '–';
-  return cost.blockMs < BLOCK_MS_MIN ? `< ${BLOCK_MS_MIN}` : cost.blockMs.toLocaleString('en-US');
-}
+/** Returns a function that formats one figure, followed by the range of its runs. */
+const figure =
+  <Name extends string>(name: Name, format: (value: number) => string = formatNumber) =>
+  (figures: { readonly [N in Name]?: number | undefined } & Spread): string => {
+    const value: number | undefined = figures[name];
+    if (value === undefined) return '–';
+    const [least, most] = figures.ranges?.[name]?.map(format) ?? [];
+    return least === most ? format(value) : `${format(value)} (${least}–${most})`;
+  };
 
-const verdictWord = (isMet: boolean | undefined): string => {
-  if (isMet === undefined) return 'unknown';
-  return isMet ? 'met' : '**missed**';
-};
+const cpu = figure('cpuSeconds', seconds);
+const wall = figure('wallSeconds', seconds);
+const peak = figure('peakBytes', megabytes);
+const block = figure('blockMs', blockMs);
 
-export function targetsTable(all: readonly Verdict[]): string {
-  const lines = all.map(({ work, target, measured, unit, isMet }) => [
-    work,
-    target,
-    measured === undefined ? '–' : `${formatNumber(measured)}${unit}`,
-    verdictWord(isMet),
-  ]);
-  return table(['workload', 'target', 'measured:', 'result'], lines);
-}
+const noise = ({ otherCores }: Measurement): string => (otherCores > OTHER_CORES_MAX ? ' (noisy)' : '');
+const throughput = (m: Measurement): string => `${figure('perSecond')(m)}${noise(m)}`;
 
-const isNoisy = (outcomes: RowOutcomes['outcomes'], server: string): boolean =>
-  (figuresOf(outcomes, server)?.otherCores ?? 0) > OTHER_CORES_MAX;
-
-const titleOf = ({ title, outcomes }: RowOutcomes): string =>
-  [OURS, PEER].some((server) => isNoisy(outcomes, server)) ? `${title} (noisy)` : title;
-
-const throughputRatio = (ours: Measurement | undefined, etcd: Measurement | undefined): string =>
-  times((ours?.perSecond ?? Number.NaN) / (etcd?.perSecond ?? Number.NaN));
-
-/** The README's table; each cell has Hexkeep's figure and then etcd's. */
+/** The README's table. A row without a throughput shows its median time. */
 export function headlineTable(rows: readonly RowOutcomes[]): string {
-  const lines = rows.map((row) => {
-    const [ours, etcd] = [figuresOf(row.outcomes, OURS), figuresOf(row.outcomes, PEER)];
-    const cell = (figure: keyof Measurement): string =>
-      (ours ?? etcd) !== undefined && (ours ?? etcd)?.[figure] === undefined
-        ? '–'
-        : pairOf(ours, etcd)((m) => formatNumber(m[figure]));
-    return [titleOf(row), cell('perSecond'), throughputRatio(ours, etcd), cell('p50Ms'), cell('p99Ms'), cell('cpuUs')];
+  const cell = (m: Measurement | undefined): string => {
+    if (m === undefined) return 'failed';
+    return m.perSecond === undefined ? `${formatNumber(m.p50Ms)} ms (worst ${formatNumber(m.p99Ms)})` : throughput(m);
+  };
+  const lines = rows.map(({ title, outcomes }) => {
+    const [ours, etcd] = [figuresOf(outcomes, OURS), figuresOf(outcomes, PEER)];
+    return [title, cell(ours), cell(etcd), times((ours?.perSecond ?? Number.NaN) / (etcd?.perSecond ?? Number.NaN))];
   });
-  return table(['workload', 'requests/s:', 'ratio:', 'p50 ms:', 'p99 ms:', 'server CPU µs/request:'], lines);
+  return table(['workload', 'Hexkeep:', 'etcd:', 'ratio:'], lines);
 }
 
 /** A heading, and the function that formats its cells. */
-export type Column<T> = readonly [heading: string, format: (figures: T) => string];
+type Column<T> = readonly [heading: string, format: (figures: T) => string];
 
 const cellsOf = <T extends object>(outcome: T | Failure, columns: readonly Column<T>[]): string[] =>
   columns.map(([, format], i) => (isFailure(outcome) ? (i === 0 ? '**failed**' : '–') : format(outcome)));
@@ -110,24 +101,53 @@ function longTable<T extends object>(
   return withFailures(table([heading, 'server', ...columns.map(([name]) => `${name}:`)], lines), results);
 }
 
-/** One line for each outcome. `heading` says what their names are. */
-export function outcomesTable<T extends object>(
-  heading: string,
-  outcomes: Record<string, T | Failure>,
-  columns: readonly Column<T>[],
-): string {
+/** One line for each server. Columns without a figure are left out. */
+function serversTable<T extends object>(outcomes: Record<string, T | Failure>, all: readonly Column<T>[]): string {
+  const columns = all.filter(([, format]) =>
+    Object.values(outcomes).some((one) => isFailure(one) || format(one) !== '–'),
+  );
   const lines = Object.entries(outcomes).map(([name, outcome]) => [name, ...cellsOf(outcome, columns)]);
-  return withFailures(table([heading, ...columns.map(([name]) => `${name}:`)], lines), [{ title: heading, outcomes }]);
+  return withFailures(table(['server', ...columns.map(([name]) => `${name}:`)], lines), [
+    { title: 'server', outcomes },
+  ]);
 }
 
 /** Throughput, latency and CPU time. */
 export const rowsTable = (rows: readonly RowOutcomes[]): string =>
   longTable<Measurement>('workload', rows, [
-    ['requests/s', (m) => `${formatNumber(m.perSecond)}${m.otherCores > OTHER_CORES_MAX ? ' (noisy)' : ''}`],
-    ['p50 ms', (m) => formatNumber(m.p50Ms)],
-    ['p99 ms', (m) => formatNumber(m.p99Ms)],
-    ['server CPU µs/request', (m) => formatNumber(m.cpuUs)],
-    ['generator µs/request', (m) => formatNumber(m.generatorUs)],
+    ['requests/s', throughput],
+    ['p50 ms', figure('p50Ms')],
+    ['p99 ms', figure('p99Ms')],
+    ['server CPU µs/request', figure('cpuUs')],
+  ]);
+
+export const deletionTable = (outcomes: Record<string, DeletionDelays | Failure>): string =>
+  serversTable<DeletionDelays>(outcomes, [
+    ['deletion ms', figure('deleteMs')],
+    ['compaction ms', figure('compactMs')],
+    ['longest put outside ms', figure('otherMs')],
+    ['longest put inside ms', figure('insideMs')],
+  ]);
+
+export const diskTable = (outcomes: Record<string, DiskUse | Failure>): string =>
+  serversTable<DiskUse>(outcomes, [
+    ['data MB', figure('liveBytes', megabytes)],
+    ['after the fill MB', figure('filledBytes', megabytes)],
+    ['after the updates MB', figure('updatedBytes', megabytes)],
+    ['whole directory MB', figure('totalBytes', megabytes)],
+  ]);
+
+export const bigMemberTable = (outcomes: Record<string, BigMember | Failure>): string =>
+  serversTable<BigMember>(outcomes, [
+    ['data MB', figure('liveBytes', megabytes)],
+    ['updates MB', figure('updatedBytes', megabytes)],
+    ['disk MB', figure('diskBytes', megabytes)],
+    ['peak disk MB', figure('peakDiskBytes', megabytes)],
+    ['peak anonymous memory MB', figure('anonymousBytes', megabytes)],
+    ['start s', figure('startSeconds')],
+    ['after kill -9 s', figure('crashStartSeconds')],
+    ['fill s', figure('fillSeconds')],
+    ['first count s', figure('countSeconds', seconds)],
   ]);
 
 const LARGE_SERVER_CORES = 8;
@@ -161,9 +181,9 @@ export function scalingTable(results: readonly OperationResult[]): string {
   const lines = results.map((result) => {
     const pair = pairOf(figuresOf(result.outcomes, 'small'), figuresOf(result.outcomes, 'large'));
     const { ratio = Number.NaN, isMet } = growthOf(result);
-    return [result.title, pair(cpu), times(ratio), pair(wall), pair(peak), pair(block), verdictWord(isMet)];
+    return [result.title, pair(cpu), times(ratio), pair(wall), pair(peak), pair(block), isMet ? 'met' : '**missed**'];
   });
-  const headings = ['operation', 'CPU s:', 'growth:', 'wall s:', 'peak RSS MB:', 'longest block ms:', 'target'];
+  const headings = ['operation', 'CPU s:', 'growth:', 'wall s:', 'peak RSS MB:', 'longest block ms:', 'limit'];
   return withFailures(table(headings, lines), results);
 }
 

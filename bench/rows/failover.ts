@@ -3,7 +3,7 @@
 import { KVService } from '../../proto/gen/rpc.js';
 import type { Cluster } from '../../test/support/harness/cluster.js';
 import { sleep, until } from '../../test/support/harness/wait.js';
-import { WireClient } from '../load/wire-client.js';
+import { Connection } from '../load/connection.js';
 import { percentiles } from '../measure/latencies.js';
 import type { Row, RowContext, Sample } from './row.js';
 
@@ -17,7 +17,7 @@ const GAP_MS_MAX = 20_000;
  */
 async function oneGap(cluster: Cluster): Promise<number> {
   const leader = await cluster.leader();
-  const clients = cluster.members.filter((m) => m !== leader).map((m) => new WireClient(m.endpoint));
+  const clients = cluster.members.filter((m) => m !== leader).map((m) => new Connection(m.endpoint));
   const value = Buffer.alloc(256, 'v');
   let killedAt = Number.POSITIVE_INFINITY;
   let firstAfter: number | undefined;
@@ -25,7 +25,7 @@ async function oneGap(cluster: Cluster): Promise<number> {
   let sent = 0;
   const send = (): void => {
     const sentAt = performance.now();
-    const client = clients[sent % clients.length] as WireClient;
+    const client = clients[sent % clients.length] as Connection;
     client.unary(KVService.put, { key: Buffer.from(`bench-gap-${sent++ % 64}`), value }).then(
       () => {
         if (sentAt > killedAt) firstAfter ??= performance.now();

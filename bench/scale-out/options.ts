@@ -1,7 +1,8 @@
-// Command-line options of `npm run bench:scale-out`.
+// Command-line options of `npm run bench -- scale-out`.
 
-import { Command, InvalidArgumentError, Option } from 'commander';
-import { counts, positive, serverIn, whole } from '../options.js';
+import { InvalidArgumentError, Option } from 'commander';
+import { benchmark } from '../benchmarks.js';
+import { counts, positive, serverIn, someOf, whole } from '../options.js';
 import { outOption } from '../report/publish.js';
 import { PARTS, type Part } from './results.js';
 import { ROW_NAMES, type RowName } from './workloads.js';
@@ -28,14 +29,6 @@ export interface Options {
   readonly render: boolean;
 }
 
-const someOf =
-  <Name extends string>(names: readonly Name[]) =>
-  (text: string): Name[] => {
-    const given = text.split(',') as Name[];
-    if (given.some((name) => !names.includes(name))) throw new InvalidArgumentError(`choose from ${names.join(', ')}`);
-    return given;
-  };
-
 function percent(text: string): number {
   if (positive(text) > 100) throw new InvalidArgumentError('must be at most 100');
   return Number(text);
@@ -51,11 +44,10 @@ It needs Linux. HEXKEEP_ETCD selects the etcd binary. With --out, each row is sa
 A result that has failed, or for which the machine was too busy, is not saved, and the exit code is 1.
 
 Example:
-  npm run bench:scale-out -- --parts emulated --members 3 --rows put,get --against ../previous`;
+  npm run bench -- scale-out --parts emulated --members 3 --rows put,get --against ../previous`;
 
 export function parseOptions(argv: readonly string[]): Options {
-  const { turns, ...options } = new Command('bench:scale-out')
-    .description('Measures how much more a cluster serves and holds when it has more members.')
+  const { turns, ...options } = benchmark('scale-out')
     .option('--parts <names>', 'separated by commas', someOf(PARTS), [...PARTS])
     .option('--rows <names>', `workloads: ${ROW_NAMES.join(', ')}`, someOf(ROW_NAMES))
     .option('--members <counts>', 'cluster sizes, separated by commas', counts)

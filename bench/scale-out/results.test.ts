@@ -72,19 +72,19 @@ describe('results', () => {
     expect(merge(earlier, [point('put', 3, 4), refused]).map(({ value }) => value)).toEqual([2, 3, 4]);
   });
 
-  it('are judged by their medians', () => {
+  it('are compared by their medians', () => {
     const points = [
       point('put-library', 12, 90e3, 29e3, 30e3),
       point('put-library', 3, 10e3),
-      point('mixed-library', 12, 27e3),
+      point('leased', 12, 27e3),
     ];
     expect(partSection(points, 'emulated').split('\n').slice(-2)).toEqual([
-      '| put, library | 10.0 | 30.0 (29.0–90.0) | 3.00× | 3.20×: **missed** |',
-      '| puts with 5 % of such transactions, library | – | 27.0 | – | 80 % of puts alone: met (90 %) |',
+      '| put, library | 10.0 | 30.0 (29.0–90.0) | 3.00× |',
+      '| put with a lease, stock | – | 27.0 | – |',
     ]);
   });
 
-  it('are what the page and the chart show; if not, run `npm run bench:scale-out -- --out docs --render`', () => {
+  it('are what the page and the chart show; if not, run `npm run bench -- scale-out --out docs --render`', () => {
     const points = saved<Point[]>(DOCS, 'scale-out');
     const page = readFileSync(join(DOCS, 'benchmarks.md'), 'utf8');
     expect(page).toBe(withSections(page, scaleOutSections(points)));

@@ -3,7 +3,7 @@
 import { CpuShares } from '../clusters/cgroup.js';
 import { etcdVersion } from '../clusters/etcd-version.js';
 import { note } from '../note.js';
-import { publishScaleOut, saved } from '../report/publish.js';
+import { checkRuns, publishScaleOut, saved } from '../report/publish.js';
 import { measurePart } from './measure.js';
 import type { Options } from './options.js';
 import { type Point, select } from './results.js';
@@ -31,6 +31,7 @@ export async function runScaleOut(options: Options): Promise<boolean> {
   };
   if (options.render) keep(saved<Point[]>(out, 'scale-out'));
   else {
+    checkRuns(out, options.runs);
     if (parts.includes('quotas')) checkQuotas(options);
     for (const part of parts) await measurePart(part, options, keep);
   }

@@ -6,23 +6,16 @@ import { table, times } from '../report/tables.js';
 import { type Cost, type Part, type Point, ROLES, select } from './results.js';
 import { ROW_NAMES, type RowName, WORKLOADS } from './workloads.js';
 
-/** The targets compare these cluster sizes. */
+/** The page shows the costs of these cluster sizes. */
 const [SMALL, LARGE] = [3, 12];
-/** The fraction of the put throughput that must remain beside transactions across partitions. */
-const MIXED_MIN = 0.8;
-/** The data that a number of members must hold, in quotas of one member. */
-const CAPACITY_MIN: Readonly<Record<number, number>> = { 6: 1, 10: 1.6 };
 
 const distinct = <T>(values: readonly T[]): T[] => [...new Set(values)];
 export const sizesOf = (points: readonly Point[]): number[] =>
   distinct(select(points, {}).map(({ members }) => members));
 export const serversOf = (points: readonly Point[]): string[] => distinct(points.map(({ server }) => server));
 
-const percent = (fraction: number): string => `${Math.round(100 * fraction)} %`;
 const titleOf = (row: RowName, server: string): string =>
   `${WORKLOADS[row].title}, ${WORKLOADS[row].client}${server === OURS ? '' : ` (${server})`}`;
-const verdict = (value: number, least: number | undefined, format: (n: number) => string): string =>
-  least === undefined || !Number.isFinite(value) ? '–' : `${format(least)}: ${value >= least ? 'met' : '**missed**'}`;
 
 function spread(point: Point | undefined, unit: number): string {
   if (point === undefined) return '–';
@@ -44,67 +37,50 @@ function throughputTable(all: readonly Point[], part: Part): string {
   const points = select(all, { part });
   const sizes = sizesOf(points);
   const [first = SMALL, last = LARGE] = sizes.length > 1 ? [sizes[0], sizes.at(-1)] : [];
-  const gainOf = (series: readonly Point[], from = first, to = last): number =>
-    valueAt(series, to) / valueAt(series, from);
-  const judge = (row: RowName, server: string, series: readonly Point[]): string => {
-    if (part === 'quotas') return times(gainOf(select(all, { part: 'emulated', row, server })));
-    if (row !== 'mixed-library') return verdict(gainOf(series, SMALL, LARGE), WORKLOADS[row].gainMin, times);
-    const left = valueAt(series, LARGE) / valueAt(select(points, { row: 'put-library', server }), LARGE);
-    return Number.isFinite(left)
-      ? `${verdict(left, MIXED_MIN, (n) => `${percent(n)} of puts alone`)} (${percent(left)})`
-      : '–';
-  };
+  const gainOf = (series: readonly Point[]): string => times(valueAt(series, last) / valueAt(series, first));
   return table(
-    [
-      'workload, client',
-      ...sizes.map((n) => `${n} members:`),
-      `${last} against ${first}:`,
-      part === 'quotas' ? 'when emulated:' : 'target',
-    ],
+    ['workload, client', ...sizes.map((n) => `${n} members:`), `${last} against ${first}:`],
     seriesOf(points).map(({ row, server, series }) => [
       titleOf(row, server),
       ...sizes.map((members) => spread(select(series, { members })[0], 1_000)),
-      times(gainOf(series)),
-      judge(row, server, series),
+      gainOf(series),
     ]),
   );
 }
 
-const costCell = (cost: Cost | undefined): string =>
-  cost === undefined
-    ? '–'
-    : [percent(cost.busy), formatNumber(cost.us), cost.frames.toFixed(3), Math.round(cost.bytes)].join(' / ');
+const percent = (fraction: number): string => `${Math.round(100 * fraction)}%`;
 
-export function costsTable(points: readonly Point[]): string {
+/** `withTraffic` adds what each member sends to its peers. */
+export function costsTable(points: readonly Point[], withTraffic = true): string {
+  const costCell = (cost: Cost | undefined): string => {
+    if (cost === undefined) return '–';
+    const traffic = withTraffic ? [cost.frames.toFixed(3), Math.round(cost.bytes)] : [];
+    return [percent(cost.busy), formatNumber(cost.us), ...traffic].join(', ');
+  };
   const rows = seriesOf(points).flatMap(({ row, server, series }) =>
     series.map(({ members, p50Ms, p99Ms, costs }, i) => [
       i === 0 ? titleOf(row, server) : '',
       String(members),
-      `${formatNumber(p50Ms)} / ${formatNumber(p99Ms)}`,
+      `${formatNumber(p50Ms)}, ${formatNumber(p99Ms)}`,
       ...ROLES.map((role) => costCell(costs?.[role])),
     ]),
   );
   const headings = [
     'workload, client',
     'members:',
-    'p50 / p99 ms:',
+    'p50, p99 ms:',
     "sequencer's member:",
     'other leaders:',
     'followers:',
   ];
-  return `Cells show a member's utilization / CPU µs / frames / bytes sent to peers, for each request of the whole cluster.\n\n${table(headings, rows)}`;
+  const traffic = withTraffic ? ', and frames and bytes sent to peers,' : '';
+  return `Cells show the utilization of a member's event loop, and its CPU µs${traffic} for each request of the whole cluster.\n\n${table(headings, rows)}`;
 }
 
 const capacityTable = (points: readonly Point[]): string =>
   table(
-    ['server', 'members:', 'partitions:', 'data, in quotas of one member:', 'target'],
-    points.map((point) => [
-      point.server,
-      String(point.members),
-      String(point.partitions ?? '–'),
-      spread(point, 1),
-      verdict(point.value, CAPACITY_MIN[point.members], formatNumber),
-    ]),
+    ['server', 'members:', 'partitions:', 'data, in quotas of one member:'],
+    points.map((point) => [point.server, String(point.members), String(point.partitions ?? '–'), spread(point, 1)]),
   );
 
 /** The conditions and the table of one part. */
@@ -113,13 +89,14 @@ export function partSection(all: readonly Point[], part: Part): string {
   if (points.length === 0) return 'Not measured.';
   const conditions = distinct(points.map(({ run, method }) => `Measured ${machine(run)}: ${method}.`)).join('\n');
   if (part === 'capacity') return `${conditions}\n\n${capacityTable(points)}`;
-  return `${conditions}\nCells show thousands of requests per second, converted to a whole core: the median, and the range of the runs.\n\n${throughputTable(all, part)}`;
+  return `${conditions}\nCells show thousands of requests per second, converted to a whole core.\n\n${throughputTable(all, part)}`;
 }
 
 export const scaleOutSections = (points: readonly Point[]): Record<string, string> => ({
   emulated: partSection(points, 'emulated'),
   'member-costs': costsTable(
     [SMALL, LARGE].flatMap((members) => select(points, { part: 'emulated', server: OURS, members })),
+    false,
   ),
   quotas: partSection(points, 'quotas'),
   capacity: partSection(points, 'capacity'),

@@ -94,8 +94,6 @@ export interface Workload {
   readonly title: string;
   readonly client: 'stock' | 'library';
   readonly request: Request;
-  /** The project's goal for 12 members, as a multiple of the throughput of 3. */
-  readonly gainMin?: number;
   /** Each cell has a watcher at one member. */
   readonly isWatched?: boolean;
   /** The fraction of the usual callers and of the usual warm-up. Default: 1. */
@@ -103,13 +101,13 @@ export interface Workload {
 }
 
 const workloads = {
-  put: { title: 'put', client: 'stock', request: put, gainMin: 2.5 },
-  'put-library': { title: 'put', client: 'library', request: put, gainMin: 3.2 },
-  get: { title: 'linearizable get', client: 'stock', request: get, gainMin: 2 },
-  'get-library': { title: 'linearizable get', client: 'library', request: get, gainMin: 3 },
-  watched: { title: 'watched put', client: 'stock', request: put, gainMin: 2, isWatched: true },
-  'guarded-library': { title: 'guarded transaction', client: 'library', request: guarded, gainMin: 3 },
-  cross: { title: 'transaction across partitions', client: 'stock', request: cross, gainMin: 1.2, load: 0.5 },
+  put: { title: 'put', client: 'stock', request: put },
+  'put-library': { title: 'put', client: 'library', request: put },
+  get: { title: 'linearizable get', client: 'stock', request: get },
+  'get-library': { title: 'linearizable get', client: 'library', request: get },
+  watched: { title: 'watched put', client: 'stock', request: put, isWatched: true },
+  'guarded-library': { title: 'guarded transaction', client: 'library', request: guarded },
+  cross: { title: 'transaction across partitions', client: 'stock', request: cross, load: 0.5 },
   'mixed-library': { title: 'puts with 5 % of such transactions', client: 'library', request: mixed },
   'cross-library': { title: 'transaction across partitions', client: 'library', request: cross, load: 0.5 },
   leased: { title: 'put with a lease', client: 'stock', request: leased },

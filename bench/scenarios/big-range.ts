@@ -1,16 +1,15 @@
 // Measures how one 100 MB Range response, over gRPC and as JSON, affects other clients: the latency of small puts and
 // gets (on separate connections and on the same one), leader elections, and memory use.
-// `npm run bench:big-range -- [--megabytes N] [--value-bytes N] [--rounds N] [--peer etcd|none]`
 
 import { randomBytes } from 'node:crypto';
 import { request as httpRequest } from 'node:http';
-import { Command } from 'commander';
 import { KVService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Kind } from '../../test/support/harness/member.js';
 import { sleep } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
-import { WireClient } from '../load/wire-client.js';
+import { Connection } from '../load/connection.js';
 import { residentBytes } from '../measure/cpu.js';
 import { percentiles } from '../measure/latencies.js';
 
@@ -25,7 +24,7 @@ const MEMORY_EVERY_MS = 20;
 /** Reads the whole range and discards it. Resolves to the size of the response in bytes. */
 type Reader = () => Promise<number>;
 
-async function load(client: WireClient, bytes: number, valueBytes: number): Promise<void> {
+async function load(client: Connection, bytes: number, valueBytes: number): Promise<void> {
   const keys = Math.ceil(bytes / valueBytes);
   const together = Math.max(1, Math.min(TXN_OPS, Math.floor(TXN_BYTES / valueBytes)));
   for (let at = 0; at < keys; at += together) {
@@ -34,6 +33,19 @@ async function load(client: WireClient, bytes: number, valueBytes: number): Prom
     }));
     await client.unary(KVService.txn, { success });
   }
+}
+
+/** It does not decode the response, which would delay the other callers. */
+function readGrpc(connection: Connection): Promise<number> {
+  return new Promise((resolve, reject) => {
+    let bytes = 0;
+    connection.call(KVService.range.path, KVService.range.request.encode(RANGE), {
+      onMessage: (message) => {
+        bytes = message.length;
+      },
+      onEnd: (error) => (error === undefined ? resolve(bytes) : reject(error)),
+    });
+  });
 }
 
 function readJson(endpoint: string): Promise<number> {
@@ -104,10 +116,10 @@ interface Measured {
   readonly peakBytes: number;
 }
 
-async function measure(cluster: Cluster, rounds: number, read: (shared: WireClient) => Reader): Promise<Measured> {
+async function measure(cluster: Cluster, rounds: number, read: (shared: Connection) => Reader): Promise<Measured> {
   const leader = await cluster.leader();
-  const clients = [new WireClient(leader.endpoint), new WireClient(leader.endpoint), new WireClient(leader.endpoint)];
-  const [puts, gets, shared] = clients as [WireClient, WireClient, WireClient];
+  const clients = [new Connection(leader.endpoint), new Connection(leader.endpoint), new Connection(leader.endpoint)];
+  const [puts, gets, shared] = clients as [Connection, Connection, Connection];
   const key = Buffer.from('small/key');
   const put = () => puts.unary(KVService.put, { key, value: Buffer.from('value') });
   const termOf = async (): Promise<number> => (await put()).header?.raftTerm ?? 0;
@@ -135,7 +147,7 @@ async function measure(cluster: Cluster, rounds: number, read: (shared: WireClie
   return { rangeMs, bytes, latencies, failed: callers.failed, elections, peakBytes };
 }
 
-const options = new Command('big-range')
+const options = benchmark('big-range')
   .option('--megabytes <n>', 'size of the response', Number, 100)
   .option('--value-bytes <n>', 'size of each value', Number, 1_000)
   .option('--rounds <n>', 'number of consecutive range requests', Number, 5)
@@ -165,12 +177,12 @@ async function run(kind: Kind): Promise<void> {
   const cluster = await Cluster.start({ kind, size: 3, flags });
   try {
     const leader = await cluster.leader();
-    const loader = new WireClient(leader.endpoint);
+    const loader = new Connection(leader.endpoint);
     await load(loader, options.megabytes * 1e6, options.valueBytes);
     loader.close();
     const quiet = await measure(cluster, 1, () => () => sleep(2_000).then(() => 0));
     print(kind, 'none', quiet);
-    print(kind, 'gRPC', await measure(cluster, options.rounds, (shared) => () => shared.drain(KVService.range, RANGE)));
+    print(kind, 'gRPC', await measure(cluster, options.rounds, (shared) => () => readGrpc(shared)));
     print(kind, 'JSON', await measure(cluster, options.rounds, () => () => readJson(leader.endpoint)));
   } catch (error) {
     throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });

@@ -1,22 +1,21 @@
 // Measures how long it takes to catch up on large values, for a member that was down while they were written and for a
 // watch that starts at the first value.
-// `npm run bench:catch-up -- [--values N] [--value-bytes N] [--partitions N] [--peer etcd|none]`
 
 import { randomBytes } from 'node:crypto';
-import { Command } from 'commander';
 import { KVService, WatchService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Kind, Member } from '../../test/support/harness/member.js';
 import { sleep } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
-import { WireClient } from '../load/wire-client.js';
+import { Connection } from '../load/connection.js';
 
 const PREFIX = 'large/';
 const RANGE = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from('large0') };
 const POLL_EVERY_MS = 20;
 const START_MS = 120_000;
 
-const options = new Command('catch-up')
+const options = benchmark('catch-up')
   .option('--values <n>', 'number of values written while the member is down', Number, 1_000)
   .option('--value-bytes <n>', 'size of each value', Number, 100_000)
   .option('--partitions <n>', 'partitions of the Hexkeep cluster', Number, 1)
@@ -26,7 +25,7 @@ const options = new Command('catch-up')
 
 /** Writes the values. Resolves to the revision of the first put. */
 async function load(member: Member): Promise<number> {
-  const client = new WireClient(member.endpoint);
+  const client = new Connection(member.endpoint);
   let first = 0;
   for (let i = 0; i < options.values; i++) {
     const key = Buffer.from(PREFIX + String(i).padStart(9, '0'));
@@ -42,7 +41,7 @@ async function memberMs(member: Member): Promise<number> {
   member.start();
   await member.ready(START_MS);
   const start = performance.now();
-  const client = new WireClient(member.endpoint);
+  const client = new Connection(member.endpoint);
   const request = { ...RANGE, countOnly: true, serializable: true };
   for (;;) {
     const { count } = await client.unary(KVService.range, request);
@@ -55,7 +54,7 @@ async function memberMs(member: Member): Promise<number> {
 
 function watchMs(member: Member, startRevision: number): Promise<number> {
   const start = performance.now();
-  const client = new WireClient(member.endpoint);
+  const client = new Connection(member.endpoint);
   return new Promise((resolve) => {
     let left = options.values;
     const stream = client.stream(WatchService.watch, ({ events }) => {

@@ -1,5 +1,5 @@
 // Grows a cluster from three members to five and shrinks it again under load. Reports how many replicas move, how long
-// that takes, and the failures and pauses that clients see. `npm run bench:grow`
+// that takes, and the failures and pauses that clients see.
 
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { Member } from '../../test/support/harness/member.js';
 import { ROOT } from '../../test/support/harness/paths.js';
 import { CallError, type Caller } from '../../test/support/harness/rpc.js';
 import { sleep, until } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 
 const PARTITIONS = 8;
 const KEYS = 2_000;
@@ -169,4 +170,5 @@ async function addMember(cluster: Cluster, caller: Caller, name: string, joined:
   return member;
 }
 
+benchmark('grow').parse();
 await main();

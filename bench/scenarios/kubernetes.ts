@@ -1,12 +1,13 @@
 // Kubernetes-shaped load on members with a CPU limit. Lets Hexkeep divide the resource types by itself if it has enough
-// members, and then measures it beside etcd. `npm run bench:kubernetes`
+// members, and then measures it beside etcd.
 
-import { Command, Option } from 'commander';
+import { Option } from 'commander';
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
 import { limits } from '../../src/limits.js';
 import { formatRules } from '../../src/placement/routing/routing-rules.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import { sleep } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 import { CpuShares } from '../clusters/cgroup.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { clusterOptions, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
@@ -30,8 +31,7 @@ const SERVERS = {
   etcd: ETCD,
 } as const;
 
-const options = new Command('bench:kubernetes')
-  .description('Updates of pods and leases and new events on members that each have the same share of one core.')
+const options = benchmark('kubernetes')
   .option('--members <n>', 'members of each cluster', whole, 6)
   .option('--replication-factor <n>', 'replicas of a Hexkeep partition', whole, limits.replicationFactorDefault)
   .option('--share <percent>', 'share of one core for each member', positive, 25)
@@ -157,7 +157,7 @@ async function run(server: Server): Promise<void> {
 try {
   await new CpuShares(options.share / 100).close();
 } catch (error) {
-  note(`bench:kubernetes needs control groups, as root on Linux: ${(error as Error).message}`);
+  note(`this benchmark needs control groups, as root on Linux: ${(error as Error).message}`);
   process.exit(2);
 }
 for (const [name, server] of Object.entries(SERVERS)) if ((options.only ?? name) === name) await run(server);

@@ -1,13 +1,11 @@
 // Holds a million leases for ten minutes. Reports grant time, memory use, keep-alive cost, lost leases, and the latency
 // that other clients see.
-// `npm run bench:leases -- [--leases N] [--minutes N] [--partitions N]`
 
-import { Command } from 'commander';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import { sleep } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 import { Connection } from '../load/connection.js';
-import { WireClient } from '../load/wire-client.js';
 import { measureCpu, residentBytes } from '../measure/cpu.js';
 import { percentiles } from '../measure/latencies.js';
 import { measurePage } from './dashboard.js';
@@ -47,7 +45,7 @@ async function hold(
   seconds: number,
 ): Promise<{ readonly renewed: number; readonly lost: number }> {
   let [renewed, lost] = [0, 0];
-  const clients = endpoints.map((endpoint) => new WireClient(endpoint));
+  const clients = endpoints.map((endpoint) => new Connection(endpoint));
   const streams = clients.map((client) =>
     client.stream(LeaseService.leaseKeepAlive, ({ TTL }) => {
       if (TTL > 0) renewed++;
@@ -83,7 +81,7 @@ async function readMeanwhile(endpoint: string, isOver: () => boolean): Promise<n
 }
 
 async function main(): Promise<void> {
-  const options = new Command('leases')
+  const options = benchmark('leases')
     .option('--leases <n>', 'number of leases', Number, 1_000_000)
     .option('--minutes <n>', 'how long to hold the leases', Number, 10)
     .option('--partitions <n>', 'number of partitions', Number, 8)

@@ -1,19 +1,17 @@
 // One client sends several times the load that the cluster can handle. Reports how many puts still succeed in time, and
 // the effect on other clients, which keep leases alive and read a key.
-// `npm run bench:overload -- [--seconds N] [--times N] [--peer etcd|none]`
 
 import { getPriority, setPriority } from 'node:os';
-import { Command } from 'commander';
 import { KVService, type LeaseKeepAliveResponse, LeaseService } from '../../proto/gen/rpc.js';
 import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Kind } from '../../test/support/harness/member.js';
 import { sleep } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 import { CpuShares } from '../clusters/cgroup.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
 import { Connection } from '../load/connection.js';
 import { Flood, type Outcome } from '../load/flood.js';
-import { WireClient } from '../load/wire-client.js';
 import { measureCpu, residentBytes } from '../measure/cpu.js';
 import { percentiles } from '../measure/latencies.js';
 import { profilingOptions, summarizeProfiles } from '../measure/profile.js';
@@ -47,13 +45,13 @@ class Others {
   lost = 0;
   /** Number of failed reads. */
   failed = 0;
-  readonly #wire: WireClient;
+  readonly #renewer: Connection;
   readonly #client: Connection;
   #isOver = false;
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(endpoint: string) {
-    this.#wire = new WireClient(endpoint);
+    this.#renewer = new Connection(endpoint);
     this.#client = new Connection(endpoint);
   }
 
@@ -75,7 +73,7 @@ class Others {
     };
     // The stream ends when the member loses its leader, so reopen it.
     const open = () =>
-      this.#wire.stream(LeaseService.leaseKeepAlive, onResponse, () => {
+      this.#renewer.stream(LeaseService.leaseKeepAlive, onResponse, () => {
         if (this.#isOver) return;
         sentMs.clear();
         stream = open();
@@ -115,7 +113,7 @@ class Others {
   async stop(): Promise<void> {
     this.#isOver = true;
     await this.#running;
-    this.#wire.close();
+    this.#renewer.close();
     this.#client.close();
   }
 }
@@ -201,7 +199,7 @@ async function measure(kind: Kind, options: Options, kvd?: string): Promise<read
   }
 }
 
-const options = new Command('overload')
+const options = benchmark('overload')
   .option('--seconds <n>', 'duration of the overload', positive, 300)
   .option('--peak-seconds <n>', 'how long the peak is measured', positive, 10)
   .option('--times <n>', 'offered load, as a multiple of the peak throughput', positive, 3)

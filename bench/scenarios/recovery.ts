@@ -1,11 +1,9 @@
 // Measures a continuous backup of three members under 1,000 puts a second, then restore, export and import.
-// `npm run bench:recovery -- [--keys N] [--seconds N]`
 
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { Command } from 'commander';
 import { KVService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { track } from '../../test/support/harness/cleanup.js';
@@ -13,7 +11,8 @@ import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Member } from '../../test/support/harness/member.js';
 import { ROOT } from '../../test/support/harness/paths.js';
 import { sleep, until } from '../../test/support/harness/wait.js';
-import { WireClient } from '../load/wire-client.js';
+import { benchmark } from '../benchmarks.js';
+import { Connection } from '../load/connection.js';
 import { lagsOf, type StoredSample } from '../measure/backup-lag.js';
 import { percentiles } from '../measure/latencies.js';
 import { metricsOf, sum } from '../measure/member-metrics.js';
@@ -29,7 +28,7 @@ const BACKUP_MS_MAX = 900_000;
 /** Makes a Node.js process print its peak resident memory in KiB when it exits. */
 const REPORT_PEAK = `--import=data:text/javascript,process.on('exit',()=>console.error('peak',process.resourceUsage().maxRSS))`;
 
-const { keys, seconds } = new Command('recovery')
+const { keys, seconds } = benchmark('recovery')
   .option('--keys <n>', 'number of keys', Number, 1_000_000)
   .option('--seconds <n>', 'length of the phases without a full backup', Number, 10)
   .parse()
@@ -41,7 +40,7 @@ const putOf = (n: number) => ({
 });
 const row = (...cells: string[]): void => void process.stdout.write(`| ${cells.join(' | ')} |\n`);
 
-async function load(client: WireClient): Promise<void> {
+async function load(client: Connection): Promise<void> {
   let next = 0;
   const loader = async (): Promise<void> => {
     while (next < keys) {
@@ -59,7 +58,7 @@ interface Write {
 }
 
 /** Sends puts at a fixed rate, however slow the responses are, until `phase` ends. */
-async function writeDuring(client: WireClient, phase: () => Promise<unknown>): Promise<Write[]> {
+async function writeDuring(client: Connection, phase: () => Promise<unknown>): Promise<Write[]> {
   const writes: Write[] = [];
   const puts: Promise<unknown>[] = [];
   const failures: unknown[] = [];
@@ -102,7 +101,7 @@ function kvctl(...args: string[]): { stop(): void; ended: Promise<{ seconds: num
 async function measureBackup(cluster: Cluster, target: string): Promise<string> {
   const leader = await cluster.leader();
   const follower = cluster.members.find((member) => member !== leader) as Member;
-  const client = new WireClient(leader.endpoint);
+  const client = new Connection(leader.endpoint);
   await load(client);
   // The first period warms up the put path, and lets the storage finish its compactions.
   await writeDuring(client, () => sleep(seconds * 1_000));

@@ -1,13 +1,12 @@
 // Splits a partition under load, in under a minute. Reports the rate at which keys move and the latency of writes.
-// `npm run bench:split -- [--keys N] [--rate PUTS] [--baseline S] [--seconds S] [--value-bytes N] [--leases] [--first]`
 
-import { Command } from 'commander';
 import { PartitionsService, RoutingService } from '../../proto/gen/hexkeep.js';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
 import { SlotMap } from '../../proto/slots.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Caller } from '../../test/support/harness/rpc.js';
 import { sleep } from '../../test/support/harness/wait.js';
+import { benchmark } from '../benchmarks.js';
 import { Connection } from '../load/connection.js';
 import { processCpuUs, residentBytes } from '../measure/cpu.js';
 import { Host, slowWrites } from '../measure/machine.js';
@@ -182,7 +181,7 @@ function tableOf(parts: Readonly<Record<string, readonly Puts[]>>): string {
 }
 
 async function main(): Promise<void> {
-  const command = new Command()
+  const command = benchmark('split')
     .option('--keys <number>', 'number of keys in the partition', '200000')
     .option('--rate <number>', 'puts a second to each of the two partitions', '200')
     .option('--settle <number>', 'seconds after loading in which the disk catches up and V8 compiles', '8')

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { WireClient } from '../../../bench/load/wire-client.js';
+import { Connection } from '../../../bench/load/connection.js';
 import { output } from '../../../jepsen-lite/real/network/command.js';
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
@@ -97,7 +97,7 @@ const stalls: Fault = {
 
 /** Writes about 2.5 MB, and the key "last" at the end. */
 async function outgrowLog({ endpoint }: Member): Promise<void> {
-  const client = new WireClient(endpoint);
+  const client = new Connection(endpoint);
   const put = (key: string) =>
     retry('a put', () => client.unary(KVService.put, { key: Buffer.from(key), value: randomBytes(128) }));
   try {

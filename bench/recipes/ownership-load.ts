@@ -1,37 +1,36 @@
 // Measures the ownership recipe with real members and worker processes: planned moves, the balance after a jump of the
 // load, and the cost of many cells. It prints the median and the range of several runs.
 
-import { parseArgs } from 'node:util';
 import { Cluster } from '../../test/support/harness/cluster.js';
+import { benchmark } from '../benchmarks.js';
 import { median } from '../measure/latencies.js';
-import { type Figures, Fleet } from './ownership-targets/fleet.js';
-import { measureJump } from './ownership-targets/jump.js';
-import { measureMoves } from './ownership-targets/moves.js';
-import { measureScale, type Size, TAKEN_OVER } from './ownership-targets/scale.js';
+import { atLeast, counts, someOf, whole } from '../options.js';
+import { type Figures, Fleet } from './ownership-load/fleet.js';
+import { measureJump } from './ownership-load/jump.js';
+import { measureMoves } from './ownership-load/moves.js';
+import { measureScale, type Size, TAKEN_OVER } from './ownership-load/scale.js';
 
-const { values } = parseArgs({
-  options: {
-    parts: { type: 'string', default: 'moves,jump,scale' },
-    runs: { type: 'string', default: '3' },
-    // The following apply to the part `scale`. `workers` has one number for each of `cells`.
-    cells: { type: 'string', default: '10000,100000' },
-    workers: { type: 'string', default: '40,40' },
-    'restart-delay-ms': { type: 'string', default: '0' },
-  },
-});
+const PART_NAMES = ['moves', 'jump', 'scale'] as const;
+type Part = (typeof PART_NAMES)[number];
 
-function wholeNumbers(name: keyof typeof values, least: number): [number, ...number[]] {
-  const numbers = values[name].split(',').map(Number) as [number, ...number[]];
-  if (numbers.every((number) => Number.isInteger(number) && number >= least)) return numbers;
-  throw new RangeError(`--${name} takes whole numbers of at least ${least}`);
-}
+const command = benchmark('ownership-load')
+  .option('--parts <names>', 'separated by commas', someOf(PART_NAMES), [...PART_NAMES])
+  .option('--runs <n>', 'runs of each part, of which the tables have the median', whole, 3)
+  .option('--cells <counts>', 'sizes of the part "scale"', counts, [10_000, 100_000])
+  .option('--workers <counts>', 'workers for each of those sizes', counts, [40, 40])
+  .option('--restart-delay-ms <n>', 'restart delay of the workers of that part', atLeast(0), 0)
+  .parse();
+const {
+  runs: RUNS,
+  restartDelayMs,
+  ...options
+} = command.opts<{ parts: Part[]; runs: number; cells: number[]; workers: number[]; restartDelayMs: number }>();
 
-const [RUNS] = wholeNumbers('runs', 1);
-const SIZES = wholeNumbers('cells', 1).map((cells, i): Size => {
-  const workers = wholeNumbers('workers', 2)[i];
-  if (workers === undefined || (workers + 1) * TAKEN_OVER > cells)
-    throw new RangeError(`--workers needs a number for ${cells} cells that leaves ${TAKEN_OVER} for each and one more`);
-  return { cells, workers, restartDelayMs: wholeNumbers('restart-delay-ms', 0)[0] };
+const SIZES = options.cells.map((cells, i): Size => {
+  const workers = options.workers[i] ?? 0;
+  if (workers < 2 || (workers + 1) * TAKEN_OVER > cells)
+    command.error(`error: ${cells} cells need 2 or more --workers, with ${TAKEN_OVER} cells for each and for one more`);
+  return { cells, workers, restartDelayMs };
 });
 
 /** Measures `groups` groups at the same time, on a new cluster of `size` members. */
@@ -72,7 +71,7 @@ function print(columns: ReadonlyMap<string, readonly Figures[]>): void {
   process.stdout.write(`${rows.map((cells) => `| ${cells.join(' | ')} |\n`).join('')}\n`);
 }
 
-const PARTS: Readonly<Record<string, () => Promise<Map<string, Figures[]>>>> = {
+const PARTS: Readonly<Record<Part, () => Promise<Map<string, Figures[]>>>> = {
   async moves() {
     const runs = await run(3, 1, (fleet) => measureMoves(fleet, RUNS));
     return new Map([['rolling deploy', runs.flat()]]);
@@ -89,9 +88,4 @@ const PARTS: Readonly<Record<string, () => Promise<Map<string, Figures[]>>>> = {
   },
 };
 
-const parts = values.parts.split(',').map((name) => {
-  const part = Object.hasOwn(PARTS, name) ? PARTS[name] : undefined;
-  if (part === undefined) throw new RangeError(`--parts takes a list of ${Object.keys(PARTS).join(', ')}`);
-  return part;
-});
-for (const part of parts) print(await part());
+for (const part of options.parts) print(await PARTS[part]());
