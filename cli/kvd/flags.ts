@@ -158,10 +158,16 @@ export const FLAGS: readonly Flag[] = [
     ['max-txn-ops', 'int', '128', 'Reject transactions with more operations than this.'],
     ['max-request-bytes', 'int', '1572864', 'Reject requests larger than this many bytes.'],
     [
+      'memory-limit-bytes',
+      'int',
+      '0',
+      "The memory for which the member sizes its caches, its heap and --memory-budget-bytes. 0 is the container's or service's limit, or else the machine's memory. Give a member at least 256 MiB.",
+    ],
+    [
       'memory-budget-bytes',
       'int',
       '0',
-      'Memory for requests, responses and watches of all clients; 0 is a quarter of the available memory, at most 768 MiB.',
+      'Memory for requests, responses and watches of all clients; 0 is a quarter of the memory limit, at most 768 MiB.',
     ],
     [
       'auto-compaction-mode',
