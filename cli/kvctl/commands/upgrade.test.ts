@@ -28,6 +28,11 @@ const UNFINISHED: UpgradeStatus = {
   finishesInMs: 0,
 };
 
+const N2 = { ...N1, memberId: 0xa2n, name: 'n2', release: '0.3.0', newestClusterVersion: 8 };
+/** What n1 responds once n2 has been upgraded. */
+const BEGUN: Partial<UpgradeStatus> = { clusterVersion: 7, members: [N1, N2] };
+const N1_IS_OLD = 'member n1 runs release 0.2.0, which supports cluster versions up to 7: upgrade it';
+
 /** Runs a command against a server that responds with `response`. */
 function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple', args: string[] = []) {
   let written = '';
@@ -43,6 +48,17 @@ function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple', 
 describe('kvctl upgrade status', () => {
   it.each<[string, Partial<UpgradeStatus>, string[]]>([
     ['a finished upgrade', { clusterVersion: 7 }, ['Cluster version: 7', 'State: no upgrade in progress', N1_TEXT]],
+    [
+      'an upgrade that the responding member has not begun',
+      BEGUN,
+      [
+        'Cluster version: 7',
+        REVERSIBLE,
+        N1_TEXT,
+        'Member n2: release 0.3.0, supports cluster versions up to 8',
+        `The upgrade cannot be finished yet: ${N1_IS_OLD}`,
+      ],
+    ],
     [
       'members that are converting',
       {
@@ -130,6 +146,11 @@ describe('kvctl upgrade finish', () => {
     const { ask, output } = start(finish, { clusterVersion: 7 });
     expect(await output).toBe('The upgrade is finished: the cluster is at version 7\n');
     expect(ask.mock.calls).toEqual([[UpgradeService.finish, {}, 'read']]);
+  });
+
+  it('fails if the responding member has not been upgraded, and others have', async () => {
+    const message = `the upgrade cannot be finished yet: ${N1_IS_OLD}`;
+    await expect(start(finish, BEGUN).output).rejects.toMatchObject({ exit: Exit.error, message });
   });
 
   it('prints JSON', async () => {

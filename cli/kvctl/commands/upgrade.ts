@@ -6,6 +6,7 @@ import {
 } from '../../../proto/gen/upgrade.js';
 import { bytesText, durationText } from '../../../src/observability/doctor/wording.js';
 import type { Run } from '../command-spec.js';
+import { Exit, ExitError } from '../exit.js';
 import { wantsJson, writeLine } from '../plain-output.js';
 
 const REVERSIBLE = 'upgrade in progress; members can be rolled back';
@@ -58,9 +59,22 @@ function nextStep({ obstacle, finishesAutomatically, finishesInMs }: UpgradeStat
   return `The upgrade finishes ${when} when you run "kvctl upgrade finish"`;
 }
 
+/**
+ * A member of the earlier release supports no newer cluster version, so it reports an upgrade as finished although other
+ * members have begun it. Its list of members shows that.
+ */
+function withBegunUpgrade(status: UpgradeStatus): UpgradeStatus {
+  const connected = status.members.filter((member) => member.connected);
+  const newestClusterVersion = Math.max(...connected.map((member) => member.newestClusterVersion));
+  const oldest = connected.find((member) => member.newestClusterVersion < newestClusterVersion);
+  if (oldest === undefined || status.clusterVersion < status.newestClusterVersion) return status;
+  const obstacle = `member ${oldest.name} runs release ${oldest.release}, which supports cluster versions up to ${oldest.newestClusterVersion}: upgrade it`;
+  return { ...status, newestClusterVersion, obstacle };
+}
+
 export const status: Run = async (context, args) => {
   const isJson = wantsJson('upgrade', context, args);
-  const found = await context.ask(UpgradeService.status, {}, 'read');
+  const found = withBegunUpgrade(await context.ask(UpgradeService.status, {}, 'read'));
   if (isJson) return writeLine(jsonOf(found));
   const isFinished = found.clusterVersion >= found.newestClusterVersion;
   writeLine(`Cluster version: ${found.clusterVersion}`);
@@ -75,7 +89,8 @@ export const status: Run = async (context, args) => {
 export const finish: Run = async (context, args) => {
   const isJson = wantsJson('upgrade', context, args);
   // The request is idempotent, so it is retried like a read.
-  const found = await context.ask(UpgradeService.finish, {}, 'read');
+  const found = withBegunUpgrade(await context.ask(UpgradeService.finish, {}, 'read'));
+  if (found.obstacle !== '') throw new ExitError(Exit.error, `the upgrade cannot be finished yet: ${found.obstacle}`);
   writeLine(isJson ? jsonOf(found) : `The upgrade is finished: the cluster is at version ${found.clusterVersion}`);
   if (!isJson && isConverting(found))
     writeLine('The members now convert their data in the background. "kvctl upgrade status" shows their progress');
