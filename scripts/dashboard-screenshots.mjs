@@ -1,5 +1,5 @@
-// Makes the screenshots of docs/guide/dashboard.md. It starts a cluster, runs a workload until the charts are filled, and
-// kills a member for the last pictures. Needs a build and Debian's chromium.
+// Makes the screenshots of docs/guide/troubleshooting.md. It starts a cluster, and runs a workload until the charts are
+// filled. Needs a build and Debian's chromium.
 //
 //   node scripts/dashboard-screenshots.mjs [--minutes N]
 //   node scripts/dashboard-screenshots.mjs --serve        only runs the cluster and the workload, for work on ui/
@@ -17,8 +17,7 @@ const { values: options } = parseArgs({
 });
 const SERVICES = ['checkout', 'payments', 'search', 'dispatch', 'notifications'];
 const CELLS = ['871e064c8ffffff', '871e064c9ffffff', '871e064cbffffff', '871e064ddffffff'];
-const DESKTOP = { width: 1_280, height: 800 };
-const PHONE = { width: 390, height: 800 };
+const WIDTH = 1_280;
 
 const pick = (items) => items[randomInt(items.length)];
 const ignore = () => {};
@@ -99,43 +98,27 @@ async function causeIncidents(cluster, root) {
   cluster.members[1].resume();
 }
 
-async function photograph(cluster, origin) {
+async function photograph(origin) {
   const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
     args: ['--disable-gpu', '--disable-background-networking', ...(process.getuid?.() === 0 ? ['--no-sandbox'] : [])],
   });
-  const page = await browser.newPage({ viewport: DESKTOP });
+  const page = await browser.newPage();
   await page.goto(`${origin}/ui`);
   await page.getByLabel('Name').fill('root');
   await page.getByLabel('Password').fill('root');
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Overview' }).waitFor();
-  const shoot = async (name, url, selector, { viewport = DESKTOP, colorScheme = 'light' } = {}) => {
-    await page.setViewportSize(viewport);
-    await page.emulateMedia({ colorScheme });
+  const shoot = async (name, url, selector, height) => {
+    await page.setViewportSize({ width: WIDTH, height });
     await page.goto(`${origin}/ui#${url}`);
     await page.locator(selector).first().waitFor();
     await page.mouse.move(0, 0);
     await sleep(1_000);
     await page.screenshot({ path: join('docs', 'images', `dashboard-${name}.png`) });
   };
-  const short = { viewport: { ...DESKTOP, height: 660 } };
-  await shoot('overview', 'overview', 'canvas', { viewport: { ...DESKTOP, height: 1_000 } });
-  await shoot('metrics', 'metrics?minutes=5', 'h2:text("Machines")', { colorScheme: 'dark' });
-  await shoot('usage', 'usage?open=registry/&open=registry/pods/', 'code:text("staging/")');
-  await shoot('traffic', 'traffic', 'h2:text("Hot keys")');
-  await shoot('keys', 'keys?key=config/payments&show=diff', 'ins', { viewport: { ...DESKTOP, height: 880 } });
-  await shoot('locks', 'locks', 'th:text("Held by")', short);
-  await page.goto(`${origin}/ui#slow?order=slowest`);
-  await page.locator('summary').first().click();
-  await shoot('slow', 'slow?order=slowest', '.stages', short);
-  await cluster.members[2].kill();
-  await page.getByText('degraded: n3 is down').waitFor();
-  await sleep(12_000);
-  await shoot('partitions', 'partitions', '.ring', short);
-  await shoot('events', 'events', '.timeline', short);
-  await shoot('doctor', 'doctor', '.finding', short);
-  await shoot('phone', 'overview', '.attention', { viewport: PHONE, colorScheme: 'dark' });
+  await shoot('overview', 'overview', 'canvas', 1_000);
+  await shoot('keys', 'keys?key=config/payments&show=diff', 'ins', 880);
   await browser.close();
 }
 
@@ -158,7 +141,7 @@ if (options.serve) {
   console.log(`${origin}/ui (log in as root, ${Object.keys(USERS).join(', ')}; the password is the name)`);
 } else {
   await sleep(Math.max(0, doneAtMs - Date.now()));
-  await photograph(cluster, origin);
+  await photograph(origin);
   await cluster.close();
   // The clients would retry forever.
   process.exit(0);

@@ -14,15 +14,14 @@ interface RuleTests {
 }
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+const PAGES = ['docs/guide/runbooks.md', 'docs/guide/monitoring.md', 'docs/reference/operations.md'];
 const alerts = RULES.filter(({ alert }) => alert !== undefined);
 const checks = RULE_TEST_FILES.flatMap((file) => (parse(readFileSync(file, 'utf8')) as RuleTests).tests).flatMap(
   (test) => test.alert_rule_test,
 );
-const runbooks = new Map(
-  read('docs/guide/runbooks.md')
-    .split(/^### /m)
-    .slice(1)
-    .map((entry) => [entry.slice(0, entry.indexOf('\n')), entry]),
+/** Each entry has the anchors of its alerts, a heading, a line that lists its alerts and findings, and the action. */
+const runbooks = [...read('docs/guide/runbooks.md').matchAll(/^(?:(<a id=.*)\n\n)?### .*\n\n(.*)\n\n(?![#<]).+/gm)].map(
+  ([, anchors = '', signs = '']) => ({ anchors, alerts: [...(signs.match(/\bHexkeep\w+/g) ?? [])] }),
 );
 
 describe.each(alerts)('$alert', ({ alert = '', labels, annotations }) => {
@@ -31,15 +30,19 @@ describe.each(alerts)('$alert', ({ alert = '', labels, annotations }) => {
     expect(new Set(outcomes)).toEqual(new Set([true, false]));
   });
 
-  it('links to a runbook entry that gives its severity and an action', () => {
+  it('has a severity that the monitoring guide routes', () => {
+    expect(read('docs/guide/monitoring.md')).toContain(`severity="${labels?.['severity']}"`);
+  });
+
+  it('links to a runbook entry that names it and has an action', () => {
     expect(annotations?.['runbook']).toBe(`docs/guide/runbooks.md#${alert.toLowerCase()}`);
-    expect(runbooks.get(alert)?.toLowerCase()).toContain(`**${labels?.['severity']}.**`);
-    expect(runbooks.get(alert)).toContain('**Action.**');
+    const entry = runbooks.find((candidate) => candidate.alerts.includes(alert));
+    expect(entry?.anchors).toContain(`<a id="${alert.toLowerCase()}"></a>`);
   });
 });
 
-it('every runbook entry belongs to an alert', () => {
-  expect([...runbooks.keys()].sort()).toEqual(alerts.map(({ alert }) => alert).sort());
+it('the runbooks list every alert once, and no other', () => {
+  expect(runbooks.flatMap((entry) => entry.alerts).sort()).toEqual(alerts.map(({ alert }) => alert).sort());
 });
 
 describe('the rules, the dashboard and the guides', async () => {
@@ -51,7 +54,7 @@ describe('the rules, the dashboard and the guides', async () => {
       ...definitions.flatMap(({ name, buckets }) => [name, ...(buckets ? [`${name}_bucket`, `${name}_count`] : [])]),
       ...RULES.map(({ record }) => record),
     ]);
-    const text = [expressions, read('docs/guide/runbooks.md'), read('docs/guide/monitoring.md')].join('\n');
+    const text = [expressions, ...PAGES.map(read)].join('\n');
     const used = text.match(/\b(?:hexkeep[_:]|etcd_|grpc_server_)[\w:]+/g) ?? [];
     expect(used.length).toBeGreaterThan(100);
     expect(used.filter((name) => !known.has(name))).toEqual([]);

@@ -36,7 +36,7 @@ export function diagnoseFromMetrics(
           summary: 'There is no quorum: writes and linearizable reads fail.',
           cause: `The members at the endpoints have no leader and cannot reach ${listText(members)}. ${limit}`,
           action:
-            'Start the missing members. If they are running, run kvctl doctor with their endpoints. If they are lost for good, follow docs/guide/troubleshooting.md#quorum-lost.',
+            'Start the missing members. If they are running, run kvctl doctor with their endpoints. If they are lost for good, follow docs/guide/runbooks.md#the-quorum-is-lost.',
         }
       : {
           check: 'no-leader',

@@ -468,10 +468,10 @@ describe('diagnose', () => {
     ]);
   });
 
-  it.each(Object.keys(CHECKS))('has a case and a section in the guide for %s', (check) => {
+  it.each(Object.keys(CHECKS))('has a case and a runbook entry for %s', (check) => {
     expect(CASES.flatMap(([, , expected]) => expected.map((line) => line.split(' ')[1]))).toContain(check);
-    const guide = readFileSync(new URL('../../../docs/guide/troubleshooting.md', import.meta.url), 'utf8');
-    expect(guide).toContain(`\n### ${check}\n`);
+    const guide = readFileSync(new URL('../../../docs/guide/runbooks.md', import.meta.url), 'utf8');
+    expect(guide.match(/\bFindings?: .*/g)?.join()).toContain(`\`${check}\``);
   });
 });
 

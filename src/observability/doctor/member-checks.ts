@@ -74,7 +74,7 @@ export const quorumLost: Check = (evidence) => {
       severity: Severity.CRITICAL,
       summary: `There is no quorum for ${groupsText(evidence, lost)}: writes and linearizable reads fail.`,
       cause: `${evidence.collector} cannot reach ${namesText(members)}.`,
-      action: `Start the missing members. If they are running, ${evidence.collector} is cut off from them: run kvctl doctor with their endpoints. If they are lost for good, follow docs/guide/troubleshooting.md#quorum-lost.`,
+      action: `Start the missing members. If they are running, ${evidence.collector} is cut off from them: run kvctl doctor with their endpoints. If they are lost for good, follow docs/guide/runbooks.md#the-quorum-is-lost.`,
       members,
     },
   ];

@@ -1,4 +1,4 @@
-// The audit log: who requested what, and with which outcome. docs/guide/audit-log.md lists the fields of a record.
+// The audit log: who requested what, and with which outcome. docs/reference/security.md lists the fields of a record.
 
 import type { Principal } from '../../auth/permissions.js';
 import { Code, statusOfError } from '../../errors.js';
