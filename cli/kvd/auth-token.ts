@@ -51,7 +51,7 @@ const fail = (what: string): never => {
 
 /**
  * Parses `simple`, or `jwt` with its options. Throws ConfigError, also for a key of the wrong type. Weak keys and
- * ignored options only cause a warning, because etcd or an earlier release starts with them.
+ * ignored options only cause a warning, because etcd or a release before 0.1.0 starts with them. [compat:program]
  */
 export function authToken(
   text: string,

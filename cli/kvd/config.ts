@@ -94,8 +94,8 @@ class Reader {
 const RESERVED = /^(?:member[/\\](?:state|lock|log\.encrypted)|spool)(?:\.encrypted)?(?:[/\\]|$)/;
 
 /**
- * An empty --data-dir selects the default, as in etcd, unless an earlier release has already stored data in the working
- * directory.
+ * An empty --data-dir selects the default, as in etcd, unless a release before 0.1.0 has already stored data in the
+ * working directory. [compat:data]
  */
 const dataDirOf = (given: string | undefined, name: string, hasData: (dataDir: string) => boolean): string =>
   given === undefined || (given === '' && !hasData('')) ? `${name}.etcd` : given;

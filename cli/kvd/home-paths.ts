@@ -7,8 +7,8 @@ import type { Settings, Warn } from './settings.js';
 const isPathFlag = (name: string): boolean => /-(?:dir|file)$|^audit-log$/.test(name);
 
 /**
- * Replaces a leading `~` with `home`. etcd and earlier releases take it literally and create a directory named `~`. If
- * that literal path exists, it is still used, so that the member finds its data.
+ * Replaces a leading `~` with `home`. etcd and releases before 0.1.0 take it literally and create a directory named
+ * `~`. If that literal path exists, it is still used, so that the member finds its data. [compat:data]
  */
 export function expandPath(
   flag: string,

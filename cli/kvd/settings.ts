@@ -70,8 +70,8 @@ function put(
   written = value,
 ): void {
   const clean = checked(flag, value, where);
-  // A number with a leading zero stays decimal, because earlier releases read it so and existing settings must keep
-  // their meaning.
+  // A number with a leading zero stays decimal, because releases before 0.1.0 read it so and existing settings must
+  // keep their meaning. [compat:program]
   if (flag.kind === 'int' && /^0+[1-7][0-7]+$/.test(written)) {
     warn(`${where}: ${written} is read as ${clean}, while etcd reads it as octal: remove the leading zero`);
   }
@@ -241,8 +241,8 @@ class FileReader {
         this.#warn(`${where}: ${text} is read as nanoseconds: add a unit, as in ${text}s`);
     } else if (flag.name === 'zone' || flag.name === 'region') given = text;
     else if (flag.kind === 'string' && given !== text) {
-      // Names, tokens and paths identify existing data, so they keep the value that etcd and earlier releases read;
-      // only a warning is given.
+      // Names, tokens and paths identify existing data, so they keep the value that etcd and releases before 0.1.0
+      // read; only a warning is given. [compat:data]
       this.#warn(`${where}: ${text} is read as "${given}": put the value that you mean in quotes`);
     }
     if (given !== '' || KEPT_IF_EMPTY.has(flag.name)) put(this.settings, flag, given, where, this.#warn, text);

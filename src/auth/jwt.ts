@@ -18,7 +18,9 @@ export interface JwtCluster {
   readonly isUpgrading: () => boolean;
 }
 
-/** The private claim that binds a token to the cluster that issued it. Earlier releases ignore it. */
+/**
+ * The private claim that binds a token to the cluster that issued it. Releases before 0.1.0 ignore it. [compat:peer]
+ */
 const EPOCH = 'epoch';
 const EPOCH_BYTES = 12;
 
@@ -113,8 +115,8 @@ export class JwtTokens implements Tokens {
     const { audience, issuer } = this.#signer;
     if (epoch !== undefined && epoch !== this.#epoch())
       this.#refuse('it was issued by another cluster, or before a restore or before authentication was enabled again');
-    // The epoch identifies both issuer and audience. Tokens from members of earlier releases have no `epoch`, `aud` or
-    // `iss`.
+    // The epoch identifies both issuer and audience. Tokens from members of releases before 0.1.0 have no `epoch`,
+    // `aud` or `iss`. [compat:peer]
     const isOwn =
       epoch !== undefined || (aud === undefined && iss === undefined && this.#cluster?.isUpgrading() === true);
     const isForUs = audience !== undefined && (Array.isArray(aud) ? aud.includes(audience) : aud === audience);

@@ -97,8 +97,8 @@ const INCARNATION = 1;
 
 /**
  * Added to the revision of the user table. A JWT contains the revision at which it was issued, and the original cluster
- * may have advanced past the snapshot. The bump also invalidates tokens without an `epoch` claim: those of earlier
- * releases and of other issuers.
+ * may have advanced past the snapshot. The bump also invalidates tokens without an `epoch` claim: those of releases
+ * before 0.1.0 and of other issuers. [compat:data]
  */
 const AUTH_REVISION_BUMP = 1_000_000_000;
 
@@ -266,12 +266,14 @@ function originOf(
     bumpRevision,
     markCompacted,
     ...(grows === true ? ['grows'] : []),
-    // Hash the bump of the user table's revision too, because earlier releases restore users without it.
+    // Hash the bump of the user table's revision too, because releases before 0.1.0 restore users without it.
+    // [compat:data]
     ...(head.users === undefined ? [] : [AUTH_REVISION_BUMP]),
     ...(rootHash === undefined ? [] : [rootHash]),
     ...(options.placement?.length ? ['placement'] : []),
     ...(continueAt === head.revision ? [] : [{ continueAt }]),
-    // Members that an earlier release has restored could keep the cluster at a version without segments.
+    // Members that a release before 0.2.0 has restored could keep the cluster at a version without segments.
+    // [compat:data]
     'segments',
   ]);
   return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);

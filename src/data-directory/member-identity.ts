@@ -34,7 +34,10 @@ export interface Identity {
    * joined: the members listed in the join response.
    */
   readonly members: readonly KnownMember[];
-  /** The other members' `host:port`, once `members` is outdated. A repair needs them. Earlier releases drop them. */
+  /**
+   * The other members' `host:port`, once `members` is outdated. A repair needs them. Releases before 0.3.0 drop them.
+   * [compat:data]
+   */
   readonly peerAddresses?: readonly string[];
   /**
    * Whether members have been added, removed or given new URLs, so that the bootstrap flags no longer describe the
@@ -54,7 +57,10 @@ export interface Identity {
   readonly restoredFormat?: number | undefined;
   /** Set from the start of a conversion to segments until the disk space of the old records is freed. */
   readonly hasOldRecords?: true | undefined;
-  /** The --name of the latest start, which the member table on disk may lack after a crash. Earlier releases drop it. */
+  /**
+   * The --name of the latest start, which the member table on disk may lack after a crash. Releases before 0.2.0 drop
+   * it. [compat:data]
+   */
   readonly name?: string;
   /** The phase of --force-new-cluster. `done` stays until the member starts without the flag. */
   readonly forcing?: 'applying' | 'installing' | 'cleaning' | 'done' | undefined;
@@ -62,7 +68,10 @@ export interface Identity {
   readonly forcingBump?: number | undefined;
   /** With `auto`: the revision at which it continues, if that is above the data. */
   readonly forcingFloor?: number | undefined;
-  /** The revision at which a restore or a forced cluster has continued, for later restores. Earlier releases drop it. */
+  /**
+   * The revision at which a restore or a forced cluster has continued, for later restores. Releases before 0.3.0 drop
+   * it. [compat:data]
+   */
   readonly continuedAt?: number | undefined;
 }
 
@@ -247,7 +256,7 @@ export async function writeFormat(dataDir: string, runtime: Runtime, format?: nu
   const lineage = known !== undefined && format !== undefined ? downgraded(known) : known;
   const newest = formatOf({ lineage, restoredFormat: restoredFormatOf(record) });
   const next = { ...record, format: format ?? newest, lineage: lineage && lineageRecord(lineage) };
-  // This also adds the checksum to the file of an earlier release.
+  // This also adds the checksum to the file of a release before 0.3.0. [compat:data]
   const bytes = encodeJsonFile(JSON.stringify(next));
   if (!bytes.equals(stored)) await runtime.disk.writeFile(file, bytes);
 }

@@ -51,7 +51,7 @@ const wholeVersionsOf = (range: RangeRequest): RangeRequest => ({
   limit: fetchesAll(range) ? 0 : range.limit,
 });
 
-/** The previous release reads whole versions as objects during apply, and filters and sorts them afterwards. */
+/** Release 0.1.0 reads whole versions as objects during apply, and filters and sorts them afterwards. [compat:peer] */
 export const OBJECT_READS: ReadCost = {
   readOf: wholeVersionsOf,
   heldOf: wholeVersionsOf,

@@ -85,7 +85,8 @@ export class WriteReads {
   #sizesFor({ memory, metadata }: CallContext): ReadSizes {
     const { router, runtime } = this.#services;
     const budget = memory?.budget.bytesMax ?? limits.memoryBudgetBytesDefaultMax;
-    // A member of the previous release computes the response if it is stored, or if that member leads a remote partition.
+    // A member of release 0.1.0 computes the response if it is stored, or if that member leads a remote partition.
+    // [compat:peer]
     const mayBeOld =
       !this.areDeferredInRecords && (metadata.has(IDEMPOTENCY_KEY) || router.inUse.some(({ isHere }) => !isHere));
     if (!mayBeOld) return new ReadSizes(this.#services, ENCODED_READS, budget);

@@ -241,8 +241,8 @@ export class Writes {
         (answer) => ({ answer, error: undefined }),
         (error) => {
           // `wanted` (the leases that each partition needs) is valid only for the routing table that it was computed
-          // from. If that table has changed, a coordinator of an earlier release can report leaseNotFound, so route the
-          // request again (H9).
+          // from. If that table has changed, a coordinator of a release before 0.1.0 can report leaseNotFound, so route
+          // the request again (H9). [compat:peer]
           const isStale = errors.leaseNotFound.is(error) && !router.isCurrent(routes);
           return { answer: undefined, error: isStale ? errors.misrouted() : error };
         },

@@ -44,7 +44,7 @@ export interface Abandoned {
   /** Sequence number of the last renewal on the broken stream. A later renewal proves that the holder is alive. */
   readonly renewal: number;
   readonly graceMs: number;
-  /** Undefined if the sender runs an earlier release. */
+  /** Undefined if the sender runs a release before 0.1.0. [compat:peer] */
   readonly run?: Run | undefined;
 }
 
@@ -60,7 +60,8 @@ export interface Run {
 const ABANDONED_BYTES = 24;
 
 /**
- * A run is encoded as a second record for the same lease with a negative renewal number, which earlier releases ignore.
+ * A run is encoded as a second record for the same lease with a negative renewal number, which releases before 0.1.0
+ * ignore. [compat:peer]
  */
 export function encodeAbandoned(leases: readonly Abandoned[]): Buffer {
   const records = leases.flatMap(({ id, renewal, graceMs, run }) => {

@@ -330,7 +330,7 @@ class NodeLessor {
 
   /** All leases, or those of one owner. */
   async list(owner?: string): Promise<bigint[]> {
-    // No lease has an owner yet, and a leader of an earlier release would list all of them.
+    // No lease has an owner yet, and a leader of a release before 0.1.0 would list all of them. [compat:peer]
     if (owner !== undefined && !this.#knowsOwners) return [];
     const router = this.#router;
     return untilDecided<bigint[]>(this.#runtime, async () => {

@@ -11,7 +11,7 @@ import { type ConfState, DISK_FLAGS, DiskState, type NodeId } from '../raft/raft
 import type { DiskMonitor, StoreName } from '../storage/disk-monitor.js';
 import type { Liveness } from './quiescence/liveness.js';
 
-/** A node reports its flags and, above them, DiskMonitor.worstSyncMs. Release 0.2.0 reports only the flags. */
+/** A node reports its flags and, above them, DiskMonitor.worstSyncMs. Release 0.2.0 reports only the flags. [compat:peer] */
 const FLAG_BITS = 8;
 
 type Monitor = Pick<

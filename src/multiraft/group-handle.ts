@@ -209,7 +209,7 @@ export interface GroupHandle {
    * Like confirmLeadership, and also waits until all writes acknowledged before this call are applied. Unlike
    * readIndex, it does not determine a revision up to which the group's writes are complete.
    *
-   * `heldUp` is never called. It remains for callers that were written for release 0.2.0.
+   * `heldUp` is never called. It remains for callers that were written for release 0.2.0. [compat:program]
    */
   confirmState(heldUp?: (entries: readonly Entry[]) => void): Promise<void>;
   /**

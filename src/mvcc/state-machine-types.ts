@@ -23,7 +23,10 @@ export const CommandKind = {
   alarm: 7,
   /** Payload: Member, with the name and client URLs that a member publishes about itself. */
   publishMember: 8,
-  /** Only in logs of earlier releases: like `leaseExpireIncarnations`, but with lease IDs and no incarnations. */
+  /**
+   * Only in logs of releases before 0.1.0: like `leaseExpireIncarnations`, but with lease IDs and no incarnations.
+   * [compat:data]
+   */
   leaseExpire: 9,
   /** System group: allows revisions up to this bound (f64 LE) to be assigned. */
   raiseBound: 10,
@@ -124,8 +127,8 @@ export const CommandKind = {
   /** At the partition that stores the leases: sets or clears their checkpoints (F8). See format/lease-checkpoints.ts. */
   leaseCheckpoint: 56,
   /**
-   * System group. Payload: ClusterVersionChange (proto/upgrade.proto). A member of an earlier release stops at this
-   * entry instead of skipping it, so its state is still correct when it is upgraded.
+   * System group. Payload: ClusterVersionChange (proto/upgrade.proto). A member of a release before 0.2.0 stops at this
+   * entry instead of skipping it, so its state is still correct when it is upgraded. [compat:peer]
    */
   raiseClusterVersion: 57,
 } as const;
@@ -325,7 +328,7 @@ export interface LeaseRecord extends LeaseLife {
    * IDs of the other groups that may hold keys attached to the lease. Invariant: none is added while `revoking` is set.
    */
   readonly partitions: readonly number[];
-  /** Absent if the lease was granted without authentication, or by an earlier release. */
+  /** Absent if the lease was granted without authentication, or by a release before 0.1.0. [compat:data] */
   readonly owner?: LeaseOwner | undefined;
   /**
    * How many times another partition was allowed to accept keys for the lease again, after a revocation attempt had

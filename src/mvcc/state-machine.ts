@@ -233,7 +233,7 @@ export class MvccStore extends MvccReads {
         memory.midway = false;
         if (memory.deletions.isEmpty) continue;
         this.#startSweeps();
-        // Release 0.1.0 would take the keys of later commands for deleted ones, if it found the sweep unfinished.
+        // Release 0.1.0 would take the keys of later commands for deleted ones, if it found the sweep unfinished. [compat:data]
         if (this.layout === 'records' || memory.deletions.delaysCommands) await memory.deletions.swept;
       }
       await this.writes.end();

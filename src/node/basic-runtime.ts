@@ -1,5 +1,5 @@
-// Supports programs that pass their own runtime to `startNode`, with the disk interface of an earlier release. The
-// operations that `Disk` has gained since then are built from the ones that such a disk has.
+// Supports programs that pass their own runtime to `startNode`, with the disk interface of a release before 0.2.0. The
+// operations that `Disk` has gained since then are built from the ones that such a disk has. [compat:program]
 
 import { ConfigError, CorruptionError } from '../errors.js';
 import type {

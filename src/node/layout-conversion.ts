@@ -1,8 +1,8 @@
 // Converts a member's groups to segments once the upgrade is finished, and frees the space of the old records
 // (docs/design/membership.md).
 //
-// Invariant: a group has segments only if identity.json durably has a format that earlier releases refuse. They would
-// see no keys.
+// Invariant: a group has segments only if identity.json durably has a format that releases before 0.2.0 refuse. They
+// would see no keys. [compat:data]
 
 import { ConversionStatus } from '../../proto/gen/upgrade.js';
 import { EMPTY } from '../../proto/wire.js';

@@ -1,5 +1,5 @@
-// Block files for a disk of an earlier release, whose stores have none. They are kept as pages in a second store, which
-// is created at the first append.
+// Block files for a disk of a release before 0.2.0, whose stores have none. They are kept as pages in a second store,
+// which is created at the first append. [compat:program]
 
 import { FramedFiles, type RawFiles, type Span } from '../disk/blocks/framed-files.js';
 import { StoreWrites } from '../disk/leveldb/write-order.js';

@@ -28,7 +28,8 @@ export interface LeaseConfig {
   /** Maximum clock drift, as a fraction of the true rate. */
   readonly rateErrorMax: number;
   /**
-   * Whether `node` refuses to elect another leader for `promisedMs` after a ReadIndex heartbeat. Older releases do not.
+   * Whether `node` refuses to elect another leader for `promisedMs` after a ReadIndex heartbeat. Releases before 0.1.0
+   * do not. [compat:peer]
    */
   readonly isKeptBy: (node: NodeId) => boolean;
 }

@@ -42,7 +42,7 @@ export function checkStored(path: string, group: number, { places, hardState, po
     throw new CorruptionError(path, -1, `group ${group}: ${what}`, DAMAGE_REMEDY);
   };
   const begin = point?.index ?? 0;
-  // A discarded group has no entries. Drop any that an earlier release left behind.
+  // A discarded group has no entries. Drop any that a release before 0.1.0 left behind. [compat:data]
   if (point?.index === 0) places.truncateFrom(0);
   const gap = places.firstGapAfter(begin);
   if (gap !== undefined) damaged(`log entry ${gap[0]} is missing: the next one stored is ${gap[1]}`);

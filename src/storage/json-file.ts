@@ -3,8 +3,8 @@
 //   {"crc32":"<checksum of the following lines>",
 //   "format":7,...}
 //
-// Earlier releases write no checksum. When they change a file they may keep the field, but not the line break after it.
-// So only a checksum on a line of its own is verified.
+// Releases before 0.3.0 write no checksum. When they change a file they may keep the field, but not the line break
+// after it. So only a checksum on a line of its own is verified. [compat:data]
 
 import { asBuffer } from '../bytes.js';
 import { crc32 } from '../checksum.js';

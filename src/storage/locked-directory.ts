@@ -45,7 +45,7 @@ export class LockedDirectory {
   static async lock(places: Places, disk: Disk): Promise<LockedDirectory> {
     const directory = new LockedDirectory(places, disk);
     try {
-      // Earlier releases do not take this lock, so the locks of their LevelDBs are checked too.
+      // Releases before 0.1.0 do not take this lock, so the locks of their LevelDBs are checked too. [compat:data]
       await directory.#take(`${places.dataDir}/member/lock`, formsOf(directory.state));
       if (places.walDir !== undefined) await directory.#take(`${places.walDir}/wal.lock`, []);
       await directory.#placeEncryptedForms();

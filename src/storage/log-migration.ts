@@ -1,6 +1,6 @@
-// Migrates the Raft log between segments and the LevelDB in which earlier releases kept it, in the same folder. The
-// first start converts it, and an operator can convert it back. The log's last owner record says which copy is
-// authoritative, so a crash at any point leaves a complete one:
+// Migrates the Raft log between segments and the LevelDB in which releases before 0.1.0 kept it, in the same folder.
+// The first start converts it, and an operator can convert it back. The log's last owner record says which copy is
+// authoritative, so a crash at any point leaves a complete one. [compat:data]
 //
 // | last owner record | authoritative |
 // | --- | --- |
@@ -117,8 +117,8 @@ function copyRecord(
 }
 
 /**
- * Converts the log back to the LevelDB format of earlier releases. The log must not be written to afterwards. `opened`
- * are its groups, if they are already open.
+ * Converts the log back to the LevelDB format of releases before 0.1.0. The log must not be written to afterwards.
+ * `opened` are its groups, if they are already open. [compat:data]
  */
 export async function giveBack(disk: Disk, path: string, log: SourceLog, opened?: readonly GroupLog[]): Promise<void> {
   const store = await disk.openStore(path);

@@ -25,7 +25,9 @@ export const RecordKind = {
 } as const;
 export type RecordKind = (typeof RecordKind)[keyof typeof RecordKind];
 
-/** Says whether this log or an earlier release's LevelDB is authoritative; see log-migration.ts. */
+/**
+ * Says whether this log or the LevelDB of a release before 0.1.0 is authoritative; see log-migration.ts. [compat:data]
+ */
 export const Owner = { begins: 0, whole: 1, left: 2 } as const;
 export type Owner = (typeof Owner)[keyof typeof Owner];
 
@@ -118,8 +120,8 @@ export class RecordWriter {
   }
 
   /**
-   * Writes a record that says whether this log or an earlier release's LevelDB is authoritative. It applies to the
-   * whole log instead of one group.
+   * Writes a record that says whether this log or the LevelDB of a release before 0.1.0 is authoritative. It applies to
+   * the whole log instead of one group. [compat:data]
    */
   owner(owner: Owner): void {
     this.copy(RecordKind.owner, 0, Buffer.from([owner]));

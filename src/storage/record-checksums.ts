@@ -1,4 +1,4 @@
-// The keys and checksummed records of the log in the LevelDB format of earlier releases.
+// The keys and checksummed records of the log in the LevelDB format of releases before 0.1.0. [compat:data]
 //   [group u32][0x00]              hard state
 //   [group u32][0x01]              snapshot point
 //   [group u32][0x02][index u64]   log entry

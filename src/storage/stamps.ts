@@ -75,8 +75,8 @@ export class Stamps {
     const [logStamp, stateStamp] = [await this.#read(log), await this.#read(state)];
     const record = (await this.#parse(this.#recordFile, this.#recordFile)) ?? stateStamp;
     await this.#refuseForeign(record);
-    // An earlier release drops the stamp files when it encrypts or decrypts the data. In that case a missing file
-    // counts as having the recorded sequence number.
+    // A release before 0.1.0 drops the stamp files when it encrypts or decrypts the data. In that case a missing file
+    // counts as having the recorded sequence number. [compat:data]
     const unstamped = record === undefined || record.isEncrypted === isEncrypted ? 0 : record.sequence;
     const [logAt, stateAt] = [logStamp?.sequence ?? unstamped, stateStamp?.sequence ?? unstamped];
     const recordAt = record?.sequence ?? 0;
@@ -90,8 +90,8 @@ export class Stamps {
     if (logAt < Math.max(recordAt, stateAt)) throw this.#stale('log', log, logAt, Math.max(recordAt, stateAt));
     if (stateAt < Math.max(recordAt, logAt - 1)) throw this.#stale('state', state, stateAt, logAt);
     this.#current = record && { ...record, sequence: stateAt };
-    // Rewrite the stamp files that an earlier release dropped. If the data were converted back (encrypted or decrypted)
-    // without them, it would look like another member's.
+    // Rewrite the stamp files that a release before 0.1.0 dropped. If the data were converted back (encrypted or
+    // decrypted) without them, it would look like another member's. [compat:data]
     if (this.#current !== undefined && unstamped > 0) await this.#advance({ ...this.#current, isEncrypted });
   }
 

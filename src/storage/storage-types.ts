@@ -10,7 +10,7 @@ import type { SpareMemory } from './spare-memory.js';
 export interface LogPoint extends SnapshotMeta {
   /**
    * The generation of the applied state that the log continues from. Crash recovery uses it to reconcile log and state
-   * (multiraft/replica/reconcile.ts). Undefined if an earlier release wrote the point.
+   * (multiraft/replica/reconcile.ts). Undefined if a release before 0.1.0 wrote the point. [compat:data]
    */
   readonly generation?: number | undefined;
 }

@@ -22,7 +22,10 @@ export class StoredGroups {
   readonly #groups = new Map<number, StoredGroup>();
   #owner: Owner | undefined;
 
-  /** Whether this log is authoritative. If not, an earlier release's LevelDB log is, or nothing was ever written. */
+  /**
+   * Whether this log is authoritative. If not, the LevelDB log of a release before 0.1.0 is, or nothing was ever
+   * written. [compat:data]
+   */
   get isInForce(): boolean {
     return this.#owner === Owner.whole;
   }

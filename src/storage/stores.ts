@@ -11,8 +11,8 @@ export interface Stores {
 
 export interface StoresOptions {
   /**
-   * Runs when earlier releases, which do not know the directory lock, are excluded too, and before the log of one of them
-   * is converted.
+   * Runs when releases before 0.1.0, which do not know the directory lock, are excluded too, and before the log of one
+   * of them is converted. [compat:data]
    */
   readonly onLocked?: () => Promise<void>;
   /** For the state; see `StoreOptions`. */
@@ -25,7 +25,7 @@ export async function openStores(
   runtime: Runtime,
   { onLocked, openTablesMax }: StoresOptions = {},
 ): Promise<Stores> {
-  // Open the state first: its LevelDB lock keeps earlier releases away from both stores.
+  // Open the state first: its LevelDB lock keeps releases before 0.1.0 away from both stores. [compat:data]
   const state = await openStateStore(runtime, `${folder}/state`, openTablesMax);
   try {
     await onLocked?.();

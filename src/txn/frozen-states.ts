@@ -241,7 +241,7 @@ class RemoteState {
         continue;
       }
       const { kvs, count } = fetched;
-      // A leader of an earlier release sends no count, so its keys are counted here.
+      // A leader of a release before 0.2.0 sends no count, so its keys are counted here. [compat:peer]
       if (range.countOnly && count > 0) return { ...response, count: response.count + count };
       if (range.countOnly) response.count += kvs.length;
       else if (take === undefined) response.kvs.push(...kvs);

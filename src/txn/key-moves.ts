@@ -200,8 +200,8 @@ export class KeyMoves {
     if (answers.some((response) => revision <= response.revision)) throw errors.timeout();
     const after = before.get(SYSTEM_GROUP)?.answersIndex ?? 0;
     const own = store.answers.since(after, table.version, limits.movePageIdempotencyBytes);
-    // I4: no key moves until all idempotency records are copied. Leaders of earlier releases report only whether
-    // records are left, not their size.
+    // I4: no key moves until all idempotency records are copied. Leaders of releases before 0.1.0 report only whether
+    // records are left, not their size. [compat:peer]
     const recordsLeftBytes = answers.reduce(
       (sum, { answersLeftBytes, moreAnswers }) => sum + (answersLeftBytes || Number(moreAnswers)),
       own.leftBytes,
@@ -256,7 +256,7 @@ export class KeyMoves {
     // The next key to move exceeds its partition's share, so request that key alone.
     if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, { keysMax: 1, bytesMax: 0 });
     // All partitions must have chosen their keys by the routing table that this step was planned on (H9). Leaders of
-    // earlier releases do not report their table.
+    // releases before 0.1.0 do not report their table. [compat:peer]
     if (answers.some((response) => !isSameTable(response.stamp ?? stamp, stamp))) throw errors.stalePlan();
     return answers;
   }

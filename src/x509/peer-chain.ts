@@ -25,7 +25,10 @@ export interface Peer {
   readonly intermediates: readonly Certificate[];
   /** Undefined if the chain is valid by Go's rules. */
   readonly rejection: Rejection | undefined;
-  /** Whether OpenSSL accepted the chain. That alone is sufficient, because earlier releases relied only on OpenSSL. */
+  /**
+   * Whether OpenSSL accepted the chain. That alone is sufficient, because releases before 0.1.0 relied only on OpenSSL.
+   * [compat:program]
+   */
   readonly isValidInOpenSsl: boolean;
 }
 

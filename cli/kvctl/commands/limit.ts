@@ -94,7 +94,9 @@ const usageFields = (usage: LimitUsage | undefined): ReportRecord =>
 /** Escapes a name so that it stays on one line of a terminal. */
 const line = (text: string): string => toUtf8(inline(fromUtf8(text)));
 
-/** Prints limits. `usage` has the same order as `limits`; servers of earlier releases send no usage. */
+/**
+ * Prints limits. `usage` has the same order as `limits`; servers of releases before 0.1.0 send no usage. [compat:peer]
+ */
 async function print(context: Context, limits: readonly Limit[], usage: readonly LimitUsage[] = []): Promise<void> {
   const records = limits.map((limit, i) => [...termsOf(limit), ...usageFields(usage[i])]);
   const parts = limits.flatMap((limit, i) => {
@@ -121,7 +123,10 @@ export const set: Run = async (context, args) => {
   if (limit.keys > 0) await warnIfQuotaReached(context, limit);
 };
 
-/** Fails if the server is of an earlier release, which silently ignores the `history=` argument of `limit set`. */
+/**
+ * Fails if the server is of a release before 0.1.0, which silently ignores the `history=` argument of `limit set`.
+ * [compat:peer]
+ */
 async function checkHistoryKept(context: Context, { name }: Limit): Promise<void> {
   const { usage } = await context.ask(LimitsService.get, { name }, 'read');
   if (usage === undefined)

@@ -178,7 +178,7 @@ class View {
     }
   }
 
-  /** Undefined for etcd and earlier releases, which have no Usage service. */
+  /** Undefined for etcd and releases before 0.1.0, which have no Usage service. [compat:peer] */
   async #traffic(): Promise<TrafficResponse | undefined> {
     try {
       return await this.#client.call(UsageService.traffic, this.#request, 'read');

@@ -88,7 +88,7 @@ export function trafficLists(traffic: TrafficResponse): ReportList[] {
       ['prefix', new KeyText(key)],
       ['caller', caller],
       ...figures(counts),
-      // The only figure of earlier releases.
+      // The only figure of releases before 0.1.0. [compat:peer]
       ['changes', rounded(ratesOf(traffic, counts).writes)],
     ],
   );

@@ -24,7 +24,8 @@ export class Reachability {
 
   /**
    * The partitions in use that have not responded for a request timeout, as lacking the changes `after` a revision. It
-   * returns none if that would leave no keys to copy, or if a member of an earlier release may continue the backup.
+   * returns none if that would leave no keys to copy, or if a member of a release before 0.2.0 may continue the backup.
+   * [compat:peer]
    */
   async missing(after: number): Promise<MissingPartition[]> {
     const { router, runtime } = this.#services;

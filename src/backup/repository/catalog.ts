@@ -30,8 +30,8 @@ export interface Range {
 
 export interface Gap {
   /**
-   * The cluster compacted the changes before they were copied, objects have disappeared from the target, or an earlier
-   * release has appended to a history that the cluster had left.
+   * The cluster compacted the changes before they were copied, objects have disappeared from the target, or a release
+   * before 0.2.0 has appended to a history that the cluster had left. [compat:data]
    */
   readonly cause: 'compacted' | 'missing' | 'diverged';
   /** The last point before the gap, and the first one after it. */

@@ -92,7 +92,7 @@ export class Copier {
   async markDiverged(): Promise<void> {
     this.#hasDiverged = true;
     const { source, incarnation } = this.partition.store.standby;
-    // Earlier releases replace only an unknown incarnation.
+    // Releases before 0.2.0 replace only an unknown incarnation. [compat:peer]
     if (incarnation === 0n || isEnabled(this.system.store, features.standbyDivergence))
       await this.bind({ clusterId: source, incarnation: DIVERGED }, incarnation !== 0n);
   }

@@ -8,8 +8,8 @@ import { type DataKey, type DataKeys, KEY_BYTES, Sealer } from './sealer.js';
 
 const FORMAT = 1;
 /**
- * Same content as format 1. Earlier releases must refuse it: they would remove a plaintext folder together with the
- * encrypted folder nested inside it.
+ * Same content as format 1. Releases before 0.1.0 must refuse it: they would remove a plaintext folder together with
+ * the encrypted folder nested inside it. [compat:data]
  */
 const FORMAT_NESTED = 2;
 const NAME_BYTES = 8;

@@ -137,7 +137,10 @@ export class EncryptedDisk implements Disk {
     return this.#disk.writeFile(path, Buffer.from(`${JSON.stringify(file)}\n`));
   }
 
-  /** Also reads plaintext files, and files that an earlier release encrypted more than once after an interruption. */
+  /**
+   * Also reads plaintext files, and files that a release before 0.1.0 encrypted more than once after an interruption.
+   * [compat:data]
+   */
   async readFile(path: string): Promise<Uint8Array | undefined> {
     let data = await this.#disk.readFile(path);
     for (let sealed = data && sealedIn(data); sealed !== undefined; sealed = sealedIn(data)) {

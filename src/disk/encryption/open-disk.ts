@@ -150,7 +150,8 @@ class Converter {
     const sourceOf = (path: string): string => (isEncrypting ? path : encryptedPath(path));
     const targetOf = (path: string): string => (isEncrypting ? encryptedPath(path) : path);
     const conversion = { from, to, clock, logger, what: `data is being ${phase}` };
-    // The sources stay open until the end: their locks keep out earlier releases, which do not know the directory lock.
+    // The sources stay open until the end: their locks keep out releases before 0.1.0, which do not know the directory
+    // lock. [compat:data]
     const sources: OrderedStore[] = [];
     const copyStoreIn = async (path: string): Promise<void> => {
       if (!(await from.hasStore(path))) return;

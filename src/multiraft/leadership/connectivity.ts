@@ -111,8 +111,9 @@ export class Connectivity {
   }
 
   /**
-   * Members of an earlier release do not report whom they reach. But if a connected quorum elects no leader, it follows
-   * one that this node does not reach. That sign ends when the leader moves, so the link then stays cut until it is up.
+   * Members of a release before 0.3.0 do not report whom they reach. But if a connected quorum elects no leader, it
+   * follows one that this node does not reach. That sign ends when the leader moves, so the link then stays cut until
+   * it is up. [compat:peer]
    */
   #seemsToRun(id: NodeId, link: LinkHistory): boolean {
     const heard = [...this.#host.peers].filter(isHeard);

@@ -201,8 +201,8 @@ export class LeaderBalancer {
   }
 
   /**
-   * Whether all reachable peers report their load. Earlier releases do not, nor do members that disable load-based
-   * balancing.
+   * Whether all reachable peers report their load. Releases before 0.1.0 do not, nor do members that disable load-based
+   * balancing. [compat:peer]
    */
   get #doPeersReportLoad(): boolean {
     for (const { busy, liveTicks } of this.#host.livenesses) if (liveTicks > 0 && busy === undefined) return false;

@@ -47,8 +47,8 @@ export interface GroupReader {
    */
   lease(id: bigint, permitted?: readonly Interval[]): Promise<LeaseAttachments>;
   /**
-   * The IDs of all leases that this partition stores and expires, or only those of `owner`. Leaders of earlier releases
-   * ignore `owner`.
+   * The IDs of all leases that this partition stores and expires, or only those of `owner`. Leaders of releases before
+   * 0.1.0 ignore `owner`. [compat:peer]
    */
   leaseIds(owner?: string): Promise<bigint[]>;
 }

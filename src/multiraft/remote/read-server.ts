@@ -138,8 +138,9 @@ export class ReadServer {
   }
 
   /**
-   * Divides a response into parts that each fit in one message. If the requester `streams`, the read advances only as they
-   * are fetched. One of an earlier release needs the count with the first part, so its range is read at once.
+   * Divides a response into parts that each fit in one message. If the requester `streams`, the read advances only as
+   * they are fetched. One of a release before 0.2.0 needs the count with the first part, so its range is read at once.
+   * [compat:peer]
    */
   async *#partsOf({ request = RangeRequest.empty(), at, known, streams }: ReadRange): RangeParts {
     this.#seen.learn(known);

@@ -134,7 +134,7 @@ export class ReplicaReader implements GroupReader {
     let part = await call(ReadRange.encode({ request, at, known: this.#seen.revision, streams: true }));
     const { memberId } = part;
     for (;;) {
-      // A leader of an earlier release sends these with the first part.
+      // A leader of a release before 0.2.0 sends these with the first part. [compat:peer]
       this.#seen.learn(part.revision);
       this.#seen.learnRules(part.rulesRank);
       [revision, count, more] = [revision || part.revision, count || part.count, more || part.more];
@@ -169,7 +169,7 @@ export class ReplicaReader implements GroupReader {
     return this.#either(
       () => attachmentsIn(this.#group, id, permitted),
       async () => {
-        // Leaders of earlier releases read only the ID, and respond with all keys.
+        // Leaders of releases before 0.1.0 read only the ID, and respond with all keys. [compat:peer]
         const check = permitted === undefined ? NOTHING : encodeCheck({ id, incarnation: 1, version: 0, permitted });
         const body = Buffer.concat([encodeLeaseIds([id]), check]);
         const found = LeaseKeys.decode(await this.#group.callLeader(PeerMethod.leaseKeys, body));
@@ -262,7 +262,7 @@ export async function pageAtLeader(
 ): Promise<RevisionPage> {
   const body = ReadHistory.encode({ from: revision, to: revision, eventsMax: 1, prevKv, isPage: true, fromSub });
   const { revisions, nextSub } = History.decode(await group.callLeader(PeerMethod.readHistory, body));
-  // A leader of an earlier release responds with the whole revision.
+  // A leader of a release before 0.1.0 responds with the whole revision. [compat:peer]
   return { events: revisions.flatMap((one) => eventsOf(one).events).filter(({ sub }) => sub >= fromSub), nextSub };
 }
 

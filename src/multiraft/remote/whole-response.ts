@@ -1,5 +1,5 @@
-// Completes the response of a write that a member of an earlier release has submitted, since that member cannot serve
-// deferred reads itself.
+// Completes the response of a write that a member of a release before 0.2.0 has submitted, since that member cannot
+// serve deferred reads itself. [compat:peer]
 
 import { OnceWrite } from '../../../proto/gen/answers.js';
 import { DeleteRangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';

@@ -112,8 +112,8 @@ export class Admission {
 
   #firstLineage(): Lineage {
     const { self, replicas, runtime } = this.#options;
-    // This release writes its lineage record before any log entry, so entries without that record come from an earlier
-    // release.
+    // This release writes its lineage record before any log entry, so entries without that record come from a release
+    // before 0.1.0. [compat:data]
     const legacy = !replicas.isBlank();
     const directory = legacy ? LEGACY_DIRECTORY : runtime.random.uint64() | 2n;
     return { ...EARLIER_RELEASE, legacy, directories: new Map([[self, directory]]) };
@@ -177,8 +177,8 @@ export class Admission {
   }
 
   /**
-   * Whether Raft messages may be exchanged with a peer. `peer` is undefined if it runs an earlier release. Has no side
-   * effects.
+   * Whether Raft messages may be exchanged with a peer. `peer` is undefined if it runs a release before 0.1.0. Has no
+   * side effects. [compat:peer]
    */
   fits(peer: PeerLineage | undefined): boolean {
     return this.#conflictWith(peer) === undefined;
@@ -285,8 +285,8 @@ export class Admission {
   }
 
   /**
-   * The Hello of an earlier release does not say whether this member has run before, so query the peers. The peer is
-   * refused meanwhile.
+   * The Hello of a release before 0.1.0 does not say whether this member has run before, so query the peers. The peer
+   * is refused meanwhile. [compat:peer]
    */
   #queryEarlierRelease(): void {
     if (!this.#isUndecided || this.#isQuerying) return;

@@ -25,12 +25,12 @@ export interface Lineage {
 }
 
 /**
- * The ID of every data directory written by an earlier release. It is a constant because such a release may drop a
- * stored ID.
+ * The ID of every data directory written by a release before 0.1.0. It is a constant because such a release may drop a
+ * stored ID. [compat:data]
  */
 export const LEGACY_DIRECTORY = 1n;
 
-/** The lineage assumed for a member that runs an earlier release. */
+/** The lineage assumed for a member that runs a release before 0.1.0. [compat:peer] */
 export const EARLIER_RELEASE: Lineage = {
   incarnation: 0n,
   clusterVersion: 0,

@@ -45,7 +45,10 @@ export interface QueryingMember {
 }
 
 export interface MemberReport extends MemberAnswer {
-  /** True if the responder runs an earlier release and the querying member has already published its name there. */
+  /**
+   * True if the responder runs a release before 0.1.0 and the querying member has already published its name there.
+   * [compat:peer]
+   */
   readonly publishedEarlier: boolean;
 }
 
@@ -59,8 +62,8 @@ export async function queryStanding(
     const response = await queryMember(runtime, address, { clusterId, memberId });
     if (response?.clusterId !== clusterId) return [];
     if (response.lineage !== undefined) return [{ ...response, publishedEarlier: false }];
-    // Earlier releases reveal a published member only by refusing its join request. No other refusal of that request
-    // has the cluster ID.
+    // Releases before 0.1.0 reveal a published member only by refusing its join request. No other refusal of that
+    // request has the cluster ID. [compat:peer]
     const join = await queryMember(runtime, address, { clusterId, peerUrls: [...peerUrls] });
     if (join === undefined) return [];
     return [{ ...response, publishedEarlier: join.refused !== '' && join.clusterId === clusterId }];

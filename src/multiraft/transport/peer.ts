@@ -74,7 +74,8 @@ export class Peer {
   release = '';
   clusterVersion = 0;
   /**
-   * The cluster bootstrap and data directory IDs that the peer last reported; undefined if it runs an earlier release.
+   * The cluster bootstrap and data directory IDs that the peer last reported; undefined if it runs a release before
+   * 0.1.0. [compat:peer]
    */
   lineage: PeerLineage | undefined;
   /** See TransportOptions. */

@@ -18,14 +18,14 @@ export const withCaller = (message: Uint8Array, caller: Caller | undefined): Uin
   caller === undefined ? message : Buffer.concat([message, WithCaller.encode({ caller })]);
 
 /**
- * Returns the caller that `withCaller` appended; undefined if the message comes from the server itself or from an
- * earlier release.
+ * Returns the caller that `withCaller` appended; undefined if the message comes from the server itself or from a
+ * release before 0.1.0. [compat:peer]
  */
 export function callerIn(message: Uint8Array): Caller | undefined {
   try {
     return WithCaller.decode(message).caller;
   } catch {
-    // Earlier releases log some requests as the client sent them, with any unknown fields.
+    // Releases before 0.1.0 log some requests as the client sent them, with any unknown fields. [compat:data]
     return undefined;
   }
 }

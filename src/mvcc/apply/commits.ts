@@ -140,7 +140,8 @@ export class Commits {
     const isComplete = !isLarge();
     total.bytes += txn.replacedBytes;
     if (isComplete) return this.commit(txn);
-    // Earlier releases left attachments of missing keys. A lease that has only those takes no revision.
+    // Releases before 0.1.0 left attachments of missing keys. A lease that has only those takes no revision.
+    // [compat:data]
     const exists = (name: string): boolean => memory.withoutValue(name) !== null;
     if (!leases.some((id) => memory.leases.someKey(id, exists))) return;
     const deletion = { revision: txn.revision, id: SUB_BY_KEY, sub: SUB_BY_KEY, start: '', end: NO_END, leases };

@@ -36,8 +36,8 @@ function checkAdd({ key, sumMin, sumMax }: AddRequest): void {
 }
 
 /**
- * The operation's add, unless it has another request too. Such an operation is rejected now, but a member of an earlier
- * release logs it and applies the other request.
+ * The operation's add, unless it has another request too. Such an operation is rejected now, but a member of a release
+ * before 0.1.0 logs it and applies the other request. [compat:peer]
  */
 export const addOf = (op: RequestOp): AddRequest | undefined =>
   op.requestAdd === undefined ||
@@ -151,7 +151,10 @@ function checkWrites(r: TxnRequest): void {
   });
 }
 
-/** Whether a transaction changes a key twice. Such requests are rejected now, but logs of earlier releases have them. */
+/**
+ * Whether a transaction changes a key twice. Such requests are rejected now, but logs of releases before 0.1.0 have
+ * them. [compat:data]
+ */
 export function hasOverlappingWrites(r: TxnRequest): boolean {
   try {
     checkWrites(r);

@@ -269,7 +269,8 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
    */
   *#deleteEach(bounds: Bounds, isLarge: () => boolean): Evaluation<boolean> {
     const [changes, nextSub] = [this.changes.length, this.#nextSub];
-    // Only logs of earlier releases have transactions that delete a key after they have put it. The lowest is last.
+    // Only logs of releases before 0.1.0 have transactions that delete a key after they have put it. The lowest is
+    // last. [compat:data]
     const puts = this.#changesIn(bounds).flatMap(([name, kv]) => (kv === undefined ? [] : [name]));
     puts.sort().reverse();
     // Remembered, because a sweep may change the result of `isLarge` while the stopped scan closes.
@@ -321,8 +322,8 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   /** Applies a change that was already evaluated elsewhere against the same state, so it is not validated again. */
   apply(change: TxnChange): void {
     const name = toName(change.key);
-    // Skipped sub-revisions belong to changes in other partitions. In transactions committed by earlier releases,
-    // `change.sub` is 0.
+    // Skipped sub-revisions belong to changes in other partitions. In transactions committed by releases before 0.1.0,
+    // `change.sub` is 0. [compat:data]
     this.#nextSub = Math.max(this.#nextSub, change.sub);
     if (change.came !== undefined) this.#moveIn(name, change, change.came);
     else if (change.went) this.deleteKey(name, true);

@@ -7,7 +7,7 @@ import { metaKey } from './state-records.js';
 /** Deletes keys in byte order, with consecutive sub-revisions. Keys are in the string form of `toName`. */
 export interface DeferredDeletion {
   readonly revision: number;
-  /** Distinguishes the deletions of one revision: the sub-revision of its first key. Release 0.1.0 stored none. */
+  /** Distinguishes the deletions of one revision: the sub-revision of its first key. Release 0.1.0 stored none. [compat:data] */
   readonly id: number;
   /** The sub-revision of the next key. */
   readonly sub: number;

@@ -4,8 +4,9 @@ import { asBuffer } from '../../bytes.js';
 import { type LeaseRecord, ownerOf } from '../state-machine-types.js';
 
 /**
- * The incarnation (log index of the grant) assumed for a lease record that has none, as earlier releases wrote them in
- * single-partition clusters. It cannot collide with a real grant, because the first log entry is a no-op.
+ * The incarnation (log index of the grant) assumed for a lease record that has none, as releases before 0.1.0 wrote
+ * them in single-partition clusters. It cannot collide with a real grant, because the first log entry is a no-op.
+ * [compat:data]
  */
 const FIRST_INCARNATION = 1;
 
@@ -57,7 +58,7 @@ export function encodeLease({
   return out;
 }
 
-/** Records written by earlier releases may contain only the TTL. */
+/** Records written by releases before 0.1.0 may contain only the TTL. [compat:data] */
 export function decodeLease(id: bigint, record: Uint8Array): LeaseRecord {
   const bytes = asBuffer(record);
   const ttlSeconds = bytes.readDoubleLE(0);

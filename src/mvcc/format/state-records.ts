@@ -336,7 +336,7 @@ export interface Counters {
   liveBytes: number;
   /**
    * The part of `sizeBytes` that keys have left behind when they moved to another partition: their last versions and their
-   * tombstones. Invariant: it is never too high. It omits what was stored in the layout of records, or by release 0.2.0.
+   * tombstones. Invariant: it is never too high. It omits what was stored in the layout of records, or by release 0.2.0. [compat:data]
    */
   movedBytes?: number;
 }
@@ -378,7 +378,7 @@ function decodeCounters(record: Uint8Array | undefined): Counters {
   if (record === undefined) return counters;
   const bytes = Buffer.from(record);
   FIELDS.forEach((field, i) => {
-    // Records of earlier releases lack the fields that were added later.
+    // Records of releases before 0.1.0 lack the fields that were added later. [compat:data]
     if (bytes.length >= (i + 1) * 8) counters[field] = bytes.readDoubleLE(i * 8);
   });
   return counters;

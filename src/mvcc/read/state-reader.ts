@@ -55,11 +55,14 @@ export interface MvccOptions {
   /** Timers for delayed flushes. Without them, every batch is flushed as soon as it is applied. */
   readonly timers?: Timers;
   /**
-   * Whether a mass deletion may be stored unfinished. Earlier releases would not finish it, so this must be false while
-   * they can open the state without a conversion. Default true.
+   * Whether a mass deletion may be stored unfinished. Releases before 0.1.0 would not finish it, so this must be false
+   * while they can open the state without a conversion. Default true. [compat:data]
    */
   readonly mayDeferDeletions?: (() => boolean) | undefined;
-  /** Whether an empty state may start to use segments, which earlier releases cannot read. Default false. */
+  /**
+   * Whether an empty state may start to use segments, which releases before 0.2.0 cannot read. Default false.
+   * [compat:data]
+   */
   readonly mayUseSegments?: (() => boolean) | undefined;
 }
 

@@ -90,7 +90,7 @@ export async function sweep(host: SweepHost, deletion: PendingDeletion): Promise
     if (last !== undefined) await addChanges(`${toName(last.kv.key)}\0`);
   }
   await addChanges(undefined);
-  // Earlier releases left attachments of keys that no longer have the lease.
+  // Releases before 0.1.0 left attachments of keys that no longer have the lease. [compat:data]
   for (const id of record.leases) {
     for await (const entries of unpinnedBatches(memory.disk, {
       gte: attachmentKey(id, EMPTY),

@@ -48,7 +48,10 @@ export class PendingDeletion {
     return this.leaseKeys.size === 0;
   }
 
-  /** Searches all leases, because an attachment that an earlier release left may not match the key's lease. */
+  /**
+   * Searches all leases, because an attachment that a release before 0.1.0 left may not match the key's lease.
+   * [compat:data]
+   */
   covers(name: string): boolean {
     if (this.isRange) return this.record.start <= name && name < this.record.end;
     for (const keys of this.leaseKeys.values()) if (keys.has(name)) return true;

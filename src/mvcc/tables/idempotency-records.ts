@@ -53,8 +53,8 @@ export interface Caller {
   readonly name: string;
   readonly namespace: Namespace;
   /**
-   * The user who owns the records. Empty if authentication was disabled, or an earlier release that names no user
-   * logged the writes.
+   * The user who owns the records. Empty if authentication was disabled, or a release before 0.1.0 that names no user
+   * logged the writes. [compat:data]
    */
   user: string;
   settled: number;

@@ -169,8 +169,8 @@ export class IdempotencyTable {
    * I4: returns the records stored after log entry `index` that the key move of this routing version must copy, up to
    * about `bytesMax`. `index` must be 0, or a result from this replica since it last loaded its state.
    *
-   * `byCaller` is for coordinators of earlier releases, which may pass another replica's result. All records of a
-   * caller then count as stored by its newest write.
+   * `byCaller` is for coordinators of releases before 0.1.0, which may pass another replica's result. All records of a
+   * caller then count as stored by its newest write. [compat:peer]
    */
   since(index: number, version: number, bytesMax: number, byCaller = false): IdempotencyRecordPage {
     const uncopied = this.#uncopied(index, version, byCaller).sort((a, b) => a.index - b.index);
@@ -213,8 +213,8 @@ export class IdempotencyTable {
 
   /**
    * Filters records copied from other partitions, dropping those whose shared idempotency key belongs to another user
-   * here. Call it before proposing the records, because members of earlier releases store everything that an entry
-   * contains.
+   * here. Call it before proposing the records, because members of releases before 0.1.0 store everything that an entry
+   * contains. [compat:peer]
    */
   withoutUserConflicts(copied: readonly DecidedAnswer[]): DecidedAnswer[] {
     const users = new Map<string, string>();

@@ -19,9 +19,9 @@ interface Applying {
 }
 
 /**
- * The limits for an entry without `defersReads`, whose record must have the whole response, as on members of earlier
- * releases. They are so high that those store no larger response: a user's namespace cannot hold one, and for the shared
- * namespace they refuse to propose the request.
+ * The limits for an entry without `defersReads`, whose record must have the whole response, as on members of releases
+ * before 0.2.0. They are so high that those store no larger response: a user's namespace cannot hold one, and for the
+ * shared namespace they refuse to propose the request. [compat:peer]
  */
 function wholeResponseLimits({ isolated }: WriteId): CappedRanges {
   const proposedMax = 2 * limits.txnReadBytesMax;

@@ -275,8 +275,9 @@ export class LeaseTable {
   }
 
   /**
-   * F6: logs of earlier releases can attach a key to a lease that is gone. That key must not belong to the next lease
-   * with the same ID, so no attachment record is written: a restart would load it under the new lease.
+   * F6: logs of releases before 0.1.0 can attach a key to a lease that is gone. That key must not belong to the next
+   * lease with the same ID, so no attachment record is written: a restart would load it under the new lease.
+   * [compat:data]
    */
   attach(id: bigint, name: string): void {
     const holder = this.#holder(id);
@@ -290,7 +291,7 @@ export class LeaseTable {
     this.#changed(id, name, false);
   }
 
-  /** Removes leftover attachments. Earlier releases left some for keys that no longer exist. */
+  /** Removes leftover attachments. Releases before 0.1.0 left some for keys that no longer exist. [compat:data] */
   #detachRest(id: bigint): void {
     for (const name of this.#holder(id)?.keys ?? []) this.#changed(id, name, false);
   }
@@ -355,7 +356,10 @@ export async function forgetCheckpoints(state: GroupState, batch: StateBatch): P
   }
 }
 
-/** For a downgrade: removes lease owners and checkpoints, and reopens closed stubs. Earlier releases know none of them. */
+/**
+ * For a downgrade: removes lease owners and checkpoints, and reopens closed stubs. Releases before 0.1.0 know none of
+ * them. [compat:data]
+ */
 export async function forgetOwners(state: GroupState, batch: StateBatch): Promise<void> {
   for await (const records of batches(state.iterate(leaseRange))) {
     for (const [key, record] of records) {

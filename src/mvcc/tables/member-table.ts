@@ -220,7 +220,10 @@ export class MemberTable implements MemberTableView {
   }
 }
 
-/** Earlier versions have no record, so that the state is the same as that of a member of an earlier release. */
+/**
+ * Earlier versions have no record, so that the state is the same as that of a member of a release before 0.2.0.
+ * [compat:peer]
+ */
 export function putClusterVersion(batch: StateBatch, clusterVersion: number): void {
   if (isEnabled({ clusterVersion }, features.storedVersion))
     batch.put(CLUSTER_VERSION, ClusterVersionChange.encode({ clusterVersion }));
@@ -233,13 +236,16 @@ export const encodeMemberChange = (
 ): Uint8Array => MemberChange.encode({ action, member, ...more });
 
 /**
- * Encodes the entry that sets the cluster's incarnation ID. Earlier releases read it as a zone change of member 0,
- * which does not exist, so they change nothing.
+ * Encodes the entry that sets the cluster's incarnation ID. Releases before 0.1.0 read it as a zone change of member 0,
+ * which does not exist, so they change nothing. [compat:peer]
  */
 export const encodeIncarnation = (incarnation: bigint): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, incarnationId: incarnation });
 
-/** Encodes the entry that sets a member's region. Earlier releases ignore it, as they do `encodeIncarnation`. */
+/**
+ * Encodes the entry that sets a member's region. Releases before 0.1.0 ignore it, as they do `encodeIncarnation`.
+ * [compat:peer]
+ */
 export const encodeRegion = (memberId: NodeId, region: string): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, located: { memberId, region } });
 

@@ -121,7 +121,7 @@ export class PlacementTable extends Followed implements PlacementView {
     const created = [...this.founders].map(([partition, founders]) => ({ partition, founders: [...founders] }));
     const { replicationFactor, factorSource, recovery } = this;
     const regions = [...this.regions.values()];
-    // Without a pin, the record must be the same as in earlier releases.
+    // Without a pin, the record must be the same as in releases before 0.2.0. [compat:peer]
     const sequencerRegion = this.sequencerRegion || undefined;
     const table = { replicationFactor, factorSource, partitions, created, recovery, regions, sequencerRegion };
     batch.put(PLACEMENT, Placement.encode(table));

@@ -17,8 +17,8 @@ export interface KeyOwnership {
   /** The group may own keys, under the current rules or a pending change. */
   readonly isOwner: boolean;
   /**
-   * Whether reads of current data go to this group. If false, only reads of past revisions do. Under a table of an
-   * earlier release it is true for every group, whatever it owns.
+   * Whether reads of current data go to this group. If false, only reads of past revisions do. Under a table of a
+   * release before 0.1.0 it is true for every group, whatever it owns. [compat:data]
    */
   readonly isAsked: boolean;
   /** Whether the key may be put into the group. */

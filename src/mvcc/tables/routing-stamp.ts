@@ -19,7 +19,7 @@ export const isSameTable = (a: Position, b: Position): boolean =>
 
 /**
  * Throws stalePlan if the routing table or leader term differs from the one that a step was planned on (`stamp`).
- * Entries and messages of earlier releases have no stamp, and pass.
+ * Entries and messages of releases before 0.1.0 have no stamp, and pass. [compat:peer]
  */
 export function checkStamp(stamp: RoutingStamp | undefined, table: Position, term: number): void {
   if (stamp !== undefined && (stamp.term !== term || !isSameTable(stamp, table))) throw errors.stalePlan();

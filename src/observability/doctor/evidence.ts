@@ -63,14 +63,17 @@ export function isRunning({ reports, absent }: Evidence, memberId: bigint): bool
   return reports.some(({ peers }) => peers.some((peer) => peer.memberId === memberId && peer.isConnected));
 }
 
-/** Why the member's writes make no progress; undefined if they do. An earlier release reports only its log write. */
+/**
+ * Why the member's writes make no progress; undefined if they do. A release before 0.2.0 reports only its log write.
+ * [compat:peer]
+ */
 export function stallOf({ diskStall, syncPendingMs }: MemberReport): string | undefined {
   if (syncPendingMs > SYNC_STALL_MS)
     return `A write of its log began ${durationText(syncPendingMs)} ago and has not finished.`;
   return diskStall === '' ? undefined : `${capitalized(diskStall)}.`;
 }
 
-/** An earlier release reports only its free space. */
+/** A release before 0.2.0 reports only its free space. [compat:peer] */
 export const hasFullDisk = ({ isDiskFull, disks }: MemberReport): boolean =>
   isDiskFull || disks.some(({ availableBytes, sizeBytes }) => sizeBytes > 0 && availableBytes < DISK_FULL_BELOW_BYTES);
 

@@ -98,7 +98,7 @@ async function countIn(
       const page = RoutingFollowed.decode(await within(call, timeoutMs, timers));
       if (keys === 0) example = page.example;
       keys += page.keys;
-      // Older releases do not paginate; they stop counting at a limit.
+      // Releases before 0.1.0 do not paginate; they stop counting at a limit. [compat:peer]
       if (page.moreFrom.length === 0) return { keys, example, isPart: page.keys >= limits.routingKeysCountedMax };
       moved = page.moreFrom;
     } catch (error) {

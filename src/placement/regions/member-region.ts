@@ -26,8 +26,8 @@ export function checkRegion(region = ''): void {
 
 /**
  * Resolves when the member table has this member's region. Call it once the member has caught up with the system group.
- * Rejects with ConfigError if placement rules forbid the change (L2). While a member may run an earlier release, it
- * resolves at once and records the region after the upgrade; errors then go to `fail`.
+ * Rejects with ConfigError if placement rules forbid the change (L2). While a member may run a release before 0.1.0, it
+ * resolves at once and records the region after the upgrade; errors then go to `fail`. [compat:peer]
  */
 export async function publishRegion(
   system: Group,

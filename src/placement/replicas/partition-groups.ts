@@ -7,8 +7,9 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { RoutingView } from '../routing/routing-view.js';
 
 /**
- * The Raft term at which a created group begins. Older releases kept an idle group for every partition, whose terms
- * stay far below this value. A replica's term therefore shows whether it belongs to the created group.
+ * The Raft term at which a created group begins. Releases before 0.1.0 kept an idle group for every partition, whose
+ * terms stay far below this value. A replica's term therefore shows whether it belongs to the created group.
+ * [compat:data]
  */
 export const CREATION_TERM = 1_000_000;
 
@@ -27,8 +28,8 @@ export class PartitionGroups {
 
   has(partition: number): boolean {
     if (!this.#grows || partition === FIRST_PARTITION) return true;
-    // Older releases did not record group creation, so a group also exists if its partition has keys or old revisions
-    // of moved keys.
+    // Releases before 0.1.0 did not record group creation, so a group also exists if its partition has keys or old
+    // revisions of moved keys. [compat:data]
     return this.#system.store.placement.founders.has(partition) || this.#holdersEver().includes(partition);
   }
 

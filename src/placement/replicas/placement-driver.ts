@@ -114,8 +114,8 @@ export class PlacementDriver {
     const others = view.partitions.filter(({ number }) => number !== partition);
     const planned: PlannerView = {
       ...view,
-      // Pin all partitions so that no other replica moves, and ignore any entry that an older release wrote for this
-      // one.
+      // Pin all partitions so that no other replica moves, and ignore any entry that a release before 0.1.0 wrote for
+      // this one. [compat:data]
       table: {
         ...table,
         ...(restriction && { regions: new Map([[partition, restriction]]) }),

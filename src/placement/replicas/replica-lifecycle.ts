@@ -171,7 +171,7 @@ export class ReplicaLifecycle {
 
   async #create(group: MovableGroup, state: ReplicaState, founders: readonly NodeId[]): Promise<void> {
     await this.#withdraw(group, state);
-    // Discard the idle group that an older release kept for this partition. It never held a key.
+    // Discard the idle group that a release before 0.1.0 kept for this partition. It never held a key. [compat:data]
     if (group.store.confState.voters.length > 0 || group.status().lastIndex > 0) await group.discard();
     if (founders.includes(this.#options.self)) await group.found(CREATION_TERM, founders, firstTable([], true));
     this.#admit(group, state);

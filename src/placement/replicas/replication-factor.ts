@@ -39,8 +39,8 @@ export function nextFactor(table: Table, { configured, grows, isUpgraded }: Fact
 }
 
 /**
- * Whether the factor may have been an older release's default: 3, 5, or 4 with `--partitions auto`. Those releases did
- * not record whether an operator had set it.
+ * Whether the factor may have been the default of a release before 0.1.0: 3, 5, or 4 with `--partitions auto`. Those
+ * releases did not record whether an operator had set it. [compat:data]
  */
 const wasDefault = (factor: number, grows: boolean): boolean =>
   factor === 3 || factor === limits.replicationFactorDefault || (grows && factor === 4);

@@ -84,7 +84,8 @@ export class RoutingView {
   }
 
   #with(now: readonly number[], past: readonly RoutingPast[]): readonly number[] {
-    // Tables written by older releases do not record which partitions store keys, so assume all partitions.
+    // Tables written by releases before 0.1.0 do not record which partitions store keys, so assume all partitions.
+    // [compat:data]
     if (!this.#holdersKnown || past.some(({ partitions }) => partitions.length === 0)) return this.#all;
     return past.length === 0 ? now : union(now, ...past.map(({ partitions }) => partitions));
   }

@@ -130,7 +130,7 @@ class Counted {
     this.#query = group
       .callLeader(PeerMethod.usage, this.prefix)
       .then((response) => {
-        // Earlier releases send only three numbers, without `historyBytes`.
+        // Releases before 0.1.0 send only three numbers, without `historyBytes`. [compat:peer]
         const [keys = 0, bytes = 0, leases = 0, historyBytes = 0] = unpackNumbers(
           response,
           response.length > 24 ? 4 : 3,
@@ -170,7 +170,7 @@ export class Usage {
     for (const group of groups) {
       group.setLeaderHandler(PeerMethod.usage, (prefix) => {
         const { keys, bytes, leases, historyBytes } = this.#counted.get(group)?.get(toName(prefix))?.local ?? NOTHING;
-        // Earlier releases reject a fourth number.
+        // Releases before 0.1.0 reject a fourth number. [compat:peer]
         return isEnabled(system.store, features.historyQuotas)
           ? packNumbers(keys, bytes, leases, historyBytes)
           : packNumbers(keys, bytes, leases);

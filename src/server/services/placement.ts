@@ -17,7 +17,7 @@ export function createPlacementMethods({ interceptor, answers, services }: Api):
   const { store } = router.system;
   const edits = new RoutingEdits(services);
   const change = async (edit: RoutingEditInit, context: CallContext) => {
-    // A leader of an earlier release would not understand the request.
+    // A leader of a release before 0.1.0 would not understand the request. [compat:peer]
     await awaitFeature(router.system, features.regions);
     await edits.whenDone(await edits.ask(edit, false, context), true, context);
     return { header: answers.headerNow() };

@@ -75,7 +75,7 @@ export class RoutingEdits {
   async count(add: RoutingRule, context: CallContext): Promise<RoutingEdited & Pick<KeysCounted, 'isPart'>> {
     const planned = await this.ask({ add, countsOnly: true, plan: true }, true, context);
     const { table } = planned;
-    // A leader on an earlier release counts the keys itself and returns no pending table.
+    // A leader on a release before 0.1.0 counts the keys itself and returns no pending table. [compat:peer]
     if (table?.pending !== true) return { ...planned, isPart: false };
     const { router, runtime } = this.#services;
     const counted = await countConflictingKeys(router.groups, table, this.#timeLeft(context), runtime.timers);

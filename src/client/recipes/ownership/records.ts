@@ -51,7 +51,7 @@ export interface Offer extends Traits {
   readonly address: string;
   readonly resourcesMax: number | undefined;
   readonly restartDelayMs: number;
-  /** The worker prepares for a resource before it claims it. Workers of release 0.2.0 neither set nor read this. */
+  /** The worker prepares for a resource before it claims it. Workers of release 0.2.0 neither set nor read this. [compat:peer] */
   readonly prepares?: boolean;
 }
 

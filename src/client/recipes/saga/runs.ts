@@ -1,8 +1,9 @@
 // Gives a saga that is started again under the same ID other idempotency keys than its earlier run.
 //
-// Workers of earlier releases derive a key from the ID alone, and may retry a step that a newer worker has tried. So the first
-// run of an ID keeps that key, and only later runs add a suffix. To tell them apart, `forget` leaves a tombstone. After
-// TOMBSTONES_MAX of them it leaves no more, and every saga that starts from then on counts as a later run.
+// Workers of releases before 0.2.0 derive a key from the ID alone, and may retry a step that a newer worker has tried.
+// So the first run of an ID keeps that key, and only later runs add a suffix. To tell them apart, `forget` leaves a
+// tombstone. After TOMBSTONES_MAX of them it leaves no more, and every saga that starts from then on counts as a later
+// run. [compat:peer]
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';

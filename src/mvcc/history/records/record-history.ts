@@ -150,7 +150,10 @@ async function previousIn(view: View, changes: readonly StoredChange[]): Promise
   return Promise.all(found);
 }
 
-/** Yields a state with one record per change and per version: the format that all earlier releases understand. */
+/**
+ * Yields a state with one record per change and per version: the format that releases before 0.2.0 understand.
+ * [compat:data]
+ */
 async function* singleRecords(view: StateSnapshot): AsyncGenerator<readonly Entry[]> {
   for (const range of rangesWithout([...SEGMENT_LAYOUT_TAGS, ...RECORD_LAYOUT_TAGS]))
     yield* batches(view.iterate(range));
