@@ -57,6 +57,8 @@ export class Keys {
   /**
    * Returns a view of the keys that start with `prefix`. The prefix is added to keys in requests and removed from keys
    * in responses. Sessions and leases are shared with the client. Throws TypeError for an empty prefix.
+   *
+   * The client keeps a namespace in memory until its `close` is called.
    */
   namespace(prefix: Bytes): Keys {
     const keys = new Keys(new NamespacedConnection(this.#connection, prefix));

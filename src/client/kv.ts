@@ -121,8 +121,11 @@ export class Kv {
 
   /**
    * Iterates in key order over all keys that start with `prefix`. It reads all of them at the same revision:
-   * `options.revision`, or else the revision that is current when the scan starts. The first `pageKeys` keys come in one
-   * request and the others in a stream. If the server cannot stream or the stream breaks, the scan continues in pages.
+   * `options.revision`, or else the revision that is current when the scan starts. The first `pageKeys` keys come in
+   * one request and the others in a stream. If the server cannot stream or the stream breaks, the scan continues in
+   * pages.
+   *
+   * The pages become smaller if a response exceeds the member's memory budget. Leave the loop to stop early.
    */
   async *scan(prefix: Bytes, options: GetOptions & { readonly pageKeys?: number } = {}): AsyncGenerator<KeyValue> {
     checkOptions(options, scanOptions);
@@ -181,10 +184,13 @@ export class Kv {
   }
 
   /**
-   * Atomically adds `delta` to the signed 64-bit integer that the key holds as decimal text, and returns the sum. A missing
-   * key counts as 0, and a key keeps its lease. Rejects with OUT_OF_RANGE if the sum would overflow or lie outside `min`
-   * and `max`, with FAILED_PRECONDITION if the value is not an integer, and with UNIMPLEMENTED on etcd, where
-   * `client.counter` works.
+   * Atomically adds `delta` to the signed 64-bit integer that the key holds as decimal text, and returns the sum. A
+   * missing key counts as 0, and a key keeps its lease. Rejects with OUT_OF_RANGE if the sum would overflow or lie
+   * outside `min` and `max`, with FAILED_PRECONDITION if the value is not an integer, and with UNIMPLEMENTED on etcd,
+   * where `client.counter` works.
+   *
+   * The value must be in its shortest form, so `+1`, `01` and an empty value are not integers. An add needs both read
+   * and write permission.
    */
   async add(key: Bytes, delta: number | bigint, options: AddOptions = {}): Promise<{ revision: number; sum: bigint }> {
     checkOptions(options, addOptions);

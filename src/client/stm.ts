@@ -75,6 +75,9 @@ export const stmAttempt: Kind = {
 /**
  * The reads and writes of one attempt. Reads may overlap. All of them see the revision of the first response, plus the
  * writes that the attempt made before the read was called.
+ *
+ * Await all work inside the action. A `put` or `delete` after the commit has begun is not committed, and emits the
+ * process warning HEXKEEP_LATE_WRITE.
  */
 export class StmAttempt {
   readonly #kv: Kv;
@@ -133,8 +136,10 @@ export class StmAttempt {
   }
 
   /**
-   * Sets a key's value. Unlike `Kv.put`, it keeps the key's lease, and so the remaining time to live. `lease` attaches another
-   * lease, and `keepLease: false` makes the key permanent.
+   * Sets a key's value. Unlike `Kv.put`, it keeps the key's lease, and so the remaining time to live. `lease` attaches
+   * another lease, and `keepLease: false` makes the key permanent.
+   *
+   * Keeping the lease requires permission to read the key.
    */
   put(key: Bytes, value: Bytes, options: { readonly lease?: bigint; readonly keepLease?: boolean } = {}): void {
     const bytes = toBytes(key);

@@ -42,7 +42,7 @@ export interface BasicDisk
   openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<BasicLog>;
 }
 
-/** A runtime whose disk has only the operations of the first release. See docs/guide/server.md for its limits. */
+/** A runtime whose disk has only the operations of the first release. See docs/reference/server.md for its limits. */
 export interface BasicRuntime extends Omit<Runtime, 'disk'> {
   readonly disk: BasicDisk;
 }

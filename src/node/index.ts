@@ -1,4 +1,4 @@
-// The entry point `hexkeep/server`: runs a member inside another program. See docs/guide/server.md.
+// The entry point `hexkeep/server`: runs a member inside another program. See docs/reference/server.md.
 
 export type { AutoCompaction, InitialMember, NodeConfig, TlsConfig } from '../config.js';
 export { ConfigError, CorruptionError, RemovedError } from '../errors.js';

@@ -1,4 +1,4 @@
-// Generates idempotency keys, by which a server tells a retry from a new write (docs/guide/retries.md).
+// Generates idempotency keys, by which a server tells a retry from a new write (docs/reference/library-details.md).
 
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../../proto/metadata.js';
 import type { CallMetadata } from './environment.js';

@@ -28,8 +28,10 @@ export interface ConnectionOptions {
   /** The TLS settings for `https://` and `unixs://` endpoints. They also enable TLS for endpoints without a scheme. */
   readonly tls?: TlsOptions;
   /**
-   * The user name and password, for clusters with authentication enabled. A function is called for each login, so that a
-   * password or token can be renewed without a restart.
+   * The user name and password, for clusters with authentication enabled. A function is called for each login, so that
+   * a password or token can be renewed without a restart.
+   *
+   * If credentials that have worked are refused, the client waits up to two minutes for new ones, as in an outage.
    */
   readonly credentials?: Credentials | CredentialsSource;
   /** The timeout of a request that has no `timeoutMs` of its own. Default: 10,000. */
@@ -56,6 +58,9 @@ export interface ConnectionOptions {
   readonly retryWrites?: boolean;
   /**
    * Batches concurrent requests into shared messages, which costs several times less CPU. Hexkeep only. Default: true.
+   *
+   * Up to 8,192 requests are in flight to a server. Further ones wait in the client, and are rejected once 100,000 are
+   * waiting. Requests larger than 64 KiB are sent separately.
    */
   readonly pipelining?: boolean;
   /**
@@ -68,7 +73,10 @@ export interface ConnectionOptions {
    */
   readonly nearest?: boolean;
   /**
-   * Ends sessions, guards and watches, and reloads caches, when the cluster has been restored or replaced. Default: true.
+   * Ends sessions, guards and watches, and reloads caches, when the cluster has been restored or replaced. Default:
+   * true.
+   *
+   * With etcd, the client notices only a new cluster ID, or that writes which it has seen are gone.
    */
   readonly detectRestores?: boolean;
   /**

@@ -61,6 +61,8 @@ export abstract class Held {
   /**
    * Returns a comparison for `Txn.if` or `atomically` that is true only while this is held, regardless of clocks. It is
    * valid in every namespace.
+   *
+   * A serialized copy is valid only in the lock's own namespace.
    */
   guard(): CompareInit {
     return when.held(this);

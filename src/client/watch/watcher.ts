@@ -67,6 +67,9 @@ export interface WatchOwner {
  * One watch. Iterate over it once; leaving the loop closes it. It survives lost connections. The iteration throws
  * WatchCompactedError or its subclass WatchRestoredError, or an RpcError if the server rejects the watch or the login.
  *
+ * A slow consumer delays no other watch. When 8,192 events or 16 MiB are buffered, the watch is suspended until half of
+ * them are consumed.
+ *
  * States: starting (not confirmed yet), running, suspended (its buffer is full), ended.
  */
 export class Watcher implements AsyncIterable<WatchBatch> {

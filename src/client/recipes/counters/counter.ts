@@ -28,6 +28,9 @@ export class Counter {
   /**
    * Adds `delta` and returns the sum. Rejects with OUT_OF_RANGE if the sum would be out of bounds, and with
    * FAILED_PRECONDITION if the key does not hold an integer.
+   *
+   * The bounds apply whatever the direction, so pass `min` to subtract and `max` to add. On etcd and below cluster
+   * version 5, this is a compare-and-set loop, which may give up with ABORTED and refuses an `idempotencyKey`.
    */
   async add(delta = 1, options: CounterAddOptions = {}): Promise<number> {
     check('delta', delta, wholeNumber);

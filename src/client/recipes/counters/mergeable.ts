@@ -13,7 +13,12 @@ import { type Entry, encodeTally, isZero, keyOf, minus, newId, plus, Tallies, ty
 export interface MergeableCounterOptions {
   /** The pause between two exchanges with the store. Default: 1,000. */
   readonly syncMs?: number;
-  /** Another process's key is merged into the base key once it has not changed for this long. Default: 600,000. */
+  /**
+   * Another process's key is merged into the base key once it has not changed for this long. Default: 600,000.
+   *
+   * If that process lost the response to its last write, and stays cut off while 256 more keys are merged, that write
+   * may count twice.
+   */
   readonly foldAfterMs?: number;
   /** Called when an exchange in the background fails. The counter keeps counting and retries. Default: a process warning. */
   readonly onError?: (error: unknown) => void;
@@ -25,8 +30,10 @@ const FOLD_AFTER_MS = 600_000;
 const FOLDED_AT_ONCE_MAX = 32;
 
 /**
- * A counter that keeps counting while the store is unreachable. All processes converge to the same value. Additions that
- * were not stored yet are lost if the process crashes.
+ * A counter that keeps counting while the store is unreachable. All processes converge to the same value. Additions
+ * that were not stored yet are lost if the process crashes.
+ *
+ * Each exchange reads one key for each process, which suits up to a few hundred of them.
  */
 export class MergeableCounter implements AsyncDisposable {
   readonly #connection: Connection;

@@ -34,7 +34,13 @@ function leaseOf(prefix: Uint8Array | undefined, key: Uint8Array): bigint {
   return hash.readBigUInt64BE(0) >> 1n || 1n;
 }
 
-/** Grants at most `limit` permits in each window. A window starts with the first request after the previous one has ended. */
+/**
+ * Grants at most `limit` permits in each window. A window starts with the first request after the previous one has
+ * ended.
+ *
+ * A window is the lifetime of a lease, so a leader change or a server's minimum TTL can make it longer. Each granted
+ * request is a write.
+ */
 export class RateLimiter {
   readonly #adder: Adder;
   /** Holds the number of permits that were granted in this window, and is deleted when the window ends. */

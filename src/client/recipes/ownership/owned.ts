@@ -51,13 +51,24 @@ export class OwnedResource {
     return when.held(this);
   }
 
-  /** Counts work, such as one request or its milliseconds of CPU time. The load is the amount per second. It sends no request. */
+  /**
+   * Counts work, such as one request or its milliseconds of CPU time. The load is the amount per second. It sends no
+   * request.
+   *
+   * Use the same unit in all workers. With few calls, counts are averaged over up to 20 samples, and a move needs a
+   * difference of up to 30% of the mean. An unmeasured resource has the mean load for its weight. A resource that is
+   * too hot for one worker stays, and the others move away.
+   */
   countLoad(amount = 1): void {
     check('amount', amount, loadKind);
     this.#meter.count(amount);
   }
 
-  /** Sets a load that lasts until the next call, such as the number of connections. It adds to the counted load. */
+  /**
+   * Sets a load that lasts until the next call, such as the number of connections. It adds to the counted load.
+   *
+   * Levels are not averaged, so report an average if they fluctuate.
+   */
   reportLoad(load: number): void {
     check('load', load, loadKind);
     this.#meter.set(load);

@@ -37,7 +37,11 @@ export interface ResourceSpec {
   readonly id: string;
   /** The load that the resource puts on its owner until that is measured, as a whole number. Default: 1. */
   readonly weight?: number;
-  /** The zone whose workers should own the resource, as far as the balance allows. */
+  /**
+   * The zone whose workers should own the resource, as far as the balance allows.
+   *
+   * It goes to another zone if its own has no worker, or if that worker would be about 10% busier.
+   */
   readonly zone?: string;
 }
 
@@ -53,11 +57,19 @@ export interface JoinOptions<Prepared = unknown> {
   readonly address?: string;
   /** The most resources that are assigned to the worker, even if others then have no owner. Default: no limit. */
   readonly resourcesMax?: number;
-  /** After the worker leaves or crashes, its resources wait this long, without an owner, for a worker of its name. Default: 0. */
+  /**
+   * After the worker leaves or crashes, its resources wait this long, without an owner, for a worker of its name.
+   * Default: 0.
+   *
+   * `leave` then does not wait for other workers to prepare. A worker that ends for the third time without having run
+   * for a minute loses its reservation, and until it has, it gets only resources that no other can take.
+   */
   readonly restartDelayMs?: number;
   /**
    * For this long after it joins, the worker takes no resources from running workers. If all workers are that new, the
    * group waits for more before it assigns anything. Default: 0.
+   *
+   * That also applies after an outage that ended all sessions. A running group still replaces a crashed worker at once.
    */
   readonly joinDelayMs?: number;
   /** How often the worker samples the loads of its resources. It writes them only if they have changed. Default: 5,000. */
@@ -65,9 +77,11 @@ export interface JoinOptions<Prepared = unknown> {
   /** How long a handler may run after its signal has aborted, before its resource is released anyway. Default: 10,000. */
   readonly handoverTimeoutMs?: number;
   /**
-   * Runs before each acquisition, for example to load the resource's state, and its result is passed to the handler. On a
-   * planned move the previous owner serves until it has returned, so it must not act for the resource. An error counts as
-   * a failure of the handler.
+   * Runs before each acquisition, for example to load the resource's state, and its result is passed to the handler. On
+   * a planned move the previous owner serves until it has returned, so it must not act for the resource. An error
+   * counts as a failure of the handler.
+   *
+   * A preparation that is called off is not awaited, so it must stop when its signal aborts.
    */
   readonly prepare?: (resource: UpcomingResource) => Prepared | Promise<Prepared>;
   /** How long `prepare` may take before it counts as failed. Default: 60,000. */

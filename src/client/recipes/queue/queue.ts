@@ -44,7 +44,13 @@ import { within } from './waiting.js';
 export interface EnqueueOptions extends CallOptions {
   /** The job is not claimed before this time has passed, by the wall clocks of the producer and the workers. */
   readonly delayMs?: number;
-  /** The job becomes a dead letter after this many failed attempts. A lost session counts as one. Default: 5. */
+  /**
+   * The job becomes a dead letter after this many failed attempts. A lost session counts as one. Default: 5.
+   *
+   * The other jobs of a crashing process do not become dead letters with the one that crashes it, because a process
+   * runs such jobs one at a time, or five minutes apart. A last attempt that is lost is repeated once, unless the one
+   * before it was lost too. With 1, nothing is repeated.
+   */
   readonly attemptsMax?: number;
 }
 
@@ -130,8 +136,11 @@ export class Queue<T = unknown> {
   }
 
   /**
-   * Waits for a job and claims it under the session's lease. Rejects with the session's reason if the session ends, with
-   * DEADLINE_EXCEEDED after `timeoutMs` (by default there is no limit), and with CANCELLED if `signal` aborts.
+   * Waits for a job and claims it under the session's lease. Rejects with the session's reason if the session ends,
+   * with DEADLINE_EXCEEDED after `timeoutMs` (by default there is no limit), and with CANCELLED if `signal` aborts.
+   *
+   * A retried or delayed job returns to its original place. A worker that dies while it waits delays one job by about a
+   * second.
    */
   async claim(session: Session, options: CallOptions = {}): Promise<Job<T>> {
     return (await this.#next(session, options, true))?.job as Job<T>;

@@ -45,7 +45,11 @@ export class Registry {
     return Registration.open(this.#context, Buffer.concat([prefixOf(service), toBytes(id, 'id')]), info, options);
   }
 
-  /** Reads the current instances, sorted by ID. */
+  /**
+   * Reads the current instances, sorted by ID.
+   *
+   * Like `watch`, it skips keys whose value is not JSON, and deeper ones such as `pricing/v2/pod-1`.
+   */
   async list<T = unknown>(service: string, options: ReadOptions = {}): Promise<Instance<T>[]> {
     checkOptions(options, readOptions);
     const prefix = prefixOf(service);
