@@ -35,6 +35,7 @@ const SUITE_PACKAGES = {
 /** The suites that `npm test` does not run, by their folder in test/, and what each needs from Debian. */
 export const SUITES = {
   workflows: [],
+  site: ['chromium'],
   runner: [],
   release: [],
   crashes: ['cc'],

@@ -25,6 +25,7 @@ jobs:
       matrix:
         script:
           - test:workflows
+          - test:site
           - test:runner
           - test:release
           - test:crashes

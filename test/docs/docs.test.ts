@@ -7,15 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { LAYERS } from '../architecture/rules.js';
 import { ROOT } from '../support/harness/paths.js';
 
-const pages = [
-  'README.md',
-  'CONTRIBUTING.md',
-  'CHANGELOG.md',
-  'SECURITY.md',
-  ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.md'))
-    .map((path) => join('docs', path)),
-];
+const site = await import(new URL('../../site/pages.mjs', import.meta.url).href);
+const pages: readonly string[] = site.PAGES;
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
 
@@ -23,7 +16,7 @@ const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string
 const anchor = (heading: string): string =>
   heading
     .toLowerCase()
-    .replace(/[^\p{L}\p{N}\s-]/gu, '')
+    .replace(/[^\p{L}\p{N}\s_-]/gu, '')
     .replaceAll(' ', '-');
 
 const anchorsOf = (path: string): string[] =>
@@ -45,7 +38,7 @@ describe.each(pages)('%s', (page) => {
     const runs = [...text.matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);
     expect(runs.filter((name) => scripts[name as string] === undefined)).toEqual([]);
     // Paths in code spans that are relative to the repository root, such as src/x.ts.
-    const files = [...text.matchAll(/`((?:src|proto|cli|docs|deploy|examples|bench|test|scripts)\/[\w./-]*)`/g)];
+    const files = [...text.matchAll(/`((?:src|proto|cli|docs|deploy|examples|bench|test|scripts|site)\/[\w./-]*)`/g)];
     expect(files.map(([, path]) => path).filter((path) => !existsSync(join(ROOT, path as string)))).toEqual([]);
   });
 });
@@ -60,6 +53,16 @@ it('every page can be reached from the index', () => {
   };
   visit('README.md');
   expect(pages.filter((page) => !reached.has(page))).toEqual([]);
+});
+
+it("the site's sidebar has every page once", () => {
+  const groups: readonly { readonly items: readonly { readonly link: string }[] }[] = site.sidebar();
+  const links = groups.flatMap(({ items }) => items.map(({ link }) => link));
+  expect(links.toSorted()).toEqual(pages.map(site.urlOf).sort());
+});
+
+it("the site's lock file names no registry", () => {
+  expect(read('site/package-lock.json')).not.toContain('"resolved"');
 });
 
 it('the README starts with the demo and test commands, and CI runs the same test command', () => {
@@ -164,6 +167,7 @@ describe('the request paths in the design overview', () => {
 it.each([
   ['programs', 'generate-reference.mjs'],
   ['declarations', 'generate-api.mjs'],
+  ['error tables', 'generate-errors.mjs'],
 ])('the reference generated from the %s is up to date', { timeout: 60_000 }, (_, script) => {
   const { status, stderr } = spawnSync(process.execPath, [`scripts/${script}`, '--check'], {
     cwd: ROOT,

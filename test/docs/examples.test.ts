@@ -1,7 +1,7 @@
-// Compiles and runs every example of the guide, in a separate project that depends on this package.
+// Compiles and runs every example of the guides and the reference, in a separate project that depends on this package.
 
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
@@ -12,20 +12,26 @@ interface Example {
   /** Page and line. */
   readonly place: string;
   readonly code: string;
+  /** What the page says that the example prints. */
+  readonly output: string | undefined;
 }
+
+/** A code block, which may be indented as a step of a list, and the output that follows it. */
+const EXAMPLE = /^( *)```ts\n(.*?)^\1```$(?:\s+It prints:\s+```text\n(.*?)^\1```$)?/gms;
 
 function examplesOf(page: string): Example[] {
   const text = readFileSync(join(ROOT, page), 'utf8');
-  return [...text.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => ({
-    place: `${page}:${text.slice(0, match.index).split('\n').length}`,
-    code: match[1] ?? '',
-  }));
+  return [...text.matchAll(EXAMPLE)].map(({ index, 1: indent, 2: code = '', 3: output }) => {
+    const margin = new RegExp(`^${indent}`, 'gm');
+    const place = `${page}:${text.slice(0, index).split('\n').length}`;
+    return { place, code: code.replace(margin, ''), output: output?.replace(margin, '') };
+  });
 }
 
-const guide = readdirSync(join(ROOT, 'docs/guide'), { recursive: true, encoding: 'utf8' })
-  .filter((page) => page.endsWith('.md'))
-  .map((page) => `docs/guide/${page}`);
-const examples = ['README.md', ...guide].flatMap(examplesOf);
+const { PAGES }: { PAGES: readonly string[] } = await import(new URL('../../site/pages.mjs', import.meta.url).href);
+const examples = PAGES.filter((page) => /^(README|docs\/guide|docs\/reference|examples)\b/.test(page)).flatMap(
+  examplesOf,
+);
 
 /** Variables that the examples use without declaring them, because the surrounding text introduces them. */
 const CONTEXT = `
@@ -130,7 +136,7 @@ it('compiles', { timeout: 60_000 }, () => {
   expect([places, status]).toEqual(['', 0]);
 });
 
-it('runs', { timeout: 120_000 }, async () => {
+it('runs, and prints what the pages say', { timeout: 120_000 }, async () => {
   const env = {
     ...process.env,
     // An example that is cut off may leave temporary files behind.
@@ -139,12 +145,18 @@ it('runs', { timeout: 120_000 }, async () => {
     KVCTL_ENDPOINTS: cluster.endpoints.join(','),
     EXAMPLES: JSON.stringify(examples.map(({ place }, i) => [place, `./example-${i}.js`])),
   };
-  const child = spawn(process.execPath, [join(folder, 'out', 'main.js')], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = spawn(process.execPath, [join(folder, 'out', 'main.js')], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   track(child);
-  let problems = '';
+  let [printed, problems] = ['', ''];
+  child.stdout.on('data', (chunk: Buffer) => {
+    printed += chunk;
+  });
   child.stderr.on('data', (chunk: Buffer) => {
     problems += chunk;
   });
   const code = await new Promise((resolve) => child.once('close', resolve));
   expect([problems, code]).toEqual(['', 0]);
+  const promised = examples.filter(({ output }) => output !== undefined);
+  expect(promised).not.toEqual([]);
+  for (const { place, output } of promised) expect(printed, place).toContain(output);
 });

@@ -23,7 +23,10 @@ interface Workflow {
 }
 
 const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-const workflows = WORKFLOW_FILES.map((file): Workflow => parse(readFileSync(file, 'utf8')));
+/** The site's workflow runs no tests. */
+const workflows = WORKFLOW_FILES.filter((file) => !file.endsWith('site.yml')).map(
+  (file): Workflow => parse(readFileSync(file, 'utf8')),
+);
 
 /** The commands that run on `event`, other than the installation, with their matrix expanded. */
 const commandsOn = (event: string): string[] =>

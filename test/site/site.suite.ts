@@ -1,0 +1,126 @@
+// Builds the documentation site, and reads it in Chromium: npm run test:site.
+
+import { readFileSync } from 'node:fs';
+import type { Server } from 'node:http';
+import { join } from 'node:path';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import { launch, load } from '../browser/browser.js';
+import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
+import { ROOT } from '../support/harness/paths.js';
+import { BASE, buildSite, fileAt, serveSite } from './built-site.js';
+
+const { PAGES, urlOf } = await import(new URL('../../site/pages.mjs', import.meta.url).href);
+const paths: readonly string[] = PAGES.map(urlOf);
+
+const PHONE = { width: 360, height: 740 };
+const DESKTOP = { width: 1_400, height: 900 };
+
+let folder: string;
+let server: Server | undefined;
+let url: string;
+let browser: Browser | undefined;
+let page: Page;
+/** The console's errors, uncaught exceptions, and requests to other hosts. */
+let problems: string[];
+
+beforeAll(async () => {
+  folder = temporaryFolder('site');
+  buildSite(folder);
+  ({ server, url } = await serveSite(folder));
+  browser = await launch();
+});
+
+afterAll(async () => {
+  await browser?.close();
+  server?.close();
+  removeFolder(folder);
+});
+
+beforeEach(async () => {
+  problems = [];
+  page = await (browser as Browser).newPage({ viewport: DESKTOP });
+  page.on('console', (message) => {
+    if (message.type() === 'error') problems.push(`${page.url()}: ${message.text()}`);
+  });
+  page.on('pageerror', (error) => problems.push(`${page.url()}: ${error.message}`));
+  await page.route(
+    ({ href }) => !href.startsWith(url),
+    (route) => {
+      problems.push(`${page.url()} requests ${route.request().url()}`);
+      return route.abort();
+    },
+  );
+});
+
+afterEach(async () => {
+  await page.close();
+  expect(problems).toEqual([]);
+});
+
+/** Loads a page, and waits until Vue has taken it over. */
+async function open(path: string): Promise<void> {
+  await load(page, `${url}${path}`);
+  await page.waitForFunction("document.querySelector('#app').__vue_app__ !== undefined");
+}
+
+const textAt = (path: string): string | undefined => {
+  const file = fileAt(folder, path);
+  return file && readFileSync(file, 'utf8');
+};
+
+it('every link leads to a file, and to a heading if it names one', () => {
+  const links = paths.flatMap((path) =>
+    [...(textAt(BASE + path) ?? '').matchAll(/ (?:href|src)="(?!https?:|data:|mailto:)([^"]+)"/g)].map(
+      ([, link = '']) => ({ path, target: new URL(link, url + path) }),
+    ),
+  );
+  expect(links.length).toBeGreaterThan(paths.length ** 2);
+  const files = new Map([...new Set(links.map(({ target }) => target.pathname))].map((path) => [path, textAt(path)]));
+  const dead = links.filter(({ target: { pathname, hash } }) => {
+    const text = files.get(pathname);
+    return text === undefined || (hash !== '' && !text.includes(` id="${decodeURIComponent(hash.slice(1))}"`));
+  });
+  expect(dead.map(({ path, target }) => `${path}: ${target.pathname}${target.hash}`)).toEqual([]);
+});
+
+it('the sidebar leads to every page', async () => {
+  await open('/');
+  const links = await page.locator('.VPSidebar a').evaluateAll((all) => all.map((link) => link.getAttribute('href')));
+  expect(links.sort()).toEqual(paths.map((path) => BASE + path).sort());
+  await page.locator('.VPSidebar').getByRole('link', { name: 'Concepts and guarantees' }).click();
+  await page.getByRole('heading', { name: 'Locks and fencing' }).waitFor();
+});
+
+it('a link to a source file shows the file', async () => {
+  await open('/docs/guide/recipes/languages.html');
+  // Chromium asks for /favicon.ico when it shows a text file, which is no fault of the site.
+  const href = await page.getByRole('link', { name: 'in Python' }).getAttribute('href');
+  const response = await fetch(new URL(href ?? '', url));
+  expect(await response.text()).toBe(readFileSync(join(ROOT, 'examples/languages/worker.py'), 'utf8'));
+});
+
+it.each([
+  ['etcdserver: mvcc: database space exceeded', 'etcdserver-mvcc-database-space-exceeded'],
+  ['no connection to 10.0.0.1:2379', 'no-connection-to-'],
+  ['the lock or leadership was not acquired within 2000 ms', 'the-lock-or-leadership-was-not-acquired-within--ms'],
+])('a search for "%s" finds its entry among the first results', async (message, anchor) => {
+  await open('/');
+  await page.getByRole('button', { name: 'Search' }).click();
+  await page.locator('#localsearch-input').fill(message);
+  await page.locator(`.VPLocalSearchBox li:nth-child(-n+3) a[href$="errors.html#${anchor}"]`).click();
+  await page.locator(`h4#${anchor}`).waitFor();
+});
+
+it('every page shows its title and images, and fits a phone', async () => {
+  await page.setViewportSize(PHONE);
+  const faults = `[
+    document.querySelector('.vp-doc h1') === null && 'no title',
+    document.documentElement.scrollWidth > document.documentElement.clientWidth && 'too wide',
+    ...[...document.images].map((image) => image.complete && image.naturalWidth === 0 && image.src),
+  ].filter(Boolean)`;
+  for (const path of paths) {
+    await open(path);
+    for (const fault of await page.evaluate<string[]>(faults)) problems.push(`${path}: ${fault}`);
+  }
+});
