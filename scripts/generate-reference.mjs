@@ -21,7 +21,8 @@ const EXIT_CODES = {
   128: 'invalid arguments',
 };
 
-const cell = (text) => text.replaceAll('|', '\\|');
+/** Outside a code span, Markdown would take a placeholder such as <key> for HTML, and hide it. */
+const cell = (text) => text.replace(/(`[^`]*`)|</g, (_, span) => span ?? '\\<').replaceAll('|', '\\|');
 const code = (text) => (text === '' ? '' : `\`${text}\``);
 const line = (cells) => `| ${cells.join(' | ')} |`;
 const table = (head, rows) => [line(head), line(head.map(() => '---')), ...rows.map(line)].join('\n');

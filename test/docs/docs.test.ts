@@ -34,6 +34,11 @@ describe.each(pages)('%s', (page) => {
     expect(broken.map(([link]) => link)).toEqual([]);
   });
 
+  it('has no placeholder that GitHub would hide as HTML, or the site would evaluate', () => {
+    const prose = text.replace(/^ *```.*?^ *```$|<!--.*?-->|`[^`]*`/gms, '');
+    expect(prose.match(/(?<!\\)<(?!details>|summary>|br>|https?:)[a-z].*|\{\{.*/gi)).toBeNull();
+  });
+
   it('names scripts and files that exist', () => {
     const runs = [...text.matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);
     expect(runs.filter((name) => scripts[name as string] === undefined)).toEqual([]);
