@@ -15,12 +15,16 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { rolldown } from 'rolldown';
+import { isPackage, withSlashes } from './module-ids.mjs';
 import { writeSbom } from './release/sbom.mjs';
 
 const { bin, exports } = JSON.parse(readFileSync('package.json', 'utf8'));
 // Node 20 loads ES modules on libuv's thread pool, which fixes the pool's size, so a CommonJS entry point sets the size
 // first. See src/disk/os/thread-pool.ts. It also handles signals until the server does: process 1 of a container would
 // ignore them, and its pod would be killed only after the grace period.
+//
+// SIGUSR1 would open Node's debugger to every local user, and SIGUSR2 would kill the member; etcd ignores both. SIGHUP
+// reloads the encryption keys, if there are any, and ends only a member that runs in a terminal.
 const first = `#!/usr/bin/env node
 process.env.UV_THREADPOOL_SIZE ??= '16';
 for (const signal of ['SIGTERM', 'SIGINT']) {
@@ -28,6 +32,8 @@ for (const signal of ['SIGTERM', 'SIGINT']) {
     if (process.listenerCount(signal) === 1) process.exit(0);
   });
 }
+for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});
+if (!require('node:tty').isatty(2)) process.on('SIGHUP', () => {});
 import('./kvd.js');
 `;
 writeFileSync(join('dist', 'cli', 'kvd.cjs'), first);
@@ -46,6 +52,13 @@ const resolve = { mainFields: ['module', 'main'], conditionNames: ['module', 'no
 const chain = await rolldown({ input: awsSdk, platform: 'node', resolve });
 bundles.push(await chain.write({ file: awsSdk, format: 'esm', codeSplitting: false }));
 await chain.close();
+
+// Inline the ASN.1 libraries. They are ES modules, which the CommonJS build could not load before Node 20.19.
+const issuer = join('dist', 'src', 'net', 'tls', 'issue.js');
+const isOwnImport = (specifier, importer) => importer?.endsWith(issuer) === true && specifier.startsWith('.');
+const asn1 = await rolldown({ input: issuer, platform: 'node', external: isOwnImport });
+bundles.push(await asn1.write({ file: issuer, format: 'esm' }));
+await asn1.close();
 
 // Bundle the server, because loading six hundred modules would take half of its startup time. The bundle replaces its
 // entry module, so relative file paths still resolve.
@@ -79,7 +92,8 @@ copyFileSync(join('node_modules', 'h3-js', 'NOTICE'), join('dist', 'examples', '
 const demo = join('dist', 'examples', 'dispatch');
 for (const file of readdirSync(demo).map((name) => join(demo, name))) {
   if (!file.endsWith('.js') || !/from '[./]+jepsen-lite\//.test(readFileSync(file, 'utf8'))) continue;
-  const external = (specifier, importer) => importer?.endsWith(file) === true && !specifier.includes('/jepsen-lite/');
+  const external = (specifier, importer) =>
+    importer?.endsWith(file) === true && !withSlashes(specifier).includes('/jepsen-lite/');
   const inlined = await rolldown({ input: file, platform: 'node', external });
   bundles.push(await inlined.write({ file, format: 'esm' }));
   await inlined.close();
@@ -113,7 +127,7 @@ for (const file of jepsenModules) {
     // Mutants quote import statements, whose paths are not relative to the quoting module.
     if (!existsSync(imported)) return specifier;
     if (isTestSupport(imported)) jepsenModules.add(imported);
-    return `./${relative(dirname(packaged), packagedPath(imported)).replaceAll(sep, '/')}`;
+    return `./${withSlashes(relative(dirname(packaged), packagedPath(imported)))}`;
   });
   mkdirSync(dirname(packaged), { recursive: true });
   writeFileSync(packaged, packaged === file ? text : text.replace(/^\/\/# sourceMappingURL=.*$/m, ''));
@@ -125,9 +139,9 @@ const commonjs = join('dist', 'cjs');
 rmSync(commonjs, { recursive: true, force: true });
 const entries = Object.values(exports).flatMap((entry) => entry.import?.default ?? []);
 const modules = await rolldown({
-  input: Object.fromEntries(entries.map((file) => [relative('dist', file).replace(/\.js$/, ''), file])),
+  input: Object.fromEntries(entries.map((file) => [withSlashes(relative('dist', file)).replace(/\.js$/, ''), file])),
   platform: 'node',
-  external: (specifier) => !/^[./]/.test(specifier),
+  external: isPackage,
 });
 await modules.write({
   dir: commonjs,
