@@ -37,19 +37,22 @@ const flagWords = ({ flags, isLocal }: Level): string =>
     .concat('--help')
     .join(' ');
 
+const pathsOf = (levels: readonly Level[]): string => levels.map((level) => `"${level.path}"`).join(' ');
+
+const casesOf = (levels: readonly Level[]): string =>
+  levels
+    .map((level) => `    "${level.path}") names="${level.words.join(' ')}"; flags="${flagWords(level)}";;`)
+    .join('\n');
+
 /**
  * The bash script. It matches the non-flag words before the cursor against the known paths, and completes for the
  * longest match.
  */
 function bash(levels: readonly Level[]): string {
-  const cases = levels
-    .map((level) => `    "${level.path}") words="${level.words.join(' ')}"; flags="${flagWords(level)}";;`)
-    .join('\n');
-  const paths = levels.map((level) => `"${level.path}"`).join(' ');
   return `# bash completion for kvctl
 _kvctl() {
-  local current="\${COMP_WORDS[COMP_CWORD]}" path="" word words="" flags="" i
-  local known=(${paths})
+  local current="\${COMP_WORDS[COMP_CWORD]}" path="" word names="" flags="" i
+  local known=(${pathsOf(levels)})
   for ((i = 1; i < COMP_CWORD; i++)); do
     word="\${COMP_WORDS[i]}"
     [[ $word == -* ]] && continue
@@ -59,19 +62,37 @@ _kvctl() {
     done
   done
   case "$path" in
-${cases}
+${casesOf(levels)}
   esac
-  if [[ $current == -* ]]; then words="$flags"; fi
-  COMPREPLY=($(compgen -W "$words" -- "$current"))
+  if [[ $current == -* ]]; then names="$flags"; fi
+  COMPREPLY=($(compgen -W "$names" -- "$current"))
 }
 complete -o default -F _kvctl kvctl
 `;
 }
 
-/** The zsh script reuses the bash script through bashcompinit. */
+/** The zsh script, which works both when it is sourced and as the file `_kvctl` in a folder of `fpath`. */
 const zsh = (levels: readonly Level[]): string => `#compdef kvctl
-autoload -U +X bashcompinit && bashcompinit
-${bash(levels)}`;
+_kvctl() {
+  local level="" word next names="" flags=""
+  local -a known=(${pathsOf(levels)})
+  for word in \${words[2,CURRENT-1]}; do
+    next="\${level:+$level }$word"
+    (( \${known[(Ie)$next]} )) && level="$next"
+  done
+  case "$level" in
+${casesOf(levels)}
+  esac
+  if [[ $PREFIX == -* ]]; then names="$flags"; fi
+  compadd -- \${=names} || _files
+}
+if [[ \${funcstack[1]} == _kvctl ]]; then
+  _kvctl
+else
+  (( $+functions[compdef] )) || { autoload -U compinit && compinit; }
+  compdef _kvctl kvctl
+fi
+`;
 
 const fishQuote = (text: string): string => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
 
