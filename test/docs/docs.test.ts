@@ -20,7 +20,7 @@ const anchor = (heading: string): string =>
     .replaceAll(' ', '-');
 
 const anchorsOf = (path: string): string[] =>
-  [...read(path).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => anchor(heading as string));
+  [...read(path).matchAll(/^#+ (.*)$|<a id="([^"]+)">/gm)].map(([, heading, id]) => id ?? anchor(heading as string));
 
 describe.each(pages)('%s', (page) => {
   const text = read(page);
@@ -36,7 +36,7 @@ describe.each(pages)('%s', (page) => {
 
   it('has no placeholder that GitHub would hide as HTML, or the site would evaluate', () => {
     const prose = text.replace(/^ *```.*?^ *```$|<!--.*?-->|`[^`]*`/gms, '');
-    expect(prose.match(/(?<!\\)<(?!details>|summary>|br>|https?:)[a-z].*|\{\{.*/gi)).toBeNull();
+    expect(prose.match(/(?<!\\)<(?!a id=|details>|summary>|br>|https?:)[a-z].*|\{\{.*/gi)).toBeNull();
   });
 
   it('names scripts and files that exist', () => {
