@@ -9,7 +9,7 @@ export const MAX_STALENESS_MS = 'hexkeep-max-staleness-ms';
 
 /**
  * Identifies a Put, DeleteRange or Txn with up to 128 printable characters. A retry within a minute is not applied
- * again and gets the original response. See docs/guide/retries.md.
+ * again and gets the original response. See docs/reference/library-details.md.
  */
 export const IDEMPOTENCY_KEY = 'idempotency-key';
 
