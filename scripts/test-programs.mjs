@@ -28,6 +28,8 @@ const SUITE_PACKAGES = {
   prometheus: 'prometheus',
   promtool: 'prometheus',
   go: 'golang-go',
+  mmdebstrap: 'mmdebstrap',
+  zsh: 'zsh',
   [GO_CLIENT]: 'golang-etcd-server-dev',
   [PYTHON_CLIENT]: 'python3-etcd3',
 };
@@ -38,6 +40,7 @@ export const SUITES = {
   site: ['chromium'],
   runner: [],
   release: [],
+  install: ['mmdebstrap', 'zsh'],
   crashes: ['cc'],
   go: ['etcd', 'go', GO_CLIENT, PYTHON_CLIENT],
   procedures: ['etcd', 'etcdctl', 'ip', 'nft', 'cc', 'openssl'],

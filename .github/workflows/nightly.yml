@@ -28,6 +28,7 @@ jobs:
           - test:site
           - test:runner
           - test:release
+          - test:install
           - test:crashes
           - test:go
           - test:procedures

@@ -12,7 +12,7 @@ const { SUITES } = await import(new URL('../../scripts/test-programs.mjs', impor
 const { firstSeedOf } = await import(new URL('../../scripts/daily-seeds.mjs', import.meta.url).href);
 
 interface Job {
-  readonly strategy?: { readonly matrix: { readonly script: readonly string[] } };
+  readonly strategy?: { readonly matrix: { readonly script?: readonly string[] } };
   readonly steps: readonly { readonly run?: string; readonly uses?: string; readonly with?: object }[];
 }
 
@@ -49,7 +49,12 @@ describe('the workflows', () => {
   });
 
   it('pack a release only after its tests', () => {
-    expect(commandsOn('release')).toEqual(['npm test', 'npm run test:release', 'npm run packages']);
+    expect(commandsOn('release').filter((command) => command.startsWith('npm '))).toEqual([
+      ...['npm test', 'npm run test:release', 'npm run packages'],
+      ...['npm run test:install', 'npm run packages:linux'],
+    ]);
+    const { attach, ...builds } = workflows.find(({ on }) => 'release' in on)?.jobs ?? {};
+    expect(attach).toMatchObject({ needs: Object.keys(builds) });
   });
 
   it('fail on a skipped test, and fetch the history that the upgrade tests need', () => {
