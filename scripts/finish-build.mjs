@@ -80,6 +80,9 @@ const serverBundle = await bundle.write({
 });
 bundles.push(serverBundle);
 await bundle.close();
+// V8 keeps the source in memory, with two bytes for every character if one of them is not ASCII.
+const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+writeFileSync(server, readFileSync(server, 'utf8').replace(/[\x80-\uffff]/g, escaped));
 
 // Inline h3-js, so that `kvctl dispatch demo` works in an installed package, which does not depend on it.
 const city = join('dist', 'examples', 'dispatch', 'city.js');
