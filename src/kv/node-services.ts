@@ -67,5 +67,5 @@ export interface NodeServices {
   /** Undefined if the member's disks are not monitored. */
   readonly disks?: DiskStatus;
   /** Undefined if the links between members are not monitored. */
-  readonly links?: Pick<Connectivity, 'partitionsWithoutSequencer'>;
+  readonly links?: Pick<Connectivity, 'partitionsWithoutSequencer' | 'cuts'>;
 }

@@ -1,6 +1,6 @@
 // What a client would experience at this member: whether it has joined its cluster, and whether the system group and every
-// partition in use have a quorum. /health, /readyz, gRPC health and the metrics all report this. Only the metrics include the
-// partitions that placement rules keep in other regions.
+// partition in use have a quorum. /health and the metrics report this, and only the metrics include the partitions that
+// placement rules keep in other regions. /readyz and gRPC health leave out what would fail at every other member too.
 
 import { STARTING } from '../errors/waiting-reasons.js';
 import { errors } from '../errors.js';
@@ -20,6 +20,8 @@ export interface Outage {
   /** The failing partitions. Empty if the system group fails or the member has not joined. */
   readonly partitions: readonly number[];
   readonly message: string;
+  /** This member serves some partitions, and nothing suggests that another member would serve the failing ones. */
+  readonly isPartial?: boolean;
 }
 
 interface Probe {
@@ -118,7 +120,25 @@ export class Health {
     const failing = groups.filter((_, i) => results[i] !== undefined);
     const partitions = failing.map(({ id }) => id);
     const isLeaderless = failing.some((group) => group.isHere && !knowsLeader(group));
-    return { isLeaderless, partitions, message: `${namePartitions(partitions)}: ${error.message}` };
+    // A replica that follows a leader and still cannot read is behind, as after a restart. A rolling update must wait for it.
+    const isBehind = failing.some((group) => knowsLeader(group) && !group.leadership.isLeader);
+    const isPartial = !isBehind && this.#servesOthers(partitions, counted);
+    return { isLeaderless, partitions, message: `${namePartitions(partitions)}: ${error.message}`, isPartial };
+  }
+
+  /**
+   * Resolves to the reason why clients should prefer another member, or to undefined. If a partition that fails
+   * everywhere counted, a load balancer would remove all members, and with them the other partitions.
+   */
+  async unreadiness(): Promise<string | undefined> {
+    const outage = await this.outage();
+    return outage?.isPartial === true ? undefined : outage?.message;
+  }
+
+  /** Whether some partition works here, and this member reaches every member that the others reach. */
+  #servesOthers(failing: readonly number[], counted: readonly GroupHandle[]): boolean {
+    const { links, memberId } = this.#services;
+    return failing.length < counted.length && (links?.cuts(memberId) ?? 0) === 0;
   }
 
   /** A partition whose leader does not reach the sequencer passes the probe, but accepts no writes. */
@@ -127,7 +147,7 @@ export class Health {
     const partitions = counted.map(({ id }) => id).filter((id) => cutOff.includes(id));
     if (partitions.length === 0) return undefined;
     const message = `${namePartitions(partitions)}: the leader has no connection to the sequencer`;
-    return { isLeaderless: false, partitions, message };
+    return { isLeaderless: false, partitions, message, isPartial: this.#servesOthers(partitions, counted) };
   }
 
   /**

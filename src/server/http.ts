@@ -114,8 +114,8 @@ function createProbes({ services, health }: Api): HttpRoutes {
       if (!health.hasJoined) throw new Error(STARTING);
     },
     linearizable_read: async () => {
-      const outage = await health.outage();
-      if (outage !== undefined) throw new Error(outage.message);
+      const reason = await health.unreadiness();
+      if (reason !== undefined) throw new Error(reason);
     },
     non_learner: () => {
       if (isLearnerHere(services)) throw errors.learnerUnsupported();

@@ -11,7 +11,7 @@ type Watcher = (status: ServingStatus) => void;
 
 export function createHealthMethods({ interceptor, health, services }: Api): RpcMethod[] {
   const status = async (): Promise<ServingStatus> => {
-    const isServing = !health.isCorrupt && (await health.outage()) === undefined;
+    const isServing = !health.isCorrupt && (await health.unreadiness()) === undefined;
     return isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
   };
 

@@ -115,7 +115,7 @@ it('does not wait for a long cut if it separates the only partition from the sys
   await scene.expectServing();
 });
 
-it('reports bad health at every member until the leaders have moved', async () => {
+it('is unhealthy at every member until the leaders have moved, but unready only at the ends of the link', async () => {
   const scene = await Scene.start(8, 5, { ...SPREAD, replicationFactor: 3 });
   const [a, b, ...others] = scene.members;
   const cutOff = scene.led(b).map(({ id }) => id);
@@ -123,7 +123,9 @@ it('reports bad health at every member until the leaders have moved', async () =
   await scene.cluster.world.advance(3_500);
   for (const name of others)
     expect(await scene.outage(name)).toContain(`${cutOff.join(', ')}: the leader has no connection to the sequencer`);
-  for (const name of [b, a]) expect(await scene.outage(name), name).toBeDefined();
+  const unreadiness = (name: string) => scene.cluster.world.wait(new Health(scene.services(name)).unreadiness(), 2_000);
+  for (const name of others) expect(await unreadiness(name), name).toBeUndefined();
+  for (const name of [b, a]) expect(await unreadiness(name), name).toBeDefined();
 });
 
 it('moves no leader for repeated stalls of four seconds', async () => {

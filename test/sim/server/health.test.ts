@@ -5,7 +5,7 @@ import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import type { Group } from '../../../src/multiraft/replica/group.js';
 import { Health } from '../../../src/server/health.js';
 
-it.each([1, 2])('names the partitions that lost their quorum while quiescent (seed %i)', async (seed) => {
+it.each([1, 2])('names the partitions that lost their quorum, and stays ready (seed %i)', async (seed) => {
   const cluster = new SimCluster(seed, 5, { partitions: 8, replicationFactor: 3 });
   const { world } = cluster;
   const servicesOf = (name: string) => cluster.node(name)?.services ?? expect.fail(`${name} does not run`);
@@ -31,6 +31,7 @@ it.each([1, 2])('names the partitions that lost their quorum while quiescent (se
   for (const [name, health] of healths) {
     if (dead.includes(name)) continue;
     expect((await world.wait(health.outage(), 1_100))?.partitions, name).toEqual(lost);
+    expect(await world.wait(health.unreadiness(), 1_100), name).toBeUndefined();
     const leaders = await world.wait(health.leaders(), 1_100);
     expect(
       [...leaders.keys()].filter((id) => leaders.get(id) === false),
@@ -43,4 +44,19 @@ it.each([1, 2])('names the partitions that lost their quorum while quiescent (se
   for (const [name, health] of healths) {
     if (!dead.includes(name)) expect(await world.wait(health.outage(), 1_100), name).toBeUndefined();
   }
+});
+
+it('a member is not ready if no partition has a quorum, although the system group has one', async () => {
+  const cluster = new SimCluster(3, 5, { partitions: 2, replicationFactor: 1 });
+  const { world } = cluster;
+  const servicesOf = (name: string) => cluster.node(name)?.services ?? expect.fail(`${name} does not run`);
+  await cluster.startAll();
+  await world.until('replicas are placed', 120_000, () => cluster.isPlaced, 100);
+  const { voters } = servicesOf('n1').router.system.store.placement;
+  const holders = [1, 2].flatMap((id) => voters.get(id) ?? []);
+  const dead = cluster.names.filter((name) => holders.includes(servicesOf(name).memberId));
+  for (const name of dead) cluster.crash(name);
+  await world.advance(6_000);
+  for (const name of cluster.names.filter((name) => !dead.includes(name)))
+    expect(await world.wait(new Health(servicesOf(name)).unreadiness(), 1_100), name).toMatch(/^partitions 1, 2: /);
 });
