@@ -40,9 +40,11 @@ CMD ["etcd"]
 # The last stage is the default target.
 FROM runtime
 RUN mkdir /data && chown node:node /data && chmod 700 /data
-USER node
+# The user "node". Kubernetes can verify runAsNonRoot only for a number.
+USER 1000:1000
+# Selects the image's defaults, which every flag, variable and configuration file overrides (cli/kvd/image-defaults.ts).
+ENV HEXKEEP_IMAGE_VOLUME=/data
 VOLUME /data
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
-  CMD ["node", "-e", "fetch('http://127.0.0.1:2379/health').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
+  CMD ["node", "/opt/hexkeep/dist/cli/kvd/image-health.js"]
 ENTRYPOINT ["kvd"]
-CMD ["--data-dir=/data", "--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://localhost:2379"]

@@ -7,22 +7,12 @@
 name: hexkeep
 
 x-member: &member
-  build: .
   image: hexkeep:0.3.0
+  pull_policy: never
   init: true
   restart: unless-stopped
   stop_grace_period: 15s
   configs: [join-token]
-  healthcheck:
-    test:
-      - CMD
-      - node
-      - -e
-      - "fetch('http://127.0.0.1:2379/health').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
-    interval: 5s
-    timeout: 3s
-    start_period: 20s
-    retries: 3
   # LevelDB keeps its table files open, so raise the open-file limit.
   ulimits:
     nofile: 65536
@@ -30,6 +20,8 @@ x-member: &member
 services:
   node1:
     <<: *member
+    # Only this service builds the image. Builds of one tag by several services can fail each other.
+    build: .
     hostname: node1
     command:
       - --name=node1
@@ -82,8 +74,8 @@ services:
   # The metrics of ownership groups, queues, outboxes and sagas.
   recipes:
     profiles: [monitoring]
-    build: .
     image: hexkeep:0.3.0
+    pull_policy: never
     init: true
     restart: unless-stopped
     depends_on: [node1]

@@ -14,15 +14,19 @@ import { realMachine } from '../../src/node/real-machine.js';
 import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
 import { realInspector } from '../../src/runtime/process-inspector.js';
+import { processMemory, setMemoryLimit } from '../../src/runtime/process-memory.js';
 import { backupOf } from './backup-settings.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { pages } from './dashboard-files.js';
 import { isInstalledAsEtcd, lockOutEtcd, refuseSharedDirectory } from './etcd-guard.js';
 import { fatalLine } from './fatal.js';
 import { textOf } from './file-text.js';
+import { limitGarbage } from './garbage-limit.js';
 import { helpText, versionText } from './help.js';
 import { expandPath, expandPaths } from './home-paths.js';
+import { IMAGE_VOLUME, withImageDefaults } from './image-defaults.js';
 import { joinSettingsOf, withInitialCluster } from './join-settings.js';
+import { FULL_BYTES, memoryLimitOf, sizesFor } from './memory-limit.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
 import { rootPasswordOf } from './root-password.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
@@ -84,11 +88,26 @@ async function checkClientTls({ clientTls, ...config }: NodeConfig): Promise<voi
 
 const hasData = (dataDir: string): boolean => existsSync(identityFileIn(dataDir));
 
+/** Adds the container image's defaults, if kvd runs in that image. */
+function withDefaults(settings: Settings, args: readonly string[], env: NodeJS.ProcessEnv): Settings {
+  const volume = env[IMAGE_VOLUME];
+  const isConfigured = args.length > 0 || Boolean(env['ETCD_CONFIG_FILE']);
+  return volume ? withImageDefaults(settings, { volume, isConfigured, hasData }) : settings;
+}
+
+/** Sizes the memory budget, the caches and the heap of this process. Call it before the node exists. */
+function fitMemory(limitBytes: number): void {
+  setMemoryLimit(limitBytes);
+  Object.assign(limits, sizesFor(limitBytes));
+  if (limitBytes < FULL_BYTES) limitGarbage(limitBytes);
+}
+
 /** Runs the node until it stops. `warnings` is emptied once its entries are logged. */
 async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]): Promise<void> {
   const warn: Warn = (message) => warnings.push(message);
   const settings = await withInitialCluster(given, hasData);
   const config = toNodeConfig(settings, hasData, warn);
+  fitMemory(memoryLimitOf(settings, processMemory().totalBytes, hasData(config.dataDir), warn));
   const log = toLogSettings(settings, warn);
   const audit = toAuditSettings(settings);
   const slowThresholds = slowThresholdsOf(settings);
@@ -182,7 +201,7 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
     };
     process.on('uncaughtException', crash);
     process.on('unhandledRejection', crash);
-    await serve(settings, env, warnings);
+    await serve(withDefaults(settings, args, env), env, warnings);
     return OK;
   } catch (error) {
     process.stderr.write(

@@ -1,9 +1,14 @@
 // Limits of a group's keys and history. Use them through src/limits.ts.
 
-import { local } from './declare.js';
+import { fixed, local, REAL_IO, SETTING } from './declare.js';
 import { KiB, MiB } from './units.js';
 
 export const keyStoreLimits = {
+  /** What a member needs without any request: for Node.js, its code, the smallest caches and garbage. */
+  baseMemoryBytes: fixed(160 * MiB, SETTING),
+  /** The block cache of the LevelDB that all groups share, and each of its two write buffers. */
+  stateCacheBytes: fixed(64 * MiB, REAL_IO),
+  stateWriteBufferBytes: fixed(16 * MiB, REAL_IO),
   /** Bytes of current values that one group caches in memory. */
   mvccCacheBytesMax: local(32 * MiB, [500, 5_000]),
   /** A value up to this size is also stored with its key, so that a list of small values reads no segment. */

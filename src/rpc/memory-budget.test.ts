@@ -29,6 +29,7 @@ describe('the memory budget', () => {
     const of = (total: number, heap: number) =>
       defaultBudgetBytes({ totalBytes: total * MiB, heapBytes: heap * MiB }) / MiB;
     expect([of(1_024, 4_096), of(65_536, 256), of(65_536, 4_096)]).toEqual([256, 128, 768]);
+    expect([of(128, 4_096), of(256, 4_096), of(640, 4_096)]).toEqual([16, 32, 160]);
   });
 
   it('gives a lone caller most of the memory, and reserves some for a light caller however many others are greedy', () => {

@@ -24,12 +24,14 @@ const COUNTED_PART = Share.small / (Share.small + 1);
 
 /**
  * A quarter of the process's memory, but at most half of its heap and `memoryBudgetBytesDefaultMax`. Caches, the Raft
- * log and uncollected garbage need the rest.
+ * log and uncollected garbage need the rest. A small member gets less, because its code needs as much as a large one's.
  */
-export const defaultBudgetBytes = (memory: ProcessMemory | undefined): number =>
-  Math.floor(
-    Math.min(limits.memoryBudgetBytesDefaultMax, ...(memory ? [memory.totalBytes / 4, memory.heapBytes / 2] : [])),
-  );
+export function defaultBudgetBytes(memory: ProcessMemory | undefined): number {
+  if (memory === undefined) return limits.memoryBudgetBytesDefaultMax;
+  const { totalBytes, heapBytes } = memory;
+  const small = Math.max(limits.memoryBudgetBytesMin, (totalBytes - limits.baseMemoryBytes) / 3);
+  return Math.floor(Math.min(limits.memoryBudgetBytesDefaultMax, totalBytes / 4, heapBytes / 2, small));
+}
 
 interface Waiter {
   readonly hold: MemoryHold;

@@ -19,7 +19,12 @@ export const realRandom: Random = {
   uint64: () => randomBytes(8).readBigUInt64LE(0),
 };
 
-export const realScrypt: Scrypt = new ScryptThreads(limits.passwordHashesMax).scrypt;
+let scryptThreads: ScryptThreads | undefined;
+
+export const realScrypt: Scrypt = (...args) => {
+  scryptThreads ??= new ScryptThreads(limits.passwordHashesMax);
+  return scryptThreads.scrypt(...args);
+};
 
 /** Runs on libuv's thread pool. The addon is loaded only if a user that was imported from etcd logs in. */
 export const realVerifyBcrypt: VerifyBcrypt = async (password, hash) =>

@@ -31,9 +31,6 @@ import type {
   WriteProgress,
 } from './storage-types.js';
 
-const STATE_CACHE_BYTES = 64 * 1024 * 1024;
-const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
-
 /** Rejects with CorruptionError or ConfigError if the folder is damaged or unusable. */
 export async function openStateStore(
   runtime: Pick<Runtime, 'disk'> & Partial<Pick<Runtime, 'logger'>>,
@@ -42,8 +39,8 @@ export async function openStateStore(
 ): Promise<StateStore> {
   let state: StateStore | undefined;
   const store = await runtime.disk.openStore(path, {
-    cacheBytes: STATE_CACHE_BYTES,
-    writeBufferBytes: STATE_WRITE_BUFFER_BYTES,
+    cacheBytes: limits.stateCacheBytes,
+    writeBufferBytes: limits.stateWriteBufferBytes,
     openTablesMax,
     patient: true,
     staggered: true,

@@ -18,7 +18,6 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'net/',
     'runtime/',
     'server/gateway/',
-    'storage/shared-state.ts STATE_CACHE_BYTES STATE_WRITE_BUFFER_BYTES',
     'timer.ts',
     'x509/',
   ],

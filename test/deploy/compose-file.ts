@@ -14,7 +14,10 @@ export interface Service {
   readonly configs: string[];
   readonly ports: string[];
   readonly volumes: string[];
-  readonly healthcheck: { readonly test: string[] };
+  readonly image: string;
+  readonly build?: string;
+  readonly pull_policy?: string;
+  readonly entrypoint?: string[];
 }
 
 export const compose = parse(read('docker-compose.yml'), { merge: true }) as {

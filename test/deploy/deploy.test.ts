@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { toNodeConfig } from '../../cli/kvd/config.js';
+import { IMAGE_VOLUME } from '../../cli/kvd/image-defaults.js';
 import { withInitialCluster } from '../../cli/kvd/join-settings.js';
 import { parseArguments, parseConfigFile } from '../../cli/kvd/settings.js';
 import { scan } from '../architecture/scan.js';
@@ -44,20 +45,22 @@ describe('docker-compose.yml', () => {
     }
   });
 
-  it('gives each a volume, a host name, a port of its own, and a health check', () => {
-    for (const [name, { hostname, volumes, healthcheck }] of services) {
+  it('gives each a volume, a host name and a port of its own', () => {
+    for (const [name, { hostname, volumes }] of services) {
       expect(hostname).toBe(name);
       expect(volumes).toEqual([`${name}:/data`]);
       expect(compose.volumes).toHaveProperty(name);
-      expect(healthcheck.test.slice(0, 3)).toEqual(['CMD', 'node', '-e']);
     }
     const published = services.flatMap(([, { ports }]) => ports.map((p) => p.split(':')[1]));
     expect(new Set(published).size).toBe(3);
   });
 
-  it('uses the same health check as the image', () => {
-    const [, list = ''] = /CMD (\[.*\])$/.exec(lastOf('HEALTHCHECK') ?? '') ?? [];
-    for (const [, { healthcheck }] of services) expect(healthcheck.test.slice(1)).toEqual(JSON.parse(list));
+  it('builds the image in one service, and pulls it in none', () => {
+    const users = Object.entries(compose.services).filter(([, { image }]) => image.startsWith('hexkeep:'));
+    expect(users.filter(([, { build }]) => build !== undefined).map(([name]) => name)).toEqual(['node1']);
+    expect(new Set(users.map(([, { image, pull_policy }]) => `${image} ${pull_policy}`))).toEqual(
+      new Set([`hexkeep:${JSON.parse(read('package.json')).version} never`]),
+    );
   });
 });
 
@@ -160,16 +163,16 @@ describe('Dockerfile', () => {
     removeFolder(folder);
   });
 
-  it('links kvd and kvctl, runs as a non-root user, and passes valid flags to kvd', () => {
+  it('links kvd and kvctl, runs as a non-root user, and has no flags or ETCD_ variables that would hide a setting', () => {
     const { bin } = JSON.parse(read('package.json')) as { bin: Record<string, string> };
     const links = last.filter(({ name }) => name === 'RUN').map(({ rest }) => rest);
     for (const program of ['kvd', 'kvctl'])
       expect(links.join()).toContain(`ln -s /opt/hexkeep/${bin[program]} /usr/local/bin/${program}`);
     expect(links.join()).not.toContain('jepsen-lite');
     expect(JSON.parse(lastOf('ENTRYPOINT') ?? '')).toEqual(['kvd']);
-    expect(lastOf('USER')).toBe('node');
-    const config = toNodeConfig(parseArguments(JSON.parse(lastOf('CMD') ?? '')).settings);
-    expect(config.dataDir).toBe(lastOf('VOLUME'));
+    expect(lastOf('USER')).toBe('1000:1000');
+    expect(lastOf('CMD')).toBeUndefined();
+    expect(lastOf('ENV')).toBe(`${IMAGE_VOLUME}=${lastOf('VOLUME')}`);
   });
 
   it('keeps the target "etcd" and the default target apart', () => {

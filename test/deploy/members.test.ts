@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
-import { KVD } from '../support/harness/paths.js';
+import { KVD, ROOT } from '../support/harness/paths.js';
 import { until } from '../support/harness/wait.js';
 import { compose, read, type Service, services } from './compose-file.js';
 
@@ -118,11 +118,8 @@ describe('the commands of docker-compose.yml', { timeout: 90_000 }, () => {
   }
 
   function isHealthy(member: number): Promise<boolean> {
-    const args = serviceOf(member).healthcheck.test.slice(2);
-    return output(
-      process.execPath,
-      args.map((part) => withLocalUrls(part, member)),
-    ).then(
+    const env = { ETCD_LISTEN_CLIENT_URLS: urlOf(member, '') };
+    return output(process.execPath, [join(ROOT, 'dist/cli/kvd/image-health.js')], { env }).then(
       () => true,
       () => false,
     );

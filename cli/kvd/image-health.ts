@@ -1,0 +1,24 @@
+// The health check of the container image. It finds the member through the container's ETCD_* variables, and exits
+// with 0 if the member is ready. It has no client certificate, so with TLS it checks only that the port is open.
+
+import { connect } from 'node:net';
+import { hostOf, socketPathOf } from '../../src/config.js';
+import { defaultClientUrl } from './image-defaults.js';
+import { noWarnings, parseEnvironment } from './settings.js';
+import { parseUrls } from './urls.js';
+
+const settings = parseEnvironment(process.env, noWarnings);
+const clientUrls = settings.get('listen-client-http-urls') ?? settings.get('listen-client-urls');
+const urls = parseUrls(
+  'listen-client-urls',
+  `${settings.get('listen-metrics-urls') ?? ''},${clientUrls ?? defaultClientUrl(settings, '127.0.0.1')}`,
+);
+const plain = urls.find((url) => url.startsWith('http:'));
+if (plain !== undefined) process.exit((await fetch(`${plain}/readyz`).catch(() => undefined))?.ok === true ? 0 : 1);
+
+const [url = ''] = urls;
+const path = socketPathOf(url);
+const address = url.replace('https://', '');
+connect(path === undefined ? { host: hostOf(address), port: Number(address.split(':').at(-1)) } : { path })
+  .on('connect', () => process.exit(0))
+  .on('error', () => process.exit(1));
