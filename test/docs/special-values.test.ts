@@ -55,6 +55,7 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['kvd --grpc-keepalive-timeout', KVD],
   ['kvd --host-whitelist', 'cli/kvd/etcd-settings.test.ts', "--host-whitelist=*'"],
   ['kvd --memory-budget-bytes', KVD],
+  ['kvd --memory-limit-bytes', 'cli/kvd/memory-limit.test.ts', 'the limit is the available memory'],
   ['kvd --partitions', KVD, '--partitions=auto'],
   ['kvd --quota-backend-bytes', 'test/sim/server/quota-flag.test.ts', 'disables the quota'],
   ['kvd --upgrade-finish-after', KVD, '--upgrade-finish-after=never'],
