@@ -28,10 +28,23 @@ function literalCodeSpans(md) {
 const vueOfSite = {
   name: 'vue-of-site',
   enforce: 'pre',
-  resolveId(id, importer, options) {
-    if (!/^vue($|\/)/.test(id) || !/\.md($|\?)/.test(importer ?? '')) return undefined;
+  resolveId(id, _importer, options) {
+    if (!/^vue($|\/)/.test(id)) return undefined;
+    // The bundle that renders the HTML runs inside this folder.
+    if (options.ssr) return { id, external: true };
     return this.resolve(id, fileURLToPath(import.meta.url), options);
   },
+};
+
+/**
+ * Lets a pasted error message find its entry: its numbers are ignored, and its short words match only exactly. VitePress
+ * sends these functions to the browser as text, so they cannot use anything else in this file.
+ */
+const searchOptions = {
+  processTerm: (term) => (/^\d+$/.test(term) ? null : term.toLowerCase()),
+  prefix: (_term, index, terms) => terms.length < 3 && index === terms.length - 1,
+  fuzzy: (term) => term.length > 4 && 0.2,
+  boostDocument: (url) => (/\/docs\/(guide|reference)\//.test(url) ? 2 : 1),
 };
 
 /** Everything in the repository's root that holds no page. */
@@ -64,6 +77,6 @@ export default defineConfig({
     ],
     sidebar: sidebar(),
     outline: [2, 3],
-    search: { provider: 'local' },
+    search: { provider: 'local', options: { miniSearch: { searchOptions } } },
   },
 });
