@@ -1,4 +1,4 @@
-# Tests a release and packs both packages (docs/releasing.md).
+# Tests a release, builds its files and attaches them (docs/releasing.md). A manual run keeps them as artifacts instead.
 name: release
 
 on:
@@ -38,3 +38,87 @@ jobs:
           name: packages
           path: hexkeep-*.tgz
           if-no-files-found: error
+
+  linux:
+    needs: pack
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    timeout-minutes: 60
+    runs-on: ${{ matrix.runner }}
+    # The archive gets this image's Node.js, which is the official build. The tests start systemd in namespaces.
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # A test installs the unit of an earlier release.
+          persist-credentials: false
+      - run: npm ci
+      - run: npm run test:install
+      - run: npm run packages:linux
+      - uses: actions/upload-artifact@v4
+        with:
+          name: linux-${{ runner.arch }}
+          path: release/hexkeep*
+          if-no-files-found: error
+
+  images:
+    needs: pack
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    timeout-minutes: 30
+    runs-on: ${{ matrix.runner }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: |
+          version=$(jq --raw-output .version package.json)
+          docker build --tag "hexkeep:$version" .
+          docker build --tag "hexkeep/etcd:$version" --target etcd .
+          docker run --rm "hexkeep:$version" --version
+          docker save --output images.tar "hexkeep:$version" "hexkeep/etcd:$version"
+          gzip <images.tar >"hexkeep-$version-images-${RUNNER_ARCH,,}.tar.gz"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: images-${{ runner.arch }}
+          path: hexkeep-*.tar.gz
+          if-no-files-found: error
+
+  attach:
+    needs: [pack, linux, images]
+    timeout-minutes: 15
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          path: release
+          merge-multiple: true
+      # Helm would give the chart the name of the npm package.
+      - run: |
+          version=$(jq --raw-output .version package.json)
+          helm package deploy/helm/hexkeep
+          mv "hexkeep-$version.tgz" "release/hexkeep-$version-chart.tgz"
+          cd release
+          sha256sum hexkeep* >SHA256SUMS
+      - uses: actions/upload-artifact@v4
+        with:
+          name: chart-and-checksums
+          path: |
+            release/*-chart.tgz
+            release/SHA256SUMS
+          overwrite: true
+      - if: github.event_name == 'release'
+        run: gh release upload "$GITHUB_REF_NAME" release/* --clobber
+        env:
+          GH_TOKEN: ${{ github.token }}

@@ -1,0 +1,3 @@
+import { suiteConfig } from '../support/harness/suite-config.js';
+
+export default suiteConfig('install');
