@@ -6,7 +6,12 @@ import { RESTORE_FLAGS } from './restore-flags.js';
 
 const TARGET =
   '<target> is a directory or s3://BUCKET/FOLDER. S3 credentials come from the standard AWS chain: the AWS_*\nvariables, a profile in ~/.aws, a web identity token, or a container or instance role.';
-const S3_ENDPOINT = new Flag('s3-endpoint', 'string', '', 'URL of the S3 server; the default is AWS_ENDPOINT_URL');
+const S3_ENDPOINT = new Flag(
+  's3-endpoint',
+  'string',
+  '',
+  'URL of the S3 server; the default is AWS_ENDPOINT_URL or that of the AWS profile',
+);
 
 /** The flags of every command that reads a backup (backup-target.ts). */
 export const BACKUP_SOURCE_FLAGS: readonly Flag[] = [
@@ -68,7 +73,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     summary: 'Writes full snapshots and a log of every change until it is interrupted',
     description: [
       'It continues an existing backup, and needs the root role. It exits if it cannot start, and retries failures after',
-      'that. It also exits if the cluster is restored or forced; a new run then starts a new history in the same target.',
+      'that. If the cluster is restored or forced, it continues in a new history in the same target.',
       'If it runs twice, the older process waits until the newer one stops. kvd --backup-target does the same job.',
       TARGET,
     ].join('\n'),

@@ -7,7 +7,12 @@ export const BACKUP_FLAGS = [
     '',
     'Write a continuous backup to this directory or s3://BUCKET/FOLDER. Set it on every member; one writes at a time. S3 credentials come from the standard AWS credential chain.',
   ],
-  ['backup-s3-endpoint', 'string', '', 'URL of the S3 server. Default: AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL.'],
+  [
+    'backup-s3-endpoint',
+    'string',
+    '',
+    'URL of the S3 server. Default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or endpoint_url in the AWS profile.',
+  ],
   ['backup-encryption-key-file', 'string', '', 'Encrypt the backup with the first key in this file.'],
   ['backup-full-interval', 'duration', '6h', 'Interval between the full snapshots of the backup.'],
   ['backup-retention', 'duration', '168h', 'Keep every moment of this period restorable; 0s keeps everything.'],

@@ -42,7 +42,7 @@ describe('the backup settings', () => {
     await expect(read(flags)).rejects.toThrow(message);
   });
 
-  it('verify the certificate of an S3 server, with AWS_CA_BUNDLE if it is set', async () => {
+  it('verify the certificate of an S3 server, with the CA bundle of a variable or a profile', async () => {
     const valid = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) };
     const ca = issue({ ...valid, commonName: 'CA', usages: ['ca'] });
     const certificate = issue({ ...valid, commonName: 's3', hosts: ['127.0.0.1'], usages: ['server'] }, ca);
@@ -59,6 +59,18 @@ describe('the backup settings', () => {
     await expect(list(env)).rejects.toThrow('AWS_CA_BUNDLE: cannot read');
     writeFileSync(env.AWS_CA_BUNDLE, ca.cert);
     expect(await list(env)).toEqual([]);
+
+    const AWS_CONFIG_FILE = join(folder, 'config');
+    const profile = [
+      `endpoint_url = ${flags['backup-s3-endpoint']}`,
+      `ca_bundle = ${env.AWS_CA_BUNDLE}`,
+      'region = r1',
+    ];
+    writeFileSync(AWS_CONFIG_FILE, ['[default]', ...profile].join('\n'));
+    const request = once(server, 'request');
+    const settings = await read({ 'backup-target': 's3://bucket' }, { ...ENV, AWS_CONFIG_FILE });
+    expect(await settings?.repository.catalogs(new AbortController().signal)).toEqual([]);
+    expect((await request)[0].headers.authorization).toContain('/r1/s3/');
   });
 
   it('check an access key and a proxy at once, but look for other credentials only when they are needed', async () => {

@@ -1,9 +1,9 @@
 // Opens the target of a continuous backup, for kvd and for kvctl.
 
-import { readFile } from 'node:fs/promises';
 import { Repository } from '../../src/backup/repository/repository.js';
 import { DirectoryStore } from '../../src/disk/directory-store.js';
 import { ConfigError } from '../../src/errors.js';
+import { readAwsConfig } from '../../src/net/s3/aws-config.js';
 import { credentialSource } from '../../src/net/s3/credentials.js';
 import { proxyOf, Transport } from '../../src/net/s3/transport.js';
 import type { ObjectStore } from '../../src/runtime/object-store.js';
@@ -38,28 +38,22 @@ async function openStore(
   if (bucket === undefined || [bucket, ...names].some((name) => /^\.\.?$/.test(name))) {
     throw new ConfigError('the backup target must be a directory or s3://BUCKET/FOLDER');
   }
-  const text = s3Endpoint || env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'] || '';
+  const { profile, isVirtualHosted, attemptsMax, ca, ...config } = await readAwsConfig(env);
+  // There is no default, so that a forgotten setting cannot send a backup to another provider.
+  const text = s3Endpoint || config.endpoint || '';
   if (!/^https?:\/\/[^@?#]+$/.test(text) || !URL.canParse(text)) {
     throw new ConfigError(
-      `an S3 target needs ${endpointFlag} or AWS_ENDPOINT_URL_S3: a URL without credentials, such as https://s3.eu-west-1.amazonaws.com`,
+      `an S3 target needs ${endpointFlag}, AWS_ENDPOINT_URL_S3 or endpoint_url in the AWS profile: a URL without credentials, such as https://s3.${config.region ?? 'eu-west-1'}.amazonaws.com`,
     );
   }
   const endpoint = new URL(text);
-  const [, inHost] = /(?:^|\.)s3\.(?:dualstack\.)?([a-z]+(?:-[a-z]+)+-\d+)\./.exec(endpoint.hostname) ?? [];
-  const region = inHost || env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1';
+  const [, inHost] = /(?:^|\.)s3(?:-fips)?\.(?:dualstack\.)?([a-z]+(?:-[a-z]+)+-\d+)\./.exec(endpoint.hostname) ?? [];
+  const region = inHost || config.region || 'us-east-1';
   // Report an invalid proxy variable now rather than at the first request.
   proxyOf(endpoint, env);
-  const transport = new Transport(env, await caBundleOf(env));
-  const credentials = credentialSource(env, region, transport);
+  const transport = new Transport(env, ca);
+  const credentials = credentialSource(env, region, transport, profile);
   const { S3Store } = await import('../../src/net/s3/s3-store.js');
-  return new S3Store({ endpoint, region, bucket, credentials, transport, timers: realTimers }, names.join('/'));
-}
-
-async function caBundleOf({ AWS_CA_BUNDLE: path }: Environment): Promise<string | undefined> {
-  if (!path) return undefined;
-  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    throw new ConfigError(`AWS_CA_BUNDLE: cannot read ${path} (${error.code})`);
-  });
-  if (!text.includes('BEGIN CERTIFICATE')) throw new ConfigError(`AWS_CA_BUNDLE: ${path} has no certificate in PEM`);
-  return text;
+  const options = { endpoint, region, bucket, isVirtualHosted, attemptsMax, credentials, transport };
+  return new S3Store({ ...options, timers: realTimers }, names.join('/'));
 }

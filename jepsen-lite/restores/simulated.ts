@@ -25,6 +25,8 @@ const FAULT_MS_MAX = 2_000;
 const FREEZE_MS_MAX = 5_000;
 /** Longer than most recoveries, so that the next restore often precedes the backup of the new history. */
 const BACKUP_OUTAGE_MS_MAX = 40_000;
+/** In half of the runs, every operation of the backup's target takes as long as that of a distant bucket. */
+const SLOW_TARGET_MS = 300;
 
 class SimulatedStage implements Stage {
   readonly random: SimRandom;
@@ -39,7 +41,9 @@ class SimulatedStage implements Stage {
   constructor(cluster: SimCluster, options: Partial<ConnectionOptions>) {
     this.#cluster = cluster;
     this.random = cluster.world.randomOf('restores');
-    this.repository = new Repository(new MemoryStore(), { random: cluster.world.randomOf('repository') });
+    const store = new MemoryStore();
+    if (cluster.world.randomOf('target').float() < 0.5) store.before = () => this.sleep(SLOW_TARGET_MS);
+    this.repository = new Repository(store, { random: cluster.world.randomOf('repository') });
     const [pipelining, retryWrites] = [this.random.float() < 0.5, this.random.float() < 0.5];
     this.#options = { detectRestores: true, pipelining, routing: pipelining, retryWrites, ...options };
   }

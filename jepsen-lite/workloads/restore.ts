@@ -25,6 +25,8 @@ const TTL_SECONDS_MIN = 3_600;
 /** The share of the target's operations that fail, and the longest that one takes. */
 const TARGET_FAILURE_SHARE = 0.1;
 const TARGET_DELAY_MS_MAX = 200;
+/** A distant bucket takes up to this much longer for every operation. */
+const SLOW_TARGET_MS_MAX = 600;
 /** How long the backup may take to reach a revision in a healthy cluster. It covers the longest retry pause. */
 const CATCH_UP_MS = 45_000;
 
@@ -68,8 +70,10 @@ export const restore = workload(
       async prepare() {
         running = new BackupRunner({ source, repository, runtime }).run(stop.signal);
         await catchUp();
+        const latencyMs = world.random.below(2) * world.random.below(SLOW_TARGET_MS_MAX);
+        store.concurrency = 1 + world.random.below(store.concurrency);
         store.before = async () => {
-          await world.sleep(world.random.float() * TARGET_DELAY_MS_MAX);
+          await world.sleep(latencyMs + world.random.float() * TARGET_DELAY_MS_MAX);
           if (world.random.float() < TARGET_FAILURE_SHARE) throw new Error('the target is unreachable');
         };
       },

@@ -10,7 +10,7 @@ import {
 } from './continuation.js';
 import { catalogOf } from './repository/catalog.js';
 import { MemoryStore } from './repository/memory-store.js';
-import { fullKey, NO_RUN, segmentKey } from './repository/names.js';
+import { fullKey, logObjectKey, NO_RUN } from './repository/names.js';
 import { Repository } from './repository/repository.js';
 
 it('finds the highest revision in any history, also behind a gap', () => {
@@ -18,7 +18,7 @@ it('finds the highest revision in any history, also behind a gap', () => {
   const catalog = (history: string, full: number, end: number) => {
     const keys = [
       fullKey(history, { timeMs: 1, revision: full, runId: run.id, seq: 0 }),
-      segmentKey(history, { run, first: 5, last: 5, after: end - 1, revision: end, fromMs: 2, toMs: 2 }),
+      logObjectKey(history, { run, first: 5, last: 5, after: end - 1, revision: end, fromMs: 2, toMs: 2 }),
     ];
     return catalogOf(
       history,

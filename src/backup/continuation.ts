@@ -80,7 +80,7 @@ const highestOf = (all: readonly { readonly revision: number }[]): number =>
 
 /** Covers every history, because clients may also have used a cluster that an earlier restore created. */
 export const highestRevisionIn = (catalogs: readonly Catalog[]): number =>
-  highestOf(catalogs.flatMap(({ segments, ranges }) => [...segments, ...ranges.map(({ full }) => full)]));
+  highestOf(catalogs.flatMap(({ logObjects, ranges }) => [...logObjects, ...ranges.map(({ full }) => full)]));
 
 /** The result is rounded, so that members agree on it although the backup grows between their restores. */
 export const continuationAfter = (highest: number): number =>

@@ -35,7 +35,7 @@ function u32(value: number): Buffer {
   return out;
 }
 
-/** The length of a block, its CRC-32, and the CRC-32 of these eight bytes. Backup segments use it too. */
+/** The length of a block, its CRC-32, and the CRC-32 of these eight bytes. The log objects of a backup use it too. */
 export function frameOf(body: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(FRAME_BYTES);
   frame.writeUInt32LE(body.length, 0);

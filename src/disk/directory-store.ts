@@ -37,6 +37,8 @@ async function createFolder(path: string): Promise<void> {
 
 export class DirectoryStore implements ObjectStore {
   readonly location: string;
+  /** Calls run one at a time, so more would only delay the uploads of the log. */
+  readonly concurrency = 1;
   readonly #calls: SerialCalls;
 
   constructor(path: string, callMsMax = CALL_MS_MAX) {

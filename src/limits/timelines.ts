@@ -9,9 +9,9 @@ export const timelineLimits = {
   trailBytesMax: fixed(16 * MiB, SAFETY),
   /** Steps in which a standby reads them from its history. Passing the revisions that a sequencer skipped takes about 40. */
   trailStepsMax: fixed(1_000, SAFETY),
-  /** Segments of a backup that a new writer reads for that comparison, and how many of them at once. */
-  trailSegmentsMax: fixed(128, SAFETY),
-  trailSegmentsAtOnce: local(8, [1, 3]),
+  /** Log objects of a backup that a new writer reads for that comparison, and how many of them at once. */
+  trailLogObjectsMax: fixed(128, SAFETY),
+  trailLogObjectsAtOnce: local(8, [1, 3]),
   /** Keys whose versions `backup verify` follows. Of a larger cluster it follows a sample. */
   verifiedKeysMax: fixed(500_000, SAFETY),
   /** A switchover stops the source once the standby is at most this far behind it. */

@@ -73,4 +73,8 @@ export const watchLimits = {
   trailPageEvents: local(1_000, [1, 10]),
   /** A continuous backup uploads its unwritten batches at once at this size, and does not read the stream meanwhile. */
   backupPendingBytesMax: local(4 * MiB, [500, 5_000], 'slows'),
+  /** The log objects of a backup that a merge or a restore fetches before it needs them. */
+  backupReadAheadBytesMax: local(8 * MiB, [200, 20_000]),
+  /** After this time a backup's retention leaves its remaining removals or merges to the next pass, and warns. */
+  backupRetentionStepMsMax: local(60_000, [100, 2_000], 'slows'),
 } as const;

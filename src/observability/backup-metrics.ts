@@ -23,6 +23,11 @@ export function addBackupMetrics(sources: Sources, stats: BackupStats, clock: Cl
       ['full', stats.lastFullMs / 1_000],
     ],
   );
+  sources.gauge(
+    'hexkeep_backup_backlog_objects',
+    'Old objects that are still to be merged or removed because the target is slow; 0 while that work keeps up.',
+    () => stats.backlogObjects,
+  );
   sources.counters('hexkeep_backup_failures_total', 'Failed backup operations, which are retried.', 'task', () =>
     Object.entries(stats.failures),
   );

@@ -20,6 +20,8 @@ export class MissingObjectError extends StoreError {
 export interface ObjectStore {
   /** The directory or URL, for messages. */
   readonly location: string;
+  /** How many operations a caller with many small objects should run at once. */
+  readonly concurrency: number;
   /**
    * Stores an object atomically and durably, in bounded memory. An error of `chunks` is passed on and stores nothing.
    * After any other failure the object is either complete or absent.

@@ -54,13 +54,13 @@ it('survives the loss of its writer, and restores three members to a time before
     expect.unreachable(advice);
   expect(await failingKvctl([...restoreOf(first), '--to-time=2 days ago'])).toContain('the backup begins at');
 
-  const segment = join(target, files().find((name) => /log\/1\.\w+-0-0\.0-0-/.test(name)) as string);
-  const intact = readFileSync(segment);
-  writeFileSync(segment, intact.subarray(0, -1));
-  expect(await failingKvctl(['backup', 'verify', target])).toContain(`${segment} at offset`);
+  const object = join(target, files().find((name) => /log\/1\.\w+-0-0\.0-0-/.test(name)) as string);
+  const intact = readFileSync(object);
+  writeFileSync(object, intact.subarray(0, -1));
+  expect(await failingKvctl(['backup', 'verify', target])).toContain(`${object} at offset`);
   expect(await failingKvctl([...restoreOf(first), ...pinned])).toContain('the file is truncated');
   expect(existsSync(first.options.dataDir)).toBe(false);
-  writeFileSync(segment, intact);
+  writeFileSync(object, intact);
 
   for (const member of restored.members) await kvctl([...restoreOf(member), ...pinned]);
   await restored.startAll();

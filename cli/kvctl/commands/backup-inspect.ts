@@ -77,7 +77,7 @@ const catalogJson = (catalog: Catalog) => ({
     incomplete: incomplete(catalog).map(({ until, ...one }) => ({ ...one, until: until && pointJson(until) })),
   }),
   snapshots: catalog.ranges.map(({ full }) => ({ id: fullId(full), ...pointJson(full), bytes: full.bytes })),
-  log: { objects: catalog.segments.length, bytes: bytesOf(catalog.segments) },
+  log: { objects: catalog.logObjects.length, bytes: bytesOf(catalog.logObjects) },
 });
 
 const catalogLines = (catalog: Catalog): string[] => [
@@ -88,7 +88,7 @@ const catalogLines = (catalog: Catalog): string[] => [
   ...incomplete(catalog).map((one) => `  INCOMPLETE  ${incompleteText(one)}`),
   ...catalog.gaps.map((gap) => `  GAP         ${gapText(gap)}`),
   ...catalog.ranges.map(({ full }) => `  snapshot    ${pointText(full)}, ${sizeText(full.bytes)}, ID ${fullId(full)}`),
-  `  change log  ${catalog.segments.length} objects, ${sizeText(bytesOf(catalog.segments))}`,
+  `  change log  ${catalog.logObjects.length} objects, ${sizeText(bytesOf(catalog.logObjects))}`,
 ];
 
 export const list = inspecting('backup list', async (_, catalogs, isJson) => {
@@ -96,7 +96,7 @@ export const list = inspecting('backup list', async (_, catalogs, isJson) => {
 });
 
 export const verify = inspecting('backup verify', async (repository, catalogs, isJson) => {
-  const objects = catalogs.flatMap(({ ranges, log }) => [...ranges.map((r) => r.full), ...log.map((s) => s.segment)]);
+  const objects = catalogs.flatMap(({ ranges, log }) => [...ranges.map((r) => r.full), ...log.map((s) => s.object)]);
   const bytes = bytesOf(objects);
   const problems: string[] = [];
   await withProgress('Verifying', 'bytes', async ({ update }) => {

@@ -1,10 +1,10 @@
-// Writes one run of the change log: collects batches, and stores them as a segment a few times a second.
+// Writes one run of the change log: collects batches, and stores them as a log object a few times a second.
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { limits } from '../../limits.js';
 import type { Timer } from '../../runtime/ports.js';
 import { isStepBack } from '../repository/log-times.js';
-import type { Run, SegmentName } from '../repository/names.js';
+import type { LogObjectName, Run } from '../repository/names.js';
 import type { Repository } from '../repository/repository.js';
 import { type BackupRuntime, type BackupStats, backupLimits } from './settings.js';
 
@@ -28,7 +28,7 @@ export class LogWriter {
   readonly #scope: AbortController;
   #nextSeq: number;
   #revision: number;
-  #pending: { name: SegmentName; readonly batches: Uint8Array[]; bytes: number } | undefined;
+  #pending: { name: LogObjectName; readonly batches: Uint8Array[]; bytes: number } | undefined;
   /** When the stream had last caught up with its source, on the monotonic clock. */
   #caughtUpAtMs: number | undefined;
   /** The source's time in the last batch. */
@@ -59,7 +59,7 @@ export class LogWriter {
       throw new Error(`the source sent revisions ${after} to ${revision} after revision ${this.#revision}`);
     }
     const { runtime, stats } = this.#target;
-    // The names must show where the clock was set back, so a segment ends there.
+    // The names must show where the clock was set back, so a log object ends there.
     if (this.#pending !== undefined && isStepBack(this.timeMs, timeMs)) await this.flush();
     this.timeMs = timeMs;
     if (revision >= batch.sourceRevision) this.#caughtUpAtMs = runtime.clock.monotonicMs();
@@ -110,7 +110,7 @@ export class LogWriter {
     const caughtUpAtMs = this.#caughtUpAtMs;
     this.#pending = undefined;
     this.#flushedMs = runtime.clock.monotonicMs();
-    await repository.writeSegment(history, name, batches, signal);
+    await repository.writeLogObject(history, name, batches, signal);
     stats.revision = name.revision;
     stats.coveredAtMs = caughtUpAtMs ?? stats.coveredAtMs;
     stats.lastWriteMs = runtime.clock.wallMs();

@@ -1,4 +1,4 @@
-// Merges the small segments of the change log, first by minute and later by hour, so that listings stay short.
+// Merges the small log objects, first by minute and later by hour, so that listings stay short.
 
 import type { Catalog, Slice } from '../repository/catalog.js';
 import { isStepBack } from '../repository/log-times.js';
@@ -9,9 +9,9 @@ import { backupLimits } from './settings.js';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** Returns groups of adjacent slices, each to become one segment. `isUsable` excludes damaged segments. */
+/** Returns groups of adjacent slices, each to become one log object. `isUsable` excludes damaged log objects. */
 export function mergeGroups({ log }: Catalog, isUsable: (key: string) => boolean): Slice[][] {
-  const endMs = log.at(-1)?.segment.toMs ?? 0;
+  const endMs = log.at(-1)?.object.toMs ?? 0;
   /** The hour or else the minute of a time, if it is over. */
   const periodOf = (ms: number): string | undefined => {
     const length = [HOUR_MS, MINUTE_MS].find((each) => Math.floor(ms / each) !== Math.floor(endMs / each));
@@ -19,30 +19,30 @@ export function mergeGroups({ log }: Catalog, isUsable: (key: string) => boolean
   };
   const groups: { readonly id: string; readonly slices: Slice[]; bytes: number }[] = [];
   for (const slice of log) {
-    const { segment, from, to } = slice;
-    const period = periodOf(segment.toMs);
-    if (period === undefined || from !== segment.first || to !== segment.last || !isUsable(segment.key)) continue;
-    const id = `${segment.run.id} ${period}`;
+    const { object, from, to } = slice;
+    const period = periodOf(object.toMs);
+    if (period === undefined || from !== object.first || to !== object.last || !isUsable(object.key)) continue;
+    const id = `${object.run.id} ${period}`;
     const group = groups.at(-1);
     const last = group?.slices.at(-1);
     // The names must still show where a clock was set back.
-    const isAdjacent = group?.id === id && last?.to === from - 1 && !isStepBack(last.segment.toMs, segment.fromMs);
-    if (isAdjacent && group.bytes + segment.bytes <= backupLimits.mergedBytesMax) {
+    const isAdjacent = group?.id === id && last?.to === from - 1 && !isStepBack(last.object.toMs, object.fromMs);
+    if (isAdjacent && group.bytes + object.bytes <= backupLimits.mergedBytesMax) {
       group.slices.push(slice);
-      group.bytes += segment.bytes;
-    } else groups.push({ id, slices: [slice], bytes: segment.bytes });
+      group.bytes += object.bytes;
+    } else groups.push({ id, slices: [slice], bytes: object.bytes });
   }
   return groups.map(({ slices }) => slices).filter(({ length }) => length > 1);
 }
 
-/** Writes the merged segment. The small ones are removed a round later, so that no listing misses both. */
+/** Writes the merged log object. The small ones are removed a round later, so that no listing misses both. */
 export function merge(
   repository: Repository,
   history: string,
   group: readonly Slice[],
   signal: AbortSignal,
 ): Promise<void> {
-  const { last, revision, toMs } = (group.at(-1) as Slice).segment;
-  const name = { ...(group[0] as Slice).segment, last, revision, toMs };
-  return repository.writeSegment(history, name, readLog(repository, history, group, signal), signal);
+  const { last, revision, toMs } = (group.at(-1) as Slice).object;
+  const name = { ...(group[0] as Slice).object, last, revision, toMs };
+  return repository.writeLogObject(history, name, readLog(repository, history, group, signal), signal);
 }

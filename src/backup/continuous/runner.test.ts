@@ -6,9 +6,11 @@ import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { SnapshotBlock, SnapshotChange, SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { StoreError } from '../../runtime/object-store.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
+import { catalogOf } from '../repository/catalog.js';
 import { MemoryStore } from '../repository/memory-store.js';
 import { Repository } from '../repository/repository.js';
 import { type BackupTarget, openBackup } from '../repository/restore-point.js';
@@ -75,9 +77,12 @@ function scene(writeMs = 200, seed = 1) {
     const failures: string[] = [];
     const own = new Repository(store, { keys, random: runtime.random });
     const onFailure = (error: unknown): void => void failures.push(String(error));
-    const runner = new BackupRunner({ ...schedule, source, repository: own, runtime, onFailure });
+    const warnings: string[] = [];
+    const warn = (_: unknown, message?: string): void => void warnings.push(String(message));
+    const logged = { ...runtime, logger: Object.create(runtime.logger, { warn: { value: warn } }) };
+    const runner = new BackupRunner({ ...schedule, source, repository: own, runtime: logged, onFailure });
     const ended = runner.run(stop.signal);
-    return { stats: runner.stats, failures, ended, stop: () => stop.abort() };
+    return { stats: runner.stats, failures, warnings, ended, stop: () => stop.abort() };
   };
   const catalog = () => repository.catalog('v1-1-1', NEVER);
   /** Checks that the restored history has no hole, and returns its head. */
@@ -114,7 +119,7 @@ describe('the backup runner', () => {
     cluster.isIdle = true;
     const { stats } = start();
     await world.advance(25_000);
-    expect((await catalog()).segments.length).toBeLessThan(5);
+    expect((await catalog()).logObjects.length).toBeLessThan(5);
     expect(stats.lagMs(runtime.clock)).toBeLessThan(1_000);
   });
 
@@ -133,7 +138,7 @@ describe('the backup runner', () => {
     expect((await restore({})).revision).toBeGreaterThan(900);
   });
 
-  it('takes full snapshots and merges segments although the target refuses deletions', async () => {
+  it('takes full snapshots and merges log objects although the target refuses deletions', async () => {
     const { world, cluster, store, start, catalog, restore } = scene(2_000);
     store.before = (operation) => {
       if (operation === 'remove') throw new StoreError('access denied');
@@ -176,12 +181,12 @@ describe('the backup runner', () => {
     expect((await restore({})).revision).toBeGreaterThan(1_050);
   });
 
-  it('merges segments, and keeps every point of the retention period', async () => {
+  it('merges log objects, and keeps every point of the retention period', async () => {
     const { world, start, store, catalog, restore, nowMs } = scene(5_000);
     const beganMs = nowMs();
     start({ fullIntervalMs: HOUR, retentionMs: 2 * HOUR });
     await world.advance(5.5 * HOUR);
-    // 3,960 segments were written.
+    // 3,960 log objects were written.
     expect(store.objects.size).toBeLessThan(100);
     expect(await catalog()).toMatchObject({ gaps: [], ranges: { length: 3 } });
     for (let agoMs = 2 * HOUR; agoMs > 0; agoMs -= 10 * MINUTE) {
@@ -203,11 +208,11 @@ describe('the backup runner', () => {
       expect((await restore({ revision })).revision).toBe(revision);
   });
 
-  it.each(['damaged', 'missing'])('takes a new snapshot if a segment is %s', async (how) => {
+  it.each(['damaged', 'missing'])('takes a new snapshot if a log object is %s', async (how) => {
     const { world, start, store, repository, catalog, restore } = scene();
     start();
     await world.advance(5_000);
-    const key = (await catalog()).log[3]?.segment.key as string;
+    const key = (await catalog()).log[3]?.object.key as string;
     if (how === 'missing') store.objects.delete(key);
     else store.objects.get(key)?.fill(1, 20, 24);
     const problems = await verifyHistory(repository, await catalog(), () => {}, NEVER);
@@ -342,6 +347,81 @@ describe('the backup runner', () => {
       await world.wait(Promise.all(writers.map(({ ended }) => ended)), MINUTE);
     },
   );
+});
+
+describe('a backup to a slow target', () => {
+  const schedule = { fullIntervalMs: 2 * MINUTE, retentionMs: 6 * MINUTE };
+  /** A snapshot waits for the next round and its listing, but for no merge or removal. */
+  const expectTimely = (snapshotAgeMs: number, latencyMs: number): void =>
+    expect(snapshotAgeMs).toBeLessThan(schedule.fullIntervalMs + backupLimits.roundMs + 5 * latencyMs + 1_000);
+
+  it('keeps up at 300 ms a request, and restores with several requests at once', async () => {
+    const { world, runtime, store, start, restore, nowMs } = scene();
+    store.before = () => sleep(runtime.timers, 300);
+    const { stats, warnings } = start(schedule);
+    for (let i = 0; i < 60; i++) {
+      await world.advance(15_000);
+      // The log stores 150 objects a minute.
+      expect(store.objects.size).toBeLessThan(400);
+      expectTimely(nowMs() - stats.lastFullMs, 300);
+      expect(stats.lagMs(runtime.clock)).toBeLessThan(1_000);
+    }
+    expect([warnings, stats.backlogObjects]).toEqual([[], 0]);
+    await world.wait(restore({}), 10_000);
+  });
+
+  it('warns while it is behind, still takes snapshots and expires them, and catches up', async () => {
+    const { world, runtime, store, start, catalog, nowMs } = scene();
+    store.concurrency = 1;
+    store.before = (operation) => sleep(runtime.timers, operation === 'put' ? 300 : 1_000);
+    const { stats, warnings } = start(schedule);
+    for (let i = 0; i < 60; i++) {
+      await world.advance(15_000);
+      expectTimely(nowMs() - stats.lastFullMs, 1_000);
+    }
+    expect(stats.backlogObjects).toBeGreaterThan(150);
+    expect(new Set(warnings)).toEqual(new Set([expect.stringContaining('removing old objects is behind')]));
+    expect((await world.wait(catalog(), MINUTE)).ranges[0]?.full.revision).toBeGreaterThan(1);
+    store.before = () => {};
+    await world.advance(2 * MINUTE);
+    expect([stats.backlogObjects, store.objects.size < 400]).toEqual([0, true]);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])('never shows a gap, and keeps up or warns (seed %i)', async (seed) => {
+    const { world, runtime, cluster, store, repository, start, catalog, restore, nowMs } = scene(500, seed);
+    const { random, timers } = runtime;
+    const { backupReadAheadBytesMax, backupRetentionStepMsMax } = limits;
+    onTestFinished(() => void Object.assign(limits, { backupReadAheadBytesMax, backupRetentionStepMsMax }));
+    Object.assign(limits, {
+      backupReadAheadBytesMax: 200 + random.below(5_000),
+      backupRetentionStepMsMax: 100 + random.below(20_000),
+    });
+    const latencyMs = 100 + random.below(1_000);
+    store.concurrency = 1 + random.below(16);
+    let reads = 0;
+    store.before = async (operation) => {
+      reads += Number(operation === 'get');
+      await sleep(timers, random.below(latencyMs));
+      expect(reads).toBeLessThanOrEqual(store.concurrency);
+      reads -= Number(operation === 'get');
+      if (operation === 'remove' && random.below(500) === 0) throw new StoreError('unreachable');
+    };
+    const { stats, failures, warnings, stop, ended } = start(schedule);
+    await world.advance(10_000);
+    for (let i = 0; i < 80; i++) {
+      await world.advance(random.below(20_000));
+      const objects = [...store.objects].map(([key, { length }]) => ({ key, bytes: length }));
+      expect(catalogOf('v1-1-1', objects).gaps).toEqual([]);
+      expectTimely(nowMs() - stats.lastFullMs, latencyMs);
+      expect(objects.length < 600 || warnings.length > 0).toBe(true);
+    }
+    stop();
+    await world.wait(ended, MINUTE);
+    expect(failures.filter((failure) => !failure.includes('unreachable'))).toEqual([]);
+    store.before = () => {};
+    expect(await verifyHistory(repository, await catalog(), () => {}, NEVER)).toEqual([]);
+    for (let back = 10; back < 700; back += 230) await restore({ revision: cluster.revision - back });
+  });
 });
 
 describe('a backup whose clock steps', () => {

@@ -124,7 +124,7 @@ export class BackupRunner {
   /** Resolves when the log has not grown for a round, in which an active writer stores several heartbeats. */
   async #untilIdle(history: string, signal: AbortSignal): Promise<void> {
     const { repository, runtime } = this.#options;
-    const progress = async (): Promise<Progress> => progressOf((await repository.catalog(history, signal)).segments);
+    const progress = async (): Promise<Progress> => progressOf((await repository.catalog(history, signal)).logObjects);
     for (let before = await progress(); ; ) {
       await sleep(runtime.timers, backupLimits.roundMs, signal);
       const now = await progress();

@@ -10,9 +10,9 @@ export const backupLimits = valuesOf({
   fullIntervalMsDefault: fixed(6 * HOUR_MS, SETTING),
   fullIntervalMsMin: fixed(60_000, SETTING),
   retentionMsDefault: fixed(7 * 24 * HOUR_MS, SETTING),
-  /** The shortest time between two segments. The lag is at most this plus the time of one upload. */
+  /** The shortest time between two log objects. The lag is at most this plus the time of one upload. */
   flushMs: fixed(400, CONTRACT),
-  /** An idle cluster gets a segment this often, which shows that the backup covers that time. */
+  /** An idle cluster gets a log object this often, which shows that the backup covers that time. */
   heartbeatMs: fixed(10_000, CONTRACT),
   /** The interval of merging, retention, and the checks for another writer and for a due full snapshot. */
   roundMs: fixed(30_000, POLICY),
@@ -53,6 +53,8 @@ export class BackupStats {
   lastFullMs = 0;
   /** Since when the log has left out an unreachable partition, on the monotonic clock. */
   missingSinceMs: number | undefined;
+  /** The objects that the last pass of retention had no time to merge or remove. */
+  backlogObjects = 0;
   gaps = 0;
   /** How often the cluster was found to have gone back, which starts a new history. */
   divergences = 0;

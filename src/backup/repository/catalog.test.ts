@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { type Catalog, catalogOf, expired } from './catalog.js';
-import { divergedKey, fullKey, historyName, historyOf, NO_RUN, type Run, segmentKey } from './names.js';
+import { divergedKey, fullKey, historyName, historyOf, logObjectKey, NO_RUN, type Run } from './names.js';
 
 const HISTORY = historyName(0xabn, 7n);
 const A: Run = { id: '1.a', start: 0, parent: NO_RUN };
 const B: Run = { id: '2.b', start: 2, parent: A.id };
 
 /** The time of a revision is 1,000 times its number. */
-const segment = (run: Run, first: number, last: number, after: number, revision: number): string =>
-  segmentKey(HISTORY, { run, first, last, after, revision, fromMs: after * 1_000, toMs: revision * 1_000 });
+const object = (run: Run, first: number, last: number, after: number, revision: number): string =>
+  logObjectKey(HISTORY, { run, first, last, after, revision, fromMs: after * 1_000, toMs: revision * 1_000 });
 const full = (run: Run, seq: number, revision: number): string =>
   fullKey(HISTORY, { runId: run.id, seq, revision, timeMs: revision * 1_000 });
 const listed = (keys: readonly string[]): Catalog =>
@@ -17,10 +17,10 @@ const listed = (keys: readonly string[]): Catalog =>
     keys.map((key) => ({ key, bytes: 1 })),
   );
 const rangesOf = ({ ranges }: Catalog): string[] => ranges.map((r) => `${r.full.revision}-${r.end.revision}`);
-const slicesOf = ({ log }: Catalog): string[] => log.map((s) => `${s.segment.run.id}:${s.from}-${s.to}`);
+const slicesOf = ({ log }: Catalog): string[] => log.map((s) => `${s.object.run.id}:${s.from}-${s.to}`);
 
 describe('the catalog', () => {
-  const start = [full(A, 0, 10), segment(A, 0, 0, 10, 20), segment(A, 1, 1, 20, 30)];
+  const start = [full(A, 0, 10), object(A, 0, 0, 10, 20), object(A, 1, 1, 20, 30)];
 
   it('keeps clusters and incarnations apart', () => {
     expect(new Set([HISTORY, historyName(0xabn, 8n), historyName(0xacn, 7n)]).size).toBe(3);
@@ -28,23 +28,23 @@ describe('the catalog', () => {
   });
 
   it('leaves out what an old leader wrote after its successor began', () => {
-    const catalog = listed([...start, segment(A, 0, 3, 10, 45), segment(B, 2, 4, 30, 50)]);
+    const catalog = listed([...start, object(A, 0, 3, 10, 45), object(B, 2, 4, 30, 50)]);
     expect(slicesOf(catalog)).toEqual(['1.a:0-1', '2.b:2-4']);
     expect(catalog.merged.map(({ key }) => key)).toEqual(start.slice(1));
     expect([rangesOf(catalog), catalog.gaps]).toEqual([['10-50'], []]);
   });
 
   it('prefers the writer that got further', () => {
-    expect(rangesOf(listed([...start, segment(A, 2, 2, 30, 90), segment(B, 2, 2, 30, 40)]))).toEqual(['10-90']);
+    expect(rangesOf(listed([...start, object(A, 2, 2, 30, 90), object(B, 2, 2, 30, 40)]))).toEqual(['10-90']);
   });
 
   it("continues an old leader's late snapshot with its successor's log", () => {
-    const catalog = listed([...start, segment(A, 2, 3, 30, 35), full(A, 4, 36), segment(B, 2, 2, 30, 50)]);
+    const catalog = listed([...start, object(A, 2, 3, 30, 35), full(A, 4, 36), object(B, 2, 2, 30, 50)]);
     expect(rangesOf(catalog)).toEqual(['10-50', '36-50']);
   });
 
   it('ends a range at compacted history', () => {
-    const catalog = listed([...start, full(B, 2, 70), segment(B, 2, 2, 70, 80)]);
+    const catalog = listed([...start, full(B, 2, 70), object(B, 2, 2, 70, 80)]);
     expect(rangesOf(catalog)).toEqual(['10-30', '70-80']);
     expect(catalog.gaps).toMatchObject([{ cause: 'compacted', from: { revision: 30 }, to: { revision: 70 } }]);
   });
@@ -53,24 +53,24 @@ describe('the catalog', () => {
     const catalog = listed([
       ...start,
       divergedKey(HISTORY, 1),
-      segment(B, 2, 2, 30, 40),
-      segment(B, 3, 3, 40, 50),
+      object(B, 2, 2, 30, 40),
+      object(B, 3, 3, 40, 50),
       full(B, 3, 45),
     ]);
     expect([rangesOf(catalog), catalog.gaps.map(({ cause }) => cause)]).toEqual([['10-30', '45-50'], ['diverged']]);
   });
 
-  it('finds a missing segment even if it changed no key', () => {
-    const catalog = listed([...start, segment(A, 3, 3, 30, 40)]);
+  it('finds a missing log object even if it changed no key', () => {
+    const catalog = listed([...start, object(A, 3, 3, 30, 40)]);
     expect([rangesOf(catalog), catalog.gaps.map(({ cause }) => cause)]).toEqual([['10-30'], ['missing']]);
   });
 
-  it('finds that the first segments are missing', () => {
-    expect(listed([full(A, 0, 10), segment(A, 1, 1, 20, 30)]).gaps).toMatchObject([{ cause: 'missing' }]);
+  it('finds that the first log objects are missing', () => {
+    expect(listed([full(A, 0, 10), object(A, 1, 1, 20, 30)]).gaps).toMatchObject([{ cause: 'missing' }]);
   });
 
   it('expires nothing that a point since the cutoff needs', () => {
-    const later = [2, 3, 4, 5].map((seq) => segment(B, seq, seq, 10 * seq + 10, 10 * seq + 20));
+    const later = [2, 3, 4, 5].map((seq) => object(B, seq, seq, 10 * seq + 10, 10 * seq + 20));
     const keys = [...start, ...later, full(B, 3, 45), full(B, 5, 62)];
     const pruned = (cutoffMs: number): Catalog => {
       const removed = expired(listed(keys), 70_000 - cutoffMs).map(({ key }) => key);

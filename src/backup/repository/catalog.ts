@@ -3,11 +3,11 @@
 import type { StoredObject } from '../../runtime/object-store.js';
 import { agesIn, isStepBack } from './log-times.js';
 import { isPartial, type Marker, type Missing, missingIn, parseMarker } from './missing-markers.js';
-import { compareRuns, epochOf, type Full, parseDiverged, parseFull, parseSegment, type Segment } from './names.js';
+import { compareRuns, epochOf, type Full, type LogObject, parseDiverged, parseFull, parseLogObject } from './names.js';
 
-/** The batches `from` to `to` of a segment. Its other batches are read from another segment, or were superseded. */
+/** The batches `from` to `to` of a log object. Its other batches are read from another log object, or were superseded. */
 export interface Slice {
-  readonly segment: Segment;
+  readonly object: LogObject;
   readonly from: number;
   readonly to: number;
 }
@@ -46,30 +46,30 @@ export interface Catalog {
   /** In order of sequence numbers, without overlap. */
   readonly log: readonly Slice[];
   readonly gaps: readonly Gap[];
-  /** All segments, including those that are not part of `log`. */
-  readonly segments: readonly Segment[];
-  /** Segments whose batches are all in a larger segment of the same run. */
-  readonly merged: readonly Segment[];
+  /** All log objects, including those that are not part of `log`. */
+  readonly logObjects: readonly LogObject[];
+  /** Log objects whose batches are all in a larger log object of the same run. */
+  readonly merged: readonly LogObject[];
   readonly markers: readonly (Marker & StoredObject)[];
   /** The cluster has gone back and left this timeline, so no writer may append to it. */
   readonly hasDiverged: boolean;
 }
 
-export const endOf = ({ segment }: Slice): Point => ({ revision: segment.revision, timeMs: segment.toMs });
+export const endOf = ({ object }: Slice): Point => ({ revision: object.revision, timeMs: object.toMs });
 
 /** Whether two runs belong to different timelines. */
 type AreApart = (runId: string, otherRunId: string) => boolean;
 
 /** Ignores objects with unknown names. */
 export function catalogOf(history: string, objects: readonly StoredObject[]): Catalog {
-  const segments = objects.flatMap((object) => parseSegment(object) ?? []);
-  segments.sort((a, b) => a.first - b.first || b.last - a.last);
-  const runs = new Map<string, Segment[]>();
-  const merged: Segment[] = [];
-  for (const segment of segments) {
-    const run = runs.get(segment.run.id) ?? [];
-    runs.set(segment.run.id, run);
-    (segment.last <= (run.at(-1)?.last ?? -1) ? merged : run).push(segment);
+  const logObjects = objects.flatMap((object) => parseLogObject(object) ?? []);
+  logObjects.sort((a, b) => a.first - b.first || b.last - a.last);
+  const runs = new Map<string, LogObject[]>();
+  const merged: LogObject[] = [];
+  for (const object of logObjects) {
+    const run = runs.get(object.run.id) ?? [];
+    runs.set(object.run.id, run);
+    (object.last <= (run.at(-1)?.last ?? -1) ? merged : run).push(object);
   }
   const log = logOf(runs);
   const lastEpoch = Math.min(...objects.flatMap((object) => parseDiverged(object) ?? []));
@@ -87,21 +87,21 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
   const [[oldest], [first]] = [ranges, log];
   // No slice precedes a gap directly after the oldest snapshot.
   if (oldest?.to === 0 && first !== undefined) {
-    const to = { revision: first.segment.after, timeMs: first.segment.fromMs };
+    const to = { revision: first.object.after, timeMs: first.object.fromMs };
     gaps.unshift({ cause: first.from > oldest.full.seq ? 'missing' : 'compacted', from: oldest.end, to });
   }
-  return { history, ranges, log, gaps, segments, merged, markers, hasDiverged: Number.isFinite(lastEpoch) };
+  return { history, ranges, log, gaps, logObjects, merged, markers, hasDiverged: Number.isFinite(lastEpoch) };
 }
 
 /**
  * Follows the parents of the run that reaches furthest. An old leader may have written more after its successor began;
  * those batches are left out, because the successor copied the same changes.
  */
-function logOf(runs: ReadonlyMap<string, readonly Segment[]>): Slice[] {
-  const tails = [...runs.values()].map((run) => run.at(-1) as Segment);
+function logOf(runs: ReadonlyMap<string, readonly LogObject[]>): Slice[] {
+  const tails = [...runs.values()].map((run) => run.at(-1) as LogObject);
   // A run that another has continued from its end has stopped, even if a wrong clock gave it later times.
   const starts = new Set(tails.map(({ run }) => `${run.parent} ${run.start}`));
-  const hasStopped = ({ run, last }: Segment): number => Number(starts.has(`${run.id} ${last + 1}`));
+  const hasStopped = ({ run, last }: LogObject): number => Number(starts.has(`${run.id} ${last + 1}`));
   tails.sort(
     (a, b) =>
       b.revision - a.revision || hasStopped(a) - hasStopped(b) || b.toMs - a.toMs || compareRuns(b.run.id, a.run.id),
@@ -110,9 +110,9 @@ function logOf(runs: ReadonlyMap<string, readonly Segment[]>): Slice[] {
   let end = Number.POSITIVE_INFINITY;
   for (let run = tails[0]?.run; run !== undefined; ) {
     const slices: Slice[] = [];
-    for (const segment of runs.get(run.id) ?? []) {
-      const from = Math.max(segment.first, (slices.at(-1)?.to ?? -1) + 1);
-      if (from < end) slices.push({ segment, from, to: Math.min(segment.last, end - 1) });
+    for (const object of runs.get(run.id) ?? []) {
+      const from = Math.max(object.first, (slices.at(-1)?.to ?? -1) + 1);
+      if (from < end) slices.push({ object, from, to: Math.min(object.last, end - 1) });
     }
     parts.push(slices);
     end = run.start;
@@ -123,12 +123,12 @@ function logOf(runs: ReadonlyMap<string, readonly Segment[]>): Slice[] {
   return parts.reverse().flat();
 }
 
-function gapBetween(before: Slice | undefined, { segment, from }: Slice, areApart: AreApart): Gap | undefined {
+function gapBetween(before: Slice | undefined, { object, from }: Slice, areApart: AreApart): Gap | undefined {
   if (before === undefined) return undefined;
   const isMissing = from !== before.to + 1;
-  const to = { revision: segment.after, timeMs: segment.fromMs };
-  if (areApart(before.segment.run.id, segment.run.id)) return { cause: 'diverged', from: endOf(before), to };
-  if (!isMissing && segment.after <= before.segment.revision) return undefined;
+  const to = { revision: object.after, timeMs: object.fromMs };
+  if (areApart(before.object.run.id, object.run.id)) return { cause: 'diverged', from: endOf(before), to };
+  if (!isMissing && object.after <= before.object.revision) return undefined;
   return { cause: isMissing ? 'missing' : 'compacted', from: endOf(before), to };
 }
 
@@ -137,11 +137,11 @@ function gapBetween(before: Slice | undefined, { segment, from }: Slice, areApar
  * rules have none. Starting too early is harmless.
  */
 function entryOf(full: Full, log: readonly Slice[]): number {
-  const own = log.findLast(({ segment }) => segment.run.id === full.runId);
+  const own = log.findLast(({ object }) => object.run.id === full.runId);
   if (own !== undefined) return Math.min(full.seq, own.to + 1);
   // The snapshot's run is not part of the log. Every run begins by sending all state that has no revisions.
-  const other = log.findLast(({ segment }) => segment.run.start <= full.seq && segment.after <= full.revision);
-  return other === undefined ? full.seq : Math.max(other.segment.run.start, log[0]?.from ?? 0);
+  const other = log.findLast(({ object }) => object.run.start <= full.seq && object.after <= full.revision);
+  return other === undefined ? full.seq : Math.max(other.object.run.start, log[0]?.from ?? 0);
 }
 
 function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Omit<Range, 'missing'> {
@@ -152,12 +152,12 @@ function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Omit<Ra
   let end: Point = { revision: full.revision, timeMs: full.timeMs };
   for (let next = entry; to < log.length; to++) {
     const slice = log[to] as Slice;
-    if (slice.from > next || slice.segment.after > end.revision || areApart(full.runId, slice.segment.run.id)) break;
+    if (slice.from > next || slice.object.after > end.revision || areApart(full.runId, slice.object.run.id)) break;
     next = slice.to + 1;
     // The log may lag behind the snapshot, which then includes its first slices.
-    if (slice.segment.revision >= full.revision) {
-      const { revision, fromMs, toMs } = slice.segment;
-      const isSetBack = to > from && isStepBack((log[to - 1] as Slice).segment.toMs, fromMs);
+    if (slice.object.revision >= full.revision) {
+      const { revision, fromMs, toMs } = slice.object;
+      const isSetBack = to > from && isStepBack((log[to - 1] as Slice).object.toMs, fromMs);
       end = {
         revision: Math.max(end.revision, revision),
         timeMs: isSetBack ? toMs : Math.max(end.timeMs, toMs),
@@ -171,7 +171,7 @@ function rangeOf(full: Full, log: readonly Slice[], areApart: AreApart): Omit<Ra
  * Returns the objects that no point in the last `retentionMs` of the log needs, in the order in which they can be
  * removed. The newest full snapshot, the newest one with all partitions, and the end of the log are always kept.
  */
-export function expired({ ranges, log, segments, markers }: Catalog, retentionMs: number): StoredObject[] {
+export function expired({ ranges, log, logObjects, markers }: Catalog, retentionMs: number): StoredObject[] {
   const ageOf = agesIn(log);
   const firstRecent = ranges.findIndex(({ from, full }) => ageOf(from, full.timeMs) < retentionMs);
   const lastComplete = ranges.findLastIndex((range) => !isPartial(range));
@@ -179,13 +179,13 @@ export function expired({ ranges, log, segments, markers }: Catalog, retentionMs
   if (count < 0) return [];
   // Keep one slice more than is needed, because it shows that nothing is missing before the next one.
   const firstKept = Math.max(0, Math.min(...ranges.slice(count).map(({ from }) => from)) - 1);
-  const needed = new Set(log.slice(firstKept).map(({ segment }) => segment));
+  const needed = new Set(log.slice(firstKept).map(({ object }) => object));
   // A superseded run goes too, or it would be taken for the parent of the oldest run that is left.
-  const isOld = ({ first }: Segment): boolean => first < (log[firstKept]?.from ?? 0);
+  const isOld = ({ first }: LogObject): boolean => first < (log[firstKept]?.from ?? 0);
   const oldestSeq = Math.min(...ranges.slice(count).map(({ full }) => full.seq));
   return [
     ...ranges.slice(0, count).map(({ full }) => full),
-    ...segments.filter((s) => !needed.has(s) && isOld(s)),
+    ...logObjects.filter((s) => !needed.has(s) && isOld(s)),
     ...markers.filter(({ seq }) => seq < oldestSeq),
   ];
 }

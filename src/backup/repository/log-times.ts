@@ -1,17 +1,17 @@
 // The times in a change log, whose writers' clocks may have stepped (docs/design/backup.md).
 
 import { timeLimits } from '../../limits/time.js';
-import type { Segment } from './names.js';
+import type { LogObject } from './names.js';
 
-/** The batches of a segment up to `to`. */
+/** The batches of a log object up to `to`. */
 interface Part {
-  readonly segment: Segment;
+  readonly object: LogObject;
   readonly to: number;
 }
 
 /** A running writer stores a batch every 10 s. A longer pause is an outage or a step, and counts as this long. */
 const PAUSE_MS_MAX = 60_000;
-/** Segments are merged by the hour, so a longer one contains a step. */
+/** Log objects are merged by the hour, so a longer one contains a step. */
 const SPAN_MS_MAX = 2 * 3_600_000;
 
 export const isStepBack = (earlierMs: number, laterMs: number): boolean =>
@@ -20,10 +20,10 @@ export const isStepBack = (earlierMs: number, laterMs: number): boolean =>
 /** The times at which each part begins and ends, in one list. They decrease only where a clock was set back. */
 export function timesOf(log: readonly Part[]): number[] {
   const times: number[] = [];
-  for (const [i, { segment, to }] of log.entries()) {
-    // The next run has copied the rest of a superseded segment again.
-    const nextMs = to < segment.last ? (log[i + 1]?.segment.fromMs ?? segment.toMs) : segment.toMs;
-    for (const ms of [segment.fromMs, Math.min(segment.toMs, nextMs)]) {
+  for (const [i, { object, to }] of log.entries()) {
+    // The next run has copied the rest of a superseded log object again.
+    const nextMs = to < object.last ? (log[i + 1]?.object.fromMs ?? object.toMs) : object.toMs;
+    for (const ms of [object.fromMs, Math.min(object.toMs, nextMs)]) {
       const lastMs = times.at(-1) ?? ms;
       times.push(isStepBack(lastMs, ms) ? ms : Math.max(lastMs, ms));
     }

@@ -4,6 +4,7 @@ import { type Chunks, MissingObjectError, type ObjectStore, type StoredObject } 
 
 export class MemoryStore implements ObjectStore {
   readonly location = 'memory';
+  concurrency = 16;
   readonly objects = new Map<string, Buffer>();
   /** Runs before each operation takes effect. It can delay the operation, or make it fail. */
   before: (operation: 'put' | 'get' | 'list' | 'remove', key: string) => void | Promise<void> = () => {};

@@ -20,7 +20,7 @@ export interface Run {
 
 export const NO_RUN = '0.0';
 
-export interface SegmentName {
+export interface LogObjectName {
   readonly run: Run;
   /** The sequence numbers of its first and last batch. */
   readonly first: number;
@@ -41,12 +41,12 @@ export interface FullName {
   readonly seq: number;
 }
 
-export type Segment = SegmentName & StoredObject;
+export type LogObject = LogObjectName & StoredObject;
 export type Full = FullName & StoredObject;
 
 const RUN = String.raw`(\d{1,15}\.[0-9a-f]{1,16})`;
 const N = String.raw`(\d{1,16})`;
-const SEGMENT = new RegExp(`^[^/]+/log/${[RUN, N, RUN, N, N, N, N, N, N].join('-')}\\.log$`);
+const LOG_OBJECT = new RegExp(`^[^/]+/log/${[RUN, N, RUN, N, N, N, N, N, N].join('-')}\\.log$`);
 const FULL = new RegExp(`^[^/]+/full/${[N, N, RUN, N].join('-')}\\.db$`);
 const DIVERGED = /^[^/]+\/diverged\/(\d{1,15})$/;
 const HISTORY = /^v(\d+)-[0-9a-f]+-[0-9a-f]+(?=\/)/;
@@ -89,7 +89,10 @@ export const epochOf = (runId: string): number => Number.parseInt(runId, 10);
 /** A total order of runs, in which a run follows all that its writer saw when it began. */
 export const compareRuns = (a: string, b: string): number => epochOf(a) - epochOf(b) || Number(a > b) - Number(a < b);
 
-export const segmentKey = (history: string, { run, first, last, after, revision, fromMs, toMs }: SegmentName): string =>
+export const logObjectKey = (
+  history: string,
+  { run, first, last, after, revision, fromMs, toMs }: LogObjectName,
+): string =>
   `${history}/log/${[run.id, run.start, run.parent, first, last, after, revision, fromMs, toMs].join('-')}.log`;
 
 /** The name by which users refer to a full snapshot. */
@@ -98,8 +101,8 @@ export const fullId = ({ timeMs, revision }: FullName): string => `${timeMs}-${r
 export const fullKey = (history: string, full: FullName): string =>
   `${history}/full/${fullId(full)}-${full.runId}-${full.seq}.db`;
 
-export function parseSegment(object: StoredObject): Segment | undefined {
-  const match = SEGMENT.exec(object.key);
+export function parseLogObject(object: StoredObject): LogObject | undefined {
+  const match = LOG_OBJECT.exec(object.key);
   if (match === null) return undefined;
   const at = (group: number): number => Number(match[group]);
   const run = { id: match[1] as string, start: at(2), parent: match[3] as string };

@@ -9,20 +9,20 @@ import type { SourceStatus } from '../changes/source.js';
 import { encodeSnapshot, SnapshotFormat, SnapshotReader } from '../snapshot-file.js';
 import type { SnapshotSource } from '../snapshot-source.js';
 import { type Catalog, catalogOf } from './catalog.js';
+import { DAMAGE_ADVICE, decodeLogObject, encodeLogObject } from './log-object.js';
 import { type Marker, markerKey } from './missing-markers.js';
 import {
   divergedKey,
   type Full,
   historyOf,
   LAYOUT,
+  type LogObject,
+  type LogObjectName,
+  logObjectKey,
   parseDiverged,
-  type Segment,
-  type SegmentName,
-  segmentKey,
   timelineName,
   timelineOf,
 } from './names.js';
-import { DAMAGE_ADVICE, decodeSegment, encodeSegment } from './segment-file.js';
 
 export interface RepositoryOptions {
   /** The first key encrypts new objects, and each may decrypt old ones. Without keys, objects are not encrypted. */
@@ -103,16 +103,16 @@ export class Repository {
   }
 
   /** `batches` are encoded ChangeBatch messages. */
-  writeSegment(history: string, name: SegmentName, batches: Chunks, signal: AbortSignal): Promise<void> {
-    const key = segmentKey(history, name);
-    return this.#put(key, encodeSegment(key, batches), signal);
+  writeLogObject(history: string, name: LogObjectName, batches: Chunks, signal: AbortSignal): Promise<void> {
+    const key = logObjectKey(history, name);
+    return this.#put(key, encodeLogObject(key, batches), signal);
   }
 
   /** Yields the encoded batches with the sequence numbers `from` to `to`. */
-  async *readSegment(segment: Segment, from: number, to: number, signal: AbortSignal): AsyncGenerator<Buffer> {
-    const { key, first, last } = segment;
+  async *readLogObject(object: LogObject, from: number, to: number, signal: AbortSignal): AsyncGenerator<Buffer> {
+    const { key, first, last } = object;
     let seq = first;
-    for await (const batch of decodeSegment(this.#path(key), key, last - first + 1, this.#get(key, signal))) {
+    for await (const batch of decodeLogObject(this.#path(key), key, last - first + 1, this.#get(key, signal))) {
       if (seq > to) return;
       if (seq++ >= from) yield batch;
     }

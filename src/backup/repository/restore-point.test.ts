@@ -19,7 +19,7 @@ function writeLog(repository: Repository, first: number, last: number): Promise<
   });
   const times = { fromMs: (first + 2) * 1_000, toMs: (last + 2) * 1_000 };
   const name = { run, first, last, after: first + 1, revision: last + 2, ...times };
-  return repository.writeSegment(HISTORY, name, batches, signal);
+  return repository.writeLogObject(HISTORY, name, batches, signal);
 }
 
 async function backup(keys?: Uint8Array[]): Promise<{ store: MemoryStore; repository: Repository }> {
@@ -53,7 +53,7 @@ describe('opening a backup', () => {
     await expect(read(repository, { revision: 5 })).rejects.toThrow('ends at revision 4');
   });
 
-  it('follows segments that are merged after the listing', async () => {
+  it('follows log objects that are merged after the listing', async () => {
     const { store, repository } = await backup();
     const opened = await openBackup(repository, {}, signal);
     for (const key of store.objects.keys()) if (key.endsWith('.log')) store.objects.delete(key);

@@ -8,6 +8,7 @@ import type { SnapshotSource } from '../snapshot-source.js';
 import { timeText } from '../time-text.js';
 import { type Catalog, endOf, type Point, type Range, type Slice } from './catalog.js';
 import { fullId } from './names.js';
+import { ReadAhead } from './read-ahead.js';
 import type { Repository } from './repository.js';
 import { type Place, placeAmongSteps } from './time-place.js';
 
@@ -133,35 +134,52 @@ function gapAfter({ gaps }: Catalog, { end }: Range): string {
   return `the change log has a gap after ${pointText(end)}, because ${GAP_CAUSES[cause]}`;
 }
 
-/** Yields encoded batches. If a writer has merged a segment since the listing, it reads them from the merged one. */
+/** Yields encoded batches. If a writer has merged a log object since the listing, it reads them from the merged one. */
 export async function* readLog(
   repository: Repository,
   history: string,
   slices: readonly Slice[],
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
+  const ahead = new ReadAhead(repository, slices, signal);
+  try {
+    yield* readSlices(repository, history, slices, ahead, signal);
+  } finally {
+    ahead.close();
+  }
+}
+
+async function* readSlices(
+  repository: Repository,
+  history: string,
+  slices: readonly Slice[],
+  ahead: ReadAhead,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
   for (let i = 0, next = 0; i < slices.length; i++) {
-    let { segment, from, to } = slices[i] as Slice;
+    let { object, from, to } = slices[i] as Slice;
     next = Math.max(next, from);
+    for (const batch of (await ahead.take(i))?.slice(next - from) ?? []) {
+      next++;
+      yield batch;
+    }
     while (next <= to) {
       try {
-        for await (const batch of repository.readSegment(segment, next, to, signal)) {
+        for await (const batch of repository.readLogObject(object, next, to, signal)) {
           next++;
           yield batch;
         }
       } catch (error) {
         if (!(error instanceof MissingObjectError)) throw error;
-        const { run, first, last, key } = segment;
-        const { segments } = await repository.catalog(history, signal);
-        const merged = segments.find((s) => s.run.id === run.id && s.first <= first && s.last >= last && s.key !== key);
+        const { run, first, last, key } = object;
+        const { logObjects } = await repository.catalog(history, signal);
+        const merged = logObjects.find(
+          (s) => s.run.id === run.id && s.first <= first && s.last >= last && s.key !== key,
+        );
         if (merged === undefined) throw error;
-        segment = merged;
-        // Read the following slices in the same pass, as far as the merged segment has them.
-        for (
-          let more = slices[i + 1];
-          more?.segment.run.id === run.id && more.to <= merged.last;
-          more = slices[i + 1]
-        ) {
+        object = merged;
+        // Read the following slices in the same pass, as far as the merged log object has them.
+        for (let more = slices[i + 1]; more?.object.run.id === run.id && more.to <= merged.last; more = slices[i + 1]) {
           to = more.to;
           i++;
         }

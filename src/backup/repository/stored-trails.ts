@@ -23,13 +23,13 @@ export async function readTrails(
   signal: AbortSignal,
 ): Promise<StoredTrails> {
   const skip = (error: unknown): undefined => void onError(error);
-  const log = new Trail(catalog.log.at(-1)?.segment.revision ?? 0);
-  const { trailSegmentsMax, trailSegmentsAtOnce, trailBytesMax } = limits;
-  const slices = catalog.log.filter(({ segment }) => segment.revision > segment.after).slice(-trailSegmentsMax);
+  const log = new Trail(catalog.log.at(-1)?.object.revision ?? 0);
+  const { trailLogObjectsMax, trailLogObjectsAtOnce, trailBytesMax } = limits;
+  const slices = catalog.log.filter(({ object }) => object.revision > object.after).slice(-trailLogObjectsMax);
   for (let isWhole = true; isWhole && !log.isFull && slices.length > 0; ) {
     const next = slices.splice(-1);
-    const bytesOf = (some: readonly Slice[]): number => some.reduce((sum, { segment }) => sum + segment.bytes, 0);
-    while (slices.length > 0 && next.length < trailSegmentsAtOnce) {
+    const bytesOf = (some: readonly Slice[]): number => some.reduce((sum, { object }) => sum + object.bytes, 0);
+    while (slices.length > 0 && next.length < trailLogObjectsAtOnce) {
       if (bytesOf([...next, ...slices.slice(-1)]) > trailBytesMax) break;
       next.push(...slices.splice(-1));
     }

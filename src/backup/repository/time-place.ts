@@ -28,7 +28,7 @@ export async function placeAmongSteps(log: readonly Slice[], timeMs: number, rea
   const indexes = placesOf(times, timeMs);
   const [first] = indexes;
   if (first === undefined) return undefined;
-  const runAt = (at: number): string | undefined => log[at >> 1]?.segment.run.id;
+  const runAt = (at: number): string | undefined => log[at >> 1]?.object.run.id;
   const isJump =
     runAt(first) === runAt(first + 1) && (times[first + 1] ?? 0) - (times[first] ?? 0) > timeLimits.excursionMsMin;
   if (!isJump && times.every((ms, i) => ms >= (times[i - 1] ?? 0))) return undefined;
@@ -42,7 +42,7 @@ export async function placeAmongSteps(log: readonly Slice[], timeMs: number, rea
   const revisions = new Set(places.map(({ revision }) => revision));
   // A stream that has caught up sends a batch every few seconds, so its clock has skipped the time.
   if (isJump && places.length === 1 && places[0]?.wasCurrent && times[first] !== timeMs)
-    revisions.add(log.findLast(({ segment }) => segment.run.id === runAt(first))?.segment.revision ?? 0);
+    revisions.add(log.findLast(({ object }) => object.run.id === runAt(first))?.object.revision ?? 0);
   if (revisions.size === 1) return places[0];
   throw new ConfigError(
     `${timeText(timeMs)} is ambiguous, because the cluster's clock has stepped: choose revision ${[...revisions].join(' or ')}, or one in between`,
@@ -51,7 +51,7 @@ export async function placeAmongSteps(log: readonly Slice[], timeMs: number, rea
 
 async function lastBatch(log: readonly Slice[], index: number, timeMs: number, read: Read): Promise<Place> {
   const slice = log[index] as Slice;
-  let place = { index, seq: slice.from - 1, revision: slice.segment.after, reaches: index, wasCurrent: false };
+  let place = { index, seq: slice.from - 1, revision: slice.object.after, reaches: index, wasCurrent: false };
   for await (const { revision, sourceRevision, timeMs: batchMs } of read([slice])) {
     if (batchMs > timeMs) break;
     place = { ...place, seq: place.seq + 1, revision, wasCurrent: revision >= sourceRevision };

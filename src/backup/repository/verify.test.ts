@@ -36,7 +36,7 @@ async function problemsOf(log: SnapshotChange[], ...fulls: SnapshotChange[][]): 
     await repository.writeFull(fullKey(HISTORY, { ...head, runId: run.id, seq: 0 }), blocks(), signal);
   }
   const name = { run, first: 0, last: 0, after: 1, revision: log.length + 1, fromMs: 1, toMs: 1 };
-  await repository.writeSegment(HISTORY, name, [ChangeBatch.encode({ ...name, events: log })], signal);
+  await repository.writeLogObject(HISTORY, name, [ChangeBatch.encode({ ...name, events: log })], signal);
   return verifyHistory(repository, await repository.catalog(HISTORY, signal), () => {}, signal);
 }
 

@@ -5,11 +5,11 @@ import { CorruptionError } from '../../errors.js';
 import { MissingObjectError } from '../../runtime/object-store.js';
 import type { Catalog, Slice } from './catalog.js';
 import { KeyVersions } from './key-versions.js';
+import { DAMAGE_ADVICE } from './log-object.js';
 import { isPartial } from './missing-markers.js';
 import { type Full, fullId } from './names.js';
 import type { Repository } from './repository.js';
 import { readLog } from './restore-point.js';
-import { DAMAGE_ADVICE } from './segment-file.js';
 
 /**
  * Resolves to a message for each damaged or missing object, and for each mix of two timelines; gaps are in the catalog.
@@ -47,7 +47,7 @@ class Verification {
   async run(): Promise<string[]> {
     for (const slice of this.#catalog.log) {
       await this.#check(this.#readSlice(slice), (now) => (now.log[0]?.from ?? 0) > slice.to);
-      this.#onRead(slice.segment.bytes);
+      this.#onRead(slice.object.bytes);
     }
     await this.#readFullsUpTo(Number.POSITIVE_INFINITY);
     return this.#problems;
@@ -69,12 +69,12 @@ class Verification {
   }
 
   async #readSlice(slice: Slice): Promise<void> {
-    const { segment, from } = slice;
-    let revision = from === segment.first ? segment.after : undefined;
+    const { object, from } = slice;
+    let revision = from === object.first ? object.after : undefined;
     for await (const encoded of readLog(this.#repository, this.#catalog.history, [slice], this.#signal)) {
       const batch = ChangeBatch.decode(encoded);
       if (batch.after !== (revision ?? batch.after)) {
-        const path = `${this.#repository.store.location}/${segment.key}`;
+        const path = `${this.#repository.store.location}/${object.key}`;
         throw new CorruptionError(
           path,
           -1,

@@ -116,6 +116,21 @@ describe('S3 credentials', () => {
     await expect(keyAfter(5)).rejects.toThrow(new StoreError('cannot get S3 credentials: not allowed'));
   });
 
+  it("are renewed by the server's clock", async () => {
+    const sts = await mock(assumeRole);
+    useWebIdentity(sts, 'first');
+    const current = source();
+    await current();
+    useWebIdentity(sts, 'second');
+    vi.advanceTimersByTime(45 * MINUTE);
+    expect([(await current()).accessKeyId, (await current(20 * MINUTE)).accessKeyId]).toEqual(['first', 'second']);
+  });
+
+  it('come from the profile that the configuration selects', async () => {
+    file('AWS_SHARED_CREDENTIALS_FILE', '[backup]\naws_access_key_id = id\naws_secret_access_key = s\n');
+    expect((await credentialSource({}, 'eu-west-1', new Transport(), 'backup')()).accessKeyId).toBe('id');
+  });
+
   it('are requested from STS through the proxy', async () => {
     const sts = await mock(() => [400, 'not through the proxy'], '127.0.0.2');
     const proxy = await mock((request, body) => (request.url === `${sts}/` ? assumeRole(request, body) : [400, '']));

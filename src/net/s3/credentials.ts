@@ -13,8 +13,11 @@ export interface S3Credentials {
   readonly sessionToken?: string;
 }
 
-/** Rejects with ConfigError if no source has ever had credentials, and with StoreError if a source fails. */
-export type CredentialSource = () => Promise<S3Credentials>;
+/**
+ * Rejects with ConfigError if no source has ever had credentials, and with StoreError if a source fails. Credentials
+ * expire by the server's clock, which is `clockOffsetMs` ahead of this machine's.
+ */
+export type CredentialSource = (clockOffsetMs?: number) => Promise<S3Credentials>;
 
 interface Found {
   readonly credentials: S3Credentials;
@@ -51,9 +54,14 @@ function checked(from: string, id = '', secret = '', token = ''): S3Credentials 
  * An access key in `env` takes precedence, as in the AWS CLI; the SDK would prefer AWS_PROFILE. The other sources are
  * configured by the environment of the process. Throws ConfigError for an invalid key, and contacts nothing.
  */
-export function credentialSource(env: Environment, region: string, transport: Transport): CredentialSource {
+export function credentialSource(
+  env: Environment,
+  region: string,
+  transport: Transport,
+  profile?: string,
+): CredentialSource {
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token } = env;
-  if (!id && !secret) return renewing(() => fromChain(region, transport));
+  if (!id && !secret) return renewing(() => fromChain(region, transport, profile));
   const credentials = checked('AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY', id, secret, token);
   return async () => credentials;
 }
@@ -62,7 +70,8 @@ function renewing(find: () => Promise<Found>): CredentialSource {
   let last: Found | undefined;
   let askedAtMs = 0;
   let finding: Promise<S3Credentials> | undefined;
-  const leftMs = (): number => (last?.expiresMs ?? 0) - Date.now();
+  let offsetMs = 0;
+  const leftMs = (): number => (last?.expiresMs ?? 0) - Date.now() - offsetMs;
   const renew = async (): Promise<S3Credentials> => {
     try {
       last = await find();
@@ -74,7 +83,8 @@ function renewing(find: () => Promise<Found>): CredentialSource {
     askedAtMs = performance.now();
     return last.credentials;
   };
-  return async () => {
+  return async (clockOffsetMs = 0) => {
+    offsetMs = clockOffsetMs;
     const isRecent = performance.now() - askedAtMs < REUSE_MS && (last?.expiresMs === undefined || leftMs() > 0);
     if (last !== undefined && (isRecent || leftMs() > RENEW_BEFORE_EXPIRY_MS)) return last.credentials;
     finding ??= renew().finally(() => {
@@ -85,7 +95,7 @@ function renewing(find: () => Promise<Found>): CredentialSource {
 }
 
 /** Uses a new chain each time, because a chain never reads a changed credentials file again. */
-async function fromChain(region: string, transport: Transport): Promise<Found> {
+async function fromChain(region: string, transport: Transport, profile: string | undefined): Promise<Found> {
   const { defaultProvider } = await import('./aws-sdk.js');
   // Requests to STS and SSO need the same proxy and CA as those to S3. Metadata services are contacted directly.
   const handle = async ({ protocol, hostname, port, path, query, ...rest }: SdkRequest) => {
@@ -95,7 +105,7 @@ async function fromChain(region: string, transport: Transport): Promise<Found> {
     return { response: { statusCode: status, headers, body } };
   };
   const options = { ignoreCache: true, clientConfig: { requestHandler: { handle } }, parentClientConfig: { region } };
-  const found = await defaultProvider(options)().catch((error: unknown) => {
+  const found = await defaultProvider({ ...options, ...(profile && { profile }) })().catch((error: unknown) => {
     const message = escapeControlCharacters(messageOf(error).slice(0, MESSAGE_CHARACTERS_MAX));
     if (!message.includes('from any providers')) throw new StoreError(`cannot get S3 credentials: ${message}`);
     throw new ConfigError(

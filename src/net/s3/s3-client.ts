@@ -1,6 +1,8 @@
 // Signed S3 requests to one bucket, with retries. Requests and responses are held in memory, so callers bound their size.
 
 import { createHash } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
+import { isIP } from 'node:net';
 import { AwsV4Signer } from 'aws4fetch';
 import { MissingObjectError, StoreError } from '../../runtime/object-store.js';
 import type { Timers } from '../../runtime/ports.js';
@@ -10,8 +12,11 @@ import type { CredentialSource, S3Credentials } from './credentials.js';
 import type { HttpResponse, Transport } from './transport.js';
 
 export interface S3Options {
-  /** Buckets are addressed by path. */
   readonly endpoint: URL;
+  /** Names the bucket in the host instead of the path, if its name and the endpoint allow that. */
+  readonly isVirtualHosted?: boolean;
+  /** The attempts of one request. By default their time is limited instead of their number. */
+  readonly attemptsMax?: number | undefined;
   readonly region: string;
   readonly bucket: string;
   readonly credentials: CredentialSource;
@@ -35,6 +40,10 @@ const THROTTLED_MS_MAX = 5 * 60_000;
 const FAILING_MS_MAX = 30_000;
 /** The same until the first request has succeeded, so that a wrong endpoint is reported at once. */
 const FIRST_CONTACT_MS_MAX = 300;
+/** MinIO's codes are SlowDownRead and SlowDownWrite. */
+const THROTTLING = /^(SlowDown|Throttl|RequestThrottled|TooManyRequests|RequestLimitExceeded)/;
+/** A refused request is signed again if the server's clock differs by this much, as in the AWS SDKs. */
+const SKEW_MS_MIN = 4 * 60_000;
 const PAUSE_MS_MIN = 100;
 const PAUSE_MS_MAX = 10_000;
 const SIGNING_KEYS_MAX = 16;
@@ -52,25 +61,76 @@ export const textOf = (xml: string, name: string): string =>
     code === undefined ? (ENTITIES[entity] ?? all) : String.fromCharCode(Number(`0${code}`)),
   );
 
+/** The URL of the bucket, without a trailing slash. */
+function bucketUrl({ endpoint, bucket, isVirtualHosted }: S3Options): string {
+  const { protocol, host, hostname, pathname } = endpoint;
+  const path = pathname.replace(/\/$/, '');
+  // A wildcard certificate does not cover a name with dots.
+  const labels = protocol === 'https:' ? [bucket] : bucket.split('.');
+  const isHostName = labels.every((label) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/.test(label));
+  return isVirtualHosted === true && isHostName && isIP(hostname.replace(/^\[|\]$/g, '')) === 0
+    ? `${protocol}//${bucket}.${host}${path}`
+    : `${protocol}//${host}${path}/${encodeURIComponent(bucket)}`;
+}
+
+/** What a signature depends on, and a server can correct. */
+interface Signing {
+  readonly region: string;
+  readonly clockOffsetMs: number;
+}
+
+/** The region of the bucket, if an error response names it. */
+function regionIn({ headers }: HttpResponse, xml: string): string | undefined {
+  return /^[\w-]{1,63}$/.exec(String(headers['x-amz-bucket-region'] ?? textOf(xml, 'Region')))?.[0];
+}
+
+/** Returns what to change if a request was refused for its time or its region. */
+function correctionOf(used: Signing, response: HttpResponse, xml: string): Partial<Signing> | undefined {
+  if (![400, 401, 403].includes(response.status)) return undefined;
+  const code = textOf(xml, 'Code');
+  // The Date header may be that of a proxy, so the time in the error comes first.
+  const clockOffsetMs = Date.parse(textOf(xml, 'ServerTime') || (response.headers.date ?? '')) - Date.now();
+  const skewMsMin = code === 'RequestTimeTooSkewed' ? 0 : SKEW_MS_MIN;
+  if (Math.abs(clockOffsetMs - used.clockOffsetMs) >= skewMsMin) return { clockOffsetMs };
+  const region = code === 'AuthorizationHeaderMalformed' ? regionIn(response, xml) : undefined;
+  return region === undefined || region === used.region ? undefined : { region };
+}
+
 export class S3Client {
   readonly #options: S3Options;
+  readonly #bucketUrl: string;
+  #signing: Signing;
   readonly #signingKeys = new Map<string, ArrayBuffer>();
   #hasSucceeded = false;
 
   constructor(options: S3Options) {
     this.#options = options;
+    this.#bucketUrl = bucketUrl(options);
+    this.#signing = { region: options.region, clockOffsetMs: 0 };
+  }
+
+  /** How far the server's clock is ahead of this machine's; 0 until it has refused a request for that reason. */
+  get clockOffsetMs(): number {
+    return this.#signing.clockOffsetMs;
   }
 
   /** Rejects with StoreError. Throttling, server errors and lost connections are retried first. */
   async send(request: S3Request, signal: AbortSignal): Promise<HttpResponse> {
-    const { endpoint, bucket, timers } = this.#options;
+    const { endpoint, bucket, timers, attemptsMax } = this.#options;
     const what = `${request.method} s3://${bucket}/${request.key} at ${endpoint.origin}`;
     const spentMs = { throttled: 0, failing: 0 };
-    for (let backoffMs = PAUSE_MS_MIN; ; backoffMs = Math.min(2 * backoffMs, PAUSE_MS_MAX)) {
+    // Concurrent requests share a signal, and Node.js would report their listeners as a leak.
+    setMaxListeners(0, signal);
+    // The time and the region can both be wrong.
+    let correctionsLeft = 2;
+    for (let failures = 0; ; ) {
       signal.throwIfAborted();
       const credentials = await this.#credentials(signal);
       const startMs = performance.now();
-      const response = await this.#attempt(request, credentials, signal).catch((error: NodeJS.ErrnoException) => error);
+      const signing = this.#signing;
+      const response = await this.#attempt(request, credentials, signing, signal).catch(
+        (error: NodeJS.ErrnoException) => error,
+      );
       signal.throwIfAborted();
       let problem: string;
       let isThrottled = false;
@@ -86,16 +146,25 @@ export class S3Client {
         const isHarmless = request.method === 'DELETE' ? /^NoSuch(Key|Upload)$/.test(code) : status === 416;
         if (isHarmless) return { ...response, body: Buffer.alloc(0) };
         if (code === 'NoSuchKey') throw new MissingObjectError(`s3://${bucket}/${request.key} does not exist`);
+        const correction = correctionOf(signing, response, xml);
+        if (correction !== undefined && correctionsLeft-- > 0) {
+          this.#signing = { ...this.#signing, ...correction };
+          continue;
+        }
         problem = withoutSecrets(`HTTP ${status} ${code} ${textOf(xml, 'Message')}`.trim(), credentials);
-        // MinIO's codes are SlowDownRead and SlowDownWrite.
-        isThrottled = status === 429 || code.startsWith('SlowDown');
+        // Only the configured endpoint gets the backup, so a redirect is reported instead of followed.
+        const region = status >= 301 && status < 400 ? regionIn(response, xml) : undefined;
+        if (region !== undefined) problem += ` (the bucket is in ${region}: use the endpoint of that region)`;
+        isThrottled = status === 429 || THROTTLING.test(code);
         const isTransient = isThrottled || status < 300 || status >= 500 || code === 'RequestTimeout';
         if (!isTransient) throw new StoreError(`${what} failed: ${problem}`);
       }
       const kind = isThrottled ? 'throttled' : 'failing';
       const failingMsMax = this.#hasSucceeded ? FAILING_MS_MAX : FIRST_CONTACT_MS_MAX;
       // A request is repeated at least once, even if its first attempt has used up the time.
-      if (spentMs[kind] >= (isThrottled ? THROTTLED_MS_MAX : failingMsMax))
+      const isLate = spentMs[kind] >= (isThrottled ? THROTTLED_MS_MAX : failingMsMax);
+      const backoffMs = Math.min(PAUSE_MS_MIN * 2 ** failures++, PAUSE_MS_MAX);
+      if (attemptsMax === undefined ? isLate : failures >= attemptsMax)
         throw new StoreError(`${what} failed: ${problem}`);
       // The jitter keeps the clients of a throttled bucket from retrying in step.
       const pauseMs = backoffMs * (1 - Math.random() / 2);
@@ -109,29 +178,34 @@ export class S3Client {
     return new Promise((resolve, reject) => {
       const onAbort = (): void => reject(signal.reason);
       signal.addEventListener('abort', onAbort);
-      const found = this.#options.credentials().then(resolve, reject);
+      const found = this.#options.credentials(this.clockOffsetMs).then(resolve, reject);
       void found.finally(() => signal.removeEventListener('abort', onAbort));
     });
   }
 
-  async #attempt(request: S3Request, credentials: S3Credentials, signal: AbortSignal): Promise<HttpResponse> {
-    const { endpoint, bucket, region, transport } = this.#options;
+  async #attempt(
+    request: S3Request,
+    credentials: S3Credentials,
+    { region, clockOffsetMs }: Signing,
+    signal: AbortSignal,
+  ): Promise<HttpResponse> {
     const { method, key, query = {}, body = Buffer.alloc(0) } = request;
-    const path = [bucket, ...(key === '' ? [] : key.split('/'))].map(encodeURIComponent).join('/');
+    const path = key === '' ? '' : `/${key.split('/').map(encodeURIComponent).join('/')}`;
     const search = Object.entries(query).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
-    const url = `${endpoint.href.replace(/\/$/, '')}/${path}${search.length > 0 ? `?${search.join('&')}` : ''}`;
+    const url = `${this.#bucketUrl}${path}${search.length > 0 ? `?${search.join('&')}` : ''}`;
     // The server verifies this hash, so a body that is damaged on the way is not stored.
     const given = { ...request.headers, 'x-amz-content-sha256': createHash('sha256').update(body).digest('hex') };
     // A bucket with Object Lock requires a checksum header too, and this is the one that every S3 server knows.
     const checksum = method === 'PUT' ? { 'content-md5': createHash('md5').update(body).digest('base64') } : {};
     if (this.#signingKeys.size >= SIGNING_KEYS_MAX) this.#signingKeys.clear();
-    const signing = { ...credentials, service: 's3', region, cache: this.#signingKeys };
+    const datetime = new Date(Date.now() + clockOffsetMs).toISOString().replace(/[:-]|\.\d+/g, '');
+    const signing = { ...credentials, service: 's3', region, datetime, cache: this.#signingKeys };
     const signed = await new AwsV4Signer({ ...signing, method, url, headers: { ...given, ...checksum } }).sign();
     const headers: Record<string, string> = method === 'GET' ? {} : { 'content-length': String(body.length) };
     signed.headers.forEach((value: string, name: string) => {
       headers[name] = value;
     });
-    return transport.send({ url, method, headers, body }, signal);
+    return this.#options.transport.send({ url, method, headers, body }, signal);
   }
 }
 

@@ -31,6 +31,8 @@ async function* partsOf(chunks: Chunks): AsyncGenerator<{ readonly body: Buffer;
 
 export class S3Store implements ObjectStore {
   readonly location: string;
+  /** With this many, merging and removing a minute of the log takes 6 s at 300 ms a request. */
+  readonly concurrency = 16;
   readonly #client: S3Client;
   readonly #prefix: string;
 
@@ -119,7 +121,7 @@ export class S3Store implements ObjectStore {
     const { body } = await this.#client.send({ method: 'GET', key: '', query: { uploads: '', prefix } }, signal);
     for (const upload of elements(String(body), 'Upload')) {
       const key = textOf(upload, 'Key');
-      const isOld = Date.parse(textOf(upload, 'Initiated')) < beforeMs;
+      const isOld = Date.parse(textOf(upload, 'Initiated')) < beforeMs + this.#client.clockOffsetMs;
       if (isOld && key.startsWith(prefix)) await this.#abort(key, textOf(upload, 'UploadId'), signal);
     }
   }

@@ -1,4 +1,4 @@
-// A segment of the change log: encoded ChangeBatch messages with checksums.
+// A log object: encoded ChangeBatch messages with checksums.
 //
 //    magic     16 bytes
 //    format    u32
@@ -19,7 +19,7 @@ const FORMAT = 1;
 export const DAMAGE_ADVICE =
   'Restore to a point that does not need this object; "kvctl backup verify" checks them all.';
 
-export async function* encodeSegment(key: string, batches: Chunks): AsyncGenerator<Uint8Array> {
+export async function* encodeLogObject(key: string, batches: Chunks): AsyncGenerator<Uint8Array> {
   const format = Buffer.alloc(4);
   format.writeUInt32LE(FORMAT);
   const name = Buffer.from(key);
@@ -40,7 +40,7 @@ export async function* encodeSegment(key: string, batches: Chunks): AsyncGenerat
  * Yields `count` encoded batches, each after its checksum is verified. `path` is for messages. Throws CorruptionError,
  * or ConfigError for a newer format.
  */
-export async function* decodeSegment(
+export async function* decodeLogObject(
   path: string,
   key: string,
   count: number,
@@ -76,7 +76,7 @@ export async function* decodeSegment(
     return body;
   };
   try {
-    if (!(await take(MAGIC.length)).equals(MAGIC)) throw damaged('it is not a segment of a change log');
+    if (!(await take(MAGIC.length)).equals(MAGIC)) throw damaged('it is not a log object');
     const format = (await take(4)).readUInt32LE();
     if (format !== FORMAT) {
       throw new ConfigError(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeSegment, encodeSegment } from './segment-file.js';
+import { decodeLogObject, encodeLogObject } from './log-object.js';
 
 async function all(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
   const out: Uint8Array[] = [];
@@ -12,10 +12,10 @@ async function* inChunks(file: Buffer): AsyncGenerator<Uint8Array> {
 }
 
 const BATCHES = [Buffer.from('first'), Buffer.alloc(0), Buffer.from('third')];
-const encoded = async (): Promise<Buffer> => Buffer.concat(await all(encodeSegment('key', BATCHES)));
-const read = (file: Buffer, key = 'key') => all(decodeSegment('path', key, BATCHES.length, inChunks(file)));
+const encoded = async (): Promise<Buffer> => Buffer.concat(await all(encodeLogObject('key', BATCHES)));
+const read = (file: Buffer, key = 'key') => all(decodeLogObject('path', key, BATCHES.length, inChunks(file)));
 
-describe('a segment', () => {
+describe('a log object', () => {
   it('returns its batches', async () => {
     expect(await read(await encoded())).toEqual(BATCHES);
   });
@@ -26,7 +26,7 @@ describe('a segment', () => {
       await expect(read(file.subarray(0, at))).rejects.toThrow('the file is truncated');
       const flipped = Buffer.from(file);
       flipped[at] = (file[at] as number) ^ 4;
-      await expect(read(flipped)).rejects.toThrow(/checksum does not match|not a segment|has format/);
+      await expect(read(flipped)).rejects.toThrow(/checksum does not match|not a log object|has format/);
     }
   });
 
