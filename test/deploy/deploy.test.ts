@@ -15,6 +15,7 @@ import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
 import { compose, read, services } from './compose-file.js';
 import { instructionsOf, stagesOf } from './dockerfile.js';
+import { contextPaths } from './image-replay.js';
 import { RULE_FILES } from './monitoring-files.js';
 
 const output = promisify(execFile);
@@ -106,10 +107,7 @@ describe('Dockerfile', () => {
   });
 
   it('copies only paths that exist and that .dockerignore allows', () => {
-    const allowed = read('.dockerignore')
-      .split('\n')
-      .filter((line) => line.startsWith('!'))
-      .map((line) => line.slice(1));
+    const allowed = contextPaths();
     expect(allowed.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
     const copied = image
       .filter(({ name, rest }) => name === 'COPY' && !rest.startsWith('--from='))
@@ -133,10 +131,7 @@ describe('Dockerfile', () => {
   }, async () => {
     const folder = temporaryFolder('image');
     const [build, installed] = [join(folder, 'build'), join(folder, 'installed')];
-    const allowed = read('.dockerignore')
-      .split('\n')
-      .filter((line) => line.startsWith('!'))
-      .map((line) => line.slice(1));
+    const allowed = contextPaths();
     for (const path of allowed) cpSync(join(ROOT, path), join(build, path), { recursive: true });
     symlinkSync(join(ROOT, 'node_modules'), join(build, 'node_modules'));
     await output('npm', ['run', 'build'], { cwd: build });

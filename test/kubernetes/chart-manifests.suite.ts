@@ -243,6 +243,29 @@ describe('the chart', () => {
     );
   });
 
+  const OPENSHIFT = '--api-versions=security.openshift.io/v1';
+  const OWN_IDS = { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 };
+
+  it.each([
+    [{}, [], OWN_IDS],
+    [{}, [OPENSHIFT], {}],
+    [{ openshift: null }, [OPENSHIFT], {}],
+    [{ openshift: true }, [], {}],
+    [{ openshift: false }, [OPENSHIFT], OWN_IDS],
+    [{ podSecurityContext: { runAsUser: 1000660000 } }, [OPENSHIFT], { runAsUser: 1000660000 }],
+  ])('leaves the IDs of its pods to OpenShift: %j %j', async (values, flags, ids) => {
+    const manifests = await helm.template({ ...values, recipeExporter: { enabled: true } }, ...flags);
+    const contexts = parseAllDocuments(manifests).flatMap(
+      (one) => one.toJS().spec?.template?.spec.securityContext ?? [],
+    );
+    const rest = {
+      runAsNonRoot: true,
+      fsGroupChangePolicy: 'OnRootMismatch',
+      seccompProfile: { type: 'RuntimeDefault' },
+    };
+    expect(contexts).toEqual([1, 2].map(() => ({ ...rest, ...ids })));
+  });
+
   it('annotates the service account, and needs no Secret for a backup with a role', async () => {
     const annotations = { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::111122223333:role/backup' };
     const backup = { enabled: true, s3: { url: 's3://bucket/a', endpoint: 'https://s3.example.com' } };

@@ -25,7 +25,7 @@ persistence:
   # The default is the cluster's default class.
   storageClass: ''
 
-# A member uses little more than one core. With a memory limit, a quarter of it becomes the budget for requests.
+# A member uses little more than one core. It sizes itself to limits.memory, which should be at least 256Mi.
 resources:
   requests:
     cpu: 500m
@@ -154,6 +154,10 @@ recipeExporter:
     requests:
       cpu: 50m
       memory: 128Mi
+
+# On OpenShift the IDs 1000 below are left out, so that the namespace assigns them. With auto, the chart asks the cluster.
+# Set true if you render the manifests outside the cluster, or false if the service account may use these IDs.
+openshift: auto
 
 podSecurityContext:
   runAsNonRoot: true

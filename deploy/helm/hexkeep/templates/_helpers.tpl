@@ -113,3 +113,15 @@ backup-encryption: { name: {{ quote .Values.backup.encryptionSecret }}, keys: [k
 {{- range .Values.extraArgs }}{{ if hasPrefix "--auto-compaction-" . }}true{{ end }}{{ end -}}
 {{- range .Values.extraEnv }}{{ if hasPrefix "ETCD_AUTO_COMPACTION_" (toString .name) }}true{{ end }}{{ end -}}
 {{- end -}}
+
+{{/* OpenShift assigns the user and the groups from the namespace's range, and rejects pods that name others. */}}
+{{- define "hexkeep.podSecurityContext" -}}
+{{- $context := deepCopy (.Values.podSecurityContext | default dict) -}}
+{{- $choice := toString .Values.openshift -}}
+{{- if or (eq $choice "true") (and (ne $choice "false") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) -}}
+{{- range $key := list "runAsUser" "runAsGroup" "fsGroup" -}}
+{{- if eq (toString (get $context $key)) "1000" }}{{ $_ := unset $context $key }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- toYaml $context -}}
+{{- end -}}

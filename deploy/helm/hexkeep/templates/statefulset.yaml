@@ -34,7 +34,7 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ ternary 1 (add (int .Values.leaveTimeoutSeconds) 30) (eq .Values.maintenance true) }}
       securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+        {{- include "hexkeep.podSecurityContext" . | nindent 8 }}
       {{- range $key := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" }}
       {{- with get $.Values $key }}
       {{- dict $key . | toYaml | nindent 6 }}
