@@ -39,7 +39,7 @@ export const SUITES = {
   workflows: [],
   site: ['chromium'],
   runner: [],
-  release: [],
+  release: ['ip'],
   install: ['mmdebstrap', 'zsh'],
   crashes: ['cc'],
   go: ['etcd', 'go', GO_CLIENT, PYTHON_CLIENT],
