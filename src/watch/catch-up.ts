@@ -69,6 +69,7 @@ export class CatchUp {
   #epoch = 0;
   /** Events applied since the current read began; undefined if no read is in progress or there were too many. */
   #tail: RevisionEvents[] | undefined;
+  /** Large events count as several, so that the memory of the tail is bounded too. */
   #tailEvents = 0;
 
   /** `index` must be empty. */
@@ -114,7 +115,7 @@ export class CatchUp {
   /** Buffers a live revision, to be delivered after the chunk that is being read. */
   note(batch: RevisionEvents): void {
     if (this.#tail === undefined) return;
-    this.#tailEvents += batch.events.length;
+    this.#tailEvents += weightOfAll([batch]);
     if (this.#tailEvents > limits.watchCatchUpEvents) this.#tail = undefined;
     else this.#tail.push(batch);
   }
