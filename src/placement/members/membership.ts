@@ -154,7 +154,9 @@ export class Membership {
     // A single-member cluster may always add a second member, which votes only once it has caught up.
     const first = started === 1 && voting.length === 1;
     if (!isLearner && !first && started < majority(voting.length + 1)) throw errors.notEnoughStarted();
-    if (voting.some((m) => !this.#isHealthy(m.ID))) throw errors.unhealthy();
+    // The members that run must be a quorum of the larger cluster, in case the new one never starts.
+    const needed = Math.min(voting.length, majority(voting.length + 1));
+    if (voting.filter((m) => this.#isHealthy(m.ID)).length < needed) throw errors.unhealthy();
   }
 
   #mayPromote(id: NodeId): void {

@@ -225,10 +225,28 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     await scene.wait(scene.cluster.start('n3'));
     await scene.whole();
     await scene.settles('n1 n2 n3 | ');
-    // While the last added member has not started, no other can be added.
+    // Three started members are a quorum of five, but not of six.
     await scene.cluster.world.advance(HEALTHY_MS);
-    expect(await add('n4')).toBe('ok');
-    expect(await add('n5')).toBe('14 etcdserver: unhealthy cluster');
+    expect([await add('n4'), await add('n5')]).toEqual(['ok', 'ok']);
+    expect(await add('n6')).toBe('9 etcdserver: re-configuration failed due to not enough started members');
+    expect(await scene.outcome(cluster.add([peerUrlOf('n6')], { learner: true }))).toBe(
+      '14 etcdserver: unhealthy cluster',
+    );
+    scene.close();
+  });
+
+  it('adds a fifth member while one of four is down', async () => {
+    const scene = await Scene.of(41 + partitions, 4, partitions);
+    const down = scene.cluster.names.find((name) => name !== scene.cluster.leader) as string;
+    const id = scene.id(down);
+    scene.cluster.crash(down);
+    await scene.cluster.world.advance(3_000);
+    await scene.add('n5');
+    await scene.cluster.world.until('the new member serves', 30_000, () => scene.cluster.serves('n5'));
+    await scene.fill(10);
+    scene.cluster.forget(down);
+    await scene.wait(scene.client.cluster.remove(id));
+    expect(await scene.values(10)).toEqual(new Set(['v']));
     scene.close();
   });
 
