@@ -24,6 +24,8 @@ import { KnownTokens, SimpleTokens } from './tokens.js';
 
 /** The default of etcd's --auth-token-ttl. */
 const TOKEN_TTL_SECONDS = 300;
+/** HTTP clients and proxies put this before a token. */
+const BEARER = 'Bearer ';
 /** Length of the secret that signs tokens. */
 export const SECRET_BYTES = 32;
 
@@ -149,7 +151,7 @@ export class Auth {
       if (principal === undefined) throw errors.permissionDenied();
       return principal;
     }
-    const { name, since, revision } = this.#tokens.open(token);
+    const { name, since, revision } = this.#tokens.open(token.startsWith(BEARER) ? token.slice(BEARER.length) : token);
     if (revision !== undefined && revision < this.#table.revision) throw errors.authRevisionOld();
     const principal = this.#principal(name);
     if (principal === undefined || (since !== undefined && since !== principal.user.since))

@@ -172,6 +172,7 @@ describe('a call over HTTP', () => {
       return JSON.parse((await response.text()).trim().split('\n').at(-1) as string).error;
     };
     expect(await lastLine(() => fail?.(errors.noLeader()))).toEqual({
+      code: 14,
       grpc_code: 14,
       http_code: 503,
       message: 'etcdserver: no leader',
@@ -280,8 +281,12 @@ describe('a call over HTTP', () => {
 });
 
 describe('a call over a WebSocket', () => {
-  async function open(address: string, path: string): Promise<{ socket: WebSocket; next: () => Promise<string> }> {
-    const socket = new WebSocket(`ws://${address}/v3/${path}`);
+  async function open(
+    address: string,
+    path: string,
+    protocols: string[] = [],
+  ): Promise<{ socket: WebSocket; next: () => Promise<string> }> {
+    const socket = new WebSocket(`ws://${address}/v3/${path}`, protocols);
     const heard: string[] = [];
     let wake = (): void => {};
     socket.on('message', (data, isBinary) => {
@@ -315,6 +320,15 @@ describe('a call over a WebSocket', () => {
     socket.send('x}');
     expect(JSON.parse(await next())).toMatchObject({ error: { http_code: 400 } });
     expect(await next()).toBe('closed');
+  });
+
+  it('takes the token from the subprotocols, as a browser sends it', async () => {
+    const address = await serve(
+      watch((_, out, { metadata }) => void out.send({ cancelReason: metadata.get('token') })),
+    );
+    const { socket, next } = await open(address, 'watch', ['Bearer', 'a.b']);
+    socket.send('{}');
+    expect([socket.protocol, await next()]).toEqual(['Bearer', '{"result":{"cancel_reason":"a.b"}}']);
   });
 
   it('reports the error when it is rejected or the server stops', async () => {

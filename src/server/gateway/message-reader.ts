@@ -16,7 +16,7 @@ const INTEGERS: Readonly<Partial<Record<Scalar, readonly [bits: number, isSigned
 
 /** Maximum number of characters in a 64-bit integer. */
 const DIGITS_MAX = 20;
-const INTEGER = /^-?(?:0|[1-9]\d*)$/;
+const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 
 /**
  * An invalid value in a message. `place` is the path of its field, which is built up as the error propagates outwards.
@@ -143,6 +143,20 @@ function enumNumber({ name, numbers }: EnumType, json: Json): number {
   throw new FieldError(`${describeValue(json)} is not a valid ${name}; use one of ${[...numbers.keys()].join(', ')}`);
 }
 
+/**
+ * Writes a number such as `60.0` or `1e3` without fraction and exponent. Returns undefined if it is not an integer. The
+ * result is exact if it has at most DIGITS_MAX characters.
+ */
+function integerDigitsOf(text: string): string | undefined {
+  const [, sign = '', whole, fraction = '', exponent = '0'] = NUMBER.exec(text) ?? [];
+  if (whole === undefined) return undefined;
+  const digits = (whole + fraction).replace(/^0+/, '');
+  if (digits === '') return '0';
+  const length = digits.length - fraction.length + Number(exponent);
+  if (length < 1 || /[1-9]/.test(digits.slice(length))) return undefined;
+  return sign + digits.slice(0, length).padEnd(Math.min(length, DIGITS_MAX + 1), '0');
+}
+
 /** Accepts a number or a decimal string. Most languages need the string form for values of 2^53 and above. */
 function integerOf(type: Scalar, json: Json): bigint {
   const [bits, isSigned] = INTEGERS[type] ?? [64, true];
@@ -154,9 +168,10 @@ function integerOf(type: Scalar, json: Json): bigint {
         : '';
   // etcd also reads the string "null" as zero.
   if (text === 'null') return 0n;
-  if (!INTEGER.test(text) || (!isSigned && text.startsWith('-')))
+  const digits = integerDigitsOf(text);
+  if (digits === undefined || (!isSigned && digits.startsWith('-')))
     throw new FieldError(`an integer is expected, not ${describeValue(json)}`);
-  const value = text.length > DIGITS_MAX ? undefined : BigInt(text);
+  const value = digits.length > DIGITS_MAX ? undefined : BigInt(digits);
   if (value === undefined || value !== (isSigned ? BigInt.asIntN(bits, value) : BigInt.asUintN(bits, value))) {
     throw new FieldError(`${describeValue(json)} does not fit ${type}`);
   }

@@ -1,4 +1,4 @@
-// Maps gRPC metadata and errors to HTTP, as etcd 3.4 does.
+// Maps gRPC metadata and errors to HTTP, as etcd does. Errors also have the fields that clients of etcd before 3.6 read.
 
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
 import { Code, statusOfError } from '../../errors.js';
@@ -20,7 +20,7 @@ const STATUS: Readonly<Partial<Record<number, readonly [status: number, text: st
   [Code.alreadyExists]: [409, 'Conflict'],
   [Code.permissionDenied]: [403, 'Forbidden'],
   [Code.resourceExhausted]: [429, 'Too Many Requests'],
-  [Code.failedPrecondition]: [412, 'Precondition Failed'],
+  [Code.failedPrecondition]: [400, 'Bad Request'],
   [Code.aborted]: [409, 'Conflict'],
   [Code.outOfRange]: [400, 'Bad Request'],
   [Code.unimplemented]: [501, 'Not Implemented'],
@@ -45,7 +45,7 @@ export function refusal(error: unknown): HttpResponse {
 export function lastLine(error: unknown): string {
   const { code, message } = statusOfError(error);
   const [status, text] = statusOf(code);
-  return `${JSON.stringify({ error: { grpc_code: code, http_code: status, message, http_status: text } })}\n`;
+  return `${JSON.stringify({ error: { code, grpc_code: code, http_code: status, message, http_status: text } })}\n`;
 }
 
 const METADATA = 'grpc-metadata-';
@@ -60,7 +60,9 @@ export function metadataOf({ headers }: Pick<HttpRequest, 'headers'>): ReadonlyM
     if (name.startsWith(METADATA)) metadata.set(name.slice(METADATA.length), value);
   }
   const { authorization, [IDEMPOTENCY_KEY]: key, traceparent, tracestate } = headers;
-  if (authorization !== undefined) metadata.set('token', authorization);
+  // A browser cannot set headers on a WebSocket, so it offers the subprotocols `Bearer` and its token.
+  const token = authorization ?? /^Bearer, *(\S+)$/.exec(headers['sec-websocket-protocol'] ?? '')?.[1];
+  if (token !== undefined) metadata.set('token', token);
   if (key !== undefined) metadata.set(IDEMPOTENCY_KEY, key);
   if (traceparent !== undefined) metadata.set('traceparent', traceparent);
   if (tracestate !== undefined) metadata.set('tracestate', tracestate);
