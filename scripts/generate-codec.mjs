@@ -190,7 +190,12 @@ function fieldOf(d) {
 }
 
 /** Fields that were added to a type that the package exports. They are optional, so that older programs still compile. */
-const ADDED_FIELDS = new Set(['Answer.bytesInPartition', 'Recovery.count', 'TxnPart.selection']);
+const ADDED_FIELDS = new Set([
+  'Answer.bytesInPartition',
+  'HashKVRequest.withHistory',
+  'Recovery.count',
+  'TxnPart.selection',
+]);
 
 function emitMessage(pkg, type) {
   const ds = type.fieldsArray.map((f) => describe(pkg, f));

@@ -56,6 +56,7 @@ export const features = {
   rangeChanges: { since: 7, name: 'deleting a range in several partitions without listing its keys' },
   batchedGets: { since: 8, name: 'forwarding gets in batches' },
   exemptCopies: { since: 8, name: 'exempting the copies of moved keys from the space quota' },
+  keyHashes: { since: 8, name: 'hashing keys without their history' },
   recoveryCount: { since: 8, name: 'ending sessions at a partition recovery' },
   stagedChanges: { since: 8, name: 'staging the changes of a transaction in its partitions' },
   switchover: { since: 8, name: 'a switchover to a standby' },

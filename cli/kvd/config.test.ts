@@ -29,7 +29,7 @@ describe('toNodeConfig', () => {
       jsonGateway: true,
       callsPerConnectionMax: undefined,
       grpcKeepalive: { intervalMs: 7_200_000, timeoutMs: 20_000 },
-      reportedVersion: '3.5.24',
+      reportedVersion: '3.6.14',
       heartbeatMs: 100,
       electionMs: 1000,
       preVote: true,

@@ -195,6 +195,6 @@ describe('help and version', () => {
   });
 
   it("gives the version in etcd's form", () => {
-    expect(versionText()).toMatch(/^kvd Version: \d+\.\d+\.\d+\netcd Version: 3\.5\.\d+\n/);
+    expect(versionText()).toMatch(/^kvd Version: \d+\.\d+\.\d+\netcd Version: 3\.6\.\d+\n/);
   });
 });

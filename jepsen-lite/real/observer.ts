@@ -133,7 +133,7 @@ export async function differences(observer: Observer, names: readonly string[]):
   const revision = Math.max(...(await Promise.all(reads)).map((r) => r.header?.revision ?? 0));
   let found: string[] = [];
   const compare = async (): Promise<boolean> => {
-    const options = { timeoutMs: HASH_MS };
+    const options = { timeoutMs: HASH_MS, withHistory: true };
     const responses = await Promise.all(names.map((n) => observer.client(n).maintenance.hashKv(revision, options)));
     found = responses.map((a) => `${a.hash} above ${a.compactRevision}`);
     return new Set(found).size === 1;

@@ -72,7 +72,7 @@ export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Run
 async function hashAt(client: Client, revision: number): Promise<string> {
   // A linearizable read ensures that the member has applied every acknowledged write.
   await client.kv.get('compare');
-  const { hash, compactRevision } = await client.maintenance.hashKv(revision);
+  const { hash, compactRevision } = await client.maintenance.hashKv(revision, { withHistory: true });
   return `${hash} above ${compactRevision}`;
 }
 

@@ -1251,21 +1251,24 @@ export const HashResponse: Codec<HashResponse, HashResponseInit> = {
 
 export interface HashKVRequest {
   revision: number;
+  withHistory?: boolean;
 }
 
 /** HashKVRequest as input to the encoder: omitted fields have their zero value. */
 export interface HashKVRequestInit {
   revision?: number | undefined;
+  withHistory?: boolean | undefined;
 }
 
 export const HashKVRequest: Codec<HashKVRequest, HashKVRequestInit> = {
   name: 'etcdserverpb.HashKVRequest',
-  fields: { revision: 'number' },
+  fields: { revision: 'number', withHistory: 'bool' },
   empty(): HashKVRequest {
-    return { revision: 0 };
+    return { revision: 0, withHistory: false };
   },
   encodeTo(m: HashKVRequestInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
+    if (m.withHistory === true) w.uint32(8000).bool(m.withHistory);
     return w;
   },
   encode(m: HashKVRequestInit): Uint8Array {
@@ -1283,8 +1286,11 @@ export const HashKVRequest: Codec<HashKVRequest, HashKVRequestInit> = {
         case 8:
           m.revision = readInt64(r);
           break;
+        case 8000:
+          m.withHistory = r.bool();
+          break;
         default:
-          skipField(r, tag, [1]);
+          skipField(r, tag, [1,1000]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed etcdserverpb.HashKVRequest');

@@ -8,7 +8,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { areClosedRevisionsUsable, withGroupsInUse } from '../placement/routing/router.js';
 import { closedIn, newestRevision } from '../txn/read-snapshots.js';
-import { reportedBy, VERSION } from '../version.js';
+import { clusterVersionOf, reportedBy, VERSION } from '../version.js';
 import { cut, type Moment } from './cluster-snapshot.js';
 import { encodeEtcdSnapshot } from './etcd/export.js';
 import { headTablesOf } from './head-tables.js';
@@ -55,7 +55,7 @@ export class SnapshotService {
 
   /** `remainingBytes` is an estimate, but it is 0 in the last message and only there. */
   async #send({ header, send, cancelled }: SnapshotCall): Promise<void> {
-    const version = reportedBy(this.#services.config);
+    const version = clusterVersionOf(reportedBy(this.#services.config));
     const estimate = this.#services.router.groups.reduce((sum, { store }) => sum + store.sizeBytes, 0);
     let sent = 0;
     const message = (blob: Uint8Array, last: boolean): SnapshotResponseInit => {

@@ -9,7 +9,7 @@ import {
   type StatusResponse,
 } from '../../proto/gen/rpc.js';
 import { clientErrors } from '../errors.js';
-import { signal as abortSignal, check, checkMessage, checkOptions, id, wholeNumber } from './arguments.js';
+import { signal as abortSignal, check, checkMessage, checkOptions, flag, id, wholeNumber } from './arguments.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
 import { responsesOf } from './connection/responses.js';
@@ -26,11 +26,15 @@ export class Maintenance {
     return this.#connection.unary(MaintenanceService.status, {}, 'read', options);
   }
 
-  /** Hashes the keys and their history up to `revision` (0 for the latest). All members should return the same hash. */
-  async hashKv(revision = 0, options: CallOptions = {}): Promise<HashKVResponse> {
+  /**
+   * Hashes the keys at `revision` (0 for the latest). All members should return the same hash. `withHistory` includes the
+   * changes since the last compaction; compare such hashes only if their `compactRevision` is equal.
+   */
+  async hashKv(revision = 0, options: CallOptions & { readonly withHistory?: boolean } = {}): Promise<HashKVResponse> {
     check('revision', revision, wholeNumber);
-    checkOptions(options, callOptions);
-    return this.#connection.unary(MaintenanceService.hashKV, { revision }, 'read', options);
+    checkOptions(options, { ...callOptions, withHistory: flag });
+    const request = { revision, withHistory: options.withHistory };
+    return this.#connection.unary(MaintenanceService.hashKV, request, 'read', options);
   }
 
   async alarms(options: CallOptions = {}): Promise<AlarmMember[]> {

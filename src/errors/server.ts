@@ -167,6 +167,8 @@ export const errors = {
   downgradeVersion: etcd(Code.invalidArgument, 'invalid downgrade target version'),
   noDowngrade: etcd(Code.failedPrecondition, 'no inflight downgrade job'),
   learnerUnsupported: etcd(Code.unavailable, 'rpc not supported for learner'),
+  /** The same refusal with the status code of etcd 3.6. */
+  learnerUnsupportedSince36: (): RpcError => new RpcError(Code.failedPrecondition, errors.learnerUnsupported().message),
   stopped: etcd(Code.unavailable, 'server stopped'),
   timeout: etcd(Code.unavailable, 'request timed out'),
   timeoutConnectionLost: etcd(Code.unavailable, 'request timed out, possibly due to connection lost'),

@@ -100,6 +100,8 @@ export const PeerMethod = {
   leaseChanges: 75,
   /** To the leader, or a follower that it names: like `follow`, for some ranges. Requires `features.watchFilters`. */
   followRanges: 78,
+  /** Like `hashKv`, without the history. Requires `features.keyHashes`. */
+  hashKeys: 108,
   /** To a partition: find a key's last deletion (proto/time.proto). */
   lastDeletion: 85,
   /** To the leader of a standby: report its status, or promote it (proto/standby.proto). */

@@ -30,6 +30,9 @@ const COMMON_CODES: ReadonlySet<number> = new Set([
   Code.dataLoss,
 ]);
 
+/** The values of `client_api_version`. Any other is counted as unknown, so that clients cannot create series. */
+const CLIENT_VERSIONS = Array.from({ length: 12 }, (_, i) => `3.${4 + i}`);
+
 class Counts implements MethodFigures {
   readonly labels: readonly string[];
   readonly isUnary: boolean;
@@ -38,6 +41,8 @@ class Counts implements MethodFigures {
   started = 0;
   readonly finished = new Float64Array(CODE_NAMES.length);
   readonly latency = new Distribution(BUCKETS.request);
+  /** The latency with etcd's buckets, of failed and of successful calls. Only common methods have it. */
+  readonly outcomes: readonly [failed: Distribution, succeeded: Distribution] | undefined;
   largeBytes = 0;
 
   constructor({ kind, path }: CountedMethod) {
@@ -45,6 +50,13 @@ class Counts implements MethodFigures {
     this.labels = [TYPE_NAMES[kind], service, name];
     this.isUnary = kind === 'unary';
     this.isTimed = this.isUnary || METHODS.get(path)?.isFiniteStream === true;
+    const isCommon = (METHODS.get(path)?.metrics ?? 'rare') !== 'rare';
+    this.outcomes = isCommon ? [new Distribution(BUCKETS.disk), new Distribution(BUCKETS.disk)] : undefined;
+  }
+
+  *byOutcome(): Generator<Series> {
+    for (const [i, latency] of this.outcomes?.entries() ?? [])
+      if (latency.count > 0) yield [[this.labels[2] as string, String(i === 1)], latency];
   }
 
   *byCode(): Generator<Series> {
@@ -56,6 +68,7 @@ class Counts implements MethodFigures {
 /** Counts RPCs in plain fields, which are read on each scrape. */
 export class CallMetrics implements CallObserver {
   readonly #counts = new Map(COMMON_METHODS.map((method) => [method.path, new Counts(method)]));
+  readonly #byClientVersion = new Map([...CLIENT_VERSIONS, 'unknown'].map((name) => [name, { unary: 0, stream: 0 }]));
   readonly #sources: Sources;
   readonly #hidesLimitNames: () => boolean;
   #receivedBytes = 0;
@@ -88,6 +101,28 @@ export class CallMetrics implements CallObserver {
         buckets: BUCKETS.request,
       },
       () => unary().map((counts) => [counts.labels, counts.latency]),
+    );
+    sources.add(
+      {
+        name: 'etcd_server_request_duration_seconds',
+        help: 'Duration of reads, writes, lease grants and revocations. Read-only transactions count as Txn.',
+        type: 'histogram',
+        labels: ['type', 'success'],
+        buckets: BUCKETS.disk,
+      },
+      () => all().flatMap((counts) => [...counts.byOutcome()]),
+    );
+    sources.add(
+      {
+        name: 'etcd_server_client_requests_total',
+        help: "Unary requests and streams, by the release of etcd's Go client that sent them.",
+        type: 'counter',
+        labels: ['type', 'client_api_version'],
+      },
+      () =>
+        [...this.#byClientVersion].flatMap(([version, counts]) =>
+          Object.entries(counts).flatMap(([type, count]): Series[] => (count > 0 ? [[[type, version], count]] : [])),
+        ),
     );
     sources.add(
       {
@@ -164,10 +199,16 @@ export class CallMetrics implements CallObserver {
     (this.#countsOf(method).finished[code] as number)++;
   }
 
-  timed(method: RpcMethod, durationMs: number, responseBytes = 0): void {
+  timed(method: RpcMethod, durationMs: number, responseBytes = 0, code: number = Code.ok): void {
     const counts = this.#countsOf(method);
     counts.latency.observeMs(durationMs);
+    counts.outcomes?.[code === Code.ok ? 1 : 0].observeMs(durationMs);
     if (responseBytes >= limits.largeResponseBytes) counts.largeBytes += responseBytes;
+  }
+
+  requested(type: 'unary' | 'stream', version = 'unknown'): void {
+    const counts = this.#byClientVersion.get(version) ?? this.#byClientVersion.get('unknown');
+    if (counts !== undefined) counts[type]++;
   }
 
   #countsOf(method: RpcMethod): Counts {

@@ -391,11 +391,18 @@ it.each<[string, object]>([
   ['/etcdserverpb.Cluster/MemberList', {}],
   ['/etcdserverpb.Maintenance/Status', {}],
   ['/etcdserverpb.Maintenance/Alarm', { action: AlarmAction.GET }],
+  ['/etcdserverpb.Auth/AuthStatus', {}],
 ])('%s needs a login only with --auth-protect-status', async (path, request) => {
   await expect(call.unary(path, request)).resolves.toBeDefined();
   await start({ authProtectStatus: true });
   expect(await call.refusal(path, request)).toBe(NOBODY);
   await expect(call.unary(path, request, await tokenOf('nothing'))).resolves.toBeDefined();
+});
+
+it('accepts a token after "Bearer"', async () => {
+  const authorization = `Bearer ${(await tokenOf('writer')).token}`;
+  await expect(call.unary('/etcdserverpb.KV/Put', { key: b('k') }, { authorization })).resolves.toBeDefined();
+  expect(await call.refusal('/etcdserverpb.KV/Put', { key: b('k') }, { authorization: 'Bearer ' })).toBe(INVALID);
 });
 
 it.each(['before it is proposed', 'on its way to the log'])(

@@ -111,7 +111,7 @@ describe('/version', () => {
   it('reports the etcd version that clients expect', async () => {
     expect(await request('/version')).toEqual([
       200,
-      '{"etcdserver":"3.5.24","etcdcluster":"3.5.0"}',
+      '{"etcdserver":"3.6.14","etcdcluster":"3.6.0","storage":"3.6.0"}',
       'application/json',
     ]);
   });

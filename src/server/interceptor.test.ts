@@ -38,6 +38,22 @@ beforeEach(async () => {
   methods = createMethods(api);
 });
 
+it.each([
+  [undefined, 14],
+  ['3.5', 14],
+  ['3.6', 9],
+  ['3.10', 9],
+])('a learner refuses a client of version %s so that it tries another endpoint', async (version, code) => {
+  vi.spyOn(api.interceptor, 'isLearner', 'get').mockReturnValue(true);
+  const metadata = version === undefined ? {} : { 'client-api-version': version };
+  const call = new FakeCaller(methods);
+  const message = 'etcdserver: rpc not supported for learner';
+  expect(await call.refusal('/etcdserverpb.KV/Put', { key }, metadata)).toBe(`${code} ${message}`);
+  expect(() => call.stream('/etcdserverpb.Watch/Watch', {}, metadata)).toThrow(
+    expect.objectContaining({ code: 14, message }),
+  );
+});
+
 describe('request metadata', () => {
   it('every method reports whether it writes and which keys it names', () => {
     expect(methods.map(({ path }) => path).sort()).toEqual(Object.keys(REQUESTS).sort());

@@ -20,6 +20,7 @@ import type {
 import { Access, isAccessError } from './access.js';
 import type { Audit } from './audit/audit.js';
 import type { Caller } from './caller.js';
+import { learnerRefusal } from './client-version.js';
 import { metadataOf, refusal } from './gateway/over-http.js';
 import { Health } from './health.js';
 import { IncarnationCheck } from './incarnation-check.js';
@@ -135,7 +136,7 @@ export class Interceptor {
     if (refused !== undefined) throw refused;
     if (this.#services.disks?.isLeftBehind === true && needsCurrentData(method) && !method.learnerServes(request))
       throw errors.memberDiskFull();
-    if (!method.learnerServes(request) && this.isLearner) throw errors.learnerUnsupported();
+    if (!method.learnerServes(request) && this.isLearner) throw learnerRefusal(method, caller);
     // A stream instead waits a while for a leader (see LeaderlessStreams).
     if (!method.isStream && requiresLeader(caller) && !this.#leaderless.hasLeader) throw errors.noLeader();
     const who = this.#access.authorize(method, request, caller, known);
@@ -271,7 +272,7 @@ export class Interceptor {
   #admitMessages(handler: BidiHandler<unknown, unknown>, method: MethodInfo<unknown>): typeof handler {
     return (input, out, context) => {
       this.#checkServes(method);
-      if (this.isLearner) throw errors.learnerUnsupported();
+      if (this.isLearner) throw learnerRefusal(method, context);
       const call = this.#streamOf(method, context, out);
       const admit = (message: unknown, known = call.caller): Promise<void> | undefined => {
         call.caller = this.admit(method, message, context, known);
@@ -313,6 +314,7 @@ export class Interceptor {
     const call = new InterceptedStream(context, out, method.callers === 'everybody', this.#access, this.#forget);
     if (requiresLeader(context)) this.#leaderless.add(call);
     this.#access.streams.add(call);
+    for (const observer of this.#observers) observer.opened?.(context);
     if (needsCurrentData(method)) this.#dataStreams.add(call);
     return call;
   }

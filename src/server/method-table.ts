@@ -15,7 +15,7 @@ import * as named from './request-keys.js';
 export type Callers = 'everybody' | 'users' | 'root';
 
 export interface Traits<Req> {
-  /** etcd before 3.5.28 serves the request without a login, and Patroni relies on it. See `authProtectStatus`. */
+  /** Some releases of etcd serve the request without a login, and Patroni relies on it. See `authProtectStatus`. */
   readonly isPublicStatus: (request: Req) => boolean;
   /** Whether `user` may make this request although the method otherwise requires root. */
   readonly isOpenTo: (user: User, request: Req) => boolean;
@@ -193,7 +193,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Server.routes': ['users', 'read', none, none, [], { ...ON_LEARNER, isStatus: true }],
   'Auth.authenticate': ['everybody', 'read', none, none, 'auth/authenticate',
     { ...AUTH, isServedInQuarantine: true, memory: 'login', loginOf: ({ name }) => name }],
-  'Auth.authStatus': ['root', 'read', none, none, 'auth/status', AUTH],
+  'Auth.authStatus': ['users', 'read', none, none, 'auth/status', { ...AUTH, isPublicStatus: always }],
   'Auth.authEnable': ['root', 'write', none, none, 'auth/enable', AUTH],
   'Auth.authDisable': ['root', 'write', none, none, 'auth/disable', AUTH],
   'Auth.userAdd': ['root', 'write', none, none, 'auth/user/add', AUTH],

@@ -1,9 +1,12 @@
 // The one hook through which metrics, usage, the slow-request log and tracing see each request.
 
 import type { CallRecord } from '../rpc/call-record.js';
+import type { Caller } from './caller.js';
 import type { MethodInfo } from './method-info.js';
 
 export interface RequestObserver {
+  /** Called when a stream opens. */
+  opened?(caller: Caller): void;
   /** Called before a request is admitted. Requests that are rejected for lack of memory never start. */
   started?(call: CallRecord, method: MethodInfo<unknown>): void;
   /**

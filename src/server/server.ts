@@ -8,6 +8,7 @@ import { defaultBudgetBytes, MemoryBudget } from '../rpc/memory-budget.js';
 import type { RecordFile } from '../runtime/ports.js';
 import { createApi } from './api.js';
 import { Audit } from './audit/audit.js';
+import { clientVersionOf } from './client-version.js';
 import type { DiagnosticsSource } from './diagnostics-source.js';
 import { boundedRoutes } from './gateway/bounded-routes.js';
 import { heldRoutes } from './gateway/held-routes.js';
@@ -67,8 +68,12 @@ export async function startServer(
   const audit = auditFile && new Audit(services, auditFile, config.auditFilter ?? '');
   const api = { ...createApi(services, audit, health), usage, diagnostics };
   api.interceptor.observe({
-    // A transport puts its own entry of the method table in the record.
-    completed: (call) => observer.timed?.(call.method as RpcMethod, call.durationMs, call.responseBytes),
+    opened: (caller) => observer.requested?.('stream', clientVersionOf(caller)),
+    completed(call, { isStream }) {
+      // A transport puts its own entry of the method table in the record.
+      observer.timed?.(call.method as RpcMethod, call.durationMs, call.responseBytes, call.code);
+      if (!isStream) observer.requested?.('unary', clientVersionOf(call.caller));
+    },
   });
   for (const one of requestObservers) api.interceptor.observe(one);
   observer.limits?.(api.interceptor.limits.refused);

@@ -178,8 +178,8 @@ describe('Maintenance', () => {
     await put('a');
     expect(await call.unary(`${M}/Status`)).toMatchObject({
       header: header(2),
-      version: '3.5.24',
-      storageVersion: '3.5.0',
+      version: '3.6.14',
+      storageVersion: '3.6.0',
       dbSizeQuota: expect.any(Number),
       downgradeInfo: { enabled: false, targetVersion: '' },
       leader: MEMBER,
@@ -217,7 +217,7 @@ describe('Maintenance', () => {
 
   it('filters alarms by type', async () => {
     await call.unary(`${M}/Alarm`, { action: 1, memberID: 5n, alarm: 2 });
-    expect((await call.unary(`${M}/Alarm`, { alarm: 1 })).alarms).toEqual([]);
+    expect(await call.unary(`${M}/Alarm`, { alarm: 1 })).toEqual({ header: header(1), alarms: [] });
     expect((await call.unary(`${M}/Alarm`, { alarm: 2 })).alarms).toEqual([{ memberID: 5n, alarm: 2 }]);
     expect(node.readIndexes).toBe(2);
   });
@@ -226,7 +226,7 @@ describe('Maintenance', () => {
     await put('a');
     const now = await call.unary(`${M}/HashKV`);
     expect(now).toMatchObject({ header: header(2), hashRevision: 2 });
-    expect((await call.unary(`${M}/Hash`)).hash).toBe(now.hash);
+    expect((await call.unary(`${M}/Hash`)).hash).toBe((await call.unary(`${M}/HashKV`, { withHistory: true })).hash);
     await put('a', 'w');
     expect((await call.unary(`${M}/HashKV`, { revision: 2 })).hash).toBe(now.hash);
     expect((await call.unary(`${M}/HashKV`)).hash).not.toBe(now.hash);

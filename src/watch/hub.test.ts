@@ -123,11 +123,15 @@ describe('start revisions', () => {
     for (const value of ['1', '2', '3']) store.put('a', value);
   });
 
-  it('0 or negative: starts at the next revision', async () => {
+  it('0 starts at the next revision, and a negative one is refused', async () => {
     client.create('a');
     client.create('a', { startRevision: -4 });
     store.put('a', '4');
-    expect(await taken()).toEqual(['0@4 created', '1@4 created', '0@5 +a=4', '1@5 +a=4']);
+    expect(await taken()).toEqual([
+      '0@4 created',
+      '-1@4 created canceled (etcdserver: mvcc: required revision has been compacted)',
+      '0@5 +a=4',
+    ]);
   });
 
   it('in the past: reads history, with several revisions per response', async () => {

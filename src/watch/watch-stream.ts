@@ -254,6 +254,8 @@ export class Stream implements Receiver {
   }
 
   #create(request: WatchCreateRequest): void {
+    const { startRevision } = request;
+    if (startRevision < 0) return this.#refuse(errors.compacted().message);
     const span = watchSpan(request.key, request.rangeEnd);
     if (span === undefined) return this.#refuse('mvcc: watcher range is empty');
     if (request.watchId !== 0 && this.#byId.has(request.watchId)) {
@@ -267,8 +269,6 @@ export class Stream implements Receiver {
     if (memory?.take(heldBytes) === false) return this.#refuse(memory.budget.refusal().message);
     // Copy the keys, because the originals would keep the whole request in memory.
     const key = request.key.length === 0 ? Buffer.of(0) : Buffer.from(request.key);
-    // A negative start revision is treated as 0, as in etcd 3.4.
-    const startRevision = Math.max(0, request.startRevision);
     const feed = this.#host.feedFor(key, Buffer.from(request.rangeEnd), startRevision, this.without);
     const watcher = new Watcher(request.watchId === 0 ? this.#assignId() : request.watchId, feed, this, {
       span,

@@ -83,7 +83,7 @@ async function expectEqualReplicas(cluster: Cluster, acknowledged: readonly stri
     );
     expect(acknowledged.filter((key) => !intact.has(key))).toEqual([]);
     revision ??= header?.revision ?? 0;
-    hashes.add((await caller.unary(MaintenanceService.hashKV, { revision }, CALL_MS)).hash);
+    hashes.add((await caller.unary(MaintenanceService.hashKV, { revision, withHistory: true }, CALL_MS)).hash);
     expect((await caller.unary(MaintenanceService.alarm, {}, CALL_MS)).alarms).toEqual([]);
   }
   expect(hashes.size).toBe(1);

@@ -86,7 +86,9 @@ export async function historyOf(cluster: Cluster, member: Member, revision: numb
 
 export async function hashes(cluster: Cluster, revision: number): Promise<number[]> {
   const answers = await Promise.all(
-    cluster.members.map((m) => cluster.caller(m).unary(MaintenanceService.hashKV, { revision }, 30_000)),
+    cluster.members.map((m) =>
+      cluster.caller(m).unary(MaintenanceService.hashKV, { revision, withHistory: true }, 30_000),
+    ),
   );
   return answers.map((a) => a.hash);
 }

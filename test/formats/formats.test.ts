@@ -68,7 +68,7 @@ async function started(name: string, flags: readonly string[]): Promise<Member> 
 /** Finishes the upgrade, and checks that the conversion to segments changes no key and no history. */
 async function convert(member: Member, client: Client): Promise<void> {
   const contents = async () => {
-    const { hash, compactRevision } = await client.maintenance.hashKv();
+    const { hash, compactRevision } = await client.maintenance.hashKv(0, { withHistory: true });
     return [hash, compactRevision, (await client.kv.from('\0')).kvs];
   };
   const before = await contents();

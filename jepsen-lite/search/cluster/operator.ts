@@ -29,11 +29,12 @@ export function operator(scene: Scene): Activity {
     async hash(client) {
       const { revision } = history;
       const other = clientOf(dice.pick(cluster.names));
-      const both = await Promise.all([client, other].map((one) => one.maintenance.hashKv(revision))).finally(() =>
-        other.close(),
-      );
+      // Until an upgrade is finished, every hash includes the history.
+      const withHistory = dice.chance(0.5) || scenario.plan.upgradeAtMs !== undefined;
+      const hashAt = (one: Client) => one.maintenance.hashKv(revision, { withHistory });
+      const both = await Promise.all([client, other].map(hashAt)).finally(() => other.close());
       for (const { hash, compactRevision } of both) {
-        const what = `the hash from revision ${compactRevision} to ${revision}`;
+        const what = `the hash ${withHistory ? `from revision ${compactRevision} to` : 'at revision'} ${revision}`;
         scene.expect(
           what,
           hash,

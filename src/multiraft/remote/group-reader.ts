@@ -40,7 +40,7 @@ export interface GroupReader {
   /** Like `range`, at `revision`. The group must have applied all its writes at or below `revision`. */
   rangeAt(request: RangeRequest, revision: number, take?: TakeKeys): Promise<RangeResponse>;
   /** Like MvccStore.hashKv. The group must have applied all its writes at or below `revision`. */
-  hashKv(revision: number): Promise<HashResult>;
+  hashKv(revision: number, withHistory?: boolean): Promise<HashResult>;
   /**
    * A linearizable read of a lease and its keys. With `permitted`, `keys` holds only one key outside those intervals,
    * if the lease has such a key.

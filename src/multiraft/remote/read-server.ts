@@ -85,12 +85,17 @@ export class ReadServer {
       const read = request.isPage ? pageOf : historyOf;
       return History.encode(await read(group, request, kept.pinFor(request.from)));
     });
-    serve(PeerMethod.hashKv, async (body) => {
-      const [revision = 0] = unpackNumbers(body, 1);
-      await this.#reach(revision);
-      const { hash, compactRevision, hashRevision } = await group.store.hashKv(revision);
-      return packNumbers(hash, compactRevision, hashRevision);
-    });
+    for (const method of [PeerMethod.hashKv, PeerMethod.hashKeys]) {
+      serve(method, async (body) => {
+        const [revision = 0] = unpackNumbers(body, 1);
+        await this.#reach(revision);
+        const { hash, compactRevision, hashRevision } = await group.store.hashKv(
+          revision,
+          method === PeerMethod.hashKv,
+        );
+        return packNumbers(hash, compactRevision, hashRevision);
+      });
+    }
     serve(PeerMethod.leaseKeys, async (body) => {
       await group.readIndex();
       const permitted = body.length > 8 ? decodeCheck(body.subarray(8)).permitted : undefined;

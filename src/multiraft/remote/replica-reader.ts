@@ -151,16 +151,17 @@ export class ReplicaReader implements GroupReader {
     }
   }
 
-  async hashKv(revision: number): Promise<HashResult> {
+  async hashKv(revision: number, withHistory = true): Promise<HashResult> {
     return localOrRemote(
       this.#replicaAt(revision),
-      (store) => store.hashKv(revision),
-      () => this.#hashAtLeader(revision),
+      (store) => store.hashKv(revision, withHistory),
+      () => this.#hashAtLeader(revision, withHistory),
     );
   }
 
-  async #hashAtLeader(revision: number): Promise<HashResult> {
-    const body = await this.#group.callLeader(PeerMethod.hashKv, packNumbers(revision));
+  async #hashAtLeader(revision: number, withHistory: boolean): Promise<HashResult> {
+    const method = withHistory ? PeerMethod.hashKv : PeerMethod.hashKeys;
+    const body = await this.#group.callLeader(method, packNumbers(revision));
     const [hash = 0, compactRevision = 0, hashRevision = 0] = unpackNumbers(body, 3);
     return { hash, compactRevision, hashRevision };
   }

@@ -454,13 +454,15 @@ export class MvccReads {
     }
   }
 
-  async hashKv(revision: number): Promise<HashResult> {
+  /** Hashes the keys at `revision` and their history. Without the history, no compaction changes the hash. */
+  async hashKv(revision: number, withHistory = true): Promise<HashResult> {
     if (!this.sequenced) this.#checkRevision(revision);
     const { view, revision: now, compactRevision } = await this.wholeView();
     const hashRevision = revision > 0 ? revision : now;
     try {
       if (hashRevision < compactRevision) throw errors.compacted();
-      return { hash: await hashState(view, compactRevision, hashRevision), compactRevision, hashRevision };
+      const hash = await hashState(view, withHistory ? compactRevision : hashRevision, hashRevision);
+      return { hash, compactRevision, hashRevision };
     } finally {
       await view.close();
     }

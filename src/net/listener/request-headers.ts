@@ -166,7 +166,7 @@ function readMetadata(headers: readonly Header[]): ReadonlyMap<string, string> {
 /** The status for an unknown method. Codes and texts match grpc-go's, and so etcd's, because clients display them. */
 export function unknownMethod(path: string, services: ReadonlySet<string>): readonly [Code, string] {
   const at = path.lastIndexOf('/');
-  if (!path.startsWith('/') || at <= 0) return [Code.resourceExhausted, `malformed method name: "${path}"`];
+  if (!path.startsWith('/') || at <= 0) return [Code.unimplemented, `malformed method name: "${path}"`];
   const service = path.slice(1, at);
   if (!services.has(service)) return [Code.unimplemented, `unknown service ${service}`];
   return [Code.unimplemented, `unknown method ${path.slice(at + 1)} for service ${service}`];

@@ -17,6 +17,7 @@ export const LABELS = {
       "`client` or `peer` for a listener's certificate; with `-outgoing` for a separate certificate for outgoing connections, and with `-ca` for the trusted CA.",
     valuesMax: 6,
   },
+  client_api_version: { meaning: "The release of etcd's Go client, such as `3.6`, or `unknown`.", valuesMax: 13 },
   cluster_version: { meaning: 'The minor version of etcd that the cluster reports.', valuesMax: 1 },
   directory: { meaning: '`data`, or `log` for `--wal-dir`.', valuesMax: 2 },
   group: { meaning: 'The ID of a Raft group: 0 for the system group, otherwise a partition.', valuesMax: 1_025 },
@@ -34,7 +35,9 @@ export const LABELS = {
   server_version: { meaning: 'The version of etcd that the member reports.', valuesMax: 1 },
   state: { meaning: 'The state of what a metric of a recipe counts.', valuesMax: 8 },
   store: { meaning: '`log` or `state`.', valuesMax: 2 },
+  success: { meaning: '`true` or `false`.', valuesMax: 2 },
   task: { meaning: 'The name of a background job, or a backup task such as `log` or `full`.', valuesMax: 32 },
+  type: { meaning: 'The kind of request: a method such as `Put`, or `unary` or `stream`.', valuesMax: 16 },
   version: { meaning: 'The version of Hexkeep.', valuesMax: 1 },
   worker: { meaning: 'The name of a worker of an ownership group, in `kvctl recipe export`.', valuesMax: 2_000 },
 } as const satisfies Record<string, Label>;

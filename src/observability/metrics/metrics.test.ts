@@ -11,6 +11,7 @@ import {
 import { FakeCaller } from '../../../test/support/fakes/call.js';
 import { FakeNode, MEMBER } from '../../../test/support/fakes/node.js';
 import { Scheduler } from '../../../test/support/fakes/scheduler.js';
+import { Code } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { createApi } from '../../server/api.js';
@@ -96,6 +97,20 @@ describe('the metrics of a member', () => {
     expect(await value(`grpc_server_handling_seconds_bucket{${labels},le="1"}`)).toBe(1);
     expect(await value(`grpc_server_handling_seconds_bucket{${labels},le="2.5"}`)).toBe(2);
     expect(await value(`hexkeep_large_response_bytes_total{${labels}}`)).toBe(8_000_000);
+    metrics.observer.timed?.(range, 1, 0, Code.unavailable);
+    expect(await value('etcd_server_request_duration_seconds_bucket{type="Range",success="true",le="0.002"}')).toBe(1);
+    expect(await value('etcd_server_request_duration_seconds_count{type="Range",success="false"}')).toBe(1);
+  });
+
+  it('count requests by client version, without series for invented ones', async () => {
+    const { metrics } = await start();
+    for (const version of ['3.6', '3.6', 'invented', undefined]) metrics.observer.requested?.('unary', version);
+    metrics.observer.requested?.('stream', '3.5');
+    expect((await metrics.text()).match(/(?<=^etcd_server_client_requests_total).*/gm)).toEqual([
+      '{type="stream",client_api_version="3.5"} 1',
+      '{type="unary",client_api_version="3.6"} 2',
+      '{type="unary",client_api_version="unknown"} 2',
+    ]);
   });
 
   it('count leases, and find a lagging watcher among others', async () => {

@@ -56,8 +56,8 @@ export function createAuthMethods({ interceptor, answers, services }: Api): RpcM
       return done();
     }),
     change(AuthService.authDisable, UserAction.disable, () => ({})),
-    interceptor.unary(AuthService.authStatus, async (_, context) => {
-      const { enabled, revision } = await read(context);
+    interceptor.unary(AuthService.authStatus, async () => {
+      const { enabled, revision } = await auth.read();
       return { ...done(), enabled, authRevision: revision };
     }),
     interceptor.unary(AuthService.authenticate, async ({ name, password }, context) => {

@@ -7,20 +7,23 @@ import {
   AlarmType,
   DowngradeAction,
   MaintenanceService,
+  type StatusResponse,
 } from '../../../proto/gen/rpc.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { SnapshotService } from '../../backup/snapshot-stream.js';
 import { crc32 } from '../../checksum.js';
 import { errors } from '../../errors.js';
-import { NEWEST_CLUSTER_VERSION } from '../../features.js';
+import { features, isEnabled, NEWEST_CLUSTER_VERSION } from '../../features.js';
 import { activeAlarms } from '../../kv/alarms.js';
 import { completeCompaction } from '../../kv/compaction.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../../mvcc/eval/request-checks.js';
 import { CommandKind, type HashResult } from '../../mvcc/state-machine-types.js';
+import { queryStanding } from '../../placement/replicas/partition-status.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { coalesced } from '../../runtime/serial.js';
@@ -29,19 +32,19 @@ import type { Api } from '../api.js';
 import { callSignal, pacedSend, untilCancelled } from '../streams.js';
 
 /**
- * Hashes the keys at one revision. With a single partition this uses only local state. With several, the member first
+ * Hashes the keys at one revision, and with `withHistory` also the changes since the last compaction. With a single partition this uses only local state. With several, the member first
  * catches up with each partition, so that the hash covers a consistent cut, and then combines their hashes in partition
  * order.
  */
-async function hashKv(services: NodeServices, requestedRevision: number): Promise<HashResult> {
+async function hashKv(services: NodeServices, requestedRevision: number, withHistory: boolean): Promise<HashResult> {
   const { router, revisions } = services;
   router.system.store.abandoned.check(requestedRevision);
-  if (revisions === undefined) return router.system.store.hashKv(requestedRevision);
+  if (revisions === undefined) return router.system.store.hashKv(requestedRevision, withHistory);
   for (let attempt = 0; attempt < limits.hashKvAttemptsMax; attempt++) {
     const now = await revisions.current();
     if (requestedRevision > now) throw errors.futureRevision();
     try {
-      const result = await hashPartitions(services, requestedRevision > 0 ? requestedRevision : now);
+      const result = await hashPartitions(services, requestedRevision > 0 ? requestedRevision : now, withHistory);
       if (result !== undefined) return result;
     } catch (error) {
       // A request for the current revision does not fail because a compaction has overtaken it.
@@ -52,14 +55,18 @@ async function hashKv(services: NodeServices, requestedRevision: number): Promis
 }
 
 /**
- * A partition's hash depends on its compaction revision, and partitions apply a compaction at different times. Resolves
+ * A hash of the history depends on the compaction revision, and partitions apply a compaction at different times. Resolves
  * to undefined if only some had applied it, because the result would not be comparable; all have applied it by then.
  */
-async function hashPartitions(services: NodeServices, hashRevision: number): Promise<HashResult | undefined> {
+async function hashPartitions(
+  services: NodeServices,
+  hashRevision: number,
+  withHistory: boolean,
+): Promise<HashResult | undefined> {
   const parts = await withGroupsInUse(services, async (groups) => {
     await Promise.all(groups.map((group) => group.reader.closedRevision()));
     return Promise.all(
-      groups.map(async (group) => ({ group, id: group.id, ...(await group.reader.hashKv(hashRevision)) })),
+      groups.map(async (group) => ({ group, id: group.id, ...(await group.reader.hashKv(hashRevision, withHistory)) })),
     );
   });
   const compactRevision = Math.max(...parts.map((part) => part.compactRevision));
@@ -86,6 +93,24 @@ const ALARM_NAMES = new Map<number, string>(Object.entries(AlarmType).map(([name
 /** Formats an alarm for Status exactly as etcd's protobuf library does, including the trailing space. */
 function alarmText(alarm: AlarmMember): string {
   return `memberID:${alarm.memberID} alarm:${ALARM_NAMES.get(alarm.alarm) ?? alarm.alarm} `;
+}
+
+type RaftFields = Pick<StatusResponse, 'leader' | 'raftTerm' | 'raftIndex' | 'raftAppliedIndex'>;
+
+/**
+ * All members must report the same group, or tools see two leaders. A member without a replica does not follow the
+ * group's leader, so it asks for the status, and reports no leader if none responds.
+ */
+async function raftStatusOf(group: GroupHandle): Promise<RaftFields> {
+  if (group.isHere) {
+    const { leader, term, commit } = group.status();
+    return { leader, raftTerm: term, raftIndex: commit, raftAppliedIndex: group.store.appliedIndex };
+  }
+  const standing = await queryStanding(group, limits.partitionStatusTimeoutMs, { unconfirmed: true }).catch(
+    () => undefined,
+  );
+  const { leaderMemberId = 0n, term = 0, appliedIndex = 0 } = standing ?? {};
+  return { leader: leaderMemberId, raftTerm: term, raftIndex: appliedIndex, raftAppliedIndex: appliedIndex };
 }
 
 export function createMaintenanceMethods(api: Api): RpcMethod[] {
@@ -128,13 +153,11 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
 
   return [
     interceptor.unary(MaintenanceService.alarm, async (request, context) => {
-      // etcd 3.4 was observed to send this response without a header.
-      return { header: undefined, alarms: await alarm(request, context) };
+      const alarms = await alarm(request, context);
+      return { header: answers.headerNow(), alarms };
     }),
-    interceptor.unary(MaintenanceService.status, () => {
-      // A member without a replica of the first partition does not follow its leader, so it reports the system group's.
-      const main = router.main.isHere ? router.main : system;
-      const raft = main.status();
+    interceptor.unary(MaintenanceService.status, async () => {
+      const raft = await raftStatusOf(router.main);
       const dbSize = countedBytes(router.groups);
       const problems = activeAlarms(services).map(alarmText);
       return {
@@ -143,10 +166,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
         dbSize,
         // The difference is what a defragmentation would free. `dbSize` is logical, and shrinks with a compaction.
         dbSizeInUse: dbSize,
-        leader: raft.leader,
-        raftIndex: raft.commit,
-        raftAppliedIndex: main.store.appliedIndex,
-        raftTerm: raft.term,
+        ...raft,
         errors: raft.leader === 0n ? [errors.noLeader().message, ...problems] : problems,
         isLearner: interceptor.isLearner,
         storageVersion: clusterVersionOf(reportedVersion),
@@ -163,16 +183,19 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     }),
     interceptor.unary(MaintenanceService.defragment, async (_request, context) => {
       await untilCancelled(defragment(), context);
-      // etcd 3.4 sends this response without a header.
+      // etcd sends this response without a header.
       return { header: undefined };
     }),
     interceptor.unary(MaintenanceService.hash, async () => {
-      const { hash, hashRevision } = await hashKv(services, 0);
+      const { hash, hashRevision } = await hashKv(services, 0, true);
       // As in etcd, the header names the hashed revision: clients compare the hashes of members whose headers agree.
       return { header: answers.header(router.main, hashRevision), hash };
     }),
     interceptor.unary(MaintenanceService.hashKV, async (request) => {
-      const { hash, compactRevision, hashRevision } = await hashKv(services, request.revision);
+      // etcd repeats a hash after a compaction at its revision, because every compaction reads all data. Here the hash
+      // leaves out the history instead, once no member runs a release that includes it.
+      const withHistory = request.withHistory === true || !isEnabled(system.store, features.keyHashes);
+      const { hash, compactRevision, hashRevision } = await hashKv(services, request.revision, withHistory);
       const header = request.revision > 0 ? answers.headerNow() : answers.header(router.main, hashRevision);
       return { header, hash, compactRevision, hashRevision };
     }),

@@ -288,7 +288,7 @@ it.each([1, 4])(
     const compare = async (): Promise<void> => {
       for (let round = 0; round < 3; round++) {
         const { header, hash } = await client.call(RPCS['Maintenance.hash'], {}, 'read');
-        expect((await client.maintenance.hashKv(header?.revision)).hash).toBe(hash);
+        expect((await client.maintenance.hashKv(header?.revision, { withHistory: true })).hash).toBe(hash);
         const newest = await client.maintenance.hashKv();
         expect(newest.header?.revision).toBe(newest.hashRevision);
       }

@@ -1,8 +1,10 @@
-// Partitions apply a compaction at different times. HashKV must not show that.
+// HashKV and compactions, which partitions apply at different times.
 
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { CompactionRequest } from '../../../proto/gen/rpc.js';
+import type { Client } from '../../../src/client/index.js';
+import { features } from '../../../src/features.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import type { Node } from '../../../src/node/reopening-node.js';
 
@@ -22,7 +24,10 @@ it('hashes all partitions from one compaction revision, also at members without 
     for (const group of [router.system, ...router.groups.slice(0, 1)])
       await world.wait(group.propose(CommandKind.compact, CompactionRequest.encode({ revision })), WAIT_MS);
     const hashed = async (): Promise<unknown> => {
-      const { hash, compactRevision } = await world.wait(client.maintenance.hashKv(revision), WAIT_MS);
+      const { hash, compactRevision } = await world.wait(
+        client.maintenance.hashKv(revision, { withHistory: true }),
+        WAIT_MS,
+      );
       return { hash, compactRevision };
     };
     const during = await hashed();
@@ -30,6 +35,44 @@ it('hashes all partitions from one compaction revision, also at members without 
     expect(during).toEqual(await hashed());
     expect(during).toMatchObject({ compactRevision: revision });
   }
+});
+
+/** Each member's hash of one revision: before any compaction, after an earlier one, and after one at that revision. */
+async function hashesOverCompactions(cluster: SimCluster, withHistory: boolean): Promise<number[][]> {
+  await cluster.startAll();
+  const { kv } = cluster.client('c');
+  const clients = cluster.names.map((name) => cluster.client('c', { endpoints: [`${name}:2379`] }));
+  const run = async (): Promise<number[][]> => {
+    const revisions: number[] = [];
+    for (let i = 0; i < 20; i++) revisions.push((await kv.put(`${i % 7}/key`, `${i}`)).revision);
+    await kv.delete('3/key');
+    const { revision } = await kv.put('0/key', 'last');
+    await kv.put('1/key', 'later');
+    const found: number[][] = [];
+    for (const compacted of [undefined, revisions[10], revision]) {
+      if (compacted !== undefined) await kv.compact(compacted);
+      const hashOf = async ({ kv, maintenance }: Client): Promise<number> => {
+        await kv.get('0/key');
+        return (await maintenance.hashKv(revision, { withHistory })).hash;
+      };
+      found.push(await Promise.all(clients.map(hashOf)));
+    }
+    return found;
+  };
+  return cluster.world.wait(run(), WAIT_MS);
+}
+
+it.each([1, 3])('with %i partitions, no compaction changes the hash of a revision', async (partitions) => {
+  const hashes = await hashesOverCompactions(new SimCluster(1, 4, { partitions, replicationFactor: 3 }), false);
+  expect(new Set(hashes.flat()).size).toBe(1);
+});
+
+it('includes the history, as the previous release does, until an upgrade is finished', async () => {
+  const config = { partitions: 3, replicationFactor: 3, firstClusterVersion: features.keyHashes.since - 1 };
+  const hashes = await hashesOverCompactions(new SimCluster(1, 4, config), false);
+  expect(hashes).toEqual(await hashesOverCompactions(new SimCluster(1, 4, config), true));
+  expect(hashes.map((each) => new Set(each).size)).toEqual([1, 1, 1]);
+  expect(new Set(hashes.flat()).size).toBe(3);
 });
 
 it('hashes the current revision although compactions overtake the request', async () => {

@@ -95,7 +95,7 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/hexkeep.v1.Server/Describe': ['everybody', {}, 'reads'],
   '/hexkeep.v1.Server/Routes': ['users', {}, 'reads'],
   '/etcdserverpb.Auth/Authenticate': ['everybody', {}, 'reads'],
-  '/etcdserverpb.Auth/AuthStatus': ['root', {}, 'reads'],
+  '/etcdserverpb.Auth/AuthStatus': ['everybody', {}, 'reads'],
   '/etcdserverpb.Auth/AuthEnable': ['root', {}, 'writes'],
   '/etcdserverpb.Auth/AuthDisable': ['root', {}, 'writes'],
   '/etcdserverpb.Auth/UserAdd': ['root', { name: 'u' }, 'writes'],
