@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, until } from '../support/harness/wait.js';
 import { type Answer, ctl, etcdctl, Running } from './etcdctl.js';
-import type { Session, Step } from './session.js';
+import { type Session, type Step, since } from './session.js';
 
 /** How long a command must print nothing before a step concludes that it waits. */
 const SILENCE_MS = 500;
@@ -320,7 +320,7 @@ const upkeep: readonly Step[] = [
   },
   ctl('endpoint hashkv --rev=1000000000', {}, 'endpoint hashkv of a future revision'),
   ctl('alarm list'),
-  ctl('alarm list -w json'),
+  since(6, ctl('alarm list -w json')),
   ctl('alarm disarm'),
   ctl('alarm disarm -w json'),
   ctl('defrag'),

@@ -5,6 +5,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type FieldType, type MessageType, messagesOf } from '../../src/server/gateway/message-types.js';
 import { Cluster } from '../support/harness/cluster.js';
+import { ETCD_MINOR } from './releases.js';
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -25,8 +26,12 @@ const BYTES_REFUSED = [
 ];
 /** Values that etcd 3.4 rejects and later releases accept. */
 const BYTES_LATER = ['"YWJjYQ"', '"_-8="', '"_-8"'];
-const WHOLE = ['1', '"1"', '" 1 "', '"null"', 'null', '-0'];
-const WHOLE_REFUSED = ['1.0', '1e0', '"1e0"', '"1.5"', '""', '"x"', '"+1"', '"01"', 'true', '{}', '[]', '1e400'];
+const WHOLE = ['1', '"1"', '" 1 "', '"null"', 'null'];
+/** Values that etcd 3.4 rejects, at least for unsigned fields. */
+const WHOLE_LATER = ['1.0', '1e0', '"1e0"', '-0'];
+/** Values that etcd 3.4 accepts and 3.6 rejects. */
+const EARLIER = ['[98,99]', '" 1 "', '"null"'];
+const WHOLE_REFUSED = ['"1.5"', '""', '"x"', '"+1"', '"01"', 'true', '{}', '[]', '1e400'];
 const LARGE = [
   '-1',
   '"-1"',
@@ -43,8 +48,8 @@ const TOO_LARGE = ['18446744073709551616', '"-9223372036854775809"'];
  */
 const LONG_LISTS: Readonly<Record<string, readonly string[]>> = {
   bytes: [...BYTES, ...BYTES_REFUSED, ...BYTES_LATER],
-  int64: [...WHOLE, ...WHOLE_REFUSED, ...LARGE, ...TOO_LARGE],
-  uint64: [...WHOLE, ...WHOLE_REFUSED, ...LARGE, ...TOO_LARGE],
+  int64: [...WHOLE, ...WHOLE_LATER, ...WHOLE_REFUSED, ...LARGE, ...TOO_LARGE],
+  uint64: [...WHOLE, ...WHOLE_LATER, ...WHOLE_REFUSED, ...LARGE, ...TOO_LARGE],
 };
 const SHORT_LISTS: typeof LONG_LISTS = {
   bytes: ['"YWJj\\nYWJj\\r\\n"', 'null', '"%%"', '5', '"YWJjYQ"'],
@@ -219,23 +224,43 @@ function casesOf(): Case[] {
 /** Requests that make etcd panic. */
 const CRASHES_ETCD = ['maintenance/alarm: action = "ACTIVATE"', 'maintenance/alarm: action = 1'];
 
+const INVALID = '400, code 3';
+
 /** The intended differences between the servers, with their reasons. */
 const DIFFERENCES: readonly (readonly [why: string, concerns: (c: Case, etcd: unknown, ours: unknown) => boolean])[] = [
   [
-    'base64 without padding and in the URL-safe alphabet is unambiguous, and accepted by etcd 3.6',
-    ({ name }) => BYTES_LATER.some((value) => name.endsWith(` = ${value}`)),
+    'etcd 3.6 accepts these forms of bytes and integers',
+    ({ name }) => ETCD_MINOR < 6 && [...BYTES_LATER, ...WHOLE_LATER].some((value) => name.endsWith(` = ${value}`)),
+  ],
+  [
+    'etcd 3.4 accepts these values and bodies',
+    ({ name }, etcd) =>
+      ETCD_MINOR >= 6 &&
+      etcd === INVALID &&
+      (name.endsWith(': null') || EARLIER.some((value) => name.endsWith(` = ${value}`))),
+  ],
+  [
+    'etcd 3.6 takes a misspelled name of an enum value for the first value, and so runs another request',
+    ({ name }, _, ours) =>
+      ETCD_MINOR >= 6 && ours === INVALID && /(sort_order|target|result|action|alarm) = "[a-z1]*"$/.test(name),
+  ],
+  [
+    'FAILED_PRECONDITION has status 400 from etcd 3.5 on',
+    (_, etcd, ours) => etcd === '412, code 9' && ours === '400, code 9',
   ],
   [
     'an unparsable stream message is a client error, as in unary calls',
-    ({ call }, etcd, ours) => isStream(call) && etcd === '500, code 2' && ours === '400, code 3',
+    ({ call }, etcd, ours) => isStream(call) && etcd === '500, code 2' && ours === INVALID,
   ],
   [
     'an unparsable message later in a stream is not silently ignored',
-    ({ call, name }, _, ours) =>
-      isStream(call) && /cut short|trailing text|order mark/.test(name) && ours === '400, code 3',
+    ({ call, name }, _, ours) => isStream(call) && /cut short|trailing text|order mark/.test(name) && ours === INVALID,
   ],
   ['etcd drops the connection, or treats a missing message as a request', ({ name }) => name.endsWith('[null]')],
-  ['etcd 3.4 does not know the field', ({ name }) => name.startsWith('cluster/member/list: linearizable')],
+  [
+    'etcd 3.4 does not know the field',
+    ({ name }) => ETCD_MINOR < 5 && name.startsWith('cluster/member/list: linearizable'),
+  ],
   [
     'a member must have an address',
     ({ name }) => /^cluster\/member\/update: (peerURLs = (\[\]|null)|nothing|null|white space$|an empty)/.test(name),
@@ -285,13 +310,15 @@ describe('unusual JSON', () => {
   afterAll(() => Promise.all(clusters.map((cluster) => cluster.close())));
 
   it(`is accepted and rejected as by etcd in ${cases.length} cases`, async () => {
-    const [theirs = [], ours = []] = await Promise.all(
-      clusters.map(async (cluster) => {
-        const outcomes: unknown[] = [];
-        for (const each of cases) outcomes.push(await outcome(cluster.members[0]?.endpoint as string, each));
-        return outcomes;
-      }),
-    );
+    const [etcd = '', hexkeep = ''] = clusters.map(({ members }) => members[0]?.endpoint);
+    const [theirs, ours]: [unknown[], unknown[]] = [[], []];
+    for (const each of cases) {
+      const own = await outcome(hexkeep, each);
+      ours.push(own);
+      // etcd 3.6 never responds to a stream whose message it cannot parse.
+      const mayHang = ETCD_MINOR >= 6 && isStream(each.call) && (own === INVALID || each.name.endsWith(': null'));
+      theirs.push(mayHang ? own : await outcome(etcd, each));
+    }
     const found = cases.flatMap((each, i) => {
       if (JSON.stringify(theirs[i]) === JSON.stringify(ours[i])) return [];
       if (DIFFERENCES.some(([, concerns]) => concerns(each, theirs[i], ours[i]))) return [];

@@ -9,6 +9,7 @@ import { type Outcome, run, type Tool } from '../kvctl/run.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { type Kind, Member } from '../support/harness/member.js';
 import { sleep, until } from '../support/harness/wait.js';
+import { ETCD_MINOR, ETCDCTL_MINOR } from './releases.js';
 
 /** A member counts as healthy when it has been connected for five seconds. */
 const HEALTHY_MS = 6_000;
@@ -141,6 +142,9 @@ class Script {
     await this.#step('member list');
     await this.#step('put learner x', this.#joiner.endpoint);
     await this.#step('get k1 --consistency=s', this.#joiner.endpoint);
+    // Each client starts at either endpoint. etcdctl 3.4.23 does not repeat a write that a learner has refused.
+    if (ETCD_MINOR >= 6 && ETCDCTL_MINOR >= 6)
+      for (let i = 0; i < 6; i++) await this.#step('put either x', `${this.#joiner.endpoint},${first?.endpoint}`);
     await until(
       'the learner to be promoted',
       async () => ((await this.#ctl(`member promote ${this.#n4}`)).code === 0 ? true : undefined),

@@ -11,7 +11,9 @@ const RULES: readonly (readonly [RegExp, string])[] = [
   [/("ttl"\s*:\s*)[1-9]\d*/gi, '$1<n>'],
   [/("ts":")[^"]*/g, '$1<ts>'],
   [/endpoint:\/\/client-[0-9a-f-]{36}/g, 'endpoint://<client>'],
-  [/("?took"?\s*[:=]\s*"?)[0-9.]+(?:µ|Âµ|m|n)?s/gi, '$1<time>'],
+  [/etcd-endpoints:\/\/0x[0-9a-f]+/g, 'etcd-endpoints://<client>'],
+  [/LocalAddr: '[^']*'/g, 'LocalAddr: <address>'],
+  [/("?took"?\s*[:= ]\s*"?)[0-9.]+(?:µ|Âµ|m|n)?s/gi, '$1<time>'],
   [/\n\ngoroutine 1 \[running\][\s\S]*?(?=" *\n|$)/g, '\n<stack>'],
   // This warning appears only if a request happens to be in flight when the signal arrives.
   [/\{"level":"warn"[^\n]*code = Canceled desc = context canceled"\}\n/g, ''],

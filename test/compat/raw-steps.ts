@@ -19,7 +19,8 @@ import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { CallError, type Caller } from '../support/harness/rpc.js';
-import type { Session, Step } from './session.js';
+import { ETCD_MINOR } from './releases.js';
+import { type Session, type Step, since } from './session.js';
 
 const b = (text: string): Buffer => Buffer.from(text);
 const value = b('value');
@@ -268,7 +269,7 @@ const malformed: readonly Step[] = [
   codeOnly('unterminated number', '/etcdserverpb.KV/Range', Buffer.alloc(12, 0xff)),
   bytes('unknown method', '/etcdserverpb.KV/Frobnicate', Buffer.alloc(0)),
   bytes('unknown service', '/nothing.Here/Get', Buffer.alloc(0)),
-  codeOnly('path without a method', '/nothing', Buffer.alloc(0)),
+  since(6, codeOnly('path without a method', '/nothing', Buffer.alloc(0))),
   {
     name: 'bytes: unknown fields are ignored',
     run: async (session) => {
@@ -445,10 +446,21 @@ const upkeep: readonly Step[] = [
       return { equal: answers.every((a) => a.hash === first?.hash), compacted: first?.compactRevision };
     },
   },
+  {
+    name: 'hashkv: unchanged by a compaction at its revision',
+    run: async (session) => {
+      const revision = (await caller(session).unary(KVService.range, { key: b('a') })).header?.revision;
+      const before = await caller(session).unary(MaintenanceService.hashKV, { revision });
+      await caller(session).unary(KVService.compact, { revision, physical: true });
+      const after = await outcome(caller(session).unary(MaintenanceService.hashKV, { revision }));
+      return (after as typeof before).hash === before.hash;
+    },
+    isOutdated: ETCD_MINOR < 6,
+  },
   call('hashkv: future', MaintenanceService.hashKV, { revision: 1_000_000 }),
   call('hashkv: compacted', MaintenanceService.hashKV, { revision: 5 }),
-  call('alarm: none', MaintenanceService.alarm, { action: 0 }),
-  call('alarm: disarm none', MaintenanceService.alarm, { action: 2, alarm: 1 }),
+  since(6, call('alarm: none', MaintenanceService.alarm, { action: 0 })),
+  since(6, call('alarm: disarm none', MaintenanceService.alarm, { action: 2, alarm: 1 })),
   {
     // Sent to the current leader, which on a busy machine may have changed since the session started.
     name: 'move leader: to nobody',

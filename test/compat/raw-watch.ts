@@ -11,7 +11,8 @@ import {
 } from '../../proto/gen/rpc.js';
 import type { Stream } from '../support/harness/rpc.js';
 import { sleep } from '../support/harness/wait.js';
-import type { Session, Step } from './session.js';
+import { ETCD_MINOR } from './releases.js';
+import { type Session, type Step, since } from './session.js';
 
 type WatchStream = Stream<WatchRequestInit, WatchResponse>;
 
@@ -142,9 +143,10 @@ export const watchSteps: readonly Step[] = [
   }),
   watch('empty range', (stream) => create(stream, { key: b('b'), rangeEnd: b('a') })),
   watch('range of nothing', (stream) => create(stream, { key: b('b'), rangeEnd: b('b') })),
-  watch('negative start', (stream) => {
-    return create(stream, { key: b('neg'), startRevision: -1 });
-  }),
+  since(
+    6,
+    watch('negative start', (stream) => create(stream, { key: b('neg'), startRevision: -1 })),
+  ),
   watch('future start withholds what is before it', async (stream, session) => {
     const startRevision = (await revision(session)) + 3;
     const created = await create(stream, { key: b('fut'), startRevision });
@@ -222,10 +224,15 @@ export const watchSteps: readonly Step[] = [
     stream.send({ progressRequest: {} });
     return { event, progress: await stream.next() };
   }),
-  watch('progress without a watch', async (stream) => {
-    stream.send({ progressRequest: {} });
-    return (await stream.next(500)) ?? 'nothing';
-  }),
+  // Later releases do not respond, which leaves the caller waiting.
+  ...(ETCD_MINOR > 4
+    ? []
+    : [
+        watch('progress without a watch', async (stream) => {
+          stream.send({ progressRequest: {} });
+          return (await stream.next(500)) ?? 'nothing';
+        }),
+      ]),
   watch('progress notification asked for', (stream) => create(stream, { key: b('pn'), progressNotify: true })),
   watch('the client half-closes', async (stream) => {
     await create(stream, { key: b('k') });

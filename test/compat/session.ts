@@ -6,13 +6,19 @@ import { Cluster, type ClusterOptions } from '../support/harness/cluster.js';
 import type { Kind, Member } from '../support/harness/member.js';
 import { until } from '../support/harness/wait.js';
 import { Aliases } from './normalize.js';
+import { ETCD_MINOR } from './releases.js';
 import { ranked } from './revisions.js';
 
 export interface Step {
   readonly name: string;
   /** The resolved value is compared. If it throws, the step fails on that server. */
   readonly run: (session: Session) => Promise<unknown>;
+  /** The step runs, but this release of etcd is known to respond differently. */
+  readonly isOutdated?: boolean;
 }
+
+/** A step in which Hexkeep follows etcd 3.`minor` and later. */
+export const since = (minor: number, step: Step): Step => ({ ...step, isOutdated: ETCD_MINOR < minor });
 
 /** The state of a scripted comparison run on one of the two clusters, etcd or Hexkeep. */
 export class Session {
@@ -163,7 +169,7 @@ export function compareSessions(title: string, steps: readonly Step[], options: 
       if (partitions > 1) [expected, actual] = [withRanks(expected), withRanks(actual)];
     }, limitMs ?? SCRIPT_MS_MAX);
 
-    it.each(steps.map((step, i) => [step.name, i] as const))('%s', (_, i) => {
+    it.each(steps.flatMap((step, i) => (step.isOutdated === true ? [] : [[step.name, i] as const])))('%s', (_, i) => {
       const [etcd, hexkeep] = [expected[i], actual[i]];
       if (etcd === undefined || 'failure' in etcd) throw new Error('the step failed on etcd', { cause: etcd?.failure });
       if (hexkeep === undefined) throw new Error('not run');

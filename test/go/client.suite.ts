@@ -12,7 +12,7 @@ import { ROOT } from '../support/harness/paths.js';
 
 const run = promisify(execFile);
 
-/** Output lines where Hexkeep is stricter than etcd, as listed in docs/guide/etcd.md. */
+/** Output lines where Hexkeep is stricter than etcd, as listed in docs/reference/etcd.md. */
 const DIFFERS = new Map([
   [
     'alice is told afterwards: [PUT dir/w=2]',
