@@ -139,7 +139,7 @@ const OPERATIONS: readonly Row[] = [
   ['Maintenance.snapshot', 'known'],
   ['Maintenance.hash', 'known'],
   ['Maintenance.hashKV', 'known'],
-  ['Maintenance.alarm', 'absent', { action: 0 }],
+  ['Maintenance.alarm', 'known', { action: 0 }],
   ['Maintenance.defragment', 'absent'],
   ['Maintenance.downgrade', /version/],
   ['Limits.set', 'known', { limit: { name: 'l', rate: 1_000 } }],
