@@ -287,7 +287,7 @@ export const FLAGS: readonly Flag[] = [
       'auth-protect-status',
       'bool',
       'false',
-      'When authentication is enabled, require a login for MemberList, Status and the list of alarms, as etcd does from 3.5.28 on.',
+      'When authentication is enabled, require a login for MemberList, Status, AuthStatus and the list of alarms, as etcd 3.6 does.',
     ],
     [
       'expose-tenant-names',
