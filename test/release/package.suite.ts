@@ -1,7 +1,7 @@
 // Tests the package as users get it: it installs from a tarball or a git URL without warnings, and works from ES
 // modules, CommonJS and strict TypeScript.
 
-import { cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../src/version.js';
@@ -98,6 +98,18 @@ async function expectUsable(project: string): Promise<void> {
   await expectDispatcherWorks(project, 'hexkeep');
 }
 
+/** Commits the working tree to a new repository, and returns its path. */
+async function newRepository(name: string): Promise<string> {
+  const repository = join(folder, name);
+  const files = await output(ROOT, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
+  for (const file of files.split('\0').filter(Boolean)) cpSync(join(ROOT, file), join(repository, file));
+  await output(repository, 'git', 'init', '-q');
+  await output(repository, 'git', 'add', '-A');
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
+  await output(repository, 'git', ...author, 'commit', '-q', '-m', 'Snapshot of the working tree');
+  return repository;
+}
+
 /** Calls the map geometry of `kvctl dispatch demo`, which must work although h3-js is not installed. */
 const CITY =
   "import { cityCells } from './node_modules/hexkeep/dist/examples/dispatch/city.js'; console.log(cityCells(3).length)";
@@ -131,15 +143,37 @@ describe('the package', () => {
   });
 
   it('installs and works from a git URL', async () => {
-    const repository = join(folder, 'repository');
-    const files = await output(ROOT, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
-    for (const file of files.split('\0').filter(Boolean)) cpSync(join(ROOT, file), join(repository, file));
-    await output(repository, 'git', 'init', '-q');
-    await output(repository, 'git', 'add', '-A');
-    const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
-    await output(repository, 'git', ...author, 'commit', '-q', '-m', 'Snapshot of the working tree');
     const project = join(folder, 'git');
-    expect(await install(project, `git+file://${repository}`)).not.toMatch(/warn/i);
+    expect(await install(project, `git+file://${await newRepository('source')}`)).not.toMatch(/warn/i);
     await expectUsable(project);
+  });
+
+  // npm does not build a package that it installs globally from a git URL, and runs no script that could report that.
+  it("installs globally from a git URL with the guide's command", async () => {
+    const guide = readFileSync(join(ROOT, 'docs', 'guide', 'deploying.md'), 'utf8');
+    const [command = 'false'] = /^npm install --global .*git\+URL.*$/m.exec(guide) ?? [];
+    const url = `git+file://${await newRepository('global-source')}`;
+    const prefix = join(folder, 'global');
+    mkdirSync(prefix);
+    await output(prefix, 'sh', '-c', `${command.replace('git+URL', url)} --prefix ${prefix} --prefer-offline`);
+    expect(await output(prefix, join(prefix, 'bin', 'kvd'), '--version')).toContain(`kvd Version: ${VERSION}`);
+  });
+
+  it('builds on the oldest Node.js that it supports, and issues certificates there after Yarn has installed it', async () => {
+    const [oldest] = /[\d.]+/.exec(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).engines.node) ?? [];
+    // npm 10.7 came with that version.
+    const tools = [`node@${oldest}`, 'npm@10.7', 'yarn@1'].map((name) => `--package=${name}`);
+    const registry = (await output(folder, 'npm', 'config', 'get', 'registry')).trim();
+    const checkout = await newRepository('oldest');
+    const project = join(folder, 'yarn');
+    mkdirSync(project);
+    writeFileSync(join(project, 'package.json'), '{ "private": true }');
+    const script = `set -e
+      cd ${checkout}; npm ci --prefer-offline; git diff --exit-code; npm pack --ignore-scripts --loglevel=error
+      cd ${project}; yarn add --cache-folder=cache --registry=${registry} ${checkout}/hexkeep-${VERSION}.tgz
+      node_modules/.bin/kvctl certs ca
+      node -p "typeof require('./node_modules/hexkeep/dist/cjs/src/net/tls/issue.js').issue + process.version"`;
+    expect(await output(folder, 'npx', '--yes', ...tools, '--call', script)).toContain(`functionv${oldest}\n`);
+    expect(existsSync(join(project, 'certs', 'ca.pem'))).toBe(true);
   });
 });
