@@ -2,6 +2,7 @@
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { memberFlags } from '../../cli/kvctl/cluster/member-process.js';
 import type { NodeDisk } from './disk/types.js';
 import { removeLeftovers, serversOf, TemporaryFolder } from './leftovers.js';
 import { chooseNetwork } from './network/choose.js';
@@ -70,12 +71,15 @@ export class RealCluster {
       ...this.#flags(name, dataDir, clusterState),
       ...more,
     ];
-    const [program = '', ...args] = this.network.place(name, command);
     const ended = (how: string): void => {
       if (!this.#closing) onEnded?.(name, how, node.lastLines());
     };
     const log = join(this.folder, `${name}.log`);
-    const node = new NodeProcess(name, log, { program, args, env: cleanEnvironment() }, ended);
+    const node = new NodeProcess(
+      name,
+      { command: this.network.place(name, command), env: cleanEnvironment(), output: log },
+      ended,
+    );
     this.#nodes.set(name, node);
   }
 
@@ -122,18 +126,10 @@ export class RealCluster {
   #flags(name: string, dataDir: string, clusterState: 'new' | 'existing'): string[] {
     const { scheme } = this;
     const initialCluster = this.names.map((n) => `${n}=${scheme}://${this.network.peerAddress(n)}`).join(',');
-    const client = `${scheme}://${this.network.clientAddress(name)}`;
-    const peer = `${scheme}://${this.network.peerAddress(name)}`;
+    const clientUrl = `${scheme}://${this.network.clientAddress(name)}`;
+    const peerUrl = `${scheme}://${this.network.peerAddress(name)}`;
     return [
-      `--name=${name}`,
-      `--data-dir=${dataDir}`,
-      `--listen-client-urls=${client}`,
-      `--advertise-client-urls=${client}`,
-      `--listen-peer-urls=${peer}`,
-      `--initial-advertise-peer-urls=${peer}`,
-      `--initial-cluster=${initialCluster}`,
-      `--initial-cluster-state=${clusterState}`,
-      `--initial-cluster-token=${this.folder}`,
+      ...memberFlags({ name, dataDir, clientUrl, peerUrl, initialCluster, clusterState, token: this.folder }),
       ...(this.security?.flags(name, this.network.peerAddress(name)) ?? []),
     ];
   }

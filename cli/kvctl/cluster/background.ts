@@ -1,20 +1,16 @@
 // Node.js processes that outlive the command that starts them.
 
-import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { pause } from '../../../src/timer.js';
 import { isAlive } from '../family.js';
+import { launch } from './member-process.js';
 
 const STOP_TIMEOUT_MS = 10_000;
 export const POLL_MS = 50;
 
 /** Runs a script with its output appended to `logFile`. Returns the PID, or 0 if there is no process. */
 export function startInBackground(args: readonly string[], logFile: string, env: NodeJS.ProcessEnv): number {
-  const log = openSync(logFile, 'a');
-  const child = spawn(process.execPath, args, { detached: true, stdio: ['ignore', log, log], env });
-  closeSync(log);
-  child.unref();
-  return child.pid ?? 0;
+  return launch({ command: [process.execPath, ...args], env, output: logFile, isDetached: true }).pid ?? 0;
 }
 
 /** Whether the process is running. PIDs are reused, so it must also have `path` in its command line. */

@@ -9,6 +9,7 @@ import { ConfigError, REMOVED } from '../../../src/errors.js';
 import { freePorts, isFree } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
 import { isRunning, lastLine, newMessagesOf, POLL_MS, startInBackground, untilExited } from './background.js';
+import { memberFlags } from './member-process.js';
 import { StallTimer } from './stall-timer.js';
 
 export interface LocalMember {
@@ -209,20 +210,14 @@ export class LocalCluster {
   #spawn(member: LocalMember): void {
     // A restart may still be in progress when `down` is called.
     if (this.#closing) throw new ConfigError('the cluster is being stopped');
-    const initial = this.members.map((m) => `${m.name}=${m.peerUrl}`).join(',');
+    const initialCluster = this.members.map((m) => `${m.name}=${m.peerUrl}`).join(',');
+    const { token, flags } = this.#record;
+    const clusterState = member.joined === true ? 'existing' : undefined;
     const args = [
       ...this.execArgv,
       kvdPath(),
-      `--name=${member.name}`,
-      `--data-dir=${member.dataDir}`,
-      `--listen-client-urls=${member.clientUrl}`,
-      `--advertise-client-urls=${member.clientUrl}`,
-      `--listen-peer-urls=${member.peerUrl}`,
-      `--initial-advertise-peer-urls=${member.peerUrl}`,
-      `--initial-cluster=${initial}`,
-      ...(member.joined === true ? ['--initial-cluster-state=existing'] : []),
-      `--initial-cluster-token=${this.#record.token}`,
-      ...this.#record.flags,
+      ...memberFlags({ ...member, initialCluster, token, clusterState }),
+      ...flags,
     ];
     member.pid = startInBackground(args, member.logFile, { ...process.env, ...this.environmentOf(member) });
   }

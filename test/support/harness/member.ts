@@ -1,6 +1,6 @@
 // One server process, etcd or Hexkeep, started with the same flags.
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type Exit, MemberProcess, memberFlags } from '../../../cli/kvctl/cluster/member-process.js';
 import { track } from './cleanup.js';
 import { ETCD_PROGRAM, KVD } from './paths.js';
 import { until } from './wait.js';
@@ -31,11 +31,9 @@ export interface MemberOptions {
 const LOG_CHARS_MAX = 200_000;
 const READY = 'ready to serve client requests';
 
-export class Member {
+export class Member extends MemberProcess {
   readonly options: MemberOptions;
-  #child: ChildProcess | undefined;
   #log = '';
-  #exit: Promise<number | string> = Promise.resolve('not started');
   #readyAfter = 0;
   /** The build of kvd that the next start runs. Upgrade tests set it to an earlier release. */
   kvd = KVD;
@@ -43,6 +41,7 @@ export class Member {
   environment: Readonly<Record<string, string>> = {};
 
   constructor(options: MemberOptions) {
+    super();
     this.options = options;
   }
 
@@ -59,68 +58,35 @@ export class Member {
     return `${this.host}:${this.options.clientPort}`;
   }
 
-  /** Undefined while the process is not running. */
-  get pid(): number | undefined {
-    return this.#child?.pid;
-  }
-
   /** The tail of the member's stdout and stderr, across restarts. */
   get log(): string {
     return this.#log;
   }
 
-  /** Exit code or signal of the last run. */
-  get exited(): Promise<number | string> {
-    return this.#exit;
-  }
-
   args(): string[] {
-    const { name, dataDir, clientPort, peerPort, initialCluster, token, flags, scheme = 'http' } = this.options;
-    const client = `${scheme}://${this.host}:${clientPort}`;
-    const peer = `${scheme}://${this.host}:${peerPort}`;
-    return [
-      `--name=${name}`,
-      `--data-dir=${dataDir}`,
-      `--listen-client-urls=${client}`,
-      `--advertise-client-urls=${client}`,
-      `--listen-peer-urls=${peer}`,
-      `--initial-advertise-peer-urls=${peer}`,
-      `--initial-cluster=${initialCluster}`,
-      `--initial-cluster-token=${token}`,
-      `--initial-cluster-state=${this.options.clusterState ?? 'new'}`,
-      ...flags,
-    ];
+    const { clientPort, peerPort, flags, scheme = 'http', clusterState = 'new' } = this.options;
+    const clientUrl = `${scheme}://${this.host}:${clientPort}`;
+    const peerUrl = `${scheme}://${this.host}:${peerPort}`;
+    return [...memberFlags({ ...this.options, clientUrl, peerUrl, clusterState }), ...flags];
   }
 
   /** Starts the process; does not wait until it serves. */
   start(): void {
-    if (this.#child !== undefined) throw new Error(`${this.name} is already running`);
+    if (this.isRunning) throw new Error(`${this.name} is already running`);
     const { kind, nodeOptions, launcher = [] } = this.options;
     const server = kind === 'etcd' ? [ETCD_PROGRAM] : [process.execPath, ...nodeOptions, this.kvd];
-    const [program, ...prefix] = [...launcher, ...server] as [string, ...string[]];
     const env = { ...process.env };
     for (const name of Object.keys(env)) if (name.startsWith('ETCD_') || name.startsWith('VITEST')) delete env[name];
     Object.assign(env, this.environment);
-    const child = spawn(program, [...prefix, ...this.args()], { stdio: ['ignore', 'pipe', 'pipe'], env });
-    track(child);
-    this.#child = child;
     this.#readyAfter = this.#log.length;
-    const collect = (chunk: Buffer): void => {
+    const output = (chunk: Buffer): void => {
       this.#log += chunk.toString();
       const extra = this.#log.length - LOG_CHARS_MAX;
       if (extra <= 0) return;
       this.#log = this.#log.slice(extra);
       this.#readyAfter = Math.max(0, this.#readyAfter - extra);
     };
-    child.stdout?.on('data', collect);
-    child.stderr?.on('data', collect);
-    this.#exit = new Promise((resolve) => {
-      child.once('error', (error) => resolve(error.message));
-      child.once('close', (code, signal) => {
-        if (this.#child === child) this.#child = undefined;
-        resolve(code ?? signal ?? 'unknown');
-      });
-    });
+    track(this.launch({ command: [...launcher, ...server, ...this.args()], env, output }));
   }
 
   /** Resolves when the server has logged that it is ready to serve clients. */
@@ -130,7 +96,7 @@ export class Member {
         `${this.name} to serve`,
         () => {
           if (this.#log.indexOf(READY, this.#readyAfter) >= 0) return true;
-          if (this.#child === undefined) throw new Error(`${this.name} exited before it served`);
+          if (!this.isRunning) throw new Error(`${this.name} exited before it served`);
           return undefined;
         },
         timeoutMs,
@@ -140,28 +106,9 @@ export class Member {
     }
   }
 
-  signal(signal: NodeJS.Signals): void {
-    this.#child?.kill(signal);
-  }
-
-  /** kill -9. */
-  async kill(): Promise<void> {
-    this.signal('SIGKILL');
-    await this.#exit;
-  }
-
-  /** SIGTERM; resolves to the exit code. */
-  async stop(): Promise<number | string> {
+  /** Sends SIGTERM, and resolves to the exit code. */
+  stop(): Promise<Exit> {
     this.signal('SIGTERM');
-    return this.#exit;
-  }
-
-  /** Suspends the process with SIGSTOP, to simulate a stalled machine. */
-  pause(): void {
-    this.signal('SIGSTOP');
-  }
-
-  resume(): void {
-    this.signal('SIGCONT');
+    return this.exited;
   }
 }
