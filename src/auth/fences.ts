@@ -6,8 +6,7 @@ import { EMPTY } from '../../proto/wire.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { Jobs } from '../multiraft/jobs.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-
-const RETRY_MS = 100;
+import { retryPauses } from '../runtime/retry.js';
 
 export interface Partitions {
   readonly groups: readonly GroupHandle[];
@@ -27,7 +26,7 @@ export function followFences(system: GroupHandle, partitions: Partitions): () =>
   const wake = partitions.jobs.onDemand({
     name: 'authorization-fence',
     groups,
-    intervalMs: RETRY_MS,
+    intervalMs: retryPauses.backgroundMs,
     runsOnStandby: true,
     due: ({ store }) => store.users.fence < users.fence && users.fence,
     run: (term, fence) => term.log(CommandKind.raiseFence, EMPTY, undefined, { fence }),

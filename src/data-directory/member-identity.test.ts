@@ -8,7 +8,6 @@ import {
   foundersOf,
   identify,
   memberId,
-  recordChange,
   writeFormat,
   writeIdentity,
 } from './member-identity.js';
@@ -154,7 +153,7 @@ describe('the identity of a founding member', () => {
     expect(warnings).toEqual([
       expect.stringMatching(/which has no other member: to join .* without the data directory$/),
     ]);
-    await recordChange(founded, runtime, first);
+    await writeIdentity(founded, runtime, { ...first, changed: true });
     await identify({ ...founded, initialClusterState: 'existing' }, runtime);
     expect(warnings).toHaveLength(1);
   });
@@ -183,7 +182,7 @@ describe('the identity of a founding member', () => {
     const first = await identify(founded, runtime);
     const grown = { ...founded, initialCluster: cluster('a', 'b', 'c', 'd') };
     expect(await identify({ ...grown, initialClusterState: 'existing' }, runtime)).toEqual(first);
-    await recordChange(founded, runtime, first);
+    await writeIdentity(founded, runtime, { ...first, changed: true });
     for (const flags of [grown, moved]) expect(await identify(flags, runtime)).toEqual({ ...first, changed: true });
     expect(warnings).toEqual([]);
     await identify({ ...grown, name: 'b' }, runtime);

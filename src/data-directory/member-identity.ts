@@ -261,11 +261,6 @@ export async function writeFormat(dataDir: string, runtime: Runtime, format?: nu
   if (!bytes.equals(stored)) await runtime.disk.writeFile(file, bytes);
 }
 
-/** Records that the membership has changed, so this member's flags no longer need to match the initial cluster. */
-export async function recordChange(config: NodeConfig, runtime: Runtime, identity: Identity): Promise<void> {
-  if (!identity.changed) await writeIdentity(config, runtime, { ...identity, changed: true });
-}
-
 export const refusalFileIn = (dataDir: string): string => `${dataDir}/member/refused`;
 
 /**

@@ -20,7 +20,10 @@ interface Span {
  * Estimates the most bytes that a read of the span can return. A partition without a local replica has an unknown size
  * and counts as `maxRequestBytes`.
  */
-export function rangeBytesMax({ router, config }: NodeServices, { rangeEnd, limit = 0, countOnly }: Span): number {
+export function rangeBytesMax(
+  { router, config }: Pick<NodeServices, 'config' | 'router'>,
+  { rangeEnd, limit = 0, countOnly }: Span,
+): number {
   if (countOnly === true) return 0;
   let stored = 0;
   for (const { isHere, store } of router.inUse) stored += isHere ? store.sizeBytes : config.maxRequestBytes;

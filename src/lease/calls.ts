@@ -8,7 +8,7 @@ import { unpackNumbers } from '../multiraft/transport/wire.js';
 import { encodeLeaseIds } from '../mvcc/format/command.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime, Timers } from '../runtime/ports.js';
-import { type Attempt, retry } from '../runtime/retry.js';
+import { type Attempt, retry, retryPauses } from '../runtime/retry.js';
 
 /** Collects items and sends them in batches, with up to `inFlightMax` batches in flight. */
 export class Batches<T> {
@@ -121,12 +121,9 @@ export function byHome<T extends { readonly id: bigint }>(
   return homes;
 }
 
-/** Delay before retrying a request for a lease that is being revoked, or whose attachment was interrupted. */
-const RETRY_DELAY_MS = 20;
-
 /** Repeats `attempt` while it resolves to AGAIN. Rejects with its error, or with timeout once the deadline has passed. */
 export const untilDecided = <T>(
   runtime: Pick<Runtime, 'clock' | 'timers'>,
   attempt: Attempt<T>,
   deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs,
-): Promise<T> => retry(runtime, { pauseMs: RETRY_DELAY_MS, deadlineMs, retries: () => false }, attempt);
+): Promise<T> => retry(runtime, { pauseMs: retryPauses.requestMs, deadlineMs, retries: () => false }, attempt);

@@ -2,15 +2,16 @@
 // renewed the lease. So a lease expires only after a leadership confirmation that started after its deadline, and the
 // expiry command takes effect only in the same term.
 
+import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
 import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { Clock, Runtime, Timer } from '../runtime/ports.js';
+import { retryPauses } from '../runtime/retry.js';
+import { TokenBucket } from '../runtime/token-bucket.js';
 import type { Deadlines, LeaseDeadline } from './deadlines.js';
 
-/** Delay before a retry after a failed confirmation or proposal. */
-const RETRY_MS = 100;
 /** Delay before rechecking an overdue lease that has a keep-alive in flight. */
 const RENEWING_MS = 10;
 /** The longest timer delay: Node's timers use a signed 32-bit integer. */
@@ -21,7 +22,7 @@ export interface ExpiryParts {
   readonly term: LeaderTerm;
   readonly deadlines: Deadlines;
   /** Limits expirations per second. Shared across terms. */
-  readonly rate: RateLimit;
+  readonly rate: TokenBucket;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
 }
 
@@ -58,7 +59,7 @@ export class Expiry {
       this.#checkDeadlines().catch((error: unknown) => {
         runtime.logger.error({ err: error, group: group.id }, 'lease: checking for expired leases failed');
         this.#confirming = false;
-        this.#arm(this.#nowMs() + RETRY_MS);
+        this.#arm(this.#nowMs() + retryPauses.backgroundMs);
       });
     });
   }
@@ -75,8 +76,9 @@ export class Expiry {
 
   async #checkDeadlines(): Promise<void> {
     const { group, term, deadlines, rate } = this.#parts;
-    const allowed = rate.available();
-    if (allowed === 0) return this.#arm(this.#nowMs() + rate.waitMs());
+    const allowed = rate.refill(this.#nowMs());
+    // Wait until the bucket is half full, so that leases expire in batches rather than one by one.
+    if (allowed === 0) return this.#arm(this.#nowMs() + Math.max(1, rate.waitMs(rate.burst / 2)));
     const due = deadlines.takeDue(this.#nowMs(), allowed);
     if (due.length === 0) return this.wake();
     this.#confirming = true;
@@ -98,7 +100,7 @@ export class Expiry {
     const ending: LeaseDeadline[] = [];
     for (const lease of due) {
       if (!deadlines.holds(lease) || lease.revoking) continue;
-      if (!confirmed) deadlines.putBack(lease, nowMs + RETRY_MS);
+      if (!confirmed) deadlines.putBack(lease, nowMs + retryPauses.backgroundMs);
       else if (lease.ending) ending.push(lease);
       else if (lease.renewals > 0) deadlines.putBack(lease, nowMs + RENEWING_MS);
       else if (lease.deadlineMs > nowMs) deadlines.putBack(lease, lease.deadlineMs);
@@ -149,43 +151,13 @@ export class Expiry {
       { err: error, group: group.id, leases: left.length },
       'lease: expiry did not complete; retrying',
     );
-    for (const lease of left) deadlines.putBack(lease, this.#nowMs() + RETRY_MS);
+    for (const lease of left) deadlines.putBack(lease, this.#nowMs() + retryPauses.backgroundMs);
     this.wake();
   }
 }
 
-/** A token bucket. The burst size is a tenth of the per-second rate. */
-export class RateLimit {
-  readonly #perSecond: number;
-  readonly #burst: number;
-  readonly #clock: Clock;
-  #tokens: number;
-  #filledMs: number;
-
-  constructor(perSecond: number, clock: Clock) {
-    this.#perSecond = perSecond;
-    this.#burst = Math.max(1, perSecond / 10);
-    this.#clock = clock;
-    this.#tokens = this.#burst;
-    this.#filledMs = clock.monotonicMs();
-  }
-
-  /** Number of whole tokens available now. */
-  available(): number {
-    const nowMs = this.#clock.monotonicMs();
-    this.#tokens = Math.min(this.#burst, this.#tokens + ((nowMs - this.#filledMs) * this.#perSecond) / 1000);
-    this.#filledMs = nowMs;
-    return Math.floor(this.#tokens);
-  }
-
-  take(count: number): void {
-    this.#tokens -= count;
-  }
-
-  /**
-   * Milliseconds until the bucket is half full. Waiting that long lets leases expire in batches rather than one by one.
-   */
-  waitMs(): number {
-    return Math.max(1, ((this.#burst / 2 - this.#tokens) * 1000) / this.#perSecond);
-  }
+/** At most a tenth of a second's expirations happen at once. */
+export function expiryRate(clock: Clock): TokenBucket {
+  const perSecond = limits.leaseRevocationsPerSecondMax;
+  return new TokenBucket(perSecond, Math.max(1, perSecond / 10), clock.monotonicMs());
 }

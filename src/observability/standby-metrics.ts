@@ -8,7 +8,11 @@ export interface StandbyLag {
   readonly lag: { readonly ms: number; readonly revisions: number } | undefined;
 }
 
-export function addStandbyMetrics(sources: Sources, { router }: NodeServices, standby: StandbyLag): void {
+export function addStandbyMetrics(
+  sources: Sources,
+  { router }: Pick<NodeServices, 'router'>,
+  standby: StandbyLag,
+): void {
   sources.gauge('hexkeep_standby', 'Whether the cluster is a standby that has not been promoted.', () =>
     Number(router.system.store.standby.isReadOnly),
   );

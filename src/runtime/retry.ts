@@ -22,6 +22,16 @@ export interface RetryPolicy {
   readonly onRetry?: (error: unknown) => void;
 }
 
+/** The usual pauses between attempts, by what is retried. */
+export const retryPauses = {
+  /** A request for which a client waits, for example until a leader is known. */
+  requestMs: 20,
+  /** Background work that has failed. */
+  backgroundMs: 100,
+  /** Reaching a member or a quorum that may be down for a while. */
+  unreachableMs: 500,
+} as const;
+
 /** Ends the retries without a result or an error. `signal` also ends the current pause. */
 type Stop = { readonly until?: () => boolean; readonly signal?: AbortSignal };
 type Time = Pick<Runtime, 'clock' | 'timers'>;

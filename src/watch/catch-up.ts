@@ -18,11 +18,11 @@ import { weightOfAll } from '../mvcc/read/history.js';
 import { largeResultBytesMax } from '../mvcc/read/large-result.js';
 import { hasLostPrevious, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
+import { retryPauses } from '../runtime/retry.js';
 import { nextTick, sleep } from '../runtime/sleep.js';
 import { collectTurn, type Turn } from './large-revision.js';
 import type { Feed, Receiver, Watcher, WatcherIndex } from './watcher.js';
 
-const RETRY_MS = 100;
 const ENCODING_CHECK_MS = 10;
 
 /** A receiver's flow-control state within one round. */
@@ -339,7 +339,7 @@ export class CatchUp {
       if (head.state !== 'lagging') return 0;
     }
     this.#runtime.logger.warn({ err: error, group: this.#feed.source.id }, 'watch: cannot read history; retrying');
-    return RETRY_MS;
+    return retryPauses.backgroundMs;
   }
 }
 

@@ -6,10 +6,9 @@ import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { placedIn } from '../../placement/regions/placed-prefixes.js';
-import { isUnavailable, retry } from '../../runtime/retry.js';
+import { isUnavailable, retry, retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 
-const PAUSE_MS = 500;
 /** A new stream trusts a failure for this long. An open stream renews it sooner. */
 const FAILURE_KEPT_MS = 2 * limits.requestTimeoutMs;
 
@@ -47,16 +46,17 @@ export class Reachability {
     const { router, runtime } = this.#services;
     const groups = router.groups.filter(({ id }) => missing.some(({ partition }) => partition === id));
     const watch = async (group: GroupHandle): Promise<void> => {
-      while (!signal.aborted && !(await this.#responds(group))) await sleep(runtime.timers, PAUSE_MS, signal);
+      while (!signal.aborted && !(await this.#responds(group)))
+        await sleep(runtime.timers, retryPauses.unreachableMs, signal);
     };
     await Promise.race(groups.map((group) => watch(group).catch(() => {})));
   }
 
   async #responds(group: GroupHandle): Promise<boolean> {
     const { runtime } = this.#services;
-    const deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs - PAUSE_MS;
+    const deadlineMs = runtime.clock.monotonicMs() + limits.requestTimeoutMs - retryPauses.unreachableMs;
     try {
-      await retry(runtime, { pauseMs: PAUSE_MS, deadlineMs, retries: isUnavailable }, () =>
+      await retry(runtime, { pauseMs: retryPauses.unreachableMs, deadlineMs, retries: isUnavailable }, () =>
         group.reader.closedRevision(),
       );
       this.#failedAtMs.delete(group.id);

@@ -16,12 +16,11 @@ import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader
 import { encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
-import { isRequestFailure, retry } from '../../runtime/retry.js';
+import { isRequestFailure, retry, retryPauses } from '../../runtime/retry.js';
 import { Copier, proposeTo, type StandbyServices } from './copier.js';
 import { Follower, type StandbySource } from './follower.js';
 import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion.js';
 
-const RETRY_MS = 100;
 /** By StandbyPhase. */
 const STATES = ['none', 'loading', 'following', 'promoted'] as const;
 const DIVERGED =
@@ -94,7 +93,7 @@ export class Standby {
       if ((error as RpcError).code === Code.failedPrecondition)
         throw new ConfigError(`--standby-of: ${messageOf(error)}`);
     };
-    await retry(runtime, { pauseMs: RETRY_MS, retries: isRequestFailure, onRetry }, attempt, {
+    await retry(runtime, { pauseMs: retryPauses.backgroundMs, retries: isRequestFailure, onRetry }, attempt, {
       until: () => this.#isClosed,
     });
   }

@@ -1,15 +1,15 @@
 // Delays the next attempt of proposals and reads that were refused for lack of a leader.
 
 import type { Timers } from '../../runtime/ports.js';
-import { RETRY_MS } from '../transport/leader-client.js';
+import { retryPauses } from '../../runtime/retry.js';
 
-/** Returns a function that schedules `retry` after RETRY_MS. Calls during that delay share the same retry. */
+/** Returns a function that schedules `retry` after a pause. Calls during that pause share the same retry. */
 export function retryTimer(timers: Timers, retry: () => void): () => void {
   let isArmed = false;
   return () => {
     if (isArmed) return;
     isArmed = true;
-    timers.after(RETRY_MS, () => {
+    timers.after(retryPauses.requestMs, () => {
       isArmed = false;
       retry();
     });

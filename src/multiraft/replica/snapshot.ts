@@ -19,10 +19,10 @@ import {
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
 import type { Logger, Runtime, Timers } from '../../runtime/ports.js';
+import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { GroupState, StateReplacement } from '../../storage/storage-types.js';
 import { PeerMethod } from '../group-handle.js';
-import { RETRY_MS } from '../transport/leader-client.js';
 import type { Peer, ReplyFn } from '../transport/peer.js';
 import { metaFromWire } from '../transport/wire.js';
 import { giveUp } from './reconcile.js';
@@ -52,7 +52,7 @@ export class SnapshotSender {
   /** Resolves to whether `peer` has installed the snapshot. Never completes synchronously. */
   async send(peer: Peer | undefined, term: number): Promise<boolean> {
     if (peer?.up !== true || peer.snapshotsSending >= limits.snapshotsPerPeerMax) {
-      await sleep(this.#runtime.timers, RETRY_MS);
+      await sleep(this.#runtime.timers, retryPauses.requestMs);
       return false;
     }
     peer.snapshotsSending++;

@@ -10,6 +10,7 @@ import { NO_NODE, type NodeId, type RaftCore } from '../../raft/raft-types.js';
 import { beginWait } from '../../rpc/call-record.js';
 import type { TraceContext, Tracer } from '../../rpc/tracer.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
+import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../group-handle.js';
 import { startPeerSpans, toPeerTraces } from '../timing/peer-spans.js';
@@ -47,9 +48,6 @@ const UNCERTAIN = [errors.connectionLost, errors.leaderChanged];
 const mayFollowSuccess = (method: PeerMethod, error: unknown): boolean =>
   (method === PeerMethod.changeMember && isAny(error, [errors.memberNotFound, errors.memberNotLearner])) ||
   (method === PeerMethod.placementMove && error instanceof RpcError && error.code === Code.failedPrecondition);
-
-/** The delay before retrying a request that was refused for lack of a leader. */
-export const RETRY_MS = 20;
 
 export class LeaderClient {
   readonly #group: number;
@@ -160,10 +158,10 @@ export class LeaderClient {
       } finally {
         if (wait !== undefined) wait.endedMs = clock.monotonicMs();
       }
-      if (clock.monotonicMs() + RETRY_MS >= deadline) throw errors.timeout();
+      if (clock.monotonicMs() + retryPauses.requestMs >= deadline) throw errors.timeout();
       // Retry almost at once if there is a new peer to try.
       const hasHint = this.#elsewhere !== undefined && this.#guess !== guess && this.#guess !== NO_NODE;
-      await sleep(timers, hasHint ? 1 : RETRY_MS);
+      await sleep(timers, hasHint ? 1 : retryPauses.requestMs);
     }
   };
 

@@ -4,7 +4,7 @@ import type { NodeServices } from '../../kv/node-services.js';
 import type { Sources } from '../sources.js';
 import { BUCKETS, Distribution } from './distribution.js';
 
-export function addLeaseMetrics(sources: Sources, { router, lessor }: NodeServices): void {
+export function addLeaseMetrics(sources: Sources, { router, lessor }: Pick<NodeServices, 'lessor' | 'router'>): void {
   let granted = 0;
   let revoked = 0;
   for (const group of router.groups)

@@ -10,7 +10,7 @@ import { decodeOrEmpty, type MemberReport, queryMember } from '../../multiraft/t
 import { type Contradiction, savingFirst } from '../../multiraft/transport/place-check.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Link, Listener, Runtime } from '../../runtime/ports.js';
-import { AGAIN, retry } from '../../runtime/retry.js';
+import { AGAIN, retry, retryPauses } from '../../runtime/retry.js';
 
 export interface AddressCheck {
   readonly config: NodeConfig;
@@ -26,8 +26,6 @@ export interface AddressCheck {
   /** Asks the other members what they know about this one. */
   readonly ask: () => Promise<readonly MemberReport[]>;
 }
-
-const PAUSE_MS = 500;
 
 /** Resolves to undefined if the member may start. It must not listen yet. Rejects with ConfigError if a port is in use. */
 export async function checkAddress(check: AddressCheck): Promise<Contradiction | undefined> {
@@ -51,7 +49,7 @@ export async function checkAddress(check: AddressCheck): Promise<Contradiction |
   const update = `kvctl member update ${id} --peer-urls=${advertisePeerUrls.join(',')}`;
   const isRenamed = names.length > 0 && !names.includes(name);
   const deadlineMs = runtime.clock.monotonicMs() + limits.joinTimeoutMs;
-  return retry(runtime, { pauseMs: PAUSE_MS }, async () => {
+  return retry(runtime, { pauseMs: retryPauses.unreachableMs }, async () => {
     const found = await whoIsAt(listed.peerURLs, check);
     if (found === 'this process') return undefined;
     const reports = await check.ask();

@@ -13,10 +13,8 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeMemberChange, MemberAction } from '../../mvcc/tables/member-table.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { AGAIN, isRequestFailure, retry } from '../../runtime/retry.js';
+import { AGAIN, isRequestFailure, retry, retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
-
-const PAUSE_MS = 500;
 
 export interface FounderOptions {
   /** `host:port` of the other founders. */
@@ -75,7 +73,7 @@ export async function requestJoin(options: JoinOptions): Promise<MemberAnswer> {
       // A refusal that includes the cluster's settings is final, so do not retry.
       if (response !== undefined && response.partitions > 0) throw new ConfigError(response.refused);
     }
-    await sleep(runtime.timers, PAUSE_MS);
+    await sleep(runtime.timers, retryPauses.unreachableMs);
   } while (runtime.clock.monotonicMs() < deadline);
   throw new ConfigError(
     refused ??

@@ -7,10 +7,9 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeRegion } from '../../mvcc/tables/member-table.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { isRequestFailure, retry } from '../../runtime/retry.js';
+import { isRequestFailure, retry, retryPauses } from '../../runtime/retry.js';
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,62}$/;
-const RETRY_MS = 500;
 
 /** Why `name` is not the name of a region; undefined if it is one. */
 export const regionProblem = (name: string): string | undefined =>
@@ -47,7 +46,8 @@ export async function publishRegion(
       `--region: this member is in region "${recorded()}" and may store keys that placement rules keep there: start it with --region=${recorded()}, or remove it and add a member with an empty data directory`,
     );
   };
-  const publish = (): Promise<void> => retry(runtime, { pauseMs: RETRY_MS, retries: isRequestFailure }, attempt);
+  const publish = (): Promise<void> =>
+    retry(runtime, { pauseMs: retryPauses.unreachableMs, retries: isRequestFailure }, attempt);
   if (isUpgraded() || recorded() === region) return publish();
   let hasStarted = false;
   system.onVisible(() => {

@@ -1,30 +1,37 @@
-// One token bucket per caller, each stored as a single number: the time at which the bucket is full again (GCRA).
+// One token bucket per caller.
 
 import { limits } from '../../limits.js';
+import { TokenBucket } from '../../runtime/token-bucket.js';
 
 export class Rate {
-  readonly #intervalMs: number;
+  readonly #perSecond: number;
   readonly #burst: number;
-  /** The time at which each recent caller's bucket is full again, least recently active caller first. */
-  readonly #fullAtMs = new Map<string, number>();
+  /** The buckets of recent callers, least recently active caller first. */
+  readonly #buckets = new Map<string, TokenBucket>();
 
   constructor(perSecond: number, burst: number) {
-    this.#intervalMs = 1_000 / perSecond;
+    this.#perSecond = perSecond;
     this.#burst = burst;
   }
 
   /** How long `caller` must wait for a token; 0 if one is available. */
   waitMs(caller: string, nowMs: number): number {
-    const fullAtMs = this.#fullAtMs.get(caller) ?? 0;
-    return Math.max(0, fullAtMs - nowMs - (this.#burst - 1) * this.#intervalMs);
+    return this.#bucketOf(caller, nowMs).waitMs(1);
   }
 
   take(caller: string, nowMs: number): void {
-    const all = this.#fullAtMs;
-    const fullAtMs = Math.max(nowMs, all.get(caller) ?? 0) + this.#intervalMs;
+    const all = this.#buckets;
+    const bucket = this.#bucketOf(caller, nowMs);
+    bucket.take(1);
     all.delete(caller);
-    all.set(caller, fullAtMs);
+    all.set(caller, bucket);
     // Evict the least recently active caller, which then starts with a full bucket.
     if (all.size > limits.callersCountedMax) for (const oldest of all.keys()) return void all.delete(oldest);
+  }
+
+  #bucketOf(caller: string, nowMs: number): TokenBucket {
+    const bucket = this.#buckets.get(caller) ?? new TokenBucket(this.#perSecond, this.#burst, nowMs);
+    bucket.refill(nowMs);
+    return bucket;
   }
 }

@@ -161,7 +161,7 @@ export class SegmentList {
 
   /** Keeps the files of all present segments, and returns the function that ends that. */
   addReader(): () => void {
-    return this.readers.add(this.#nextId);
+    return this.readers.open(this.#nextId);
   }
 
   /**
